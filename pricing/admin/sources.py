@@ -92,6 +92,9 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
             return "–"
         return date_format(timezone.localtime(source.due_at), "DATETIME_FORMAT")
 
+    def get_queryset(self, request: HttpRequest) -> QuerySet[PriceSource]:
+        return super().get_queryset(request).defer("cached_pages")
+
     def has_delete_permission(self, request: HttpRequest, obj: Any = None) -> bool:
         return False
 

@@ -58,6 +58,7 @@ class PriceSource(models.Model):
     error = models.TextField("problem", blank=True, db_default="", editable=False)
     etag = models.TextField(blank=True, db_default="", editable=False)
     last_modified = models.TextField(blank=True, db_default="", editable=False)
+    cached_pages = models.BinaryField(db_default=b"", default=b"", help_text="Used if the shop reports no change.")
     file = models.ForeignKey(
         "pricing.CatalogueFile", on_delete=models.SET_NULL, null=True, editable=False, related_name="+"
     )

@@ -64,7 +64,12 @@ def check_source(source_id: int) -> timedelta | None:
 
 
 def _use(source: PriceSource, found: PriceList, now: datetime) -> None:
-    changes: dict[str, Any] = {"etag": found.etag, "last_modified": found.last_modified, "forbidden_since": None}
+    changes: dict[str, Any] = {
+        "etag": found.etag,
+        "last_modified": found.last_modified,
+        "cached_pages": found.cached_pages,
+        "forbidden_since": None,
+    }
     if not source.kind:
         changes |= {"kind": found.kind, "url": found.url, "format": found.format}
         if found.kind != Kind.RATES:

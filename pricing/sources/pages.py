@@ -5,6 +5,7 @@ A page's price passes through the same intake as a webhook of the shop: what it 
 
 from __future__ import annotations
 
+import gzip
 import json
 import random
 import re
@@ -129,8 +130,17 @@ def read_page(source_id: int) -> timedelta | None:
         _end_offer(source, now)
         return None
     try:
-        page = fetch(source.address, accept="text/html", most_bytes=MOST_BYTES, obeys_robots=True, goes_first=True)
-        text = _decode(page)
+        page = fetch(
+            source.address,
+            accept="text/html",
+            most_bytes=MOST_BYTES,
+            etag=source.etag,
+            obeys_robots=True,
+            goes_first=True,
+        )
+        if page.body is not None:
+            source.etag, source.cached_pages = page.etag, gzip.compress(_decode(page).encode(errors="replace"))
+        text = gzip.decompress(source.cached_pages).decode()
         _record(source, page.url, read_product(text, url=page.url), timezone.now())
     except HostBusyError as busy:
         return busy.wait
@@ -172,7 +182,8 @@ def _record(source: PriceSource, url: str, product: PageProduct, now: datetime) 
             _refuse_odd_price(found.wine_id, price)
         intake.record_update(merchant, update, raw_requests.save_body(request)(), now)
         changes: dict[str, Any] = {"merchant": merchant, "checked_at": now, "failures": 0, "error": ""}
-        changes["forbidden_since"] = None
+        changes |= {"forbidden_since": None, "etag": source.etag}
+        changes["cached_pages"] = source.cached_pages if source.etag else b""
         listing = Listing.objects.get(merchant=merchant, source_id=price.source_id)
         if listing.wine is None and found.wine and found.wine.colour and not found.similar:
             # A user asked for this bottle, so it is added even if its producer or vintage is unknown.

@@ -13,7 +13,8 @@ import json
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Any
+from functools import partial
+from typing import Any, NamedTuple
 from urllib.parse import urljoin, urlsplit
 
 from django.conf import settings
@@ -64,6 +65,39 @@ class PriceList:
     name: str = ""
     currency: str = ""
     website: str = ""
+    cached_pages: bytes = b""
+
+
+class ListPage(NamedTuple):
+    """A page of a shop system's list. Without `etag` it is downloaded each time."""
+
+    products: list[dict[str, Any]]
+    is_last: bool
+    etag: str
+
+
+class PageCache:
+    """Keeps the pages of a list from one check to the next, so that a shop sends only those that have changed.
+
+    Only the ETag is used: a list's Last-Modified need not change when a sale starts or a product is deleted.
+    """
+
+    def __init__(self, packed: bytes | memoryview = b"") -> None:
+        stored = json.loads(gzip.decompress(packed)) if packed else {}
+        self._before = {url: ListPage(*page) for url, page in stored.items()}
+        self._now: dict[str, ListPage] = {}
+
+    def read(self, url: str, parse: Callable[[Download], ListPage]) -> ListPage:
+        known = self._before.get(url)
+        download = _download(url, etag=known.etag if known else "")
+        page = known if known and download.body is None else parse(download)
+        if page.etag:
+            self._now[url] = page
+        return page
+
+    def pack(self) -> bytes:
+        """Returns the pages that were read, for the next check."""
+        return gzip.compress(json.dumps(self._now).encode(), mtime=0)
 
 
 def find_price_list(address: str) -> PriceList:
@@ -87,12 +121,12 @@ def find_price_list(address: str) -> PriceList:
 def read_price_list(source: PriceSource, *, is_stored: bool) -> PriceList:
     """Downloads the list of a known source. Raises as find_price_list() does.
 
-    `is_stored`: we still have the last list, so the shop need not send it again.
+    `is_stored`: we still have the last feed, so the shop need not send it again.
     """
     if source.kind == Kind.SHOPIFY:
-        return _read_shopify(source.url, etag=source.etag if is_stored else "")
+        return _read_shopify(source.url, PageCache(source.cached_pages))
     if source.kind == Kind.WOOCOMMERCE:
-        return PriceList(Kind.WOOCOMMERCE, source.url, source.format, _pack(_woocommerce_products(source.url)))
+        return _read_woocommerce(source.url, PageCache(source.cached_pages))
     conditions = {"etag": source.etag, "last_modified": source.last_modified} if is_stored else {}
     page = _download(source.url, **conditions)
     if page.body is None:
@@ -156,49 +190,44 @@ def _find_shopify(address: str, website: str, head: str) -> PriceList | None:
         return None
     collection = _COLLECTION.match(urlsplit(address).path)
     url = f"{website}{collection[0] if collection else ''}/products.json"
-    found: PriceList | None = _try(lambda: _read_shopify(url))
+    found: PriceList | None = _try(lambda: _read_shopify(url, PageCache()))
     if found is None:
         return None
-    about = _try(lambda: _get_json(f"{website}/meta.json")[0])
+    about = _try(lambda: _parse_json(_download(f"{website}/meta.json")))
     name, currency = (str(about.get(key) or "") if isinstance(about, dict) else "" for key in ("name", "currency"))
     if active := _ACTIVE_CURRENCY.search(head):
         currency = active[1]
     return replace(found, name=name, currency=currency)
 
 
-def _read_shopify(url: str, *, etag: str = "") -> PriceList:
-    """`etag` is that of a small list, whose first page changes whenever the list does."""
-    first = _download(_shopify_page(url, 1), etag=etag)
-    if first.body is None:
-        return PriceList(Kind.SHOPIFY, url, Format.SHOPIFY_JSON, None, etag)
-    products = list(_shopify_products(url, first))
-    is_small = len(products) <= SHOPIFY_PAGE // 2
-    return PriceList(Kind.SHOPIFY, url, Format.SHOPIFY_JSON, _pack(iter(products)), first.etag if is_small else "")
+def _read_shopify(url: str, cache: PageCache) -> PriceList:
+    data = _pack(_shopify_products(url, cache))
+    return PriceList(Kind.SHOPIFY, url, Format.SHOPIFY_JSON, data, cached_pages=cache.pack())
 
 
-def _shopify_page(url: str, number: int) -> str:
-    return f"{url}?limit={SHOPIFY_PAGE}&page={number}"
-
-
-def _shopify_products(url: str, first: Download) -> Iterator[Mapping[str, Any]]:
-    """Yields all products. Pages may have fewer than they could, so the last one is empty."""
+def _shopify_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
     count = 0
     for number in range(1, MOST_PAGES + 1):
         try:
-            page = first if number == 1 else _download(_shopify_page(url, number))
+            page = cache.read(f"{url}?limit={SHOPIFY_PAGE}&page={number}", _parse_shopify_page)
         except FetchError as error:
             if number > 1 and error.status == 400:  # Shopify shows no more than 25,000 products.
                 raise CutOffError(count) from error
             raise
-        document = _parse_json(page, url)
-        products = document.get("products") if isinstance(document, dict) else None
-        if not isinstance(products, list):
-            raise NoPriceListError("The shop no longer publishes its products where Shopify shops do.")
-        if not products:
+        if page.is_last:
             return
-        count += len(products)
-        yield from _with_one_picture(_keep(products, _SHOPIFY_FIELDS))
+        count += len(page.products)
+        yield from page.products
     raise CutOffError(count)
+
+
+def _parse_shopify_page(download: Download) -> ListPage:
+    """Reads a page. Any page may have fewer products than it could, so the last one is empty."""
+    document = _parse_json(download)
+    products = document.get("products") if isinstance(document, dict) else None
+    if not isinstance(products, list):
+        raise NoPriceListError("The shop no longer publishes its products where Shopify shops do.")
+    return ListPage(list(_with_one_picture(_keep(products, _SHOPIFY_FIELDS))), not products, download.etag)
 
 
 # --- WooCommerce: the Store API, which every shop has since 2021 ------------------------------------------------
@@ -220,18 +249,23 @@ def _find_woocommerce(address: str, website: str, head: str) -> PriceList | None
     api = _API_LINK.search(head)
     root = urljoin(address, html.unescape(api[1])) if api else f"{website}/wp-json/"
     url = f"{root}wc/store/v1/products"
-    data = _try(lambda: _pack(_woocommerce_products(url)))
-    return None if data is None else PriceList(Kind.WOOCOMMERCE, url, Format.WOOCOMMERCE_JSON, data)
+    found: PriceList | None = _try(lambda: _read_woocommerce(url, PageCache()))
+    return found
 
 
-def _woocommerce_products(url: str) -> Iterator[Mapping[str, Any]]:
+def _read_woocommerce(url: str, cache: PageCache) -> PriceList:
+    data = _pack(_woocommerce_products(url, cache))
+    return PriceList(Kind.WOOCOMMERCE, url, Format.WOOCOMMERCE_JSON, data, cached_pages=cache.pack())
+
+
+def _woocommerce_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
     """Yields all products, and then the variations of those that have any."""
     parents: dict[str, dict[str, Any]] = {}
-    for product in _woocommerce_pages(url, ""):
+    for product in _woocommerce_pages(url, "", cache):
         if product.get("type") == "variable":
             parents[str(product.get("id"))] = product
         yield product
-    for variation in _woocommerce_pages(url, "&type=variation") if parents else ():
+    for variation in _woocommerce_pages(url, "&type=variation", cache) if parents else ():
         parent = parents.get(str(variation.get("parent")), {})
         inherited = {name: parent[name] for name in _FROM_PARENT if parent.get(name) and not variation.get(name)}
         attributes = parent.get("attributes")
@@ -239,32 +273,35 @@ def _woocommerce_products(url: str) -> Iterator[Mapping[str, Any]]:
         yield {**variation, **inherited, "attributes": own}
 
 
-def _woocommerce_pages(url: str, query: str) -> Iterator[dict[str, Any]]:
+def _woocommerce_pages(url: str, query: str, cache: PageCache) -> Iterator[dict[str, Any]]:
     for number in range(1, MOST_PAGES + 1):
         address = f"{url}?per_page={WOOCOMMERCE_PAGE}&page={number}&orderby=id&order=asc{query}"
-        products, page = _get_json(address)
-        if not isinstance(products, list):
-            raise NoPriceListError("The shop no longer publishes its products where WooCommerce shops do.")
-        yield from _with_one_picture(_keep(products, _WOOCOMMERCE_FIELDS))
-        pages = page.headers.get("X-WP-TotalPages", "")
-        if not products or (pages.isdecimal() and number >= int(pages)):
+        page = cache.read(address, partial(_parse_woocommerce_page, number))
+        yield from page.products
+        if page.is_last:
             return
     raise CutOffError(MOST_PAGES * WOOCOMMERCE_PAGE)
+
+
+def _parse_woocommerce_page(number: int, download: Download) -> ListPage:
+    products = _parse_json(download)
+    if not isinstance(products, list):
+        raise NoPriceListError("The shop no longer publishes its products where WooCommerce shops do.")
+    pages = download.headers.get("X-WP-TotalPages", "")
+    is_last = not products or (pages.isdecimal() and number >= int(pages))
+    # A full last page keeps its ETag when another page is added after it.
+    etag = "" if is_last and len(products) >= WOOCOMMERCE_PAGE else download.etag
+    return ListPage(list(_with_one_picture(_keep(products, _WOOCOMMERCE_FIELDS))), is_last, etag)
 
 
 # --- Documents --------------------------------------------------------------------------------------------------
 
 
-def _get_json(url: str) -> tuple[Any, Download]:
-    page = _download(url)
-    return _parse_json(page, url), page
-
-
-def _parse_json(page: Download, url: str) -> Any:
+def _parse_json(page: Download) -> Any:
     try:
         return json.loads(page.body or b"")
     except (ValueError, RecursionError) as error:
-        raise NoPriceListError(f"{url} did not return valid JSON.") from error
+        raise NoPriceListError(f"{page.url} did not return valid JSON.") from error
 
 
 def _try(read: Callable[[], Any]) -> Any:

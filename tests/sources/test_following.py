@@ -136,7 +136,7 @@ def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenSh
         assert {size: str(price) for size, price in prices} == {750: "20.50", 1500: "45.00"}
 
 
-@pytest.mark.parametrize(("system", "path"), [("feed", "/google.xml"), ("shopify", "")])
+@pytest.mark.parametrize(("system", "path"), [("feed", "/google.xml"), ("shopify", ""), ("woocommerce", "")])
 def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(
     open_shop: OpenShop, system: str, path: str
 ) -> None:
@@ -157,6 +157,40 @@ def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(
     check(source)
     assert prices()["wn_1"] == "18.00"
     assert new_prices()[3:] == ["18.00"]
+
+
+@pytest.fixture
+def two_per_page(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(price_lists, "SHOPIFY_PAGE", 2)
+    monkeypatch.setattr(price_lists, "WOOCOMMERCE_PAGE", 2)
+
+
+@pytest.mark.parametrize(("system", "unchanged"), [("shopify", ["1", "3", "4"]), ("woocommerce", ["1", "3"])])
+def test_a_shop_sends_only_the_pages_that_have_changed(
+    open_shop: OpenShop, two_per_page: None, system: str, unchanged: list[str]
+) -> None:
+    shelf(5)
+    shop = open_shop(system, 5)
+    source = follow(shop)
+    shop.unchanged.clear()
+    shop.change("Cuvée 3 2019", price="18.00")
+    check(source)
+    assert re.findall(r"&page=(\d)", " ".join(shop.unchanged)) == unchanged
+    check(source)  # would end the offers that are missing
+    assert prices() == {**dict.fromkeys(("wn_1", "wn_2", "wn_4", "wn_5"), "20.00"), "wn_3": "18.00"}
+
+
+@pytest.mark.parametrize("system", ["shopify", "woocommerce"])
+def test_a_page_after_unchanged_ones_is_added_and_removed(open_shop: OpenShop, two_per_page: None, system: str) -> None:
+    shelf(7)
+    shop = open_shop(system, 6)
+    source = follow(shop)
+    shop.bottles = cuvees(7)
+    check(source)
+    assert len(prices()) == 7
+    shop.bottles = cuvees(6)
+    check(check(source))
+    assert (len(prices()), source.error) == (6, "")
 
 
 def test_a_failing_page_changes_nothing_and_is_tried_again(open_shop: OpenShop, settings: Any) -> None:
@@ -193,13 +227,11 @@ def test_a_shrunken_list_ends_no_offers_until_an_operator_accepts_it(open_shop: 
 
 @pytest.mark.parametrize(("system", "script"), [("shopify", ""), ("shopify", "ok*2, 400"), ("woocommerce", "")])
 def test_a_list_that_is_cut_off_changes_nothing_and_says_so(
-    open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch, system: str, script: str
+    open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch, two_per_page: None, system: str, script: str
 ) -> None:
     """Shopify refuses to show more than 25,000 products."""
     shelf(5)
     monkeypatch.setattr(price_lists, "MOST_PAGES", 9 if script else 3)
-    monkeypatch.setattr(price_lists, "SHOPIFY_PAGE", 2)
-    monkeypatch.setattr(price_lists, "WOOCOMMERCE_PAGE", 2)
     shop = open_shop(system, 4)
     source = follow(shop)
     shop.bottles = cuvees(10, "18.00")[2:]
@@ -386,15 +418,6 @@ def test_a_preview_that_is_confirmed_days_later_is_imported(open_shop: OpenShop)
     services.follow(source=source, now=timezone.now())
     check(source)
     assert len(prices()) == 3
-
-
-def test_the_first_page_of_a_long_list_does_not_tell_whether_the_list_has_changed(
-    open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(price_lists, "SHOPIFY_PAGE", 4)
-    shop = open_shop(count=3)
-    check(follow(shop))
-    assert not [headers for _, headers in shop.requests if "If-None-Match" in headers]
 
 
 def test_a_corrected_currency_counts_for_an_unchanged_list(open_shop: OpenShop) -> None:

@@ -79,6 +79,19 @@ def test_a_bottles_page_becomes_an_alert(client: Client, open_shop: OpenShop, sy
     assert (offer.url, offer.image_url.startswith(shop.address)) == (shop.page_of(MONTROSE), True)
 
 
+def test_an_unchanged_page_is_not_sent_again_and_confirms_its_price(client: Client, open_shop: OpenShop) -> None:
+    shop = open_with(open_shop, MONTROSE)
+    watch(client, shop.page_of(MONTROSE))
+    seen_at = Offer.objects.get().seen_at
+    read_again()
+    read_again()
+    assert len(shop.unchanged) == 2
+    assert Offer.objects.get().seen_at > seen_at
+    shop.change(MONTROSE.title, price="149.00")
+    read_again()
+    assert list(prices().values()) == ["149.00"]
+
+
 def test_a_wine_that_we_lack_is_added(client: Client, open_shop: OpenShop) -> None:
     assert "Leave this empty to get an email when it reaches a new low." in client.get("/alerts/add").content.decode()
     shop = open_with(open_shop, BAROLO)

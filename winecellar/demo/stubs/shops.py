@@ -64,7 +64,7 @@ class ShopBottle:
 
 
 class LocalShop(StubServer):
-    """`requests` has the path and the headers of each request."""
+    """`requests` has the path and the headers of each request. `unchanged` has the paths answered with 304."""
 
     def __init__(
         self,
@@ -81,6 +81,7 @@ class LocalShop(StubServer):
         self.script = EmailScript(script)
         self.robots = ""
         self.requests: list[tuple[str, Mapping[str, str]]] = []
+        self.unchanged: list[str] = []
 
     @property
     def host(self) -> str:
@@ -124,6 +125,7 @@ class _ShopHandler(StubHandler):
         status, content, content_type, headers = answer(self.server, url.path, dict(parse_qsl(url.query)))
         etag = f'"{hashlib.sha256(content.encode()).hexdigest()[:16]}"'
         if status == 200 and self.headers.get("If-None-Match") == etag:
+            self.server.unchanged.append(self.path)
             return self.respond(304, "", content_type)
         return self.respond(status, content, content_type, {**headers, "ETag": etag})
 
