@@ -10,10 +10,11 @@ from typing import Any
 import pytest
 from hypothesis import settings as hypothesis_settings
 
-from tests import soak
+from tests import offline, soak
 
 hypothesis_settings.register_profile("tests", max_examples=soak.number(30, 200))
 hypothesis_settings.load_profile("tests")
+offline.refuse_other_hosts()
 gc.disable()  # until all tests are collected: it would take a quarter of that time
 
 # Folders whose tests share a server, a browser or a build. One process runs all of them.
@@ -59,6 +60,14 @@ def pytest_collection_finish() -> None:
 
     keep_what_is_loaded()
     gc.enable()
+
+
+@pytest.fixture(autouse=True)
+def _no_other_host() -> Iterator[None]:
+    """Fails a test that tried to reach another host, even if the code under test handled the error."""
+    yield
+    hosts, offline.refused[:] = list(offline.refused), []
+    assert not hosts, f"The test tried to reach {hosts}. Use a server on this machine."
 
 
 @pytest.fixture(scope="session", autouse=True)
