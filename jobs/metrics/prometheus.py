@@ -53,7 +53,7 @@ def _seconds(time: timedelta) -> float:
 PARTITION: dict[str, tuple[str, Callable[[PartitionMetrics], float]]] = {
     "depth": ("Deliveries that are not acked.", lambda p: p.depth),
     "in_flight": ("Deliveries that are leased to a worker.", lambda p: p.sample.in_flight),
-    "suspect": ("Deliveries whose worker fell silent.", lambda p: p.sample.suspect),
+    "suspect": ("Deliveries whose worker stopped responding.", lambda p: p.sample.suspect),
     "retrying": ("Deliveries that wait for another try.", lambda p: p.sample.retrying),
     "delayed": ("Deliveries that are not to be handled yet.", lambda p: p.sample.delayed),
     "most_receives": ("How often the one that was handed out most was.", lambda p: p.sample.most_receives),

@@ -10,6 +10,11 @@ maintenance  changes subscriptions, replays the log, creates its months, and del
 
 from typing import NamedTuple
 
+# The deliveries of a worker that died are suspects, and are handled one at a time. After one crash, most of them are
+# harmless, so other consumers go on working (SHARED). After two, the worker process does nothing else (ISOLATED), so
+# that further crashes are charged to the right message. The values are the most crashes that each mode allows.
+SHARED, ISOLATED = 1, 32_767
+
 
 class Partition(NamedTuple):
     """A part of a subscription's queue. One worker handles it at a time, so its messages keep their order."""

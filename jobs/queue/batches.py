@@ -30,11 +30,14 @@ SELECT set_config('jobs.partition', pg_try_advisory_xact_lock(%(space)s, %(parti
 """
 LOCK_SPACE = 0x77696E65  # the first half of the lock's key, which keeps it apart from other advisory locks
 
-# The oldest deliveries of the partition (`head`), without those that wait for a retry or a delay, and without later
-# deliveries of the same key (`waiting`). `skip_keys` filled the whole head while waiting.
+# The claim is one statement of four steps: READY, CHOOSE, ACKNOWLEDGE and RESULT.
+#
+# Finds the oldest deliveries of the partition (`head`), without those that wait for a retry or a delay, and without
+# later deliveries of the same key (`waiting`). `skip_keys` filled the whole head while waiting.
 READY = """
 WITH head AS MATERIALIZED (
-    SELECT ctid AS place, id, key, visible_at <= clock_timestamp() AS due, lease_token IS NOT NULL AS suspect
+    SELECT ctid AS place, id, key, visible_at <= clock_timestamp() AS due,
+           CASE WHEN lease_token IS NULL THEN 0 ELSE greatest(receive_count, 1) END AS crashes
     FROM jobs_delivery
     WHERE subscription_id = %(subscription)s AND part = %(part)s AND id >= %(from_id)s AND key <> ALL (%(skip_keys)s)
       AND current_setting('jobs.partition') = 'true'
@@ -43,37 +46,32 @@ WITH head AS MATERIALIZED (
 ),
 waiting AS MATERIALIZED (SELECT key, min(id) AS since FROM head WHERE NOT due AND %(ordered)s GROUP BY key),
 ready AS MATERIALIZED (
-    SELECT place, id, suspect FROM head
+    SELECT place, id, crashes FROM head
     WHERE due AND NOT EXISTS (SELECT FROM waiting WHERE waiting.key = head.key AND waiting.since < head.id)
     ORDER BY id LIMIT %(batch)s
 )"""
-# Deletes the batch and writes the ledger. The first row describes the scan as JSON. The others are the messages, with
-# columns in the order of Message's fields.
+# Chooses the deliveries before the first suspect, or that suspect alone, or nothing if the last batch crashed.
 #
-# `attempt` finds crashes. A sequence keeps its value when a transaction is rolled back, so each batch writes its last
-# delivery id (40 bits) and its worker's number (23 bits) there. If that delivery is still ready, the worker died.
-# The deliveries of a dead worker become suspects. They are taken one at a time (`chosen`), by a worker process that
-# does nothing else meanwhile, so that the next crash is charged to the right message.
-_TAKE = """{ready},
-attempt AS MATERIALIZED (
-    SELECT value FROM pg_sequence_last_value(%(attempts)s::regclass) AS value CROSS JOIN LATERAL (
+# A sequence keeps its value when a transaction is rolled back, so each batch writes its last delivery id (40 bits) and
+# its worker's number (23 bits) there. If that delivery is still ready, the worker died (`crash`).
+CHOOSE = """
+crash AS MATERIALIZED (
+    SELECT attempt FROM pg_sequence_last_value(%(attempts)s::regclass) AS attempt CROSS JOIN LATERAL (
         SELECT id, key FROM jobs_delivery
-        WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = value >> 23
+        WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = attempt >> 23
           AND visible_at <= clock_timestamp() OFFSET 0
     ) last
     WHERE current_setting('jobs.partition') = 'true'
       AND NOT EXISTS (SELECT FROM waiting WHERE waiting.key = last.key AND waiting.since < last.id)
 ),
-first AS MATERIALIZED (
-    SELECT min(id) AS ready, min(id) FILTER (WHERE suspect) AS suspect, (SELECT value FROM attempt) AS crashed
-    FROM ready
-),
+first AS MATERIALIZED (SELECT min(id) AS ready, min(id) FILTER (WHERE crashes > 0) AS suspect FROM ready),
 chosen AS MATERIALIZED (
     SELECT place, id FROM ready, first
-    WHERE crashed IS NULL
-      AND (ready.id < coalesce(first.suspect, ready.id + 1)
-           OR %(isolated)s AND ready.id = first.ready AND ready.id = first.suspect)
-),
+    WHERE NOT EXISTS (SELECT FROM crash)
+      AND (first.suspect IS NULL OR id < first.suspect OR id = first.ready AND crashes <= %(suspect_crashes)s)
+)"""
+# Deletes the chosen deliveries, keeps their earlier failures for the event history, and writes the ledger.
+ACKNOWLEDGE = """
 taken AS (
     DELETE FROM jobs_delivery WHERE ctid = ANY (ARRAY(SELECT place FROM chosen)) AND visible_at <= clock_timestamp()
     RETURNING id, message_id, published_at, event_id, receive_count, first_received_at, failures
@@ -88,7 +86,10 @@ retried AS (
 fresh AS (
     INSERT INTO processed_messages (consumer_name, event_id) SELECT %(consumer)s, event_id FROM taken
     {conflict}
-)
+)"""
+# Records the attempt, and returns a row that describes the scan as JSON. The other rows are the messages, with columns
+# in the order of Message's fields.
+RESULT = """
 SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NULL::int,
        jsonb_build_object(
            'seen', scanned.count,
@@ -97,8 +98,8 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
                                 THEN (SELECT array_agg(DISTINCT key) FROM head) END,
            'xmin', pg_snapshot_xmin(pg_current_snapshot())::text::bigint,
            'xid', CASE WHEN batch.count > 0 THEN pg_current_xact_id()::text::bigint END,
-           'needs_isolation', crashed IS NULL AND batch.count = 0 AND first.ready IS NOT NULL,
-           'crashed', crashed,
+           'suspect_crashes', coalesce((SELECT crashes FROM ready WHERE id = first.ready LIMIT 1), 0),
+           'crashed', (SELECT attempt FROM crash),
            'chosen', batch.count,
            'fresh', {fresh},
            'attempt', CASE WHEN batch.count > 0
@@ -114,11 +115,11 @@ FROM taken CROSS JOIN LATERAL (
 ) m
 ORDER BY id NULLS FIRST
 """
+_TAKE = f"{READY},{CHOOSE},{ACKNOWLEDGE}{RESULT}"
 # Almost always every message is new to the ledger, and a plain INSERT is a quarter faster. If one is not, the statement
 # fails and the second form is used.
-TAKE = _TAKE.format(ready=READY, conflict="", fresh="NULL::text[]")
+TAKE = _TAKE.format(conflict="", fresh="NULL::text[]")
 TAKE_CHECKED = _TAKE.format(
-    ready=READY,
     conflict="ON CONFLICT DO NOTHING RETURNING event_id",
     fresh="(SELECT coalesce(array_agg(event_id), '{}') FROM fresh)",
 )
@@ -129,7 +130,7 @@ SET receive_count = d.receive_count + 1, lease_token = 0,
     first_received_at = coalesce(d.first_received_at, clock_timestamp()),
     failures = coalesce(d.failures, '[]') || jsonb_build_array(jsonb_strip_nulls(jsonb_build_object(
         'at', clock_timestamp(), 'receive', d.receive_count + 1, 'error_class', 'LeaseExpired',
-        'reason', 'its worker fell silent',
+        'reason', 'its worker stopped responding',
         'worker', (SELECT max(owner) FROM jobs_process WHERE number = %(worker_number)s))))
 WHERE d.ctid = ANY (ARRAY(SELECT place FROM ready WHERE id <= %(last)s))
 """  # noqa: S608
@@ -156,8 +157,8 @@ class ScanResult:
 
     `seen` and `first_id` are the number of deliveries and the lowest id. Every transaction below `xmin` had ended.
     `xid` is our own transaction, above all that had started writing by then; None if nothing was taken.
-    `blocked_keys` are the keys of a full scan in which nothing was ready. `needs_isolation`: the next delivery is a
-    suspect, and the worker process must do nothing else while it is handled.
+    `blocked_keys` are the keys of a full scan in which nothing was ready. `suspect_crashes`: those of the first
+    ready delivery, taken or not; 0 if it is no suspect.
     """
 
     seen: int
@@ -165,7 +166,7 @@ class ScanResult:
     blocked_keys: list[str] | None
     xmin: int
     xid: int | None
-    needs_isolation: bool = False
+    suspect_crashes: int = 0
 
 
 NOTHING_SCANNED = ScanResult(0, None, None, 0, None)
@@ -188,7 +189,7 @@ class Batch(HeldDeliveries):
 
 @dataclass(frozen=True)
 class Scan:
-    """The parameters of a scan. `isolated`: this worker process does nothing else meanwhile."""
+    """The parameters of a scan. A suspect is taken only if it has at most `suspect_crashes` crashes."""
 
     partition: Partition
     consumer: str
@@ -196,7 +197,7 @@ class Scan:
     window: int
     from_id: int = 0
     skip_keys: list[str] = field(default_factory=list)
-    isolated: bool = False
+    suspect_crashes: int = 0
     worker_number: int = 0
 
     def parameters(self, batch: int) -> dict[str, Any]:

@@ -31,7 +31,7 @@ claimed AS (
         failures = CASE WHEN d.lease_token IS NULL THEN d.failures ELSE coalesce(d.failures, '[]') || jsonb_build_array(
             jsonb_strip_nulls(jsonb_build_object(
                 'at', d.visible_at, 'receive', d.receive_count, 'error_class', 'LeaseExpired',
-                'reason', 'its worker fell silent',
+                'reason', 'its worker stopped responding',
                 'worker', (SELECT max(owner) FROM jobs_process WHERE number = d.lease_token >> 40)))) END
     FROM token
     WHERE d.ctid = ANY (ARRAY(
@@ -71,9 +71,6 @@ ORDER BY id NULLS FIRST
 
 
 WORKER_SHIFT = 40  # the bits below are enough for thirty years at a thousand leases a second
-# How a suspect may be handled, as the largest number of crashes. After one crash, any message of the batch, or of the
-# other consumers' batches, may be the cause. After two, few suspects are left, and each is handled in isolation.
-SHARED, ISOLATED = 1, 32_767
 SUSPECT_WINDOW = 500  # how many of the oldest deliveries a claim searches for suspects
 
 

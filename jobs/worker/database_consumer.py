@@ -19,7 +19,7 @@ from jobs.lib import tracing
 from jobs.lib.database import connection_is_lost
 from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
-from jobs.queue import Partition, batches, settle
+from jobs.queue import ISOLATED, SHARED, Partition, batches, settle
 from jobs.queue.batches import NOTHING_SCANNED, Batch, Scan, ScanResult
 from jobs.subscriptions import Apply, Route
 from jobs.worker.consumers import (
@@ -37,6 +37,8 @@ log = structlog.get_logger(__name__)
 CRASH_GRACE_SECONDS = 0.05
 # How many batches in a row a consumer takes from one partition while others have work too.
 MAX_BATCHES_IN_A_ROW = 4
+# With one suspect per turn, a partition would wait for hundreds of the others' batches after each crash.
+MAX_SUSPECTS_IN_A_ROW = 100
 
 # A batch costs as much as some dozen messages. In a stream of small batches a consumer pauses between them, so that
 # they grow. A single message, or the first of many, is handled at once. CPU time counts, because on a busy machine or a
@@ -77,10 +79,9 @@ class DatabaseConsumer:
         try:
             self.poller.poll(busy=True)
             with self.isolation.shared(ISOLATION_WAIT_SECONDS) as acquired:
-                needs_isolation = acquired and self._handle_batch(partition, isolated=False)
-            if needs_isolation:
-                with self.isolation.exclusive(ISOLATION_WAIT_SECONDS) as acquired:
-                    self._has_more = not acquired or self._handle_batch(partition, isolated=True) or self._has_more
+                crashes = self._handle_batch(partition) if acquired else 0
+            if crashes:
+                self._handle_suspects(partition, SHARED if crashes <= SHARED else ISOLATED)
         finally:
             self.partitions.release(partition, has_more=self._has_more)
         if (
@@ -91,14 +92,24 @@ class DatabaseConsumer:
             self.partitions.pause(pause)
         return 0.0
 
-    def _handle_batch(self, partition: Partition, *, isolated: bool) -> bool:
-        """Handles the next batch of a partition. Returns whether its next message has to be handled in isolation."""
+    def _handle_suspects(self, partition: Partition, mode: int) -> None:
+        """Handles the suspects at the front of a partition, each in a transaction of its own."""
+        hold = self.isolation.shared if mode == SHARED else self.isolation.exclusive
+        with hold(ISOLATION_WAIT_SECONDS) as acquired:
+            for _ in range(MAX_SUSPECTS_IN_A_ROW if acquired else 0):
+                crashes = self._handle_batch(partition, suspect_crashes=mode)
+                if not 0 < crashes <= mode or self.stopping() or self.isolation.has_exclusive_waiter():
+                    break
+        self._has_more = True
+
+    def _handle_batch(self, partition: Partition, *, suspect_crashes: int = 0) -> int:
+        """Handles the next batch of a partition. If its first message is a suspect, returns that one's crashes."""
         route = self.poller.subscriptions[partition.subscription]
         controls = self.poller.controls(partition.subscription)
         batch = limit_to_rate(partition, controls.batch or route.batch, controls)
         if not batch:
             self._has_more = False  # the next poll finds it
-            return False
+            return 0
 
         def next_scan() -> Scan:
             self._server = self.partitions.server
@@ -109,7 +120,7 @@ class DatabaseConsumer:
                 window=self.partitions.window(partition, max(batch, route.batch)),
                 from_id=self.partitions.low_water_mark(partition),
                 skip_keys=self.partitions.blocked_keys(partition),
-                isolated=isolated,
+                suspect_crashes=suspect_crashes,
                 worker_number=self.poller.worker_number,
             )
 
@@ -126,7 +137,7 @@ class DatabaseConsumer:
 
         self._executor = BatchExecutor(route, next_scan, on_scan, self.stopping, on_attempt=self.activity.start)
         try:
-            return self._executor.run(batch).needs_isolation
+            return self._executor.run(batch).suspect_crashes
         finally:
             self.applied += self._executor.applied
             self._executor = None

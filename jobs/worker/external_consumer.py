@@ -23,7 +23,7 @@ from jobs.lib.database import connection_is_lost
 from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter, Subscription
-from jobs.queue import Partition, leases, rates, settle
+from jobs.queue import ISOLATED, SHARED, Partition, leases, rates, settle
 from jobs.queue.batches import NOTHING_SCANNED
 from jobs.subscriptions import External, Route, hold_slot
 from jobs.worker.circuit_breaker import CircuitBreaker, CircuitState
@@ -69,7 +69,7 @@ class ExternalConsumer:
         self.partitions = poller.partitions
         (self.subscription,) = poller.subscriptions
         self.isolation = isolation
-        self._mode = 0  # leases.SHARED or leases.ISOLATED while we hold the lock, else 0
+        self._mode = 0  # SHARED or ISOLATED while we hold the lock, else 0
         self._suspect_crashes: int | None = None  # of the suspect that waits, if one does
         self.activity = ActivityTimer()
         self.route = route
@@ -150,20 +150,20 @@ class ExternalConsumer:
         return claim, has_more
 
     def _needs_isolation(self) -> bool:
-        return self._suspect_crashes is not None and self._suspect_crashes > leases.SHARED
+        return self._suspect_crashes is not None and self._suspect_crashes > SHARED
 
     def _acquire_isolation(self) -> bool:
         """Returns whether we may claim: beside other consumers, or alone if the next message needs isolation."""
-        if self._mode == leases.ISOLATED:
+        if self._mode == ISOLATED:
             return False
         if self._mode and (self._needs_isolation() or self.isolation.has_exclusive_waiter()):
             return False
         if self._mode:
             return True
         if self._needs_isolation():
-            self._mode = leases.ISOLATED if self.isolation.acquire_exclusive(ISOLATION_WAIT_SECONDS) else 0
+            self._mode = ISOLATED if self.isolation.acquire_exclusive(ISOLATION_WAIT_SECONDS) else 0
         else:
-            self._mode = leases.SHARED if self.isolation.acquire_shared(ISOLATION_WAIT_SECONDS) else 0
+            self._mode = SHARED if self.isolation.acquire_shared(ISOLATION_WAIT_SECONDS) else 0
         return bool(self._mode)
 
     def _release_if_idle(self) -> None:

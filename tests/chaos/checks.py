@@ -325,7 +325,7 @@ def describe_error(kind: str, letter: FinalDeadLetter) -> str:
         return f"failed with {', '.join(sorted(strange))}"
     if silent:
         right = letter.cause == "worker_crash" and letter.receive_count == MAX_RECEIVES and own[-1][1] == "LeaseExpired"
-        return "" if right else f"fell silent and was buried as {letter.cause} after {letter.receive_count}"
+        return "" if right else f"stopped responding and was buried as {letter.cause} after {letter.receive_count}"
     if not natural:
         return f"takes its worker along, and was buried with {letter.error_class}"
     if letter.cause != cause or own[-1][1] not in natural:

@@ -164,7 +164,7 @@ def test_a_mark_that_believes_its_first_look_overtakes_a_late_commit(
         connection.close()
 
     def handle() -> None:
-        ours._handle_batch(partition("strict"), isolated=False)
+        ours._handle_batch(partition("strict"))
 
     late = threading.Thread(target=publish_late)
     late.start()

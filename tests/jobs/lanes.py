@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from jobs.models import Subscription
-from jobs.queue import Partition
+from jobs.queue import ISOLATED, Partition
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.consumers import IsolationLock, Poller
 from jobs.worker.database_consumer import DatabaseConsumer
@@ -33,5 +33,5 @@ def turn(
 ) -> int:
     """One turn at the partition, alone in its process; returns how many were applied."""
     ours = lane(name, handler, partitions, batch=batch)
-    ours._handle_batch(partition(name), isolated=True)
+    ours._handle_batch(partition(name), suspect_crashes=ISOLATED)
     return ours.applied

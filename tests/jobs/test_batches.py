@@ -14,7 +14,7 @@ from jobs.lib import database
 from jobs.messages import dumps
 from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import DeadLetter, Delivery, Subscription
-from jobs.queue import Partition, batches
+from jobs.queue import ISOLATED, SHARED, Partition, batches
 from jobs.queue.batches import Batch, Scan
 from jobs.scheduler import store as processes
 from jobs.subscriptions import load_routes
@@ -22,6 +22,7 @@ from jobs.worker import failures
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, rows
+from tests.jobs.lanes import lane
 from tests.jobs.sessions import Open, elsewhere
 
 SWITCHES = ["hashjoin", "mergejoin", "nestloop", "material", "indexscan", "bitmapscan", "hashagg", "sort", "seqscan"]
@@ -85,7 +86,7 @@ def test_at_most_the_batch_is_taken_whatever_the_planner_does(
 # Of the parameters of TAKE.
 TYPES = {
     "subscription": "bigint", "part": "int", "consumer": "text", "ordered": "boolean", "window": "int",
-    "from_id": "bigint", "skip_keys": "text[]", "isolated": "boolean", "worker_number": "int", "batch": "int",
+    "from_id": "bigint", "skip_keys": "text[]", "suspect_crashes": "int", "worker_number": "int", "batch": "int",
     "attempts": "text",
 }  # fmt: skip
 
@@ -212,9 +213,37 @@ def test_what_a_dead_worker_had_in_hand_is_charged_and_comes_one_by_one(send: An
         assert batches.charge_crash(scan(), found.crashed or 0) == 3
     assert waiting() == [(ids[0], 1), (ids[1], 1), (ids[2], 1), (ids[3], 0)]
     beside = take()
-    assert (beside.messages, beside.scan.needs_isolation) == ([], True), "only who is alone may have it"
-    assert [events(take(isolated=True)) for _ in range(3)] == [[one] for one in ids[:3]]
+    assert (beside.messages, beside.scan.suspect_crashes) == ([], 1), "a suspect is taken only on request"
+    assert [events(take(suspect_crashes=ISOLATED)) for _ in range(3)] == [[one] for one in ids[:3]]
     assert events(take()) == ids[3:]
+
+
+def test_a_crashed_batch_is_handled_in_one_turn_while_another_consumer_is_busy(send: Any, one_partition: None) -> None:
+    """The other one may download a shop's price list for minutes."""
+    ids = send(*"abcdefgh")
+    die(6)
+    consumer = lane("strict")
+    consumer.partitions.mark_ready([partition()])
+    with consumer.isolation.shared(0):
+        consumer.run_once()
+    assert effects() == ids
+
+
+def test_after_its_second_crash_a_message_waits_until_no_other_consumer_is_busy(
+    send: Any, one_partition: None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("jobs.worker.database_consumer.ISOLATION_WAIT_SECONDS", 0)
+    ids = send("a", "b")
+    consumer = lane("strict")
+    die()
+    consumer._handle_batch(partition())  # charges the crash
+    assert events(die(suspect_crashes=SHARED)) == ids[:1]
+    consumer.partitions.mark_ready([partition()])
+    with consumer.isolation.shared(0):
+        consumer.run_once()
+    assert waiting() == [(ids[0], 2), (ids[1], 1)]
+    consumer.run_once()
+    assert effects() == ids
 
 
 def test_who_has_failed_and_says_so_is_not_taken_for_dead(send: Any, one_partition: None) -> None:
@@ -254,14 +283,16 @@ def test_a_message_that_kills_five_workers_is_dead_lettered_and_its_mates_are_ap
     number = processes.register_process("worker", "host:1")
     die(worker_number=number)  # all three are in hand
     for _ in range(4):
-        while killer in dict(waiting()) and events(found := die(isolated=True, worker_number=number)) != [killer]:
+        while killer in dict(waiting()) and events(found := die(suspect_crashes=ISOLATED, worker_number=number)) != [
+            killer
+        ]:
             if found.crashed:
                 with transaction.atomic():
                     batches.lock(partition())
                     batches.charge_crash(scan(), found.crashed)
             elif found.messages:
                 batches.clear_attempt(partition())
-                take(isolated=True)
+                take(suspect_crashes=ISOLATED)
     drain(["strict"])
     assert killer not in effects()
     letter = DeadLetter.objects.get()

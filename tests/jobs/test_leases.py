@@ -7,7 +7,7 @@ import pytest
 from django.db import connection, transaction
 
 from jobs.models import Subscription
-from jobs.queue import Partition, leases, settle
+from jobs.queue import ISOLATED, Partition, leases, settle
 from jobs.scheduler import store as processes
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
@@ -68,9 +68,9 @@ def test_what_a_silent_worker_held_comes_one_by_one_and_after_the_second_time_on
     (new,) = send("d", type_="do_outside")
     beside = claim()
     assert (events(beside), beside.suspect_crashes) == ([new], 1), "what nobody has held yet goes on meanwhile"
-    assert [events(claim(1, suspect_crashes=leases.ISOLATED)) for _ in range(3)] == [[one] for one in ids]
+    assert [events(claim(1, suspect_crashes=ISOLATED)) for _ in range(3)] == [[one] for one in ids]
     make_visible()
-    assert claim().suspect_crashes == 1, "the new one's worker fell silent too"
+    assert claim().suspect_crashes == 1, "the new one's worker stopped responding too"
 
 
 def test_a_lease_that_ran_out_says_whose_it_was_while_that_is_known(send: Any) -> None:
@@ -78,7 +78,7 @@ def test_a_lease_that_ran_out_says_whose_it_was_while_that_is_known(send: Any) -
     known, gone = processes.register_process("worker", "host:1"), processes.register_process("worker", "host:2")
     processes.unregister_process("worker", "host:2")
     for number, holder in enumerate((known, gone, 0, known)):
-        claim(suspect_crashes=leases.ISOLATED if number else 0, worker_number=holder)
+        claim(suspect_crashes=ISOLATED if number else 0, worker_number=holder)
         ((failures,),) = rows("SELECT failures FROM jobs_delivery")
         make_visible()
     assert [failure.get("worker") for failure in json.loads(failures)] == ["host:1", None, None]
@@ -89,7 +89,7 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
     send("a", type_="do_outside")
     zombie = claim()
     make_visible()
-    claim(suspect_crashes=leases.ISOLATED)
+    claim(suspect_crashes=ISOLATED)
     before = rows("SELECT * FROM jobs_delivery")
     (message,) = zombie.messages
     match way:
@@ -111,8 +111,8 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
 
 def test_a_sixth_receive_is_a_dead_letter_and_never_an_effect(send: Any) -> None:
     send("a", type_="do_outside")
-    for number in range(5):  # five workers that took it and fell silent
-        claim(suspect_crashes=leases.ISOLATED if number else 0)
+    for number in range(5):  # five workers that took it and stopped responding
+        claim(suspect_crashes=ISOLATED if number else 0)
         make_visible()
     drain(["outside"])
     assert effects() == []

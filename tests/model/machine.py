@@ -20,7 +20,7 @@ from jobs.errors import PermanentError, TransientError
 from jobs.messages import Message, NewMessage
 from jobs.models import Subscription
 from jobs.outbox import publish
-from jobs.queue import Partition, batches, maintenance
+from jobs.queue import ISOLATED, Partition, batches, maintenance
 from jobs.queue.batches import Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
@@ -186,7 +186,7 @@ class QueueMachine(RuleBasedStateMachine):
         fates = {d.event: data.draw(FATES, label=d.event) for d in self.reference.next(consumer, batch)}
         ours = lane(consumer, handler(consumer, fates), self.frontiers[pick], batch=1_000)
         ours.poller._controls = {partition.subscription: Subscription(batch=batch)}
-        ours._handle_batch(partition, isolated=True)
+        ours._handle_batch(partition, suspect_crashes=ISOLATED)
         self.reference.turn(consumer, batch, fates)
         COUNTS["deaths charged"] += self.reference.charged
         self.reference.charged = 0
@@ -208,7 +208,7 @@ class QueueMachine(RuleBasedStateMachine):
             consumer,
             consumer in self.reference.ordered,
             1_000,
-            isolated=True,
+            suspect_crashes=ISOLATED,
         )
         with transaction.atomic():
             try:

@@ -217,13 +217,13 @@ MUTATIONS = [
         "suspects taken together",
         "I7",
         taking.what_a_dead_worker_had_in_hand_comes_one_by_one,
-        edit_sql(batches, "min(id) FILTER (WHERE suspect) AS suspect", "NULL::bigint AS suspect", *TAKES),
+        edit_sql(batches, "min(id) FILTER (WHERE crashes > 0) AS suspect", "NULL::bigint AS suspect", *TAKES),
     ),
     Mutation(
         "suspect taken beside other lanes",
         "I7",
         taking.a_suspect_waits_for_a_lane_that_is_alone,
-        edit_sql(batches, "OR %(isolated)s AND", "OR %(isolated)s IS NOT NULL AND", *TAKES),
+        edit_sql(batches, "AND crashes <= %(suspect_crashes)s", "AND %(suspect_crashes)s > 0", *TAKES),
     ),
     # One transaction
     Mutation(
@@ -312,7 +312,7 @@ MUTATIONS = [
         edit_sql(leases, "WHEN 0 THEN lease_token IS NULL", "WHEN 0 THEN TRUE", "CLAIM"),
     ),
     Mutation(
-        "who fell silent twice claimed in company",
+        "who stopped responding twice claimed in company",
         "I7",
         leasing.who_fell_silent_twice_waits_for_a_lane_that_is_alone,
         edit_sql(leases, "AND receive_count <= %(suspect_crashes)s", "AND %(suspect_crashes)s > 0", "CLAIM"),

@@ -10,7 +10,7 @@ from django.db import OperationalError, connection, transaction
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter
 from jobs.outbox import publish
-from jobs.queue import batches
+from jobs.queue import ISOLATED, SHARED, batches
 from jobs.queue.batches import Batch, Scan
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs.conftest import effects, make_visible, rows
@@ -33,8 +33,8 @@ from tests.model.stage import (
 )
 
 
-def _take(name: str, *, isolated: bool = True, batch: int = 20) -> Batch:
-    return batches.take(Scan(partition(name), name, True, 100, isolated=isolated), batch)
+def _take(name: str, *, batch: int = 20) -> Batch:
+    return batches.take(Scan(partition(name), name, True, 100, suspect_crashes=ISOLATED), batch)
 
 
 def nobody_waits_for_anothers_partition() -> None:
@@ -78,9 +78,7 @@ def a_message_that_kills_its_workers_is_dead_lettered() -> None:
     (event,) = send("a")
     for _ in range(settings.MAX_RECEIVES):
         check_promise([m.event_id for m in die("loose").messages] == [event], "I7: it is not handed out five times")
-        lane("loose")._handle_batch(
-            partition("loose"), isolated=False
-        )  # charges the death, and leaves the message to an isolated consumer
+        lane("loose")._handle_batch(partition("loose"))  # charges the crash
     turn("loose")
     check_promise(effects() == [], "I7: it runs at its sixth receive")
     check_promise(
@@ -101,7 +99,7 @@ def who_has_failed_is_not_taken_for_dead() -> None:
 def what_a_dead_worker_had_in_hand_comes_one_by_one() -> None:
     send("a", "b", "c")
     die("loose")
-    lane("loose")._handle_batch(partition("loose"), isolated=False)
+    lane("loose")._handle_batch(partition("loose"))
     with transaction.atomic():
         taken = _take("loose")
         transaction.set_rollback(True)
@@ -110,10 +108,12 @@ def what_a_dead_worker_had_in_hand_comes_one_by_one() -> None:
 
 def a_suspect_waits_for_a_lane_that_is_alone() -> None:
     send("a")
-    die("loose")
-    wants = lane("loose")._handle_batch(partition("loose"), isolated=False)
+    for _ in range(2):
+        die("loose")
+        lane("loose")._handle_batch(partition("loose"))  # charges the crash
+    crashes = lane("loose")._handle_batch(partition("loose"), suspect_crashes=SHARED)
     check_promise(effects() == [], "I7: what another lane has in hand is charged for a killer time after time")
-    check_promise(wants, "I8: nobody learns that something waits for a lane to be alone")
+    check_promise(crashes == 2, "I8: nobody learns that something waits for a lane to be alone")
     turn("loose")
     check_promise(len(effects()) == 1, "I8: it never goes")
 

@@ -11,7 +11,7 @@ from django.db import OperationalError, connection, transaction
 from django.test import override_settings
 
 from jobs.models import DeadLetter
-from jobs.queue import leases, settle
+from jobs.queue import ISOLATED, SHARED, leases, settle
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.sessions import Open, elsewhere
@@ -33,7 +33,7 @@ def a_claim_does_not_wait_for_who_settles() -> None:
         try:
             with transaction.atomic(), connection.cursor() as cursor:
                 cursor.execute("SET LOCAL lock_timeout = '250ms'")
-                taken = claim(suspect_crashes=leases.ISOLATED).messages
+                taken = claim(suspect_crashes=ISOLATED).messages
         except OperationalError as error:
             raise AssertionError("I8: a claim waits for another worker") from error
         finally:
@@ -63,7 +63,7 @@ def five_silent_workers_use_up_a_message() -> None:
     (event,) = _send("a")
     for number in range(settings.MAX_RECEIVES):
         make_visible()
-        held = claim(suspect_crashes=leases.ISOLATED if number else 0)
+        held = claim(suspect_crashes=ISOLATED if number else 0)
         check_promise(len(held.messages) == 1, "the scenario itself: it is handed out five times")
     make_visible()
     drain(["outside"])
@@ -79,15 +79,15 @@ def what_a_silent_worker_held_comes_back_one_by_one() -> None:
     claim()
     make_visible()
     check_promise(not claim().messages, "I7: a killer's batch-mates are charged for it: suspects come together")
-    check_promise(len(claim(batch=1, suspect_crashes=leases.ISOLATED).messages) == 1, "I8: a suspect never comes")
+    check_promise(len(claim(batch=1, suspect_crashes=ISOLATED).messages) == 1, "I8: a suspect never comes")
 
 
 def who_fell_silent_twice_waits_for_a_lane_that_is_alone() -> None:
     _send("a")
-    for suspects in (0, leases.SHARED):
+    for suspects in (0, SHARED):
         check_promise(len(claim(suspect_crashes=suspects).messages) == 1, "the scenario itself: handed out twice")
         make_visible()
-    beside = claim(suspect_crashes=leases.SHARED)
+    beside = claim(suspect_crashes=SHARED)
     check_promise(not beside.messages, "I7: what another lane has in hand is charged for a killer time after time")
     check_promise(beside.suspect_crashes == 2, "I8: nobody learns that something waits for a lane to be alone")
 
@@ -95,9 +95,7 @@ def who_fell_silent_twice_waits_for_a_lane_that_is_alone() -> None:
 def a_worker_whose_clock_is_wrong_takes_no_live_lease() -> None:
     _send("a")
     claim()
-    check_promise(
-        not claim(suspect_crashes=leases.ISOLATED).messages, "I6: a live lease is taken, by a clock that is ahead"
-    )
+    check_promise(not claim(suspect_crashes=ISOLATED).messages, "I6: a live lease is taken, by a clock that is ahead")
 
 
 def a_lease_taken_late_in_a_long_transaction_is_a_whole_one() -> None:

@@ -13,7 +13,7 @@ from jobs.errors import PermanentError, TransientError
 from jobs.messages import Message, NewMessage
 from jobs.models import Subscription
 from jobs.outbox import publish
-from jobs.queue import batches, leases
+from jobs.queue import ISOLATED, batches, leases
 from jobs.queue.batches import Batch, Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
@@ -50,7 +50,9 @@ def send(*keys: str, type_: str = "do_loosely") -> list[str]:
 def die(name: str, *, batch: int = 20) -> Batch:
     """Kills a worker with its batch."""
     with transaction.atomic():
-        taken = batches.take(Scan(partition(name), name, load_routes()[name].ordered, 100, isolated=True), batch)
+        taken = batches.take(
+            Scan(partition(name), name, load_routes()[name].ordered, 100, suspect_crashes=ISOLATED), batch
+        )
         transaction.set_rollback(True)
     return taken
 
@@ -100,7 +102,7 @@ def take_over() -> tuple[leases.Claim, leases.Claim]:
     """Returns two claims of the same deliveries: an expired one and the one that replaced it."""
     sleeper = claim(batch=1)
     make_visible()
-    return sleeper, claim(suspect_crashes=leases.ISOLATED)
+    return sleeper, claim(suspect_crashes=ISOLATED)
 
 
 def delivery(event: str, name: str = "loose") -> tuple[Any, ...] | None:
@@ -136,11 +138,11 @@ def a_turn_stalled_after_its_snapshot(name: str) -> Iterator[Callable[[], int]]:
 
     It uses the current statement of batches.py, with a planted bug or not, and adds a wait in the middle.
     """
-    gate = f"    FROM ready, (SELECT pg_advisory_xact_lock_shared({GATE})) gate\n"
+    gate = f"AS suspect FROM ready, (SELECT pg_advisory_xact_lock_shared({GATE})) gate"
     plain = batches.TAKE
     with elsewhere() as other, connection.cursor() as cursor:
         cursor.execute("SELECT pg_advisory_lock(%s)", [GATE])
-        batches.TAKE = replace_text(plain, "    FROM ready\n", gate)
+        batches.TAKE = replace_text(plain, "AS suspect FROM ready", gate)
         stalled = other.start(lambda: turn(name))
         try:
             wait_until(_somebody_waits_at_the_gate, "the turn to take its snapshot")

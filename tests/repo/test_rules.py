@@ -59,7 +59,7 @@ def test_only_one_module_speaks_sql_to_the_schedules_tables() -> None:
     in_queue = {"jobs/queue/batches.py", "jobs/queue/leases.py"}
     assert {module for module, tables in said.items() if tables} == {"jobs/scheduler/store.py", *in_queue}
     for name in in_queue:
-        assert said[name] == {"process"}, "one statement: who it was that died or fell silent"
+        assert said[name] == {"process"}, "one statement: who it was that died or stopped responding"
         assert not re.search(r"(INTO|UPDATE)\s+jobs_process", (ROOT / name).read_text()), "it is read there"
 
 

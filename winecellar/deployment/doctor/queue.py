@@ -72,7 +72,9 @@ def check_processes() -> Iterator[Finding]:
         beat = beats.get(kind)
         if beat is None or now - beat > settings.PROCESS_SILENT_AFTER:
             said = (
-                f"No {name} is running" if beat is None else f"The last {name} fell silent at {beat:%Y-%m-%d %H:%M} UTC"
+                f"No {name} is running"
+                if beat is None
+                else f"The last {name} stopped responding at {beat:%Y-%m-%d %H:%M} UTC"
             )
             yield fail("processes", f"{said}. {effect}.", f"Start manage.py {command} (systemd unit in deploy/).")
         else:
