@@ -31,12 +31,12 @@ NAMES = {
     "no_vacuum": "autovacuum off (F18)",
     "kill_scheduler": "scheduler killed (F22, F23)",
     "kill_web": "web server killed",
-    "kill_watchman": "watchman killed",
-    "provider": "mail provider misbehaves (F25)",
+    "kill_watchman": "monitor killed",
+    "provider": "email provider misbehaves (F25)",
     "redrive": "dead letters redriven, by two clicks at once (F30)",
     "rude_client": "client aborts or drips (F34)",
     "few_files": "a worker without free file descriptors (F35)",
-    "erase_account": "account erased while its mails are under way (F36)",
+    "erase_account": "account deleted while its emails are being sent (F36)",
     "payments": "payment provider misbehaves (F26)",
     "freeze_payments": "payment provider frozen (F26)",
     "repeat_reports": "payment reports again, twice each, in any order (F26)",
@@ -52,8 +52,8 @@ def rows(result: Result) -> list[tuple[str, str]]:
         ("of them acknowledged", f"{c['acknowledged']:,}"),
         ("deliveries applied", f"{c['deliveries applied']:,}"),
         ("dead letters", f"{c['dead letters']:,}"),
-        ("letters redriven", f"{c['redriven']:,}"),
-        ("mails taken", f"{c['mails']:,}"),
+        ("dead letters redriven", f"{c['redriven']:,}"),
+        ("emails accepted", f"{c['mails']:,}"),
         (
             "purchases, and how they ended",
             f"{c['purchases']:,}: "
@@ -64,9 +64,9 @@ def rows(result: Result) -> list[tuple[str, str]]:
             "money moved",
             f"{c['money charge']:,} charges, {c['money refund']:,} refunds, {c['money returned']:,} of them came back",
         ),
-        ("answers that said nothing", f"{sum(n for name, n in c.items() if name.endswith(' unknown')):,}"),
+        ("requests with an unknown outcome", f"{sum(n for name, n in c.items() if name.endswith(' unknown')):,}"),
         (
-            "poisonous messages",
+            "poison messages",
             f"{sum(result.poison.values()):,}: " + ", ".join(f"{n} {k}" for k, n in sorted(result.poison.items())),
         ),
         (
@@ -74,7 +74,7 @@ def rows(result: Result) -> list[tuple[str, str]]:
             f"{result.before:,.0f} and {result.after:,.0f}: {result.ratio:.0%} (asked: {TARGET_RATIO:.0%})",
         ),
         (
-            "orphans of a killed worker ran again after",
+            "a killed worker's message ran again after",
             ", ".join(f"{each:.1f} s" for each in result.orphans) + f" (asked: {o.lease + ORPHAN_PATIENCE:g} s)",
         ),
     ]

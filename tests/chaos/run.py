@@ -41,7 +41,7 @@ SELECT (SELECT count(*) FROM chaos_effect WHERE id > %s) + (SELECT count(*) FROM
 """
 WAITING = "SELECT count(*) FROM jobs_delivery"
 # Some hundred deliveries always wait up to a second for a larger batch. These wait for longer.
-LATE = "SELECT count(*) FROM jobs_delivery WHERE visible_at < clock_timestamp() - interval '3 seconds'"
+LATE = "SELECT count(*) FROM (SELECT FROM jobs_delivery WHERE visible_at < now() - interval '3 seconds' LIMIT %s) late"
 POISON_WAITING = "SELECT count(*) FROM jobs_delivery WHERE key LIKE '%poison-%'"
 WORKING = "SELECT count(*) FROM processed_messages WHERE consumer_name IN ('chaos-strict', 'price-history')"
 REDRIVES_RUNNING = "SELECT count(*) FROM jobs_redrive WHERE ended_at IS NULL"
@@ -200,8 +200,9 @@ class Run:
             self.result.broken += [client.broken for client in (*load.clients, poisoner) if client.broken]
 
     def _is_calm(self, site: Site) -> bool:
-        ((late,),), ((poison,),) = site.execute(LATE), site.execute(POISON_WAITING)
-        return bool(late < 2 * self.options.rate and not poison)
+        """Counts no further than it must, so that it does not slow down the workers that it waits for."""
+        too_many = int(2 * self.options.rate)
+        return site.execute(LATE, too_many)[0][0] < too_many and not site.execute(POISON_WAITING)[0][0]
 
     def _rate(self, site: Site, what: str) -> float:
         """Measures the effects per second."""
