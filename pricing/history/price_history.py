@@ -35,19 +35,22 @@ AVAILABILITY_TYPES = frozenset({OFFER_WITHDRAWN, OFFER_RETURNED})
 # The bodies are one JSON parameter, so that Python need not parse them. The WHERE clauses repeat the rules of
 # PriceChanged.parse and AvailabilityChanged.parse; columns are jsonb where the JSON type matters.
 PRICE_COLUMNS = "wine_id, merchant_id, price_usd, observed_at, event_id, late"
-PRICES_FROM_BODIES = """
+PRICE_BODIES = """
+SELECT body.* FROM jsonb_to_recordset(%(bodies)s::jsonb) AS body (
+    event_id jsonb, type text, wine_id jsonb, merchant_id text, new_price_usd jsonb, currency text, occurred_at text)
+"""
+PRICES = """
 SELECT wine_id #>> '{}', left(coalesce(merchant_id, ''), %(longest_id)s), new_price_usd::numeric,
        occurred_at::timestamptz, event_id #>> '{}', coalesce(type = %(late)s, false)
-FROM jsonb_to_recordset(%(bodies)s::jsonb) AS body (
-    event_id jsonb, type text, wine_id jsonb, merchant_id text, new_price_usd jsonb, currency text, occurred_at text)
+FROM body
 WHERE jsonb_typeof(event_id) = 'string' AND event_id #>> '{}' <> ''
   AND jsonb_typeof(wine_id) = 'string' AND length(wine_id #>> '{}') BETWEEN 1 AND %(longest_id)s
   AND CASE WHEN jsonb_typeof(new_price_usd) = 'number'
            THEN new_price_usd::numeric > 0 AND new_price_usd::numeric <= %(largest)s
                 AND round(new_price_usd::numeric, 2) = new_price_usd::numeric END
   AND currency = %(currency)s
-  AND occurred_at ~ %(time)s
 """
+PRICES_FROM_BODIES = f"WITH body AS ({PRICE_BODIES}) {PRICES} AND occurred_at ~ %(time)s"
 # A returned offer has a price, a withdrawn one has none.
 AVAILABILITY_COLUMNS = "wine_id, merchant_id, price_usd, observed_at, event_id"
 AVAILABILITY_FROM_BODIES = """
@@ -65,7 +68,12 @@ WHERE type IN (%(withdrawn)s, %(returned)s)
   AND currency = %(currency)s
   AND occurred_at ~ %(time)s
 """
-APPEND_PRICES = f"INSERT INTO pricing_pricehistory ({PRICE_COLUMNS}) {PRICES_FROM_BODIES}"
+# Postgres is slow to start a regular expression, so one checks all times of the batch.
+APPEND_PRICES = f"""
+WITH body AS ({PRICE_BODIES})
+INSERT INTO pricing_pricehistory ({PRICE_COLUMNS}) {PRICES}
+  AND (SELECT string_agg(concat(occurred_at, ' '), '') ~ %(times)s FROM body)
+"""  # noqa: S608  (constants)
 APPEND_AVAILABILITY = f"INSERT INTO pricing_availability ({AVAILABILITY_COLUMNS}) {AVAILABILITY_FROM_BODIES}"
 RULES: dict[str, Any] = {
     "late": LATE_PRICE_OBSERVED,
@@ -75,6 +83,7 @@ RULES: dict[str, Any] = {
     "largest": LARGEST_PRICE,
     "currency": PRICE_CURRENCY,
     "time": TIME_PATTERN,
+    "times": f"^({TIME_PATTERN.strip('^$')} )*$",
 }
 
 
@@ -113,6 +122,14 @@ def _append(messages: Sequence[Message], statement: str, parse: Callable[[Messag
 # --- Rebuilding ------------------------------------------------------------------------------------------------
 
 
+# Row by row, as one JSON array holds at most 256 MB.
+LOGGED_BODIES = """
+(SELECT body AS content FROM applied
+ WHERE NOT EXISTS (SELECT FROM pricing_removedprice WHERE event_id = applied.event_id) {condition} ORDER BY id) logged,
+jsonb_to_record(content)
+"""
+
+
 @dataclass(frozen=True)
 class Projection:
     """A table, its columns, and the SELECT that derives its rows from message bodies."""
@@ -123,13 +140,13 @@ class Projection:
 
     def select(self, condition: str = "") -> str:
         """Derives the rows from the temporary table `applied` instead of a parameter."""
-        bodies = f"(SELECT jsonb_agg(body ORDER BY id) FROM applied {condition})"  # noqa: S608  (constants)
-        return self.from_bodies.replace("%(bodies)s::jsonb", bodies)
+        return self.from_bodies.replace(
+            "jsonb_to_recordset(%(bodies)s::jsonb)", LOGGED_BODIES.format(condition=condition)
+        )
 
 
-NOT_REMOVED = "AND NOT EXISTS (SELECT FROM pricing_removedprice WHERE event_id = body.event_id #>> '{}')"
 PROJECTIONS = (
-    Projection("pricing_pricehistory", PRICE_COLUMNS, f"{PRICES_FROM_BODIES} {NOT_REMOVED}"),
+    Projection("pricing_pricehistory", PRICE_COLUMNS, PRICES_FROM_BODIES),
     Projection("pricing_availability", AVAILABILITY_COLUMNS, AVAILABILITY_FROM_BODIES),
 )
 DELETE = """
@@ -199,7 +216,7 @@ def rebuild(*, progress: Callable[[int, int], None]) -> None:
                 for each in PROJECTIONS:
                     cursor.execute(DELETE.format(table=each.table), {"keys": batch})
                     insert = f"INSERT INTO {each.table} ({each.columns}) "
-                    cursor.execute(insert + each.select("WHERE key = ANY(%(keys)s)"), {"keys": batch, **RULES})
+                    cursor.execute(insert + each.select("AND key = ANY(%(keys)s)"), {"keys": batch, **RULES})
             progress(start + len(batch), len(wine_ids))
 
 
