@@ -29,10 +29,10 @@ other machines.
 
 Ours is `manage.py run_worker` as it ships: {lanes} connections per process; order by key, receive count and ledger on.
 The deliveries of a batch are deleted, entered in the ledger and handled in one transaction. Each peer has the fastest
-of its documented settings; they stand at the top of its script in `tests/benchmarks/peers/`.
+of its documented settings; they are at the top of its script in `tests/benchmarks/peers/`.
 {reference}, the fastest, keeps no ledger and no order.
 """
-SMALL = ". **A small run**: the bars are set for 20,000, 200,000 and 1,000,000 jobs"
+SMALL = ". **A small run**: the targets are set for 20,000, 200,000 and 1,000,000 jobs"
 
 
 def write(bench: Bench, path: Path, *, shared: bool) -> None:
@@ -96,7 +96,7 @@ def _said(program: Path) -> str:
 
 
 def _bars(bench: Bench, readings: Readings) -> str:
-    return "\n## The bars\n\n" + table(["what", "asked", "found", ""], [_bar(bar, readings) for bar in bars(bench)])
+    return "\n## Targets\n\n" + table(["what", "target", "result", ""], [_bar(bar, readings) for bar in bars(bench)])
 
 
 def _bar(bar: Bar, readings: Readings) -> list[str]:

@@ -137,16 +137,17 @@ def _requests(task: Task) -> Iterator[bytes]:
     """Repeats the wines in order, each time at another price, so that each price is a change."""
     headers = f"Authorization: Bearer {task.key}\r\n" if task.key else ""
     run = os.urandom(6).hex()
+    cents = int(run, 16) % 100  # or a run would begin with the prices that the last one left
     for first in count(step=task.together):
-        prices = [_price(task.wines, number) for number in range(first, first + task.together)]
+        prices = [_price(task.wines, number, cents) for number in range(first, first + task.together)]
         body = prices[0] if task.together == 1 else f'{{"observations": [{", ".join(prices)}]}}'
         named = f"{headers}Idempotency-Key: {run}-{first}\r\n" if task.idempotent else headers
         yield (HEAD.format(path=task.path, headers=named, length=len(body)) + body).encode()
 
 
-def _price(wines: Sequence[str], number: int) -> str:
+def _price(wines: Sequence[str], number: int, cents: int) -> str:
     turn, place = divmod(number, len(wines))
     return (
-        f'{{"wine_id": "{wines[place]}", "price": "{100 + turn % 2 * 50}.{number % 100:02d}",'
+        f'{{"wine_id": "{wines[place]}", "price": "{100 + turn % 2 * 50}.{(number + cents) % 100:02d}",'
         f' "currency": "USD", "occurred_at": "{datetime.now(UTC).isoformat()}"}}'
     )

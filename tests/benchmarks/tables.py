@@ -18,8 +18,8 @@ EFFECT = """
 ## With the price history written
 
 {count} events, one process. Plain SQL leases 500 and commits, then deletes, writes the ledger and the history, and
-commits; it knows no order, no suspects and no retry. Compared with a no-op, the server spends more than twice the time
-on a message: on the row of history and its index entries.
+commits; it knows no order, no suspects and no retry. Compared with a no-op, the server also spends time on
+the row of history and its index entries.
 """
 BACKLOG = """
 ## A deep backlog
@@ -34,7 +34,8 @@ A REPEATABLE READ transaction is opened before the first job and kept open throu
 LATENCY = """
 ## Waking an idle worker
 
-From the add's commit to the handler's start, {count} jobs at 50 a second, milliseconds.
+From the add's commit to the handler's start, {count} jobs at 50 a second, milliseconds. See also [where the time
+goes](speed.md#where-the-time-goes).
 """
 PUBLISH = """
 ## Publishing
