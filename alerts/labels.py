@@ -9,7 +9,7 @@ from django.conf import settings
 from django.utils import timezone
 from django.utils.dateformat import format as date_format
 
-from alerts.models import Alert, ChannelDelivery, Digest, Notification
+from alerts.models import Alert, ChannelDelivery, Digest, MailWish, Notification
 from alerts.rules import format_days
 from pricing.amounts import format_money
 
@@ -24,6 +24,17 @@ NOT_LISTED, UNCONFIRMED, CHECKING = "No longer listed", "Confirm your email", "C
 SNOOZED = "Snoozed"  # begins each status of a snoozed alert
 INACTIVE = (DELETED, EXPIRED, PAUSED_STATUS, NOT_LISTED, SNOOZED)
 ACTIVE, AT_YOUR_PRICE, NEW_LOW, IN_STOCK = "Active", "At your price", "New low", "In stock"
+
+# When the emails of an active alert arrive.
+PROMISE = "Alert active. We check prices continuously; alerts arrive within {minutes} minutes of a price change."
+PROMISE_FOR_SOME_SHOPS = f"{PROMISE} Some shops are checked only once a day."
+PROMISE_FOR_FOLLOWED_SHOPS = "Alert active. We check prices at least once a day and email you right after the check."
+PROMISES_OF_SUMMARIES: dict[str, str] = {
+    MailWish.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if the price was right the day before.",
+    MailWish.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if the price was right the week before.",
+}
+NO_EMAILS = "Alert active. You’ve turned off alert emails, so look in your inbox here."
+NO_EMAIL_SERVER = "Alert active, but this site can’t send emails yet. You’ll see price drops in your inbox here."
 
 EMAIL_STATES = {
     "queued": "Sending email",

@@ -8,7 +8,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 
-from django.db.models import F, Func, Q, QuerySet, TextField
+from django.conf import settings
+from django.contrib.auth import get_user_model
+from django.db.models import Exists, F, Func, OuterRef, Q, QuerySet, TextField
 from django.db.models.expressions import OrderBy
 from django.db.models.functions import Coalesce, Collate
 
@@ -16,6 +18,7 @@ from alerts import labels, sparklines
 from alerts.models import Alert, Decision, Notification
 from alerts.money import PriceConverter
 from alerts.sparklines import Sparkline
+from pricing.models import Offer, PriceSource
 from pricing.selectors import CurrentOffer, best_offer, cheapest_offers
 
 PAGE_SIZE = 24
@@ -250,3 +253,33 @@ def _is_after(last: Alert | None, sort: str) -> Q:
             return Q(last_notified_at__isnull=True) & is_older
         return Q(last_notified_at__isnull=True) | Q(last_notified_at__lt=at) | Q(last_notified_at=at) & is_older
     return is_older
+
+
+def describe_promise(*, user_id: int, alert_id: int | None = None) -> str:
+    """Says when the emails of an alert arrive, or those of all alerts of a person: 1 query.
+
+    Merchants send each change at once, but we read followed shops only once a day.
+    """
+    if not settings.EMAIL_URL:
+        return labels.NO_EMAIL_SERVER
+    alerts = Alert.live.filter(pk=alert_id) if alert_id else Alert.live.filter(user_id=user_id)
+    of_shop = Q(merchant=None) | Q(merchant=OuterRef("merchant"))
+    offers = Offer.objects.filter(Exists(alerts.filter(of_shop, wine=OuterRef("wine"))))
+    sources = PriceSource.objects.filter(followed_at__isnull=False, stopped_at=None, merchant__isnull=False)
+    is_followed = Exists(sources.filter(merchant=OuterRef("merchant")))
+    person = get_user_model().objects.filter(pk=user_id)
+    off_at, frequency, has_pushed, has_followed, follows_shops = person.values_list(
+        "mail_wish__alerts_off_at",
+        "mail_wish__frequency",
+        Exists(offers.exclude(is_followed)),
+        Exists(offers.filter(is_followed)),
+        Exists(sources),
+    ).first() or (None, None, False, False, False)  # The account may have been deleted just now.
+    if off_at:
+        return labels.NO_EMAILS
+    if frequency in labels.PROMISES_OF_SUMMARIES:
+        return labels.PROMISES_OF_SUMMARIES[frequency]
+    if follows_shops and not has_pushed:
+        return labels.PROMISE_FOR_FOLLOWED_SHOPS
+    promise = labels.PROMISE_FOR_SOME_SHOPS if has_followed else labels.PROMISE
+    return promise.format(minutes=int(settings.ALERT_PROMISE.total_seconds() // 60))

@@ -432,7 +432,6 @@ TEMPLATES = [
                 "django.template.context_processors.request",
                 "django.contrib.auth.context_processors.auth",
                 "django.contrib.messages.context_processors.messages",
-                "winecellar.web.context_processors.site",
                 "alerts.views.inbox.unread_count",
             ],
             "builtins": ["winecellar.templatetags.cellar", "pricing.templatetags.pictures"],
@@ -507,7 +506,7 @@ AUTH_PASSWORD_VALIDATORS = [
     {"NAME": "django.contrib.auth.password_validation.NumericPasswordValidator"},
 ]
 LOGIN_URL = "account_login"
-LOGIN_REDIRECT_URL = "alerts"
+LOGIN_REDIRECT_URL = "home"
 LOGOUT_REDIRECT_URL = "home"
 SESSION_ENGINE = "winecellar.accounts.sessions"
 # What counts attempts must be one for all processes and hosts, and we have Postgres only.

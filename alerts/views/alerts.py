@@ -19,7 +19,16 @@ from django.views.decorators.http import require_http_methods, require_safe
 
 from alerts import labels, services
 from alerts.models import Alert
-from alerts.selectors import FILTERS, SORTS, AlertView, get_alert, get_log, list_alerts, list_alerts_on_wine
+from alerts.selectors import (
+    FILTERS,
+    SORTS,
+    AlertView,
+    describe_promise,
+    get_alert,
+    get_log,
+    list_alerts,
+    list_alerts_on_wine,
+)
 from alerts.views.forms import AlertForm, alert_as_query
 from pricing import display_currency
 from pricing.exchange_rates import list_currencies
@@ -164,6 +173,7 @@ def alert_list(request: HttpRequest) -> HttpResponse:
     )
     context = {
         "page": page,
+        "promise": describe_promise(user_id=user_id(request)),
         "shown": filter_name,
         "filters": [(name, label, page.counts.get(name, 0)) for name, label in FILTERS.items()],
         "sort": sort,
@@ -183,6 +193,7 @@ def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
     context = {
         "view": view,
         "alert": view.alert,
+        "promise": lambda: describe_promise(user_id=user_id(request), alert_id=pk),  # only active alerts show it
         "log": get_log(view.alert),
         "first_check": labels.first_check(),
         "duplicate": f"{reverse('wine', args=[view.alert.wine_id])}?{urlencode(alert_as_query(view.alert))}#watch",

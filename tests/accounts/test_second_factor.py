@@ -78,7 +78,7 @@ def test_after_adding_an_app_signing_in_asks_for_a_code(as_alice: Client, phone:
     assert "Wrong code." in words(response)
     assert not signed_in(client)
     client, response = sign_in(phone.code())
-    assert response["Location"] == "/alerts"
+    assert response["Location"] == "/"
     assert signed_in(client)
 
 

@@ -21,7 +21,7 @@ def signed_in(client: Client) -> bool:
 )
 def test_the_right_password_signs_in_however_the_address_is_spelt(stranger: Client, alice: User, spelling: str) -> None:
     response = stranger.post("/sign-in", {"login": spelling, "password": PASSWORD})
-    assert response["Location"] == "/alerts"
+    assert response["Location"] == "/"
     assert signed_in(stranger)
 
 
@@ -81,11 +81,11 @@ def test_invalid_input_is_explained_beside_its_field(stranger: Client, data: dic
     ("next_url", "expected"),
     [
         ("/wines/wn_1?target=5#watch", "/wines/wn_1?target=5#watch"),
-        ("https://evil.example/", "/alerts"),
-        ("//evil.example/", "/alerts"),
-        ("javascript:alert(1)", "/alerts"),
-        ("http:///evil.example", "/alerts"),
-        ("/\\evil.example", "/alerts"),
+        ("https://evil.example/", "/"),
+        ("//evil.example/", "/"),
+        ("javascript:alert(1)", "/"),
+        ("http:///evil.example", "/"),
+        ("/\\evil.example", "/"),
     ],
 )
 def test_next_redirects_within_this_site_only(stranger: Client, alice: User, next_url: str, expected: str) -> None:

@@ -14,7 +14,7 @@ from django.db import transaction
 from django.test import Client
 from django.utils import timezone
 
-from alerts.models import Alert, PendingAlert
+from alerts.models import Alert, MailWish, PendingAlert
 from alerts.scheduled_jobs import purge_deleted
 from jobs.models import LoggedMessage
 from tests.accounts.conftest import PASSWORD, link_in, mail_to, mails
@@ -93,6 +93,14 @@ def test_the_alert_of_a_visitor_sends_an_email() -> None:
     mails()
     price("149.00", at=merchant())
     assert "Ch. Montrose 2016 is $149.00 at Merchant X" in mail_to(NORA).subject
+
+
+def test_the_activation_page_says_that_the_owners_emails_are_off() -> None:
+    alice = person()
+    alice.set_password(PASSWORD)
+    alice.save()
+    MailWish.objects.create(user=alice, alerts_off_at=timezone.now())
+    assert "You’ve turned off alert emails" in Client().post(link_for(alice.email)).content.decode()
 
 
 @pytest.mark.parametrize("secret", ["password", "authenticator app"])

@@ -106,7 +106,7 @@ def collectors_cookies(browser: Browser, site: Site) -> Any:
     page.get_by_label("Email").fill(COLLECTOR.email)
     page.locator("input[type=password]").fill(COLLECTOR.password or "")
     page.get_by_role("button", name="Sign in", exact=True).click()
-    page.wait_for_url("**/alerts")
+    page.wait_for_url("/")
     state = context.storage_state()
     context.close()
     return state

@@ -13,7 +13,8 @@ from django.utils import timezone
 from alerts.models import Alert, Decision, Notification
 from alerts.selectors import FILTERS, LOG_LENGTH
 from jobs.models import LoggedMessage
-from pricing.models import Offer
+from pricing.models import Offer, PriceSource
+from tests import cast
 from tests.cast import alert, merchant, person, wine
 from tests.pages.html import Page
 
@@ -50,6 +51,29 @@ def test_the_promise_stands_once_under_the_heading_verbatim(as_alice: Client) ->
 def test_the_figure_in_the_promise_is_the_settings(as_alice: Client, settings: Any) -> None:
     settings.ALERT_PROMISE = timedelta(minutes=7)
     assert "alerts arrive within 7 minutes of a price change." in words(as_alice)
+
+
+def test_the_promise_names_the_interval_of_followed_shops(as_alice: Client) -> None:
+    daily, some = "We check prices at least once a day", "Some shops are checked only once a day."
+    shop, everywhere, only_there = merchant("900", "Corner Cellars"), wine("9001"), wine("9002")
+    PriceSource.objects.create(address="https://shop.example", kind="feed", merchant=shop, followed_at=timezone.now())
+    cast.price("200", of=everywhere)
+    cast.price("200", of=everywhere, at=shop)
+    cast.price("200", of=only_there, at=shop)
+
+    def promised(**fields: Any) -> list[str]:
+        seen = words(as_alice, f"/alerts/{alert(**fields).pk}")
+        return [sentence for sentence in (PROMISE, some, daily) if sentence in seen]
+
+    assert promised(wine=only_there) == [daily]
+    assert promised(wine=everywhere, merchant=shop) == [daily]
+    assert promised(wine=wine("9003")) == [daily], "its first offer may come from a followed shop"
+    assert daily in words(as_alice)
+    assert promised(wine=everywhere, merchant=merchant()) == [PROMISE]
+    assert promised(wine=everywhere) == [PROMISE, some]
+    assert f"{PROMISE} {some}" in words(as_alice)
+    PriceSource.objects.update(stopped_at=timezone.now())
+    assert "once a day" not in words(as_alice)
 
 
 def test_without_alerts_the_page_teaches_the_next_step(as_alice: Client) -> None:

@@ -27,6 +27,7 @@ from alerts import labels
 from alerts import services as alerts
 from alerts.email.message import one_line
 from alerts.models import Alert, PendingAlert
+from alerts.selectors import describe_promise
 from alerts.views.alerts import load_wine_page, render_wine_page
 from alerts.views.forms import AlertForm
 from jobs.lib.signed_links import LinkSigner
@@ -87,7 +88,8 @@ def activate_alert(request: HttpRequest, key: str) -> HttpResponse:
     except alerts.AlertRefusedError as error:
         return render(request, "alerts/activate.html", context | {"error": str(error)})
     if request.user.pk != alert.user_id:
-        return render(request, "alerts/activate.html", context | {"alert": alert})
+        promise = describe_promise(user_id=alert.user_id, alert_id=alert.pk)
+        return render(request, "alerts/activate.html", context | {"alert": alert, "promise": promise})
     messages.success(request, labels.created(confirmed=True))
     return redirect("alert", pk=alert.pk)
 
