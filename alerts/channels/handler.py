@@ -94,7 +94,7 @@ def _find_obstacle(delivery: ChannelDelivery, now: datetime) -> ChannelResult | 
     """Returns the result of a delivery that is not attempted now."""
     channel = delivery.channel
     if channel.retry_at is not None and channel.retry_at > now and delivery.tries == 0:
-        return ChannelResult(AttemptResult.POSTPONED, "It waits, because the last notification could not be delivered.")
+        return ChannelResult(AttemptResult.POSTPONED, "Waiting, because the last notification could not be delivered.")
     try:
         for sealed in (channel.sealed_address, *_sealed_secrets(channel, now)):
             unseal(sealed)

@@ -90,12 +90,12 @@ class BounceWebhook(AnymailCoreWebhookView):
             self.validate_request(request)
         except AnymailWebhookValidationFailure:
             log.warning("email.report_refused", provider=self.esp_name)
-            return HttpResponse("This is not signed with our secret.\n", status=401, content_type="text/plain")
+            return HttpResponse("The signature or password is wrong.\n", status=401, content_type="text/plain")
         try:
             events = [(event, suppression_reason(event)) for event in self.parse_events(request)]
         except PARSE_ERRORS as error:
             log.warning("email.report_invalid", provider=self.esp_name, error=type(error).__name__)
-            return HttpResponse("This cannot be read.\n", status=400, content_type="text/plain")
+            return HttpResponse("The request body could not be read.\n", status=400, content_type="text/plain")
         for event, why in events:
             if event.esp_event.get("type") == RESEND_FAILED:
                 record_failure(event)

@@ -170,7 +170,7 @@ JOB_ALARMS = {
 DATABASE_ALARMS = {
     DATABASE_AWAY: Alarm("The database is unavailable", PAGE, "postgres-failover"),
     "connections-short": Alarm(
-        "The database runs out of connections",
+        "The database is running out of connections",
         WARN,
         "postgres-failover#out-of-connections",
         opens_after="ALARM_OPENS_AFTER",

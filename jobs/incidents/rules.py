@@ -192,7 +192,9 @@ def check_dead_letters(
             yield replace(condition_, depends_on=frozenset({letters.origin} & shared.keys()))
         expires_at = letters.first_to_expire + settings.DEAD_LETTER_RETENTION
         if expires_at - now < settings.DEAD_LETTER_WARN_EXPIRY:
-            summary = f"The oldest undecided dead letter will be deleted on {utc(expires_at)}. Decide about it before."
+            summary = (
+                f"The oldest undecided dead letter will be deleted on {utc(expires_at)}. Decide about it before then."
+            )
             yield condition("dead-letters-expiring", letters.subscription, summary)
 
 

@@ -51,19 +51,19 @@ def _seconds(time: timedelta) -> float:
 
 
 PARTITION: dict[str, tuple[str, Callable[[PartitionMetrics], float]]] = {
-    "depth": ("Deliveries that are not acked.", lambda p: p.depth),
-    "in_flight": ("Deliveries that are leased to a worker.", lambda p: p.sample.in_flight),
+    "depth": ("Deliveries that are not acknowledged.", lambda p: p.depth),
+    "in_flight": ("Deliveries that a worker is processing.", lambda p: p.sample.in_flight),
     "suspect": ("Deliveries whose worker stopped responding.", lambda p: p.sample.suspect),
-    "retrying": ("Deliveries that wait for another try.", lambda p: p.sample.retrying),
-    "delayed": ("Deliveries that are not to be handled yet.", lambda p: p.sample.delayed),
-    "most_receives": ("How often the one that was handed out most was.", lambda p: p.sample.most_receives),
-    "oldest_age_seconds": ("Age of the oldest unacked message, from publication.", lambda p: _seconds(p.age)),
-    "waiting_seconds": ("How long the longest waiting could have been handled.", lambda p: _seconds(p.waiting)),
-    "lag_messages": ("Deliveries that were never handed out and could be.", lambda p: p.sample.unreceived),
-    "lag_seconds": ("Age of the oldest of those.", lambda p: _seconds(p.lag)),
-    "arrivals_per_minute": ("Published to it, over the last minutes.", lambda p: p.arrivals_per_minute),
-    "completions_per_minute": ("Acked or buried, over the last minutes.", lambda p: p.completions_per_minute),
-    "drain_seconds": ("Until it is empty at these rates; +Inf: never.", lambda p: _seconds(p.drain_time)),
+    "retrying": ("Deliveries that wait for a retry.", lambda p: p.sample.retrying),
+    "delayed": ("Deliveries whose delay has not passed.", lambda p: p.sample.delayed),
+    "most_receives": ("Highest receive count of a delivery.", lambda p: p.sample.most_receives),
+    "oldest_age_seconds": ("Age of the oldest unacknowledged message.", lambda p: _seconds(p.age)),
+    "waiting_seconds": ("Longest time that a delivery has been available.", lambda p: _seconds(p.waiting)),
+    "lag_messages": ("Available deliveries that were never received.", lambda p: p.sample.unreceived),
+    "lag_seconds": ("Age of the oldest available delivery that was never received.", lambda p: _seconds(p.lag)),
+    "arrivals_per_minute": ("Recent rate of new deliveries.", lambda p: p.arrivals_per_minute),
+    "completions_per_minute": ("Recent rate of acks and dead letters.", lambda p: p.completions_per_minute),
+    "drain_seconds": ("Time until the partition is empty; +Inf if it grows.", lambda p: _seconds(p.drain_time)),
 }  # fmt: skip
 
 
@@ -80,45 +80,45 @@ def _partitions(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
 
 def _subscriptions(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
     subscriptions, now, label = snapshot.subscriptions, snapshot.now, ("subscription",)
-    yield _gauge("subscription_promise_seconds", "By when an effect should have come.",
+    yield _gauge("subscription_promise_seconds", "Time within which a message should be processed.",
                  (((s.name,), s.promise.total_seconds()) for s in subscriptions), label)  # fmt: skip
-    yield _gauge("subscription_receives_per_ack", "1: everything succeeds at once.",
+    yield _gauge("subscription_receives_per_ack", "Receives per acknowledged message; 1 without retries.",
                  (((s.name,), s.receives_per_ack) for s in subscriptions), label)  # fmt: skip
-    yield _gauge("subscription_applied_seconds", "From publication to effect, over the last minutes.",
+    yield _gauge("subscription_applied_seconds", "Recent time from publication to effect.",
                  (((s.name, f"{q:g}"), s.latency(q)) for s in subscriptions for q in QUANTILES),
                  ("subscription", "quantile"))  # fmt: skip
-    yield _gauge("subscription_paused_seconds", "Since when it is paused; 0: it is not.",
+    yield _gauge("subscription_paused_seconds", "Time since the subscription was paused; 0 if it is active.",
                  (((s.name,), (now - s.paused_at).total_seconds() if s.paused_at else 0) for s in subscriptions),
                  label)  # fmt: skip
-    yield _gauge("subscription_since_arrival_seconds", "Since when nothing was published to it.",
+    yield _gauge("subscription_since_arrival_seconds", "Time since the last new delivery.",
                  (((s.name,), (now - s.arrivals.last).total_seconds()) for s in subscriptions if s.arrivals),
                  label)  # fmt: skip
     yield _gauge("subscription_errors", "Failures over the last minutes.",
                  (((s.name, name), count) for s in subscriptions for name, count in s.errors.items()),
                  ("subscription", "error_class"))  # fmt: skip
-    yield _gauge("subscription_unknown_types", "Put back, since its workers do not know the type.",
+    yield _gauge("subscription_unknown_types", "Deliveries postponed because the workers do not know their type.",
                  (((s.name, type_), count) for s in subscriptions for type_, count in s.unknown_types.items()),
                  ("subscription", "type"))  # fmt: skip
-    yield _gauge("dead_letters", "Dead letters that wait for a decision, by age: up to this.",
+    yield _gauge("dead_letters", "Undecided dead letters, by the upper limit of their age.",
                  (((s.name, age), count) for s in subscriptions
                   for age, count in zip(DEAD_LETTER_AGES, s.dead_letters, strict=False)),
                  ("subscription", "age"))  # fmt: skip
 
 
 def _processes(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
-    yield _gauge("process_last_sign_seconds", "Since its last sign of life.",
+    yield _gauge("process_last_sign_seconds", "Time since the last heartbeat.",
                  (((p.kind, p.owner), (snapshot.now - p.beat_at).total_seconds()) for p in snapshot.processes),
                  ("kind", "owner"))  # fmt: skip
     workers = [p for p in snapshot.processes if p.kind == "worker"]
     yield _gauge("worker_memory_bytes", "Resident memory.",
                  (((w.owner,), w.facts.get("memory_bytes")) for w in workers), ("owner",))  # fmt: skip
-    yield _gauge("worker_quiet_seconds", "Since it last finished anything, when it last told.",
+    yield _gauge("worker_quiet_seconds", "Time without a finished message, as of the last heartbeat.",
                  (((w.owner,), w.facts.get("quiet_seconds")) for w in workers), ("owner",))  # fmt: skip
     batches = [(w.owner, batch) for w in workers for batch in w.facts.get("batches", ())]
-    yield _gauge("worker_batch_messages", "Under way.",
+    yield _gauge("worker_batch_messages", "Messages in the current batch.",
                  (((owner, b["subscription"], str(b.get("part", ""))), b["messages"]) for owner, b in batches),
                  ("owner", "subscription", "partition"))  # fmt: skip
-    yield _gauge("worker_batch_seconds", "For how long one batch's transaction is under way.",
+    yield _gauge("worker_batch_seconds", "Age of the current batch's transaction.",
                  (((owner, b["subscription"], str(b.get("part", ""))), b.get("seconds")) for owner, b in batches),
                  ("owner", "subscription", "partition"))  # fmt: skip
 
@@ -126,11 +126,11 @@ def _processes(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
 def _jobs(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
     jobs, now = snapshot.jobs, snapshot.now
     label = ("scheduled_job",)  # not “job”, which Prometheus overwrites with the name of its scrape
-    yield _gauge("schedule_since_success_seconds", "Since it last completed; since it is known, if it never has.",
+    yield _gauge("schedule_since_success_seconds", "Time since the job last completed, or else since it was added.",
                  (((j.job,), (now - (j.ran_at or j.known_since)).total_seconds()) for j in jobs), label)  # fmt: skip
-    yield _gauge("schedule_limit_seconds", "For so long it need not have completed.",
+    yield _gauge("schedule_limit_seconds", "Longest allowed time without a completed run.",
                  (((j.job,), j.limit.total_seconds()) for j in jobs), label)  # fmt: skip
-    yield _gauge("schedule_running_seconds", "For how long it runs; 0: it does not.",
+    yield _gauge("schedule_running_seconds", "Duration of the current run; 0 if there is none.",
                  (((j.job,), (now - j.running_since).total_seconds() if j.running_since else 0) for j in jobs),
                  label)  # fmt: skip
 
@@ -139,10 +139,10 @@ def _database(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
     server = snapshot.server
     horizon = server.horizon
     held = horizon.held.total_seconds() if horizon and horizon.held else 0
-    yield _gauge("database_horizon_seconds", "For how long the oldest snapshot is held.",
+    yield _gauge("database_horizon_seconds", "Age of the oldest snapshot.",
                  [((horizon.kind if horizon else "", str(horizon.pid or "") if horizon else ""), held)],
                  ("kind", "pid"))  # fmt: skip
-    yield _gauge("database_horizon_transactions", "How many transactions ago it was taken.",
+    yield _gauge("database_horizon_transactions", "Transactions since the oldest snapshot.",
                  [((), horizon.xids if horizon else 0)])  # fmt: skip
     yield _gauge("database_dead_rows", "Rows that VACUUM has not removed.",
                  (((t.name,), t.dead) for t in server.tables), ("table",))  # fmt: skip
@@ -151,31 +151,33 @@ def _database(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
     yield _gauge("database_notify_queue_share", "How full the notification queue is: 0 to 1.",
                  [((), server.notify_queue)])  # fmt: skip
     yield _gauge("database_connections", "Connections of clients.", [((), server.connections)])
-    yield _gauge("database_max_connections", "How many there may be.", [((), server.max_connections)])
+    yield _gauge("database_max_connections", "Limit of connections.", [((), server.max_connections)])
     yield _gauge("database_idle_in_transaction", "Sessions that idle in a transaction.",
                  [((), server.idle_in_transaction)])  # fmt: skip
     yield _gauge("database_replica_lag_seconds", "How far a replica is behind.",
                  (((r.name,), r.lag_seconds) for r in server.replicas), ("replica",))  # fmt: skip
-    yield _gauge("database_replica_lag_bytes", "The same, in bytes of the log.",
+    yield _gauge("database_replica_lag_bytes", "How far a replica is behind, in bytes of WAL.",
                  (((r.name,), r.lag_bytes) for r in server.replicas), ("replica",))  # fmt: skip
 
 
 def _rest(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
-    yield _gauge("unsubscribed_messages", "Published over the last minutes, and no subscription receives them.",
+    yield _gauge("unsubscribed_messages", "Recent messages that no subscription receives.",
                  (((name,), count) for name, count in snapshot.unsubscribed.items()), ("type",))  # fmt: skip
-    yield _gauge("breaker_open_seconds", "For how long another side is away.",
+    yield _gauge("breaker_open_seconds", "Time since the circuit breaker opened.",
                  (((b.name,), (snapshot.now - b.opened_at).total_seconds()) for b in snapshot.away if b.opened_at),
                  ("name",))  # fmt: skip
-    yield _gauge("incidents_open", "Incidents that are not over.",
+    yield _gauge("incidents_open", "Open incidents.",
                  (((severity,), sum(i.severity == severity for i in snapshot.incidents))
                   for severity in Incident.Severity.values), ("severity",))  # fmt: skip
-    yield _gauge("incident_open_seconds", "For how long an incident is open.",
+    yield _gauge("incident_open_seconds", "Time since the incident opened.",
                  (((i.alarm, i.subject, str(i)), (snapshot.now - i.opened_at).total_seconds())
                   for i in snapshot.incidents if i.opened_at), ("alarm", "subject", "title"))  # fmt: skip
     yield _gauge("census_age_seconds", "How old the counts of the queue are.",
                  [((), snapshot.age.total_seconds())])  # fmt: skip
-    yield _gauge("census_stale", "1: the queue cannot be counted, and its figures are as old as the age says.",
+    yield _gauge("census_stale", "1 if the queue cannot be counted, so that its metrics are outdated.",
                  [((), int(snapshot.is_stale))])  # fmt: skip
-    yield _gauge("census_sampled", "1: a watchman counts; 0: each snapshot counts by itself.",
+    yield _gauge("census_sampled", "1 if the monitor counts the queue, 0 if each scrape does.",
                  [((), int(snapshot.is_sampled))])  # fmt: skip
-    yield _gauge("promise_seconds", "The figure on the page.", [((), settings.ALERT_PROMISE.total_seconds())])
+    yield _gauge(
+        "promise_seconds", "Promised time from price to email.", [((), settings.ALERT_PROMISE.total_seconds())]
+    )

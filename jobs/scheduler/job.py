@@ -97,7 +97,7 @@ class Run:
         self.go_on()
         with transaction.atomic(durable=True):
             if not store.hold_lock(self.claimed, limit=self.remaining(), idle=self._job.lock_ttl):
-                raise LockLostError(f"{self.job}: the lock of token {self.claimed.token} is another's, or nobody's")
+                raise LockLostError(f"{self.job}: the lock of token {self.claimed.token} has expired or was taken over")
             yield
 
     def progress(self, done: int, total: int | None = None, **counts: Any) -> None:

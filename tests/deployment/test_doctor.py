@@ -289,7 +289,7 @@ def test_processes_that_are_silent_or_never_ran_are_named(well: None, settings: 
     Process.objects.filter(kind="watchman").delete()
     Process.objects.filter(kind="scheduler").update(beat_at=timezone.now() - 2 * settings.PROCESS_SILENT_AFTER)
     Process.objects.filter(kind="worker").delete()
-    assert_names(queue.check_processes, FindingLevel.FAIL, "No monitor is running", "Nobody hears")
+    assert_names(queue.check_processes, FindingLevel.FAIL, "No monitor is running", "Problems are not reported")
     assert_names(queue.check_processes, FindingLevel.FAIL, "The last scheduler stopped responding at")
     assert_names(queue.check_processes, FindingLevel.FAIL, "No worker is running", "no emails are sent")
 

@@ -33,8 +33,7 @@ def read(url: str) -> dict[str, Any]:
         raise ValueError("The name of the database is missing at the end.")
     if "pool" in options:  # Django's pool takes connections back after requests, which workers do not have
         raise ValueError(
-            "Take pool away. A thread keeps its connection here; what shares a server's connections is a pooler in"
-            " front of it, such as PgBouncer (docs/sizing.md)."
+            "Remove the option pool. To share connections, use a pooler such as PgBouncer (docs/sizing.md)."
         )
     if options.get("sslmode", "prefer") not in SSL_MODES:
         raise ValueError(f"sslmode must be one of {', '.join(sorted(SSL_MODES))}.")

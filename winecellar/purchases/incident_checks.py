@@ -20,7 +20,7 @@ ALARMS = {
     "purchase-needs-person": Alarm("Purchases need a decision", PAGE, "purchases#purchase-needs-person"),
     "purchase-disputed": Alarm("A buyer disputes purchase {subject}", PAGE, "purchases#purchase-disputed"),
     "purchase-slow": Alarm(
-        "Purchases do not continue: {subject}",
+        "Purchases are stuck: {subject}",
         WARN,
         "purchases#purchase-slow",
         symptom_of=("no-worker", "scheduler-silent", "provider-away"),

@@ -26,7 +26,7 @@ log = structlog.get_logger(__name__)
 REPLAYED = b"SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() - '0/0' END"
 # The insert position includes commits that are not flushed yet, as with synchronous_commit = off.
 WRITTEN = "SELECT pg_current_wal_insert_lsn() - '0/0'"
-UNKNOWN_LAG = "nobody looked for a while"  # the first request after a quiet time notes a position for the next
+UNKNOWN_LAG = "not checked recently"  # the first request after a quiet time notes a position for the next
 RECOVERY_CONFLICT = "40001"  # the query needed rows that the primary has removed; the next one may succeed
 
 

@@ -160,7 +160,7 @@ def check_autovacuum() -> Iterator[Finding]:
     ((tuned,),) = query(VACUUMED_OFTEN, QUEUE)
     if not tuned:
         do = f"Run ALTER TABLE {QUEUE} SET (autovacuum_vacuum_scale_factor = 0.01, autovacuum_vacuum_threshold = 1000);"
-        yield warn("autovacuum", f"{QUEUE} is vacuumed too seldom for a queue, which becomes slower.", do)
+        yield warn("autovacuum", f"{QUEUE} is vacuumed too rarely for a queue, which becomes slower.", do)
     if not off and tuned:
         yield ok("autovacuum", "on, with frequent runs for the queue")
 

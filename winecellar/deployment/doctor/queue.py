@@ -61,7 +61,7 @@ def check_subscriptions() -> Iterator[Finding]:
 PROCESSES = {
     "worker": ("worker", "run_worker", "Prices are not compared with alerts, and no emails are sent"),
     "scheduler": ("scheduler", "run_scheduler", "Nightly jobs and weekly emails do not run"),
-    "watchman": ("monitor", "run_watchman", "Nobody hears of problems"),
+    "watchman": ("monitor", "run_watchman", "Problems are not reported"),
 }
 
 

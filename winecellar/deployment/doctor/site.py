@@ -107,7 +107,7 @@ def _judge(arrived: dict[str, Any]) -> Iterator[Finding]:
     wrong = False
     if settings.SITE_URL.startswith("https://") and not arrived["is_secure"]:
         wrong = True
-        says = "The web server takes requests over HTTPS for plain HTTP, so pages redirect to themselves without end."
+        says = "The web server mistakes HTTPS requests for plain HTTP, so pages redirect to themselves forever."
         do = "Set BEHIND_TLS_PROXY=true and restart the web server."
         if arrived["forwarded_proto"] is None:
             do = "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/sizing.md)."
@@ -149,7 +149,7 @@ def check_static_files() -> Iterator[Finding]:
         return
     do = "Run manage.py collectstatic and restart the web server."
     if not (settings.STATIC_ROOT / "staticfiles.json").is_file():
-        says = f"{settings.STATIC_ROOT} has no collected files, so browsers load styles and scripts anew all the time."
+        says = f"{settings.STATIC_ROOT} has no collected files, so browsers cannot cache styles and scripts."
         yield warn("static-files", says, do)
         return
     root = settings.STATIC_ROOT
@@ -184,7 +184,7 @@ def check_alarm_receivers() -> Iterator[Finding]:
         return
     receivers = [*settings.ALARM_MAIL_TO, settings.ALARM_WEBHOOK_URL, settings.MONITOR_PING_URL]
     if not any(receivers):
-        says = "ALARM_MAIL_TO is not set, so nobody hears of incidents, such as emails that are late."
+        says = "ALARM_MAIL_TO is not set, so nobody is notified of incidents, such as emails that are late."
         yield warn("alarms", says, "Set it, for example ALARM_MAIL_TO=ops@cellar.example")
         return
     if settings.ALARM_MAIL_TO and not settings.EMAIL_URL:

@@ -58,13 +58,13 @@ def payment_reports(request: HttpRequest) -> HttpResponse:
     if not settings.PAYMENTS_WEBHOOK_SECRET:
         raise Http404("We know no secret of the reports")
     if int(request.headers.get("Content-Length") or 0) > MAX_BYTES:
-        return _text_response("This is too long to be a report.", 413)
+        return _text_response("The request body is too large.", 413)
     if not _is_signed(request.body, request.headers.get("Stripe-Signature", "")):
         log.warning("payment.report_refused")
-        return _text_response("This is not signed with our secret.", 401)
+        return _text_response("The signature does not match the request body.", 401)
     report = parse_report(request.body)
     if report is None:
-        return _text_response("This cannot be read.", 400)
+        return _text_response("The request body could not be read.", 400)
     save_report(report, now=timezone.now())
     return HttpResponse()
 

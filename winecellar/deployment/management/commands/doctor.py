@@ -18,7 +18,7 @@ MARK = {
 
 class Command(BaseCommand):
     help = (
-        "Check this deployment without changing anything, and show how to fix each problem. Notes are no problems: they"
+        "Check this deployment without changing anything, and show how to fix each problem. Notes only"
         " say what could be better, or cannot be checked from here. Exit code: 0 without problems, 1 for a failure, 2"
         " for warnings only. `status` has 1 and 2 the other way round."
     )
