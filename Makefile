@@ -6,7 +6,7 @@ STAMP  := $(VENV)/.installed
 DEMO   := $(VENV)/.installed-demo
 # At most this many test processes, each with a database of its own. Some tests wait, so two cores keep four busy.
 JOBS   ?= 4
-# Processes share compiled code. Otherwise each of them would compile all libraries anew.
+# Let processes share bytecode. Otherwise each one would recompile all libraries.
 unexport PYTHONDONTWRITEBYTECODE
 
 help:  ## list the targets
@@ -36,19 +36,19 @@ $(STAMP): requirements-dev.txt | $(BIN)/uv
 
 install: $(STAMP)  ## create the virtualenv and install all pinned packages
 
-demo: $(DEMO)  ## watch prices become alerts and mail; SECONDS=30 bounds it, PORT=8000 moves it
+demo: $(DEMO)  ## run the demo of prices, alerts and emails; SECONDS=30 limits its duration, PORT=8000 sets the port
 	@$(BIN)/python -m winecellar.demo --port $(or $(PORT),8000) $(if $(SECONDS),--seconds $(SECONDS))
 
-demo-incident: $(DEMO)  ## play the 341 dead letters from the alarm to the redrive; PORT=8010 moves its admin
+demo-incident: $(DEMO)  ## replay the incident with 341 dead letters, from alarm to redrive; PORT=8010 sets the port
 	@$(BIN)/python -m winecellar.demo.incident --port $(or $(PORT),8010)
 
 test: $(STAMP)  ## run all checks and tests; ONLY=pricing runs one area, PG=16 uses the other embedded server
 	@JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
 
-soak: $(STAMP)  ## run the long tests for MINUTES=30, in the order of SEED=1; ONLY=chaos runs one area
+soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area
 	@JOBS=$(JOBS) ONLY="$(ONLY)" MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) $(BIN)/python -m tests.run --soak
 
-check: $(STAMP)  ## run the static checks alone: format, lint, types, imports, migrations
+check: $(STAMP)  ## run only the static checks: format, lint, types, imports, migrations
 	@$(BIN)/python -m tests.run --checks-only
 
 format: $(STAMP)  ## format the code
@@ -60,16 +60,16 @@ requirements: $(BIN)/uv  ## upgrade all pinned packages, with hashes
 audit: $(STAMP)  ## write the SBOM, warn about outdated packages, fail on known vulnerabilities
 	@$(BIN)/python -m tests.audit
 
-fuzz: $(STAMP)  ## feed every parser N=100000 damaged inputs; SEED=7 repeats a run
+fuzz: $(STAMP)  ## test every parser with N=100000 malformed inputs; SEED=7 repeats a run
 	@$(BIN)/python -m tests.fuzz -n $(or $(N),100000) $(if $(SEED),--seed $(SEED))
 
-bench: $(STAMP)  ## compare the queue's speed with its peers'; QUICK=1 for a small run
+bench: $(STAMP)  ## benchmark the queue against similar queues; QUICK=1 for a small run
 	@$(BIN)/python -m tests.benchmarks $(if $(QUICK),--quick)
 
-chaos: $(STAMP)  ## break everything for SECONDS=90, by SEED=1, at RATE=400 messages a second, and see whether the promises were kept
+chaos: $(STAMP)  ## inject failures for SECONDS=90 with SEED=1 at RATE=400 messages a second, then check the guarantees
 	@$(BIN)/python -m tests.chaos --seconds $(or $(SECONDS),90) --seed $(or $(SEED),1) --rate $(or $(RATE),400) $(if $(REPORT),--report)
 
-pictures: $(STAMP)  ## take the README's pictures again, and draw the bottles of emails
+pictures: $(STAMP)  ## regenerate the README's screenshots and the bottle images for emails
 	@$(BIN)/python -m tests.browser.screenshots
 
 stop: $(DEMO)  ## stop the embedded Postgres servers

@@ -1,4 +1,4 @@
-"""Default settings of the `jobs` app. A project overrides them in its own settings.
+"""Defines the default settings of the `jobs` app. A project overrides them in its own settings.
 
 The names follow the rules of Django's settings. Times are timedeltas.
 """
@@ -9,48 +9,48 @@ from typing import Any
 
 # --- What the project declares --------------------------------------------------------------------------------------
 
-QUEUE_ROUTES = ""  # the module with the list ROUTES of subscriptions
-SCHEDULE = ""  # the module with the list SCHEDULE of scheduled jobs
-HOOKS = ""  # the module with what the product adds: DEAD_LETTERS, EVENT_HISTORY and HEALTH_CHECKS, each optional
+QUEUE_ROUTES = ""  # the module that defines ROUTES, the list of subscriptions
+SCHEDULE = ""  # the module that defines SCHEDULE, the list of scheduled jobs
+HOOKS = ""  # the module with the project's optional hooks: DEAD_LETTERS, EVENT_HISTORY and HEALTH_CHECKS
 
 # --- The queue ------------------------------------------------------------------------------------------------------
 
 # An alarm opens if a message waits longer than this, unless its route has a promise of its own.
 ALERT_PROMISE = timedelta(minutes=5)
-# How long a message in flight is hidden. A worker that is silent for this long is taken for dead.
+# How long a message in flight is hidden. A worker that is silent for this long is considered dead.
 VISIBILITY_TIMEOUT = timedelta(seconds=30)
-# After so many receives a failing message becomes a dead letter.
+# A failing message is dead-lettered after this many receives.
 MAX_RECEIVES = 5
 # Before receive n + 1 a message waits a random time in [0, base * 2**(n-1)]: up to 1, 2, 4, 8 s.
 RETRY_BACKOFF_BASE = timedelta(seconds=1)
 # How long the ledger remembers processed events. It has to cover all retries (5 x 30 s) and routine redrives (five
 # business days).
 LEDGER_RETENTION = timedelta(days=7)
-# How long the message log is kept: a year to rebuild projections from, and a month to notice that one must.
+# How long the message log is kept: a year to rebuild projections from, plus a month to notice that a rebuild is needed.
 MESSAGE_RETENTION = timedelta(days=400)
-# How often an idle worker asks for work. Without LISTEN, this is the latency.
+# How often an idle worker polls for work. Without LISTEN, this is the latency.
 WORKER_POLL_INTERVAL = timedelta(seconds=1)
 WORKER_LISTEN = True
-# Database connections with which a worker process handles messages. One waits while the other computes.
+# Database consumers per worker process, each with its own connection. One computes while the other waits for Postgres.
 WORKER_LANES = 2
-# How long a stopping worker may finish its messages. systemd and Kubernetes wait for 30 s or longer.
+# How long a stopping worker has to finish its messages. systemd and Kubernetes wait for 30 s or longer.
 WORKER_GRACE = timedelta(seconds=20)
 # The server ends a handler's statement or idle transaction after this time, before its lease runs out.
 HANDLER_TIME_LIMIT = timedelta(seconds=25)
-# If an effect outside Postgres takes longer, the worker process is replaced, because a thread cannot be ended.
+# If an effect outside Postgres takes longer, the worker process is replaced, because a thread cannot be killed.
 EXTERNAL_TIME_LIMIT = timedelta(seconds=60)
 # A worker without a heartbeat for this long is killed and replaced.
 WORKER_WATCHDOG = timedelta(seconds=60)
 # How long a new process may take to load its code and to connect, on a busy machine.
 WORKER_START_LIMIT = timedelta(seconds=60)
-# How long a message waits whose type this worker does not know, because newer code published it.
+# The retry delay for a message whose type this worker does not know because newer code published it.
 UNKNOWN_HANDLER_DELAY = timedelta(seconds=30)
-# The pause between two NOTIFYs of a process. Each takes a lock that all commits share and wakes every worker. In a
-# stream of commits the pause doubles up to the longest.
+# The pause between a process's NOTIFYs. Each one takes a lock that all commits share and wakes every worker. Under
+# sustained load the pause doubles, up to NOTIFY_INTERVAL_LONGEST.
 NOTIFY_INTERVAL = timedelta(milliseconds=5)
 NOTIFY_INTERVAL_LONGEST = timedelta(milliseconds=40)
-# The pause between two claims for effects outside Postgres, unless the last claim was full. It makes larger batches,
-# and is shorter than providers take to answer.
+# The pause between claims for effects outside Postgres, unless the last claim was full. It produces larger batches and
+# is shorter than a provider's response time.
 EXTERNAL_CLAIM_INTERVAL = timedelta(milliseconds=40)
 # Effects that finish within this time of their claim are settled together.
 EXTERNAL_SETTLE_TOGETHER = timedelta(milliseconds=5)
@@ -67,50 +67,50 @@ ALLOWED_PRIVATE_SERVERS: list[str] = []
 
 # --- Circuit breakers -----------------------------------------------------------------------------------------------
 
-# A circuit opens after so many failures, unless more effects succeeded since the first of them.
+# A circuit opens after this many failures, unless successes have outnumbered them since the first failure.
 BREAKER_FAILURES = 5
-BREAKER_MEMORY = timedelta(minutes=2)  # a failure is forgotten if no other follows for so long
+BREAKER_MEMORY = timedelta(minutes=2)  # a failure is forgotten if no other follows within this time
 # The waits before a probe are around 5, 10, 20 and 40 s, then a minute. An outage of half an hour costs about forty
 # attempts, and its end is noticed within a minute.
 BREAKER_FIRST_WAIT = timedelta(seconds=5)
 BREAKER_LONGEST_WAIT = timedelta(minutes=1)
-# A message is not charged while the other service is unavailable, until it is this old.
+# Until a message is this old, attempts made while the other service is unavailable do not count toward MAX_RECEIVES.
 AWAY_PATIENCE = timedelta(days=1)
 AWAY_LONGEST_WAIT = timedelta(minutes=5)  # between two attempts of such a message
 
 # --- Dead letters ---------------------------------------------------------------------------------------------------
 
 DEAD_LETTER_RETENTION = timedelta(days=14)  # five business days to decide, and room for a holiday
-DEAD_LETTER_WARN_EXPIRY = timedelta(days=2)  # warn so long before one is deleted
-DEAD_LETTER_WARN_AFTER = timedelta(minutes=5)  # warn if one waits so long
-DEAD_LETTER_PAGE_AFTER = timedelta(minutes=15)  # page if nobody has decided for so long
+DEAD_LETTER_WARN_EXPIRY = timedelta(days=2)  # warn this long before a dead letter is deleted
+DEAD_LETTER_WARN_AFTER = timedelta(minutes=5)  # warn if a dead letter has waited this long
+DEAD_LETTER_PAGE_AFTER = timedelta(minutes=15)  # page if it is still undecided after this time
 DEAD_LETTER_DECIDE_WITHIN_BUSINESS_DAYS = 5
-REDRIVE_RATE = 50  # messages per second: an hour of failures takes minutes, beside live traffic
-REDRIVE_MOST_RATE = 1_000  # more than the handlers take while messages arrive at full rate
-REDRIVE_SAMPLE = 10  # so many go first, and the rest waits for their result
+REDRIVE_RATE = 50  # messages per second: clears an hour of failures in minutes, alongside live traffic
+REDRIVE_MOST_RATE = 1_000  # more than the handlers can process while messages arrive at full rate
+REDRIVE_SAMPLE = 10  # this many are sent first, and the rest wait for their results
 REDRIVE_STOP_SHARE = 0.1  # a redrive stops if more than this share fails again
-REDRIVE_TURN = timedelta(seconds=5)  # a worker gives a redrive back after this time, so that it can stop
-DECISION_MOST = 50_000  # dead letters in one transaction; larger decisions are made in portions
+REDRIVE_TURN = timedelta(seconds=5)  # a worker releases a redrive after this time, so that it can shut down
+DECISION_MOST = 50_000  # dead letters per transaction; larger selections are handled in batches
 DEAD_LETTER_WINDOW = timedelta(minutes=20)  # dead letters of the same origin within this time are shown together
 DEAD_LETTER_PAGE = 50  # rows on a page
-DEAD_LETTER_LOOK = 5_000  # rows that a page searches for filters without an index
+DEAD_LETTER_LOOK = 5_000  # rows scanned per page for filters that have no index
 
 # --- Event history --------------------------------------------------------------------------------------------------
 
 JOURNEY_SHOWN = 50  # rows on a page
 JOURNEY_COUNTED = 1_000  # further rows are counted up to this number
-JOURNEY_LOOK = 10_000  # waiting deliveries of a partition that are searched for a message, as they have no index for it
-JOURNEY_SEARCH = 50_000  # the newest messages that are searched for ids without an index
+JOURNEY_LOOK = 10_000  # waiting deliveries scanned per partition to find a message, since no index covers that
+JOURNEY_SEARCH = 50_000  # how many of the newest messages are scanned for IDs that have no index
 
 # --- The scheduler --------------------------------------------------------------------------------------------------
 
-SCHEDULER_POLL_INTERVAL = timedelta(seconds=5)  # looks for manual runs and expired locks
+SCHEDULER_POLL_INTERVAL = timedelta(seconds=5)  # how often to check for manual runs and expired locks
 SCHEDULER_RUNS_AT_ONCE = 3  # processes per scheduler
 SCHEDULE_LATE_AFTER = timedelta(minutes=5)  # a slot that is noticed later counts as missed; longer than a restart
 SCHEDULE_RETRY_BASE = timedelta(minutes=1)  # before attempt n + 1: a random time in [0, base * 2**(n-1)]
-SCHEDULE_RETENTION = timedelta(days=400)  # of runs and closed incidents, to compare with the same season of last year
+SCHEDULE_RETENTION = timedelta(days=400)  # for runs and closed incidents, to compare with the same season last year
 SLOW_RUN_FACTOR = 3  # a run is slow at this many times the median of the last runs ...
-SLOW_RUN_FLOOR = timedelta(minutes=1)  # ... and at least so long
+SLOW_RUN_FLOOR = timedelta(minutes=1)  # ... and only if it takes at least this long
 
 # --- Alarms ---------------------------------------------------------------------------------------------------------
 
@@ -118,11 +118,11 @@ ALARM_MAIL_TO: list[str] = []  # who gets an email about incidents
 ALARM_WEBHOOK_URL = ""  # receives incidents, signed as Standard Webhooks
 ALARM_WEBHOOK_SECRET = ""  # whsec_…
 WATCHMAN_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everything
-WORKER_MISSING_AFTER = timedelta(seconds=30)  # no worker runs for longer than a restart takes
-PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent so long is missing
+WORKER_MISSING_AFTER = timedelta(seconds=30)  # alarm if no worker runs for this long; longer than a restart
+PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent for this long counts as missing
 DATABASE_OUTAGE_AFTER = timedelta(minutes=1)  # longer than a failover
-INCIDENT_CLOSES_AFTER = timedelta(minutes=5)  # so that a condition which comes and goes is one incident
-INCIDENT_REMINDER_AFTER = timedelta(hours=1)  # of a page that nobody acknowledged; again after 2, 4, 8 hours and so on
+INCIDENT_CLOSES_AFTER = timedelta(minutes=5)  # so that a flapping condition is a single incident
+INCIDENT_REMINDER_AFTER = timedelta(hours=1)  # for unacknowledged pages; repeats after 2, 4, 8 hours and so on
 # An outside monitor like healthchecks.io: <url>/<job name>, with /start before a run and /fail after a failure.
 MONITOR_PING_URL = ""
 MONITOR_WATCHMAN_INTERVAL = timedelta(minutes=1)
@@ -130,12 +130,12 @@ MONITOR_TIMEOUT = timedelta(seconds=5)
 ALARM_WARN_SHARE = 0.5  # of ALERT_PROMISE
 ALARM_PAGE_SHARE = 0.8
 ALARM_OPENS_AFTER = timedelta(minutes=2)  # how long a trend has to hold
-# An alarm opens if a message type stays away for this time and for so many times its longest pause of a day.
+# An alarm opens if a subscription gets no messages for this long, and for this many times its longest gap in a day.
 ARRIVALS_SILENT_AFTER = timedelta(minutes=15)
 ARRIVALS_SILENT_FACTOR = 3
 SUSPENDED_TOO_LONG = timedelta(hours=1)  # a subscription paused for longer was probably forgotten
-HORIZON_HELD_AFTER = timedelta(minutes=10)  # an older snapshot keeps VACUUM from the queue's dead rows
-DEAD_TUPLES_MOST = 1_000_000  # of a hot table, if there are fewer live ones: 300 MB that each scan passes
+HORIZON_HELD_AFTER = timedelta(minutes=10)  # an older snapshot stops VACUUM from removing the queue's dead rows
+DEAD_TUPLES_MOST = 1_000_000  # per hot table, if they also outnumber live rows: 300 MB that every scan must skip
 NOTIFY_QUEUE_MOST = 0.25  # of its 8 GB; when it is full, no transaction with a NOTIFY can commit
 CONNECTIONS_MOST = 0.85  # of max_connections
 HOT_TABLES = ["jobs_delivery", "processed_messages"]  # tables whose dead rows are watched
@@ -147,14 +147,14 @@ MANAGE_COMMAND = "python manage.py"  # how to run the commands in runbooks and e
 GAUGE_FLUSH_INTERVAL = timedelta(seconds=1)  # how often a worker writes its counters; a crash loses at most this
 GAUGE_SILENT_LIMIT = timedelta(seconds=5)  # after this time the server ends a session that holds the metrics' locks
 CENSUS_SHARE = 0.02  # counting the queue takes at most this share of the time, apart from single slow counts
-COUNT_TIME_LIMIT = timedelta(seconds=30)  # a count that takes longer is given up
+COUNT_TIME_LIMIT = timedelta(seconds=30)  # a count that takes longer is canceled
 MONITORING_TIME_LIMIT = timedelta(seconds=5)  # for each statement of a health check, and for counting on a page
-MONITORING_LOCK_LIMIT = timedelta(seconds=2)  # monitoring waits this long for a lock, then goes on without
+MONITORING_LOCK_LIMIT = timedelta(seconds=2)  # monitoring waits this long for a lock, then skips that step
 GAUGE_LATE_COMMIT = timedelta(minutes=1)  # how long counting arrivals waits for an open transaction
 GAUGE_RETENTION = timedelta(hours=48)  # today, and the same hours of yesterday
-GAUGE_RATE_OVER = timedelta(minutes=5)  # rates are means over this time
+GAUGE_RATE_OVER = timedelta(minutes=5)  # rates are averaged over this time
 GAUGE_WINDOW_OVER = timedelta(minutes=15)  # latencies are percentiles over this time
-GAUGE_PAGE_HOURS = 3  # the charts of the operations page
+GAUGE_PAGE_HOURS = 3  # the time span of the charts on the operations page
 STATUS_WATCH_INTERVAL = timedelta(seconds=5)  # `manage.py status --watch`
 TRACES_EXPORTER = "none"  # or "otlp", with the OpenTelemetry SDK and its OTEL_… variables
 TRACES_SERVICE_NAME = "jobs"

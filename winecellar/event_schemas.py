@@ -1,7 +1,7 @@
-"""Every message that is published, event or command, with its JSON Schema, and their releases:
-`python -m winecellar.event_schemas` writes those of versions that are new into docs/schemas/.
+"""Collects the JSON Schemas of all published events and commands, and releases new versions.
 
-Guarantee: a released version's file is never changed; whoever changes a schema gives it a new version.
+`python -m winecellar.event_schemas` writes new versions to docs/schemas/.
+Guarantee: the file of a released version never changes. A changed schema needs a new version.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ RELEASES = Path(__file__).resolve().parent.parent / "docs" / "schemas"
 
 
 def released(type_: str, folder: Path = RELEASES) -> list[dict[str, Any]]:
-    """All versions of an event's schema that were released, the oldest first."""
+    """Returns all released versions of an event's schema, oldest first."""
     found = [json.loads(path.read_text()) for path in (folder / type_).glob("*.json")]
     return sorted(found, key=version_of)
 
@@ -47,7 +47,7 @@ def version_of(schema: dict[str, Any]) -> tuple[int, int]:
 
 
 def release(folder: Path = RELEASES) -> list[Path]:
-    """Write what is new and return its files. Raises ValueError for a schema that changed and kept its version."""
+    """Writes new versions and returns their paths. Raises ValueError if a schema changed without a new version."""
     written = []
     for type_, schema in MESSAGES.items():
         path = folder / type_ / f"{schema['x-version']}.json"

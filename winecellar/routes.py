@@ -1,4 +1,4 @@
-"""Every subscription on one screen: what it receives, who handles it, in what order, how many at once."""
+"""Declares every subscription with its message types, handler, ordering and concurrency."""
 
 from django.conf import settings
 
@@ -41,7 +41,8 @@ from winecellar.purchases.events import (
 )
 from winecellar.purchases.payments import handler as payments_handler
 
-# Emails take more or less time on their way, and one that arrives early is refused and loses its turn.
+# Stay just below the provider's rate limit: latency varies, and an email that arrives early is rejected and loses its
+# slot.
 MAIL_RATE_MARGIN = 0.97
 
 
@@ -59,10 +60,10 @@ def sends_email(prepare: Prepare, send: Perform, record: Record, on_failure: OnF
     )
 
 
-# One claim takes from one partition, so few of them make large batches of a stream, which cost little for each message,
-# and each has its turn soon. Two are as many as a worker has lanes; `manage.py subscriptions repartition` gives more.
+# Each claim reads one partition. With few partitions, batches are large and cheap per message, and each partition is
+# served often. Two matches the default of WORKER_LANES; `manage.py subscriptions repartition` adds more.
 ROUTES = [
-    # Appends every price, and the end of every offer, to the wine's time series. In order, so that it reads as it was.
+    # Appends every price and withdrawal to the wine's history. Ordered, so that the history has the real sequence.
     Route(
         "price-history",
         (PRICE_CHANGED, LATE_PRICE_OBSERVED, OFFER_WITHDRAWN, OFFER_RETURNED),
@@ -72,7 +73,7 @@ ROUTES = [
         batch=500,
         check=price_history.check,
     ),
-    # Decides who hears about a price. In order per wine: a late drop must not be judged after the rise that followed.
+    # Decides who is notified of a price. Ordered per wine, so that a drop is never evaluated after a later rise.
     Route(
         "alert-matching",
         (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED, ALERT_CREATED),
@@ -82,7 +83,7 @@ ROUTES = [
         batch=200,
         check=matching_handler.check,
     ),
-    # What is searched: wines, and what they cost. In order, so that the last of a wine's messages sees its last price.
+    # Indexes wines and their prices for search. Ordered, so that a wine's last message sees its latest price.
     Route(
         "search-index",
         (WINE_DESCRIBED, PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED),
@@ -91,7 +92,7 @@ ROUTES = [
         partitions=2,
         batch=500,
     ),
-    # Prices by the day, for charts and figures over months. In order, so that a day's low and high are what they were.
+    # Rolls up daily prices for long-term charts and statistics. Ordered, so that daily lows and highs are correct.
     Route(
         "analytics-rollup",
         (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED),
@@ -101,7 +102,7 @@ ROUTES = [
         batch=500,
         check=daily_store.check,
     ),
-    # Sends the mails. Each stands for itself, so none waits for another.
+    # Sends alert emails. Unordered, because they are independent of each other.
     Route(
         "notification-delivery",
         (SEND_ALERT_EMAIL,),
@@ -111,7 +112,7 @@ ROUTES = [
         batch=settings.MAIL_BATCH,
         check=email_handler.check,
     ),
-    # Posts to people's own webhooks, chats and pushes. Apart from the mails, for their receivers may be anything.
+    # Posts to users' webhooks, chats and push services. Separate from email, because these receivers are unpredictable.
     Route(
         "channel-delivery",
         (DELIVER_TO_CHANNEL,),
@@ -126,7 +127,7 @@ ROUTES = [
         batch=settings.CHANNEL_AT_ONCE,
         check=channels_handler.check,
     ),
-    # The weekly mails. Apart from the alerts', which keep a promise on a Monday too.
+    # Sends digests. Separate from alert emails, which must arrive on time on Mondays too.
     Route(
         "digest-delivery",
         (SEND_DIGEST_EMAIL,),
@@ -137,7 +138,7 @@ ROUTES = [
         promise=settings.DIGEST_PROMISE,
         check=digest_handler.check,
     ),
-    # Checks the alerts that waited until their owner confirmed their email address. No person waits for another.
+    # Checks alerts once their owner has confirmed their email address. Unordered, so that users never block each other.
     Route(
         "alert-waking",
         (ADDRESS_CONFIRMED,),
@@ -147,7 +148,7 @@ ROUTES = [
         batch=20,
         check=matching_handler.check_confirmation,
     ),
-    # Sends the mails about accounts. Apart from the alerts', so that whoever signs up waits for none of those.
+    # Sends account emails. Separate, so that a sign-up confirmation never waits behind alert emails.
     Route(
         "account-mail",
         (SEND_ACCOUNT_EMAIL,),
@@ -157,7 +158,7 @@ ROUTES = [
         batch=settings.MAIL_BATCH,
         check=accounts_emails.check,
     ),
-    # Asks the payment provider: to charge, to call off, to refund, how it stands. None waits for another's purchase.
+    # Charges, cancels, refunds and checks payments. Unordered, so that purchases never block each other.
     Route(
         "purchase-payment",
         (CHARGE_PURCHASE, CALL_OFF_PURCHASE, REFUND_PURCHASE, CHECK_PAYMENT),
@@ -173,7 +174,7 @@ ROUTES = [
         batch=settings.PAYMENT_AT_ONCE,
         check=payments_handler.check,
     ),
-    # The last step of a purchase: emails to its buyer and its merchant. Also those about its delivery.
+    # Emails the buyer and the merchant as the last step of a purchase. Also sends the emails about its delivery.
     Route(
         "purchase-mail",
         (SEND_PURCHASE_EMAIL, SEND_DELIVERY_EMAIL),
@@ -183,7 +184,7 @@ ROUTES = [
         batch=settings.MAIL_BATCH,
         check=purchases_emails.check,
     ),
-    # Takes merchants' files, some seconds at a time; two, so that a long one does not keep the others waiting.
+    # Imports merchants' files a few seconds at a time. Two run at once, so that a large file does not block the others.
     Route(
         "catalogue-refresh",
         (REFRESH_CATALOGUE,),
@@ -200,7 +201,7 @@ ROUTES = [
         promise=settings.CATALOGUE_ORDER_PATIENCE,
         check=importer.check,
     ),
-    # Fetches merchants' pictures of bottles. Most of the time is spent on waiting for hosts, so several at once.
+    # Fetches merchants' bottle pictures. Several run at once, because most of the time is spent waiting for hosts.
     Route(
         "picture-fetching",
         (FETCH_PICTURE,),
@@ -209,7 +210,7 @@ ROUTES = [
             pictures_handler.perform,
             pictures_handler.record,
             at_once=settings.PICTURES_AT_ONCE,
-            time_limit=2 * settings.EXTERNAL_TIME_LIMIT,  # with the time spent on waiting for a turn
+            time_limit=2 * settings.EXTERNAL_TIME_LIMIT,  # includes waiting for a turn at the host
         ),
         ordered=False,
         partitions=2,
@@ -234,7 +235,7 @@ ROUTES = [
         promise=settings.SOURCE_CHECK_PATIENCE,
         check=sources_handler.check,
     ),
-    # Reads the pages of single bottles, apart from whole shops, since people wait for their alerts.
+    # Reads the pages of single bottles. Separate from whole shops, because users are waiting for their alerts.
     Route(
         "page-reading",
         (READ_PAGE,),
@@ -251,7 +252,7 @@ ROUTES = [
         promise=settings.SOURCE_CHECK_PATIENCE,
         check=sources_handler.check,
     ),
-    # Sends dead letters to their subscriptions again, at a rate; see docs/runbooks/dead-letters.md.
+    # Sends dead letters back to their subscriptions at a limited rate; see docs/runbooks/dead-letters.md.
     Route(
         "dead-letter-redrive",
         (RUN_REDRIVE,),

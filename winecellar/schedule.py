@@ -1,6 +1,6 @@
-"""Every scheduled job on one screen: when (cron, UTC), how long its lock lives, what if it overlaps or was missed.
+"""Declares every scheduled job with its cron expression (UTC), lock lifetime, and overlap and catch-up policies.
 
-Columns as in jobs/scheduler/job.py. What the outcomes mean, and what to do when an alarm opens: docs/schedule.md.
+jobs/scheduler/job.py describes the fields. docs/schedule.md explains the outcomes and how to respond to alarms.
 """
 
 from datetime import timedelta
@@ -29,76 +29,76 @@ NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
 SKIP = Overlap.SKIP
 
 SCHEDULE = [
-    # The wines whose price fell most in a week, for the home page.
+    # Finds the week's biggest price drops for the home page.
     Job("price-drops", "*/15 * * * *", price_drops.refresh, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.skip(), heartbeat=HOUR, time_limit=5 * MINUTE),
-    # What each cellar is worth, as of this hour. A night that was missed is valued as of its own time, for a week back.
+    # Values every cellar. Missed nights are caught up for up to a week, each as of its own scheduled time.
     Job("value-cellars", "0 2 * * *", valuation.run, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.each(7), heartbeat=NIGHTLY, time_limit=60 * MINUTE),
-    # What the week held for each person who watches something or has a cellar. A Monday that was missed is made up for
-    # once: by the next week it is no news any more.
+    # Creates the weekly digest for each user with an alert or a cellar. Only the latest missed Monday is caught up,
+    # because older digests are out of date.
     Job("weekly-digest", "0 8 * * 1", partial(generate.run, worths=weekly_cellar_values, drinks=drink_reminders),
         lock_ttl=MINUTE, overlap=SKIP, catch_up=CatchUp.latest(), heartbeat=7 * 24 * HOUR + 2 * HOUR,
         time_limit=60 * MINUTE),
-    # The alerts of the last day, for people who want them once a day, at 8 AM in their time zone.
+    # Summarizes the last day's alerts for users who chose a daily email, at 8 AM in their time zone.
     Job("daily-summaries", "0 * * * *", generate.run_daily, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=3 * HOUR, time_limit=30 * MINUTE),
-    # Looks at every alarm, as the watchman does all the time; and notices when the watchman does not.
+    # Runs the same health checks as the monitor, and detects when the monitor itself is down.
     Job("alarm-evaluation", "*/5 * * * *", scheduled_jobs.evaluate_alarms, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.skip(), heartbeat=30 * MINUTE, time_limit=2 * MINUTE, attempts=1),
-    # Reservations that ran out give their bottles back; what nobody could find out for a day comes before a person.
+    # Releases expired reservations, and hands payments whose outcome has been unknown for a day to an operator.
     Job("purchase-upkeep", "* * * * *", purchases_scheduled_jobs.run, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=15 * MINUTE, time_limit=4 * MINUTE, attempts=1),
-    # Cards and customers that the payment provider has to delete: removed here, or of an erased account.
+    # Deletes removed cards and the customers of erased accounts at the payment provider.
     Job("payment-removals", "*/5 * * * *", cards.run_deletions, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE, attempts=1),
-    # Alerts whose snooze is over are compared with the prices now; so are returns to stock that were not emailed yet.
+    # Rechecks alerts whose snooze has ended, and returns to stock that have not been emailed yet.
     Job("alert-snoozes", "*/5 * * * *", alerts_scheduled_jobs.end_snoozes, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
-    # One email to each person whose wine is no longer listed.
+    # Sends one email to each user with an alert for a wine that is no longer listed.
     Job("retired-wines", "*/5 * * * *",
         partial(alerts_scheduled_jobs.notify_of_retired_wines, notify=accounts.notify_of_retired_wine), lock_ttl=MINUTE,
         overlap=SKIP, catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
-    # Alerts that were deleted and not brought back in time, with their decisions and mails.
+    # Purges deleted alerts that were not restored in time, with their decisions and notifications.
     Job("deleted-alerts", "25 3 * * *", alerts_scheduled_jobs.purge_deleted, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # The ledger is kept seven days. Each hour, so that no run is long.
+    # Deletes ledger entries after seven days. Hourly, to keep each run short.
     Job("ledger-purge", "10 * * * *", scheduled_jobs.purge_ledger, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=30 * MINUTE),
-    # The gauges' minutes are kept two days. Each hour, for they are a hundred rows a minute.
+    # Deletes per-minute metrics after two days. Hourly, because they grow by 100 rows a minute.
     Job("gauge-minutes", "35 * * * *", scheduled_jobs.purge_metrics, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=30 * MINUTE),
-    # Dead letters are kept fourteen days; those that soon go are said first (an alarm does it).
+    # Deletes dead letters after 14 days. An alarm warns before they expire.
     Job("dead-letter-retention", "20 3 * * *", scheduled_jobs.purge_dead_letters, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Makes the message log's coming months, drops those past their time.
+    # Creates the message log's upcoming monthly partitions and drops expired ones.
     Job("message-months", "30 3 * * *", scheduled_jobs.maintain_message_partitions, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=10 * MINUTE),
-    # Stored answers to feed requests that no merchant will repeat any more.
+    # Deletes stored responses to feed requests that merchants will no longer retry.
     Job("feed-answers", "40 3 * * *", idempotency.delete_old_answers, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # What merchants sent, as it came, for as long as a mended adapter may want to read it again.
+    # Deletes old raw request bodies, which are kept for a while so that a fixed adapter can reprocess them.
     Job("raw-bodies", "45 3 * * *", raw_requests.delete_old_bodies, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Sessions that are over, mails about accounts whose links no longer work, attempts to sign in long forgotten.
+    # Deletes expired sessions, account emails with expired links, and old counts of sign-in attempts.
     Job("account-leftovers", "55 3 * * *", accounts_scheduled_jobs.purge, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Files of bottles that were uploaded and never confirmed.
+    # Deletes cellar files that were uploaded but never confirmed.
     Job("import-previews", "5 4 * * *", imports.purge_previews, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Finds new and changed pictures of merchants, and has them fetched.
+    # Queues downloads of merchants' new and changed pictures.
     Job("due-pictures", "*/5 * * * *", pictures_scheduled_jobs.queue_due_pictures, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=HOUR, time_limit=4 * MINUTE),
-    # Has the shops checked that we follow, each on its own schedule.
+    # Queues checks of the shops that we follow, each on its own schedule.
     Job("due-sources", "*/5 * * * *", sources_handler.queue_due_sources, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=HOUR, time_limit=4 * MINUTE),
-    # Pictures that no wine has any more.
+    # Deletes pictures that no wine uses any more.
     Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Merchants' catalogue files, and long after them their reports; incomplete uploads; old unclear listings.
+    # Deletes old catalogue files and, much later, their reports. Also incomplete uploads and old unclear listings.
     Job("catalogue-files", "55 3 * * *", files.purge, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # What this schedule itself leaves behind: old runs, closed incidents, processes long gone.
+    # Deletes old runs, closed incidents, and the records of processes that ended long ago.
     Job("schedule-history", "50 3 * * *", scheduled_jobs.purge_schedule_history, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
 ]  # fmt: skip

@@ -1,7 +1,7 @@
-"""All settings. What varies by machine comes from environment variables; what we promise stands below, once.
+"""Defines the project's settings. Values that differ between machines come from environment variables.
 
 Development needs none of them. Production needs WINECELLAR_ENV=production, SECRET_KEY, ALLOWED_HOSTS, SITE_URL,
-DATABASE_URL and EMAIL_URL. Nothing starts while a variable is wrong; `manage.py doctor` says what is missing.
+DATABASE_URL and EMAIL_URL. An invalid variable prevents startup; `manage.py doctor` reports what is missing.
 """
 
 import shlex
@@ -13,7 +13,7 @@ from email.utils import parseaddr
 from pathlib import Path
 from typing import Any
 
-from jobs.default_settings import *  # noqa: F403  (Django-stubs knows the types of settings by this module)
+from jobs.default_settings import *  # noqa: F403  (lets django-stubs infer the types of these settings)
 from jobs.default_settings import MAIL_TIMEOUT
 from winecellar import embedded_postgres
 from winecellar.config import database_url, email_url, environment, payments_url
@@ -23,8 +23,8 @@ BASE_DIR = Path(__file__).resolve().parent.parent
 env = environment.Environment()
 
 PRODUCTION = env.choice("WINECELLAR_ENV", ["production", "development"], default="development") == "production"
-PRODUCTION = PRODUCTION or bool(env.problems)  # after a typing error, the rest is checked as for production
-DEBUG = False  # error pages of ours everywhere: a stack trace in the browser helps nobody who is not at this keyboard
+PRODUCTION = PRODUCTION or bool(env.problems)  # if WINECELLAR_ENV has a typo, validate the rest as for production
+DEBUG = False  # always show our own error pages: a stack trace in the browser only helps the developer
 
 # Where `manage.py backup` writes.
 BACKUP_FOLDER = env.read(
@@ -33,15 +33,15 @@ BACKUP_FOLDER = env.read(
     default=embedded_postgres.data_folder() / "backups",
     example="/var/backups/winecellar",
 )
-BACKUP_OLD_AFTER = timedelta(hours=26)  # as for every nightly job
+BACKUP_OLD_AFTER = timedelta(hours=26)  # the same limit as for nightly jobs
 
 # --- Promises -------------------------------------------------------------------------------------------------------
 
-# A price change reaches the mailbox within this time. Shown on the alert page, and watched by the alarms.
+# The email about a price change arrives within this time. Shown on the alert page and monitored by alarms.
 ALERT_PROMISE = timedelta(minutes=5)
 # A new alert is compared with the current price within this time. Shown on the alert page.
 FIRST_CHECK_PROMISE = timedelta(minutes=1)
-# A nightly job that has not completed for a day and two hours was missed.
+# A nightly job counts as missed if it has not completed for a day and two hours.
 NIGHTLY_HEARTBEAT_LIMIT = timedelta(hours=26)
 
 # --- The queue, its scheduler and its alarms. jobs/default_settings.py has all other settings -----------------------
@@ -75,129 +75,129 @@ HOT_TABLES = ["jobs_delivery", "processed_messages", "pricing_offer", "pricing_w
 ALLOWED_PRIVATE_SERVERS = env.parts("ALLOWED_PRIVATE_SERVERS", list, default=[], example="127.0.0.1:8026")  # for tests
 TRACES_EXPORTER = env.choice("OTEL_TRACES_EXPORTER", ["otlp", "none"], default="none")
 TRACES_SERVICE_NAME = env.text("OTEL_SERVICE_NAME", default="winecellar")
-# The bearer token of a scrape. Without one, /metrics is open to this machine only, or to nobody.
+# The bearer token for scraping /metrics. Without it, only localhost has access, and only with METRICS_FROM_LOOPBACK.
 METRICS_TOKEN = env.text("METRICS_TOKEN", default="")
 METRICS_FROM_LOOPBACK = env.flag("METRICS_FROM_LOOPBACK", default=not PRODUCTION)
 
 # --- Feeds ----------------------------------------------------------------------------------------------------
 
-FEED_MAX_BODY_BYTES = 1_000_000  # a thousand observations of 200 bytes five times over
+FEED_MAX_BODY_BYTES = 1_000_000  # five times the size of 1,000 observations of 200 bytes
 FEED_MAX_BATCH = 1_000
-FEED_MAX_DEPTH = 16  # our contract nests three deep; a parser bomb nests a hundred thousand
+FEED_MAX_DEPTH = 16  # our format nests 3 levels deep; a parser bomb nests 100,000
 FEED_CLOCK_TOLERANCE = timedelta(minutes=5)  # how far ahead of ours a merchant's clock may run
-# How old a signature may be, or how far ahead: an older request may be somebody's recording.
+# How far a signature's timestamp may be from our clock, either way. An older request could be a replay.
 FEED_SIGNATURE_TOLERANCE = timedelta(minutes=5)
-FEED_EARLIEST = 2000  # years before are typing errors
-# More than this factor up or down is held for a person: cents taken as units is a factor of a hundred.
+FEED_EARLIEST = 2000  # earlier years are typos
+# A price that changes by this factor or more is held for review. Cents sent as dollars are a factor of 100.
 FEED_HOLD_FACTOR = Decimal(10)
-FEED_LOCK_TIMEOUT = timedelta(seconds=2)  # how long a request waits for its twin before it answers 503
+FEED_LOCK_TIMEOUT = timedelta(seconds=2)  # how long a request waits for a lock, such as a duplicate's, before a 503
 FEED_REQUESTS_PER_MINUTE = env.number("FEED_REQUESTS_PER_MINUTE", default=6_000, at_least=1)  # per merchant
-FEED_MAX_LIVE_KEYS = 2  # keys, and signing secrets: the old one and its successor, while a merchant rotates
-FEED_ANSWER_RETENTION = timedelta(days=14)  # stored answers of idempotent requests; merchants retry for hours
-# A price in other money is converted by the rate of its day, or of the last day before that had one: the longest run
-# of days without, Christmas to New Year or Easter with its weekend, is four.
+FEED_MAX_LIVE_KEYS = 2  # applies to keys and to signing secrets: the old and the new one during a rotation
+FEED_ANSWER_RETENTION = timedelta(days=14)  # stored responses to idempotent requests; merchants retry for hours
+# Foreign prices are converted at the rate of their day, or the latest earlier rate. The longest gap between rates is
+# four days, around Christmas or Easter.
 FEED_RATE_MAX_AGE = timedelta(days=7)
-# What is kept of a body, to read it again with a mended adapter: a thousand observations of 200 bytes, and some more.
+# How much of a body is stored so that a fixed adapter can reprocess it: 1,000 observations of 200 bytes, plus a margin.
 FEED_RAW_BODY_BYTES = 250_000
-FEED_RAW_BODY_RETENTION = timedelta(days=14)  # as long as a dead letter that was made of it
-# A shop's longest pause is taken from this period and the one before, so that a holiday counts for a while.
+FEED_RAW_BODY_RETENTION = timedelta(days=14)  # as long as the dead letters created from the body
+# A shop's longest gap between webhooks covers this period and the previous one, so holidays are remembered for a while.
 SHOP_RHYTHM_PERIOD = timedelta(days=28)
-SHOP_RHYTHM_KNOWN_AFTER = timedelta(days=7)  # a week has all the pauses of a usual one
-SHOP_SILENT_AFTER = timedelta(days=1)  # a shorter silence is no alarm, however busy the shop is
-SHOP_GONE_AFTER = timedelta(days=90)  # by then somebody knows that the merchant no longer uses the shop
+SHOP_RHYTHM_KNOWN_AFTER = timedelta(days=7)  # one week includes all of a shop's regular gaps
+SHOP_SILENT_AFTER = timedelta(days=1)  # a shorter silence raises no alarm, however busy the shop is
+SHOP_GONE_AFTER = timedelta(days=90)  # by then operators know that the merchant no longer uses the shop
 
 # --- Catalogue files (see docs/catalogues.md) ------------------------------------------------------------------
 
-CATALOGUE_MAX_BYTES = 200_000_000  # as it is sent; a million rows of twelve columns, packed with gzip, are a quarter
-CATALOGUE_MAX_TEXT_BYTES = 2_000_000_000  # unpacked: as many products at a thousand bytes each as the next allows
-CATALOGUE_MAX_ROWS = 2_000_000  # no wine merchant lists as many; their ids are what a reader must hold in memory
-CATALOGUE_MAX_INFLATION = 200  # times its packed size: price lists reach 30, and gzip's bombs a thousand
-CATALOGUE_PIECE_BYTES = 1 << 20  # a row of the table that keeps a file; read and written one at a time
-# Rows that are compared in one transaction: their wines are locked for some hundredths of a second, and no feed waits.
+CATALOGUE_MAX_BYTES = 200_000_000  # as uploaded; a million gzipped rows of 12 columns take a quarter of this
+CATALOGUE_MAX_TEXT_BYTES = 2_000_000_000  # uncompressed: CATALOGUE_MAX_ROWS products of 1,000 bytes each
+CATALOGUE_MAX_ROWS = 2_000_000  # more than any wine merchant lists; the reader keeps all their IDs in memory
+CATALOGUE_MAX_INFLATION = 200  # compression ratio: price lists reach 30, gzip bombs 1,000
+CATALOGUE_PIECE_BYTES = 1 << 20  # files are stored in rows of this size, read and written one at a time
+# Rows compared per transaction. Their wines are locked for a few hundredths of a second, so feeds are not held up.
 CATALOGUE_WINDOW = 5_000
-CATALOGUE_CHUNK = 1_000  # rows that are recorded in one transaction, as many as a feed may send at once
-# A worker gives a file back after so long, so that it can stop, and no merchant's file keeps the others waiting.
+CATALOGUE_CHUNK = 1_000  # rows recorded per transaction, the same as the largest feed batch
+# A worker releases a file after this time, so that it can shut down and one merchant's file does not block the others.
 CATALOGUE_TURN = timedelta(seconds=5)
-# Reading a file into its stage is one piece of work; the largest takes half of this on a slow host.
+# Staging a file is a single step. The largest file takes half of this time on a slow host.
 CATALOGUE_TIME_LIMIT = timedelta(minutes=10)
-# Who works on a file renews this with every transaction; a crash delays the file by as much.
+# The worker renews a file's lease with every transaction. A crash delays the file by this long.
 CATALOGUE_LEASE = timedelta(seconds=60)
-CATALOGUE_BUSY_DELAY = timedelta(seconds=5)  # how long a file waits that finds another of its merchant being taken
-# How long a file waits for one that came before it. Longer than several of the largest take; one whose command has
-# become a dead letter, which alarms within minutes, holds up the others no longer.
+CATALOGUE_BUSY_DELAY = timedelta(seconds=5)  # retry delay while another file of the same merchant is being imported
+# How long a file waits for an earlier one: enough to import several of the largest files. After that, a file whose
+# command was dead-lettered (which raises an alarm within minutes) stops blocking the others.
 CATALOGUE_ORDER_PATIENCE = timedelta(hours=1)
-CATALOGUE_REMARKS = 1_000  # rows of one kind that a report names; the rest is counted
-CATALOGUE_RETENTION = timedelta(days=14)  # the files' bytes: long enough to look at one that went wrong
-CATALOGUE_REPORT_RETENTION = timedelta(days=400)  # the reports, as long as the messages that the files made
-CATALOGUE_ABANDONED_AFTER = timedelta(days=1)  # nobody sends a file for longer
+CATALOGUE_REMARKS = 1_000  # rows of each kind listed in a report; the rest are only counted
+CATALOGUE_RETENTION = timedelta(days=14)  # file contents: long enough to investigate a failed import
+CATALOGUE_REPORT_RETENTION = timedelta(days=400)  # reports: as long as the messages that the imports published
+CATALOGUE_ABANDONED_AFTER = timedelta(days=1)  # no upload takes longer
 
 # --- Pictures of bottles (see docs/decisions/pictures.md) -------------------------------------------------------
 
-FETCH_PAUSE = timedelta(seconds=2)  # between two requests to a host, over all workers: few people click faster
-FETCH_LONGEST_PAUSE = timedelta(hours=6)  # the pause doubles with each failure of a host up to this
+FETCH_PAUSE = timedelta(seconds=2)  # between requests to a host, across all workers: few people click faster
+FETCH_LONGEST_PAUSE = timedelta(hours=6)  # the pause doubles with each failure of a host, up to this limit
 FETCH_TIMEOUT = timedelta(seconds=30)  # for a URL with its redirects; pictures take a second
 # How long a request waits for its turn at a host before it lets others go first. Longer than one pause and one request.
 FETCH_PATIENCE = timedelta(seconds=5)
 FETCH_FIRST_PATIENCE = timedelta(minutes=2)  # the same for price lists, which go before pictures
-# After so long another request may begin although the last one did not end, because its worker died.
+# If a worker dies during a request, the next request to that host can start after this time.
 FETCH_TURN_LIMIT = timedelta(seconds=60)
-PICTURE_MAX_BYTES = 10_000_000  # photos for print have 5 MB
-PICTURES_AT_ONCE = 4  # downloads per worker process, each from another host, with a database connection
-# Queued for one host at a time: as many as it gets until the job runs again, after five minutes.
+PICTURE_MAX_BYTES = 10_000_000  # print-quality photos are about 5 MB
+PICTURES_AT_ONCE = 4  # downloads per worker process, each from a different host and with a database connection
+# Pictures queued per host: as many as can be fetched in the five minutes until the job runs again.
 PICTURES_PER_HOST = 100
-PICTURE_FETCH_PATIENCE = timedelta(days=1)  # a queued picture that was not fetched for so long is queued again
-# After each failure in a row; the last one repeats. A wrong address is seldom corrected within the hour.
+PICTURE_FETCH_PATIENCE = timedelta(days=1)  # a queued picture is queued again if it is not fetched within this time
+# Delays after consecutive failures; the last one repeats. A wrong URL is rarely corrected within an hour.
 PICTURE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1), timedelta(days=7))
-PICTURE_REFRESH = timedelta(days=30)  # merchants sometimes replace a picture and keep its address
-PICTURE_RETENTION = timedelta(days=90)  # of pictures that no wine has any more: emails in people's mailboxes show them
+PICTURE_REFRESH = timedelta(days=30)  # merchants sometimes replace a picture without changing its URL
+PICTURE_RETENTION = timedelta(days=90)  # for pictures that no wine uses any more: old emails still show them
 
 # --- Followed shops (see docs/prices.md) -------------------------------------------------------------------------
 
-SOURCE_MAX_BYTES = 50_000_000  # a feed of 50,000 products, unpacked
+SOURCE_MAX_BYTES = 50_000_000  # a feed of 50,000 products, uncompressed
 SOURCES_AT_ONCE = 4  # shops that a worker process reads at the same time, each with a database connection
 SOURCES_PER_RUN = 100  # queued every five minutes: 28,800 a day, and a new shop never waits behind all others
 SOURCE_TIME_LIMIT = timedelta(minutes=30)  # 100,000 products have 400 pages, each with a pause
-SOURCE_CHECK_PATIENCE = timedelta(hours=6)  # a queued check that did not happen for so long is queued again
-# After each failure in a row; the last one repeats.
+SOURCE_CHECK_PATIENCE = timedelta(hours=6)  # a queued check is queued again if it does not run within this time
+# Delays after consecutive failures; the last one repeats.
 SOURCE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1))
 SOURCE_ALARM_AFTER = timedelta(days=3)  # without a complete list; a shop may be closed for a weekend
-SOURCE_PREVIEW_RETENTION = timedelta(days=7)  # of shops that were looked at and not followed
-# A robots.txt that forbids us for so long, in answers on several days, is no mistake: the offers end.
+SOURCE_PREVIEW_RETENTION = timedelta(days=7)  # for shops that were previewed but never followed
+# If robots.txt blocks us for this long, on several different days, it is deliberate and we withdraw the offers.
 ROBOTS_PATIENCE = timedelta(days=3)
-UNCLEAR_LISTING_RETENTION = timedelta(days=30)  # after its shop stopped offering it; if it comes back, we ask again
-# Bottles' pages, which anybody with an account may add.
+UNCLEAR_LISTING_RETENTION = timedelta(days=30)  # after the shop stops offering it; reviewed again if it returns
+# Pages of single bottles, which any user can add.
 PAGES_AT_ONCE = 4
-PAGE_TIME_LIMIT = timedelta(minutes=5)  # with a pause after robots.txt, and redirects
-PAGE_PRICE_FACTOR = Decimal(4)  # a first price so far from all others is refused: a case, or a joke
-PAGE_PATIENCE = timedelta(days=7)  # without an answer; then the bottle counts as sold out
+PAGE_TIME_LIMIT = timedelta(minutes=5)  # includes redirects and the pause after robots.txt
+PAGE_PRICE_FACTOR = Decimal(4)  # a first price this far from all others is rejected: a case price, or a joke
+PAGE_PATIENCE = timedelta(days=7)  # if a page fails for this long, the bottle counts as sold out
 
 # --- Alerts ---------------------------------------------------------------------------------------------------
 
 ALERTS_PER_USER = 5_000
-# A price that has fallen so far below the one that was mailed is news again, though the alert has been met all along.
+# An alert that has already fired notifies again when the price drops this far below the last emailed price.
 ALERT_FURTHER_FALL = Decimal("0.05")
-# The same news is told once in so long: merchants who change a price back and forth do so within a working day.
+# The minimum time before the same notification is repeated. Prices that flip back and forth do so within a working day.
 ALERT_COOLDOWN = timedelta(minutes=env.number("ALERT_COOLDOWN_MINUTES", default=360))
-# A deleted alert can be brought back for so long, with its log; then it is gone.
+# How long a deleted alert and its log can be restored.
 ALERT_UNDO = timedelta(days=7)
-# Alerts whose snooze is over that are asked about in one transaction; each locks its wine's row for as long.
+# Alerts rechecked per transaction when their snooze ends. Their wines stay locked until it commits.
 ALERT_WAKE_CHUNK = 500
 MAIL_BATCH = 40
 MAIL_AT_ONCE = 8  # sends in flight per worker process
-MAIL_SUBJECT_LONGEST = 160  # letters: what phones show of it is less, and encoded it stays far below 998 bytes a line
-# How often somebody may say that an address works again which had sent mail back: each time we try costs reputation.
+MAIL_SUBJECT_LONGEST = 160  # characters: more than phones show, and well below the 998-byte line limit when encoded
+# How often a user can re-enable an address that bounced. Each further bounce hurts our sender reputation.
 ADDRESS_WORKS_EVERY = timedelta(days=1)
 
-# --- Other ways of being told (see docs/channels.md) -----------------------------------------------------------
+# --- Other notification channels (see docs/channels.md) --------------------------------------------------------
 
 CHANNELS_PER_USER = 5
 TELEGRAM_BOT = env.read(  # the name and token of a bot
     "TELEGRAM_BOT", environment.parse_telegram_bot, default="", example="cellar_bot:12345:AAE-your-token"
 )
 CHANNEL_AT_ONCE = 8  # posts in flight per worker process
-CHANNEL_TIMEOUT = timedelta(seconds=20)  # from connecting to the answer's headers, whatever drips between
-# The pauses between the tries of a notification that a receiver does not accept: three days in all, as the Standard
-# Webhooks specification recommends, so that a weekend without the receiver loses nothing.
+CHANNEL_TIMEOUT = timedelta(seconds=20)  # total time from connecting to the response headers, even if bytes trickle in
+# Delays between attempts to deliver a notification. They add up to three days, as the Standard Webhooks specification
+# recommends, so nothing is lost if a receiver is down for a weekend.
 CHANNEL_RETRY_DELAYS = (
     timedelta(seconds=10),
     timedelta(minutes=1),
@@ -208,62 +208,63 @@ CHANNEL_RETRY_DELAYS = (
     timedelta(hours=23),
     timedelta(hours=30),
 )
-CHANNEL_LONGEST_WAIT = timedelta(days=1)  # a receiver's Retry-After counts up to this
-CHANNEL_GIVE_UPS = 3  # notifications given up in a row, after which the channel is switched off
-CHANNEL_SECRET_OVERLAP = timedelta(days=1)  # how long an old secret signs beside its successor
+CHANNEL_LONGEST_WAIT = timedelta(days=1)  # the longest Retry-After that we honor
+CHANNEL_GIVE_UPS = 3  # a channel is switched off after this many notifications in a row have failed for good
+CHANNEL_SECRET_OVERLAP = timedelta(days=1)  # how long requests are signed with both the old and the new secret
 ATOM_ENTRIES = 50
-ATOM_RATES = "120/h/key,600/h/ip"  # readers ask every few minutes at most; several of one person's, at one address
-# People whose week is reckoned in one transaction: half a second, so that a lost lock costs little.
+ATOM_RATES = "120/h/key,600/h/ip"  # feed readers poll every few minutes at most; a user may run several on one IP
+# Users whose digests are built per transaction. A chunk takes half a second, so losing the lock wastes little work.
 DIGEST_CHUNK = env.number("DIGEST_CHUNK", default=1_000, at_least=1)
-DIGEST_PROMISE = timedelta(hours=4)  # “on Monday morning”: by noon, at eight sends at once to everybody there is
-DIGEST_LINES = 5  # of each table of a digest: what is worth reading on a Monday
+DIGEST_PROMISE = timedelta(hours=4)  # “on Monday morning”: all digests are out by noon, at eight concurrent sends
+DIGEST_LINES = 5  # rows per table in a digest, to keep it a quick read
 
 # --- Cellars --------------------------------------------------------------------------------------------------
 
-# An offer that its merchant has not confirmed for so long is no longer what somebody asks, but what somebody asked.
+# An offer that its merchant has not confirmed for this long counts as a last known price, not a current one.
 VALUATION_OFFER_FRESH = timedelta(days=30)
-# How long a night's lines and prices are kept: “since yesterday” needs two nights, a look back at an odd one a week.
-# Totals are kept for ever.
+# How long nightly valuation lines and prices are kept. “Since yesterday” needs two nights, and investigating an odd
+# value needs a week. Totals are kept forever.
 VALUATION_DETAIL_RETENTION = timedelta(days=8)
-# Cellars valued in one transaction: half a second, so that a lost lock costs little and nobody waits for its rows.
+# Cellars valued per transaction. A chunk takes half a second, so a lost lock wastes little and row locks are brief.
 VALUATION_CHUNK = env.number("VALUATION_CHUNK", default=3_000, at_least=1)
-CELLAR_MAX_FILE_BYTES = 20_000_000  # a hundred thousand bottles of CellarTracker's longest rows, twice over
-CELLAR_MAX_BOTTLES = 100_000  # of one person: ten times the largest private cellar that was ever auctioned
-# More in one row is a column read wrongly (a price taken for a quantity), and so are files whose rows hold ...
+CELLAR_MAX_FILE_BYTES = 20_000_000  # twice the size of 100,000 of CellarTracker's longest rows
+CELLAR_MAX_BOTTLES = 100_000  # per user: ten times the largest private cellar ever auctioned
+# More bottles in one row indicate a misread column, such as a price read as a quantity.
 CELLAR_MAX_PER_ROW = 1_200
-# ... more than five cases each on average: 269 rows once became 450,381 bottles.
+# So does an average of more than five cases per row: 269 rows once became 450,381 bottles.
 CELLAR_MAX_MEAN_PER_ROW = 60
-CELLAR_PREVIEW_RETENTION = timedelta(days=1)  # how long a file that nobody confirmed is kept
+CELLAR_PREVIEW_RETENTION = timedelta(days=1)  # how long an unconfirmed upload is kept
 
 # --- Purchases (see docs/purchases.md) --------------------------------------------------------------------------
 
-# How long bottles are kept for somebody whose card is being charged: banks answer in seconds, a provider's bad quarter
-# of an hour is rare, and others want the bottles too.
+# How long bottles stay reserved while the card is charged. Banks respond in seconds, provider outages of 15 minutes are
+# rare, and other buyers may want the bottles.
 RESERVATION_TIME = timedelta(minutes=15)
-COUNT_STOCK = "winecellar.purchases.services.count_stock"  # gets the numbers of bottles in merchants' feeds
-PURCHASE_MOST_BOTTLES = 12  # a case; more is a conversation with the merchant
-PURCHASES_AT_ONCE = 3  # of one person that are not paid yet, so that nobody reserves a shop empty
-PAYMENT_TIMEOUT = timedelta(seconds=10)  # one exchange with the provider; up to four make one effect
-PAYMENT_AT_ONCE = 16  # effects under way per worker process: a charge takes a second at most banks
-PAYMENT_ASK_AGAIN = timedelta(seconds=30)  # after “pending”; the provider's report is mostly earlier
-# What the provider cannot tell for so long is looked into by a person. No longer than the provider keeps our keys.
+COUNT_STOCK = "winecellar.purchases.services.count_stock"  # called with the stock counts in merchants' feeds
+PURCHASE_MOST_BOTTLES = 12  # one case; larger orders are arranged with the merchant
+PURCHASES_AT_ONCE = 3  # unpaid purchases per user, so that one user cannot reserve a shop's entire stock
+PAYMENT_TIMEOUT = timedelta(seconds=10)  # per request to the provider; one payment operation makes up to four
+PAYMENT_AT_ONCE = 16  # concurrent payment operations per worker process; most banks take a second per charge
+PAYMENT_ASK_AGAIN = timedelta(seconds=30)  # after a “pending” status; the provider's webhook usually arrives sooner
+# A payment whose outcome is still unknown after this time goes to an operator. Must not exceed the time for which the
+# provider keeps our idempotency keys.
 PAYMENT_PATIENCE = timedelta(days=1)
-PAYMENT_REPORT_TOLERANCE = timedelta(minutes=5)  # how old a report's signature may be: an older one is a recording
-PAYMENT_REPORT_RETENTION = timedelta(days=40)  # Stripe repeats a report for three days, and by hand for thirty
-# A purchase under way for so long is an incident: its end takes seconds, or else its reservation's time.
+PAYMENT_REPORT_TOLERANCE = timedelta(minutes=5)  # the maximum age of a webhook's signature, to prevent replays
+PAYMENT_REPORT_RETENTION = timedelta(days=40)  # Stripe retries webhooks for 3 days and allows manual resends for 30
+# A purchase in progress for this long opens an incident. It normally ends in seconds, or when its reservation expires.
 PURCHASE_SLOW_AFTER = timedelta(hours=1)
 
 # --- Accounts -------------------------------------------------------------------------------------------------
 
-# How often, by whom (ip, key: the address typed, user), over how long. A household or an office shares one address.
+# Format: count/period/scope (ip, user, or key: the email address entered). A household or office shares one IP address.
 ACCOUNT_RATE_LIMITS = {
     "signup": "20/h/ip",
     "login": "30/m/ip",
-    # The lockout: guessing at one account, or from one place at many. A new password through the mail ends it.
+    # Locks out password guessing against one account, or from one IP against many. A password reset ends the lockout.
     "login_failed": "10/m/ip,5/15m/key",
     # The same for a browser in which the account has signed in before: others cannot lock it out.
     "login_failed_known_device": "5/15m/key",
-    # Each sends a mail to whatever address was typed, so it must not be a way of filling somebody's mailbox.
+    # These send an email to any address entered, so the limits keep them from flooding an inbox.
     "reset_password": "20/h/ip,3/h/key",
     "confirm_email": "1/3m/key",
     "reset_password_from_key": "20/m/ip",
@@ -271,26 +272,26 @@ ACCOUNT_RATE_LIMITS = {
     "manage_email": "10/m/user",
     "reauthenticate": "10/m/user",
 }
-# Called when somebody takes their account back, by a reset password or by confirming its address for the first time.
+# Called when a user regains control of an account by resetting the password or first confirming the email address.
 PAUSE_CHANNELS = "alerts.channels.services.pause_all"
-ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS = 3  # over a weekend
+ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS = 3  # covers a weekend
 KNOWN_DEVICE_AGE = timedelta(days=400)  # the longest that browsers keep a cookie
-PASSWORD_RESET_TIMEOUT = 3_600  # seconds: whoever asks is waiting for it
-ACCOUNT_REAUTHENTICATION_TIMEOUT = 300  # seconds for which a password typed again counts, before what cannot be undone
-# Called with user_id and email in the transaction that erases an account, for what deleting rows does not settle.
+PASSWORD_RESET_TIMEOUT = 3_600  # seconds; short, because the user is waiting for the email
+ACCOUNT_REAUTHENTICATION_TIMEOUT = 300  # seconds for which a re-entered password authorizes irreversible actions
+# Called with user_id and email in the transaction that erases an account, for cleanup beyond deleting rows.
 ERASURE_STEPS = ["winecellar.purchases.erasure.detach_buyer"]
-MFA_TOTP_TOLERANCE = 1  # codes before and after the present one: phones' clocks are up to half a minute off
-# Off in the demo only, where everybody can read the password; `check --deploy` refuses it.
+MFA_TOTP_TOLERANCE = 1  # also accept the previous and the next code: phone clocks can be 30 seconds off
+# Off only in the demo, whose password is public. `check --deploy` fails if it is off.
 STAFF_NEED_SECOND_FACTOR = env.flag("STAFF_NEED_SECOND_FACTOR", default=True)
-# How many proxies of ours a request passes. Only as many entries of X-Forwarded-For are believed.
+# The number of our own proxies in front of the site. Only that many X-Forwarded-For entries are trusted.
 ALLAUTH_TRUSTED_PROXY_COUNT = env.number("TRUSTED_PROXY_COUNT", default=0)
 
-# How often one person may send a form that stores rows, sends something or asks another server, by the route's name.
-# Far more than anybody clicks; a script is stopped before it fills the disk. Purchases have limits of their own.
+# Rate limits, by route name, for forms that store rows, send something or call another server. They are far above
+# normal use, but stop a script before it fills the disk. Purchases have their own limits.
 ACTION_RATES = {
     "wine": "60/m/user,1000/h/user",  # creates an alert
     "visitor-alert": "30/h/ip,5/h/key",  # sends an email to the address that a visitor typed
-    "alert-add": "10/m/user,60/h/user",  # has a page on somebody's server read
+    "alert-add": "10/m/user,60/h/user",  # fetches a page from an external server
     "alert-edit": "60/m/user",
     "alert-pause": "60/m/user",
     "alert-resume": "60/m/user",
@@ -303,11 +304,11 @@ ACTION_RATES = {
     "reader-settings": "20/m/user",
     "channel-add": "10/m/user,30/h/user",
     "channel-ntfy": "10/m/user,30/h/user",
-    "channel-action": "20/m/user,100/h/user",  # sends a test to somebody's server, or makes a new secret
+    "channel-action": "20/m/user,100/h/user",  # sends a test to an external server, or creates a new secret
     "feed-open": "10/m/user,30/h/user",
     "feed-on": "10/m/user,30/h/user",
     "feed-close": "10/m/user,30/h/user",
-    "card-begin": "10/m/user,30/h/user",  # each makes a page at the payment provider
+    "card-begin": "10/m/user,30/h/user",  # each request creates a page at the payment provider
     "card-remove": "10/m/user,30/h/user",
     "delivery-address": "20/m/user",
     "ship-order": "10/h/key",  # emails the buyer; counted by order
@@ -318,30 +319,30 @@ ACTION_RATES = {
 
 # --- Replicas (see docs/replicas.md) ---------------------------------------------------------------------------
 
-# A replica further behind is not read from: others' changes, and one's own on another device, are at most so old.
+# Replicas that lag more are not used. This limits how long changes by other users or devices take to appear.
 REPLICA_MAX_LAG = timedelta(seconds=env.number("REPLICA_MAX_LAG_SECONDS", default=30))
-# How often a web process notes where the primary is, to know later how old a replica is. A query of 0.1 ms each.
+# How often a web process records the primary's log position, to estimate replica lag later. Each query takes 0.1 ms.
 REPLICA_MARK_INTERVAL = timedelta(seconds=1)
-# A replica that does not say in this time where it is, is not asked for the page: a busy one answers in 10 ms.
+# A replica that does not report its position within this time is skipped. Even a busy one responds in 10 ms.
 REPLICA_ANSWER_TIME = timedelta(seconds=0.5)
-# A replica that failed is tried again after so long, by one page, which may wait for the connection.
+# After this time, one request retries a failed replica. That request may have to wait for the connection.
 REPLICA_RETRY_AFTER = timedelta(seconds=10)
 REPLICA_CONNECTION = {
-    "connect_timeout": 2,  # seconds, the least that libpq knows
-    # A network that swallows everything in the middle of a page: noticed within about six seconds, then the primary.
+    "connect_timeout": 2,  # seconds, the minimum that libpq supports
+    # Detects within about six seconds that the network is dropping all packets. The request then uses the primary.
     "keepalives_idle": 2,
     "keepalives_interval": 1,
     "keepalives_count": 3,
     "tcp_user_timeout": 5_000,  # milliseconds
 }
-# Operators decide by what they read, so they read what is so.
+# Operators act on what they see, so the admin always reads from the primary.
 REPLICA_NEVER_FOR = ("/admin/",)
-# Programs, which keep no cookies and look at no pages: nothing is read elsewhere, and nothing remembered.
+# Paths for clients that keep no cookies and view no pages. They always use the primary and get no position cookie.
 REPLICA_NO_VISITORS = (
     "/feeds/",
     "/mail/reports/",
     "/payments/reports",
-    "/pictures/",  # a replica may not have the new ones yet; browsers keep them, so they are few
+    "/pictures/",  # a replica may not have new pictures yet; browser caching keeps these requests rare
     "/unsubscribe/",
     "/metrics",
     "/healthz",
@@ -357,7 +358,7 @@ if not SECRET_KEY.strip():
         "Not set.",
         example="the output of python3 -c 'import secrets; print(secrets.token_urlsafe(50))'",
     )
-# The SECRET_KEYs before, while one is replaced: what they sealed or signed can still be read.
+# Previous SECRET_KEYs during a rotation, so that data encrypted or signed with them stays readable.
 SECRET_KEY_FALLBACKS = env.parts("SECRET_KEY_FALLBACKS", list, default=[], example="the-old-key")
 ALLOWED_HOSTS = env.parts(
     "ALLOWED_HOSTS",
@@ -396,13 +397,13 @@ INSTALLED_APPS = [
 ]
 
 MIDDLEWARE = [
-    "winecellar.web.middleware.MonitoringMiddleware",  # /healthz, /readyz, /metrics pass by everything else
+    "winecellar.web.middleware.MonitoringMiddleware",  # /healthz, /readyz and /metrics bypass all other middleware
     "winecellar.web.middleware.RequestIdMiddleware",
     "winecellar.web.middleware.DatabaseUnavailableMiddleware",
     "django.middleware.security.SecurityMiddleware",
     "winecellar.web.middleware.ContentSecurityPolicyMiddleware",
     "winecellar.web.middleware.PrivatePagesMiddleware",
-    "winecellar.web.middleware.FeedsMiddleware",  # what follows is for people
+    "winecellar.web.middleware.FeedsMiddleware",  # feed requests skip the middleware below
     "whitenoise.middleware.WhiteNoiseMiddleware",
     "django.contrib.sessions.middleware.SessionMiddleware",
     "django.middleware.common.CommonMiddleware",
@@ -439,7 +440,7 @@ TEMPLATES = [
     },
 ]
 
-# Without a URL it is the embedded server, for the demo, development and tests.
+# Without DATABASE_URL, the embedded server is used: for the demo, development and tests.
 env.choice("WINECELLAR_PG_MAJOR", ["18", "16"], default="18")
 _database: dict[str, Any] = env.read("DATABASE_URL", database_url.read, default={}, example=database_url.EXAMPLE)
 DATABASES = {"default": _database or database_url.read(embedded_postgres.default().url())}
@@ -451,17 +452,17 @@ DATABASES["default"].update(
         "DISABLE_SERVER_SIDE_CURSORS": True,  # so that PgBouncer in transaction mode works
     }
 )
-# A server whose host is gone is noticed within 25 seconds, before the leases end; else a thread that waits for its
-# answer would wait for as long as the kernel likes, a quarter of an hour or for ever. A Unix socket needs none of it.
+# Detects an unreachable database host within 25 seconds, before leases expire. With the kernel's defaults, a thread
+# would wait for a response for 15 minutes, or forever. Unix sockets do not need these options.
 DATABASE_CONNECTION = {
-    "connect_timeout": 5,  # seconds for each of the servers that the URL names
+    "connect_timeout": 5,  # seconds per server in the URL
     "keepalives_idle": 10,
     "keepalives_interval": 5,
     "keepalives_count": 3,
     "tcp_user_timeout": 25_000,  # milliseconds
 }
-# The same from the other side: each session tells its server. Else what a host that is gone had locked stays locked for
-# two hours: a transaction that idles has limits of its own, but none that waits for the rest of a round trip.
+# The same timeouts on the server side, set by each session. Without them, a dead client's locks are held for two hours:
+# the idle transaction timeout does not apply while the server waits for the rest of a round trip.
 DATABASE_SESSION = {
     "tcp_keepalives_idle": DATABASE_CONNECTION["keepalives_idle"],
     "tcp_keepalives_interval": DATABASE_CONNECTION["keepalives_interval"],
@@ -469,13 +470,12 @@ DATABASE_SESSION = {
     "tcp_user_timeout": DATABASE_CONNECTION["tcp_user_timeout"],
 }
 DATABASES["default"]["OPTIONS"] = {**DATABASE_CONNECTION, **DATABASES["default"].get("OPTIONS", {})}
-# The statements of jobs.lib.database.run are prepared from their fifth run on, which halves what a price costs the
-# server.
-# A pooler that does not keep prepared statements (PgBouncer with max_prepared_statements 0) must have it false.
+# Statements of jobs.lib.database.run are prepared from their fifth use, which halves the server's work per price. Set
+# this to false behind a pooler that does not keep prepared statements (PgBouncer with max_prepared_statements 0).
 PREPARED_STATEMENTS = env.flag("PREPARED_STATEMENTS", default=True)
 DATABASES["default"]["OPTIONS"].setdefault("prepare_threshold", 5 if PREPARED_STATEMENTS else None)
-# Streaming replicas, which pages may be read from (see docs/replicas.md). Each URL is one server, with no pool that
-# changes servers behind it.
+# Streaming replicas that pages can read from (see docs/replicas.md). Each URL must point to a single server, not to a
+# pooler that switches between servers.
 REPLICAS = {
     f"replica{n}": replica
     for n, replica in enumerate(
@@ -488,14 +488,14 @@ for _replica in REPLICAS.values():
 DATABASES.update(REPLICAS)
 DATABASE_ROUTERS = ["winecellar.replicas.router.ReplicaRouter"] if REPLICAS else []
 
-# The database's roles are winecellar_web and so on (see docs/security.md): a prefix for each deployment on a server.
+# The prefix of database roles such as winecellar_web (see docs/security.md). Each deployment on a server needs its own.
 DATABASE_ROLES = env.read("DATABASE_ROLES", environment.parse_role_prefix, default="winecellar", example="winecellar")
-# A statement for a page or a feed that takes longer is ended by the server: gunicorn gives a request thirty seconds.
+# Postgres cancels page and feed statements that take longer. gunicorn's 30 s timeout only covers a hung worker.
 WEB_STATEMENT_LIMIT = timedelta(seconds=25)
-# How long a migration waits for a table's lock. Everybody who comes after it waits behind it for as long ...
+# How long a migration waits for a table lock. Later queries on that table queue behind it in the meantime.
 MIGRATION_LOCK_LIMIT = timedelta(seconds=2)
-MIGRATION_LOCK_TRIES = 10  # ... and then have their turn, before it tries again.
-# A host whose clock is further from the database's is named by `manage.py doctor`. Signatures allow for minutes.
+MIGRATION_LOCK_TRIES = 10  # the queued queries run between attempts
+# `manage.py doctor` reports a host whose clock differs from the database's by more. Signatures tolerate minutes.
 DOCTOR_CLOCK_DIFFERENCE = timedelta(seconds=2)
 
 AUTH_USER_MODEL = "accounts.User"
@@ -509,10 +509,10 @@ LOGIN_URL = "account_login"
 LOGIN_REDIRECT_URL = "home"
 LOGOUT_REDIRECT_URL = "home"
 SESSION_ENGINE = "winecellar.accounts.sessions"
-# What counts attempts must be one for all processes and hosts, and we have Postgres only.
+# Rate limit counters must be shared by all processes and hosts, and Postgres is our only shared store.
 CACHES = {"default": {"BACKEND": "winecellar.accounts.cache.SharedCache"}}
 
-# allauth: people are known by their address alone. The pages' names are in accounts/urls.py, the words in accounts/.
+# allauth: users are identified by email address only. URL names are in accounts/urls.py, texts in accounts/.
 AUTHENTICATION_BACKENDS = ["allauth.account.auth_backends.AuthenticationBackend"]
 ACCOUNT_ADAPTER = "winecellar.accounts.adapter.AccountAdapter"
 ACCOUNT_USER_MODEL_USERNAME_FIELD = None
@@ -520,9 +520,9 @@ ACCOUNT_LOGIN_METHODS = {"email"}
 ACCOUNT_SIGNUP_FIELDS = ["email*", "password1*"]
 ACCOUNT_SESSION_REMEMBER = True
 ACCOUNT_PREVENT_ENUMERATION = True
-# Asked for when signing up, so that a known address and a new one get the same answer; see accounts/adapter.py.
+# Required at sign-up, so that existing and new addresses get the same response; see accounts/adapter.py.
 ACCOUNT_EMAIL_VERIFICATION = "mandatory"
-ACCOUNT_LOGIN_ON_EMAIL_CONFIRMATION = True  # in the browser that signed up, and nowhere else
+ACCOUNT_LOGIN_ON_EMAIL_CONFIRMATION = True  # only in the browser that signed up
 ACCOUNT_CHANGE_EMAIL = True  # one address, replaced when the new one is confirmed
 ACCOUNT_EMAIL_NOTIFICATIONS = True
 ACCOUNT_REAUTHENTICATION_REQUIRED = True
@@ -538,7 +538,8 @@ ACCOUNT_FORMS = {
 }
 MFA_ADAPTER = "winecellar.accounts.second_factor.SecondFactorAdapter"
 MFA_TOTP_ISSUER = "Winecellar"
-# Allauth would not let anybody with a second factor change their address. Our form asks for a confirmed one instead.
+# Otherwise allauth stops users with a second factor from changing their email address. Our form for adding a second
+# factor requires a confirmed address instead.
 MFA_ALLOW_UNVERIFIED_EMAIL = True
 MFA_FORMS = {
     "authenticate": "winecellar.accounts.forms.CodeForm",
@@ -586,7 +587,7 @@ MERCHANT_CONTACT = env.read(  # where merchants ask for a feed key
     default=parseaddr(MAIL_FROM)[1],
     example="merchants@cellar.example",
 )
-# How requests to merchants' servers name us, so that they can write to us instead of blocking us.
+# Identifies us to merchants' servers, so that merchants can contact us instead of blocking us.
 FETCH_USER_AGENT = f"Winecellar/1.0 (+{SITE_URL}; {MERCHANT_CONTACT})"
 # A mail server or a provider's API: smtp://user:password@host:587/?tls=true, resend://key@ … (config/email_url.py).
 EMAIL_URL = env.text("EMAIL_URL", default="" if PRODUCTION else "consolemail://")
@@ -596,37 +597,37 @@ _mail = env.read(
     default=email_url.read("" if PRODUCTION else "consolemail://", timeout=MAIL_TIMEOUT.total_seconds()),
     example=email_url.EXAMPLE,
 )
-# Emails a second that the provider accepts; 0 for any number. Shared by all workers and all kinds of email.
+# Emails per second that the provider accepts; 0 for no limit. Shared by all workers and all kinds of email.
 MAIL_RATE_LIMIT = env.decimal(
     "MAIL_RATE_LIMIT", default=0.0 if "EMAIL_URL" in env.problems else email_url.rate_limit(EMAIL_URL)
 )
-DIGEST_OPTIONS = _mail["DIGEST_OPTIONS"]  # fields of the provider's API that only the weekly email has
+DIGEST_OPTIONS = _mail["DIGEST_OPTIONS"]  # provider API fields used only for the weekly email
 EMAIL_BACKEND, ANYMAIL, EMAIL_TIMEOUT = _mail["EMAIL_BACKEND"], _mail["ANYMAIL"], _mail["EMAIL_TIMEOUT"]
 EMAIL_HOST, EMAIL_PORT = _mail.get("EMAIL_HOST", "localhost"), _mail.get("EMAIL_PORT", 25)
 EMAIL_HOST_USER, EMAIL_HOST_PASSWORD = _mail.get("EMAIL_HOST_USER", ""), _mail.get("EMAIL_HOST_PASSWORD", "")
 EMAIL_USE_TLS, EMAIL_USE_SSL = _mail.get("EMAIL_USE_TLS", False), _mail.get("EMAIL_USE_SSL", False)
-# What the provider's reports of bounces and complaints are known by. Resend: the whsec_… that it shows; Postmark:
-# user:password, as in the webhook's address. Without it no report is believed.
+# Authenticates the provider's bounce and complaint webhooks. Resend: its whsec_… secret. Postmark: the user:password in
+# the webhook URL. Without it, all of these webhooks are rejected.
 MAIL_WEBHOOK_SECRET = env.text("MAIL_WEBHOOK_SECRET", default="")
 
 # The payment provider: stripe://sk_live_…@ (config/payments_url.py). Empty: nothing can be bought.
 PAYMENTS = env.read("PAYMENTS_URL", payments_url.read, default=None, example="stripe://sk_live_your-key@")
-# What the provider's reports of payments are signed with: the whsec_… that it shows. Without it none is believed.
+# The payment provider's webhook signing secret (whsec_…). Without it, all payment webhooks are rejected.
 PAYMENTS_WEBHOOK_SECRET = env.text("PAYMENTS_WEBHOOK_SECRET", default="")
 
-# A feed's own limit is checked by its view, which also answers in the feed's error shape.
+# Feed views check their own limit, so that they can respond in the feeds' error format.
 DATA_UPLOAD_MAX_MEMORY_SIZE = 2 * FEED_MAX_BODY_BYTES
 DATA_UPLOAD_MAX_NUMBER_FIELDS = 1_000
-# No request to a page may be longer than DATA_UPLOAD_MAX_MEMORY_SIZE, files included, but on these pages for the people
-# who may use them. The proxy's limits in docs/sizing.md must match.
+# Page requests, including files, are limited to DATA_UPLOAD_MAX_MEMORY_SIZE. These pages allow more for authorized
+# users. The proxy's limits in docs/sizing.md must match.
 UPLOAD_LIMITS = {
     "cellar-import": CELLAR_MAX_FILE_BYTES,
     "admin:pricing_cataloguefile_add": CATALOGUE_MAX_BYTES,
 }
-# What the rest of the form adds. A file that is a little too large still gets its error beside the field.
+# Allowance for the rest of the form, so that a slightly oversized file still gets an error next to its field.
 UPLOAD_FORM_BYTES = 5_000_000
 
-# Whom to tell about a hole: an address or a page. Without it there is no /.well-known/security.txt.
+# Where to report vulnerabilities: an email address or a URL. Without it there is no /.well-known/security.txt.
 SECURITY_CONTACT = env.read(
     "SECURITY_CONTACT", environment.parse_contact, default="", example="security@cellar.example"
 )
@@ -638,13 +639,13 @@ SESSION_COOKIE_SAMESITE = "Lax"
 CSRF_COOKIE_HTTPONLY = True
 KNOWN_DEVICE_COOKIE_NAME = "known-device"
 BEHIND_TLS_PROXY = env.flag("BEHIND_TLS_PROXY", default=False)
-SILENCED_SYSTEM_CHECKS = ["security.W005", "security.W021"]  # they advise everybody to turn on what is off here
+SILENCED_SYSTEM_CHECKS = ["security.W005", "security.W021"]  # HSTS subdomains and preload are opt-in; see below
 if PRODUCTION:
     SECURE_SSL_REDIRECT = env.flag("SECURE_SSL_REDIRECT", default=True)
     SECURE_REDIRECT_EXEMPT = [r"^feeds/"]  # a redirect would lose the body; the feed refuses plain HTTP itself
     SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https") if BEHIND_TLS_PROXY else None
     SECURE_HSTS_SECONDS = 31_536_000
-    # These two concern all other sites of the domain, and browsers remember them for a year or longer.
+    # These two affect every other site on the domain, and browsers remember them for a year or longer.
     SECURE_HSTS_INCLUDE_SUBDOMAINS = env.flag("SECURE_HSTS_INCLUDE_SUBDOMAINS", default=False)
     SECURE_HSTS_PRELOAD = env.flag("SECURE_HSTS_PRELOAD", default=False)
     if SECURE_HSTS_PRELOAD and not SECURE_HSTS_INCLUDE_SUBDOMAINS:
@@ -652,16 +653,16 @@ if PRODUCTION:
         env.refuse("SECURE_HSTS_PRELOAD", "Browsers preload a domain only with its subdomains.", example=example)
     SESSION_COOKIE_SECURE = True
     CSRF_COOKIE_SECURE = True
-    # So named, a browser takes them over TLS alone, for this host alone: no neighbour can plant one.
+    # Browsers accept __Host- cookies only over TLS and only for this host, so a sibling subdomain cannot set them.
     SESSION_COOKIE_NAME, CSRF_COOKIE_NAME = "__Host-session", "__Host-csrf"
     KNOWN_DEVICE_COOKIE_NAME = "__Host-known-device"
 
-# The web server's own variables. gunicorn_conf.py reads them; here they are checked with all others.
+# gunicorn_conf.py reads these web server variables. They are validated here along with all the others.
 WEB_BIND = env.read("BIND", environment.parse_bind, default="127.0.0.1:8000", example="127.0.0.1:8000")
 for _name in ("WEB_CONCURRENCY", "WEB_THREADS", "WEB_SILENCE_SECONDS"):
     env.number(_name, default=8, at_least=1)
 
-LOGGING_CONFIG = None  # structlog renders our lines and the libraries' alike
+LOGGING_CONFIG = None  # structlog formats both our log lines and those of libraries
 _json = env.flag("LOG_JSON", default=False)
 _level = env.read("LOG_LEVEL", environment.parse_log_level, default="INFO", example="INFO")
 env.finish()
