@@ -6,8 +6,8 @@ from jobs.messages import NewMessage
 from pricing.event_schemas import Schema, contract, convenience, event
 from pricing.events import LONGEST_ID
 
-# Has an alert compared with the current prices: published also when its condition changes and when it resumes. Its key
-# is the wine's id, so that it keeps its place among the wine's prices.
+# Triggers a check of an alert against current prices. Also published when its condition changes and when it resumes.
+# The key is the wine's id, so that it stays in order with the wine's price events.
 ALERT_CREATED = "alert.created"
 SEND_ALERT_EMAIL = "send_alert_email"
 DELIVER_TO_CHANNEL = "deliver_to_channel"  # published once for each attempt

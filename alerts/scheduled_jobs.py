@@ -32,7 +32,7 @@ def end_snoozes(run: Run) -> None:
 
 
 def purge_deleted(run: Run) -> None:
-    """Deletes alerts for good that can no longer be restored, and old requests for alerts.
+    """Purges deleted alerts that can no longer be restored, and old alert requests.
 
     Also stops reading the pages of bottles that nobody watches any more.
     """
@@ -48,7 +48,7 @@ def purge_deleted(run: Run) -> None:
 
 
 def _purge(before: datetime) -> int:
-    # Skips locked rows: an account that is being deleted takes its alerts along itself.
+    # Skips locked rows: deleting an account also deletes its alerts.
     expired = Alert.objects.filter(deleted_at__lt=before).order_by("pk").select_for_update(skip_locked=True)
     ids = list(expired.values_list("pk", flat=True)[:DELETED_AT_ONCE])
     Alert.objects.filter(pk__in=ids).delete()
@@ -56,7 +56,7 @@ def _purge(before: datetime) -> int:
 
 
 def notify_of_retired_wines(run: Run, *, notify: NotifyOfRetirement) -> None:
-    """Emails each person once who has alerts for a wine that is no longer listed. `notify` queues the email."""
+    """Sends one email to each user with alerts for a wine that is no longer listed. `notify` queues the email."""
     delete_in_chunks(
         run, lambda: _notify_of_retired_wines(notify, now=database.now()), of="people notified of retired wines"
     )

@@ -224,7 +224,7 @@ def _recheck(due: QuerySet[Alert]) -> int:
 
 
 def recheck_alerts_of(user_ids: Collection[int]) -> None:
-    """Has the alerts of these people checked, in the caller's transaction.
+    """Queues checks of these users' alerts, in the caller's transaction.
 
     Fired alerts have sent their email, and paused ones stay paused.
     """
@@ -293,7 +293,7 @@ def _current_price(wine: Wine, alert_request: AlertRequest) -> Decimal | None:
 
 
 def _columns(alert_request: AlertRequest, price: Decimal | None, *, is_target: bool = False) -> dict[str, object]:
-    """Returns the columns for a alert_request. With `is_target`, `price` is the target of an unchanged percentage."""
+    """Returns the column values for a request. With `is_target`, `price` is the target of an unchanged percentage."""
     columns: dict[str, object] = {
         "kind": alert_request.kind,
         "target": alert_request.target if alert_request.kind == Alert.Kind.THRESHOLD else None,

@@ -1,4 +1,4 @@
-"""The site's map."""
+"""Defines the site's URLs."""
 
 from collections.abc import Callable
 
@@ -45,7 +45,8 @@ def moved(name: str) -> Callable[..., HttpResponsePermanentRedirect]:
 
 
 urlpatterns = [
-    path("feeds/", include("pricing.feeds.urls")),  # first, since it is asked for most, and the search goes in order
+    # First, since patterns are tried in order and this one is requested most.
+    path("feeds/", include("pricing.feeds.urls")),
     path("", home, name="home"),
     path("wines/<str:wine_id>/alert", visitor_alerts.create_alert, name="visitor-alert"),
     path("alerts/activate/<str:key>", visitor_alerts.activate_alert, name="alert-activate"),

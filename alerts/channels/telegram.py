@@ -96,5 +96,5 @@ def _token() -> str:
 
 
 def _webhook_secret() -> str:
-    """Is derived from the token, so that there is no second secret to set."""
+    """Derives the secret from the bot's token, so that there is no second secret to configure."""
     return hmac.new(_token().encode(), b"webhook", hashlib.sha256).hexdigest()

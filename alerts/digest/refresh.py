@@ -41,7 +41,7 @@ class FiredAlerts:
 
 
 def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -> dict[int, FiredAlerts]:
-    """Returns the alerts of these notifications that are still met, by user, with the prices of now."""
+    """Returns the alerts of these notifications that are still met, by user, with current prices."""
     # Another summary may have the notifications with an attempt.
     there = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
     rows = list(there.select_related("alert__wine").order_by("-created_at", "-pk"))
@@ -101,7 +101,7 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
 
 
 def _refresh_drop(drop: content.DigestDrop, offers: Iterable[CurrentOffer]) -> content.DigestDrop | None:
-    """Returns a price drop with the best price of now. None if that is no longer lower."""
+    """Updates a price drop with the current best price. Returns None if that is no longer lower."""
     best = best_offer(offers, wine_id=drop.wine_id)
     if best is None or best.price_usd >= drop.before:
         return None

@@ -135,5 +135,5 @@ def begin_attempts(rows: Iterable[Any]) -> None:
 
 
 def end_attempts(rows: QuerySet[Any]) -> None:
-    """Takes an attempt back that certainly had no effect."""
+    """Removes an attempt from the open count once it is known to have had no effect."""
     rows.filter(open_attempts__gt=0).update(open_attempts=F("open_attempts") - 1)

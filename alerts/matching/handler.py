@@ -65,7 +65,7 @@ def match(messages: Sequence[Message]) -> None:
     """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
     now = timezone.now()
     events = [parse_event(message) for message in messages]
-    # Of most wines nobody has an alert: only their prices are saved. Withdrawals and returns need the price before.
+    # Most wines have no alerts, so only their prices are saved. Withdrawals and returns need the previous price.
     wines = {event.wine_id for event in events if not isinstance(event, PriceChanged)}
     wines |= find_watched_wines({event.wine_id for event in events} - wines)
     unwatched = [event for event in events if event.wine_id not in wines and isinstance(event, PriceChanged)]
@@ -82,7 +82,7 @@ def check_confirmation(message: Message) -> None:
 
 
 def recheck_after_confirmation(messages: Sequence[Message]) -> None:
-    """Has the alerts checked that waited until their owners confirmed their email addresses (alert-waking)."""
+    """Queues checks of the alerts that were waiting for their owners to confirm an email address (alert-waking)."""
     services.recheck_alerts_of({message.number("user_id") for message in messages})
 
 

@@ -99,7 +99,7 @@ class _CurrentPrices:
         return self._context.view_offer(self._events[notification.pk], self.alerts[notification.pk])
 
     def hold(self, notification: Notification) -> bool:
-        """Returns whether the merchant still asks the price of a notification, and nobody a lower one."""
+        """Returns whether a notification's price is still current and no other merchant is cheaper."""
         alert, best = self.alerts[notification.pk], self.best(notification)
         if best is None or best.price is None or best.price < notification.new_price:
             return False
@@ -248,7 +248,7 @@ class _Check:
             self.changes.alerts[alert.pk] = alert
 
     def _withdraw(self, reason: str, state: AlertState) -> str:
-        """Leaves the notification out, and returns its alert to what it was before if nobody was sent it.
+        """Skips the notification, and restores its alert's previous state if no channel has sent it.
 
         `state` is what the current price makes of the alert, unless matching has armed it since.
         """
@@ -261,7 +261,7 @@ class _Check:
         return self._leave_out(reason)
 
     def _leave_out(self, reason: str) -> str:
-        """Withdraws the notification if nobody was sent it, or else leaves out its email."""
+        """Withdraws the notification if no channel has sent it. Otherwise skips only its email."""
         row = self.row
         log.info("notification.not_sent", notification_id=row.pk, alert_id=row.alert_id, reason=reason)
         if not self.was_sent:
@@ -278,7 +278,7 @@ class _Check:
         return reason
 
     def _hand_on_to(self, next_row: Notification) -> None:
-        """The next notification took this one for sent: lets it begin where this one did."""
+        """Passes this notification's previous alert state to the next one, which assumed that this one was sent."""
         next_row.was_fired = self.row.was_fired
         next_row.previous_price, next_row.previous_at = self.row.previous_price, self.row.previous_at
         self.changes.notifications[next_row.pk] = next_row

@@ -85,7 +85,7 @@ def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[Row]]:
 
 
 def _lock(ids: Sequence[int], now: datetime) -> CursorWrapper:
-    # The ids are one text: the client needs longer for five thousand parameters than the server for the query.
+    # Send the ids as one string: binding 5,000 parameters takes longer than running the query.
     return run(LOCK, {"ids": f"{{{','.join(map(str, ids))}}}", "now": now}, keep_plan=False)
 
 

@@ -156,7 +156,7 @@ def _load_context() -> dict[str, Any]:
 
 
 def _list_incidents(snapshot: MetricsSnapshot) -> list[IncidentItem]:
-    """Returns those that are over last, the unacknowledged ones first, and among them those that page somebody."""
+    """Returns incidents by urgency: ongoing before ended, then unacknowledged first, then pages before warnings."""
 
     def order(item: IncidentItem) -> tuple[object, ...]:
         incident = item.incident

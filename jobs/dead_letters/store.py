@@ -483,7 +483,7 @@ def count_outcomes(redrive: int) -> dict[str, int]:
     return dict(rows)
 
 
-# Of the letters of a redrive that failed again, the first thousand. Each has a new letter of the next generation.
+# Reads the first 1,000 dead letters that failed again in a redrive. Each has a new dead letter of the next generation.
 FAILED_AGAIN = """
 WITH failed AS (
     SELECT event_id, subscription_name, generation FROM jobs_deadletter
@@ -533,7 +533,7 @@ def count_undecided(now: datetime) -> list[tuple[str, int, datetime | None, date
     return fetch_all(COUNT_UNDECIDED, {"now": now})
 
 
-# Of a subscription with more than 10,000 letters that need a decision, the newest are not counted.
+# Counts only the oldest 10,000 dead letters that need a decision in each subscription.
 COUNT_UNDECIDED_BY_AGE = f"""
 {SUBSCRIPTIONS}
 SELECT s.name, count(*) FILTER (WHERE age < interval '5 minutes') AS five_minutes,
@@ -554,7 +554,7 @@ def count_undecided_by_age(now: datetime) -> dict[str, tuple[int, ...]]:
     return {name: tuple(counts) for name, *counts in fetch_all(COUNT_UNDECIDED_BY_AGE, {"now": now})}
 
 
-# Of at most 1,000 letters of each subscription.
+# Reads at most 1,000 dead letters per subscription.
 MAIN_CAUSES = f"""
 {SUBSCRIPTIONS}
 SELECT s.name, CASE WHEN min(d.origin) = max(d.origin) THEN min(d.origin) ELSE '' END AS origin,

@@ -61,7 +61,7 @@ RUNS_FOR_USUAL_DURATION = 20
 
 
 class StaleCountError(Exception):
-    """The queue's figures are too old to decide by."""
+    """The queue's metrics are too old to evaluate."""
 
 
 class DatabaseOutage:

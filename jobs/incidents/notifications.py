@@ -49,7 +49,7 @@ def create_notices(incident: Incident, turn: Notice.Turn) -> None:
 
 
 def _is_wanted(incident: Incident, turn: Notice.Turn, way: Notice.Way) -> bool:
-    if incident.cause_id:  # its cause is notified of; but whoever was told that it opened has to hear that it closed
+    if incident.cause_id:  # only the cause notifies, but a webhook that saw this one open must also see it close
         return way == Notice.Way.WEBHOOK and incident.notices.filter(turn=Notice.Turn.OPENED, way=way).exists()
     if way == Notice.Way.WEBHOOK:
         return bool(settings.ALARM_WEBHOOK_URL)

@@ -38,7 +38,7 @@ MIN_RUNS = 5  # fewer runs have no usual duration
 MAX_COUNTED_DEAD_LETTERS = 1_000  # the query stops counting one after it
 # Arrivals are regular if they came in this many five-minute slots of a day; only then can they stop.
 MIN_ARRIVAL_SLOTS = 24
-WORKER_SILENT_AFTER = timedelta(seconds=5)  # workers give a sign of life each second
+WORKER_SILENT_AFTER = timedelta(seconds=5)  # workers send a heartbeat every second
 
 
 # --- Jobs -------------------------------------------------------------------------------------------------------
@@ -128,7 +128,7 @@ def check_processes(
         heartbeat = last_heartbeats.get(kind)
         if heartbeat is None or now - heartbeat > limit:
             last = f"The last {name} stopped responding at {utc(heartbeat)}. " if heartbeat else ""
-            # An older sign of life may be another one's. The last to run left none if it was stopped in order.
+            # An older heartbeat may be from another process: one that shuts down cleanly leaves none.
             since = heartbeat if heartbeat and now - heartbeat < settings.PROCESS_SILENT_AFTER / 2 else None
             yield condition(alarm, kind, f"{last}{CONSEQUENCES[kind]}", since=since)
 
@@ -448,7 +448,7 @@ def group_conditions(
     return [(found, symptoms[id(found)]) for found in conditions if id(found) in symptoms]
 
 
-# --- An incident's life -----------------------------------------------------------------------------------------
+# --- Incident lifecycle -----------------------------------------------------------------------------------------
 
 
 class IncidentStep(StrEnum):

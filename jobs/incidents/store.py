@@ -145,7 +145,7 @@ class _Evaluation:
         earlier = self._earlier_stage(incident)
         if earlier and earlier.acknowledged_at:
             incident.acknowledged_at, incident.acknowledged_by = self._now, earlier.acknowledged_by
-        elif not incident.notices.filter(turn=Notice.Turn.OPENED).exists():  # else it was notified of before its cause
+        elif not incident.notices.filter(turn=Notice.Turn.OPENED).exists():  # unless announced before its cause was
             together = self._opening.setdefault(incident.alarm, [])
             together.append(incident)
             if len(together) > 1:

@@ -166,7 +166,7 @@ class Outage:
             self.succeeded(thread)
 
     def forget(self) -> None:
-        """Starts anew after a fork, where no thread reports that it succeeded."""
+        """Resets the state after a fork, since the parent's threads can no longer report success."""
         self.__init__()  # type: ignore[misc]
 
 
@@ -377,7 +377,7 @@ def _fetch_results(pgconn: PGconn) -> PQGen[list[PGresult]]:
                 raise psycopg.OperationalError("the connection was lost")
             results += found
     finally:
-        _raise_first_error(results)  # it is the reason for what follows, also if the connection is gone
+        _raise_first_error(results)  # the root cause of later errors, even if the connection is gone
     return results
 
 
@@ -424,7 +424,7 @@ def _check_connection(error: Exception) -> None:
 
 
 def set_session_timeouts(connection: Any, **_: Any) -> None:
-    """Tells the server after how long a silence it ends a new session over the network. A receiver of Django's signal.
+    """Sets the server's TCP timeouts for a new network session. Called by a Django signal.
 
     They are not sent as options of the connection, because poolers refuse those.
     """

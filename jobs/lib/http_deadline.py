@@ -84,7 +84,7 @@ class Deadline:
                 self._stop()
 
     def extend(self, seconds: float) -> None:
-        """Lets the current exchange take so long from now on, unless its time is up."""
+        """Resets the current exchange's time limit, counting from now, unless it has already expired."""
         with self._lock:
             if not self._over:
                 self._stop()

@@ -55,7 +55,7 @@ class StopSignal:
         signal.signal(signal.SIGINT, self._on_signal)
 
     def wait(self, seconds: float) -> bool:
-        """Waits so many seconds, or until the process is told to stop. Returns whether it was."""
+        """Waits until the timeout or a stop request. Returns whether a stop was requested."""
         if not self.stopped:
             select.select([self._reader], [], [], max(seconds, 0))
         return self.stopped
@@ -177,7 +177,7 @@ class Forked:
         return code
 
     def ends_within(self, seconds: float) -> bool:
-        """Waits until the process has ended, at most so many seconds. Returns whether it has."""
+        """Waits until the process has ended, at most this many seconds. Returns whether it has."""
         deadline = time.monotonic() + seconds
         while self.poll() is None and time.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
@@ -205,7 +205,7 @@ def _run_forked(work: Callable[[], int]) -> None:
 
 # --- The supervisor -----------------------------------------------------------------------------------------------
 
-# Between restarts: the first wait, and the longest; doubled while a program dies young.
+# The first and the longest delay between restarts. It doubles while a program keeps exiting soon after it starts.
 RESTART_SECONDS = (0.1, 5.0)
 YOUNG_SECONDS = 10.0
 BEAT_SECONDS = 1.0
@@ -376,7 +376,7 @@ class Heartbeat:
         return True
 
     def beat_in_background(self) -> None:
-        """Beats in a thread, for a program that is busy with one thing. Ends the process if the supervisor is gone."""
+        """Sends heartbeats from a thread while the program is busy. Exits if the supervisor is gone."""
 
         def run() -> None:
             while self.beat():

@@ -24,9 +24,9 @@ from django.conf import settings
 from jobs.email.provider_errors import parse_retry_after
 
 HTTP, HTTPS = 80, 443
-LOWEST_OTHER_PORT = 1_024  # below it are services that are not meant to be posted to
+LOWEST_OTHER_PORT = 1_024  # lower ports belong to services that must not receive our requests
 LONGEST_URL, LONGEST_DOWNLOAD_URL = 500, 2_000  # signed addresses of pictures are long
-MOST_ADDRESSES = 4  # of a host name that are tried, within the same time limit
+MOST_ADDRESSES = 4  # addresses tried per host name, all within one time limit
 NAT64 = ipaddress.ip_network("64:ff9b::/96")  # contains an IPv4 address, which may be private
 # Addresses that we never connect to, from IANA's special-purpose registries, with multicast and 240.0.0.0/4. Our own
 # list, since the one in Python's `ipaddress` changes between versions.
@@ -248,7 +248,7 @@ def _time_limit(plain: socket.socket, ends_at: float) -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        if is_late.is_set():  # whatever the reader made of the end
+        if is_late.is_set():  # whichever error the shutdown caused in the reader
             raise TimeoutError from error
         raise
     else:

@@ -105,7 +105,7 @@ SELECT * FROM (
 ) occurred ORDER BY 1, 2, 3, 4
 ON CONFLICT (kind, minute, subscription_id, name) DO UPDATE SET count = o.count + excluded.count
 """
-# After a time without a monitor only its end is counted, so that a long log is not read at once.
+# After monitor downtime, only the end of the gap is counted, to avoid reading a long log at once.
 MAX_CATCH_UP = timedelta(minutes=10)
 
 

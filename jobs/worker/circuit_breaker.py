@@ -81,7 +81,7 @@ class BreakerRow:
         if self.is_open:
             if token is not None and token == self.probe_token:
                 return self._with_wait(now, retry_after, uniform)
-            # This effect started before the circuit opened. Only its `retry_after` is news.
+            # This effect started before the circuit opened, so only its `retry_after` matters.
             asked = max(self.probe_at or now, now + retry_after)
             return replace(self, last_failed_at=now, probe_at=asked if retry_after else self.probe_at)
         is_forgotten = self.last_failed_at is not None and now - self.last_failed_at > settings.BREAKER_MEMORY

@@ -159,7 +159,7 @@ class IsolationLock:
         self._exclusive_waiters = 0
 
     def acquire_shared(self, seconds: float) -> bool:
-        """Returns False if the lock was not available for so long."""
+        """Returns False if the lock does not become available in time."""
         with self._changed:
             acquired = self._changed.wait_for(
                 lambda: not self._is_exclusive and not self._exclusive_waiters, timeout=seconds
@@ -168,7 +168,7 @@ class IsolationLock:
             return acquired
 
     def acquire_exclusive(self, seconds: float) -> bool:
-        """Returns False if other consumers were at work for so long."""
+        """Returns False if the other consumers do not finish in time."""
         with self._changed:
             self._exclusive_waiters += 1
             try:

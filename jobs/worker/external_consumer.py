@@ -350,11 +350,11 @@ class ExternalExecutor:
         return [message for message in claim.messages if message.id not in running]
 
     def wait_for_any(self, seconds: float) -> None:
-        """Waits until a running effect is done, at most so many seconds."""
+        """Waits until a running effect is done, at most this many seconds."""
         wait(self._running, timeout=seconds, return_when=FIRST_COMPLETED)
 
     def wait_for_all(self, seconds: float) -> None:
-        """Waits until all running effects are done, at most so many seconds."""
+        """Waits until all running effects are done, at most this many seconds."""
         wait(self._running, timeout=seconds, return_when=ALL_COMPLETED)
 
     def close(self) -> None:

@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 from jobs.queue import Partition
 from jobs.queue.batches import ScanResult
 
-# At most so many keys are skipped. Beyond that, the next poll starts at the front again.
+# At most this many keys are skipped. Beyond that, the next poll starts at the front again.
 MAX_BLOCKED_KEYS = 20_000
 # Another worker is busy with a partition: leave it alone for the time of a few batches, if there is other work.
 CROWDED_SECONDS = 0.05
@@ -51,8 +51,8 @@ class PartitionTracker:
         self._ready: set[Partition] = set()
         self._busy: set[Partition] = set()
         self._lock = threading.RLock()
-        self._work = threading.Condition(self._lock)  # consumers without work wait here,
-        self._pause = threading.Condition(self._lock)  # and those here that pause, although there may be work
+        self._work = threading.Condition(self._lock)  # idle consumers wait here
+        self._pause = threading.Condition(self._lock)  # pausing consumers wait here, even if there is work
         self._woken = False
 
     def acquire(self, preferred: Partition | None = None, *, least_recent: bool = False) -> Partition | None:
@@ -101,13 +101,13 @@ class PartitionTracker:
             self._limits = limits
 
     def wait_for_work(self, seconds: float) -> None:
-        """Waits until a partition may be ready or `wake` is called, but at most so many seconds."""
+        """Waits until a partition may be ready or `wake` is called, but at most this many seconds."""
         with self._lock:
             self._work.wait_for(lambda: self._woken or bool(self._free()), timeout=seconds)
             self._woken = False
 
     def pause(self, seconds: float) -> None:
-        """Waits so many seconds or until `wake` is called, even if partitions are ready."""
+        """Waits this many seconds or until `wake` is called, even if partitions are ready."""
         with self._lock:
             self._pause.wait_for(lambda: self._woken, timeout=seconds)
             self._woken = False

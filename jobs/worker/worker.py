@@ -173,7 +173,7 @@ class Worker:
 
 
 def join(threads: Sequence[threading.Thread], seconds: float, meanwhile: Callable[[], object]) -> list[str]:
-    """Waits for all threads to end, at most so many seconds. Returns the names of those that have not."""
+    """Waits for all threads to end, at most this many seconds. Returns the names of those that have not."""
     deadline = time.monotonic() + seconds
     for thread in threads:
         while thread.is_alive() and (left := deadline - time.monotonic()) > 0:

@@ -88,7 +88,7 @@ def receive(
 
 
 def import_again(file: CatalogueFile, *, as_of: datetime, now: datetime) -> CatalogueFile | None:
-    """Has the content of a finished file imported once more, as the merchant's prices of `as_of`.
+    """Queues a finished file's content for another import, as the merchant's prices at `as_of`.
 
     Returns the new file, or None if the content has been deleted. The old one keeps its report.
     """

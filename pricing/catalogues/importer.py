@@ -106,7 +106,7 @@ def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress
 
 
 def accept_size(*, file_id: int) -> bool:
-    """Makes the size of a shrunken file the one that the next file is compared with. Returns False if it cannot be."""
+    """Accepts a smaller file's size as the baseline for the next file. Returns False if that is not possible."""
     file = CatalogueFile.objects.get(pk=file_id)
     if file.status != Status.DONE or file.broken:
         return False

@@ -1,4 +1,4 @@
-"""Records what a request to the feeds brings, and makes the answer to it.
+"""Records the prices in a feed request and builds the response.
 
 Guarantee: everything in a request is committed in one transaction with its stored answers, or nothing is. What the
 merchant has sent before is answered as it was then.
@@ -106,7 +106,7 @@ def _own_attributes(batch: ObservationBatch) -> dict[str, str]:
 # by a guess at what the request is about. Guarantee: `write_price` writes everything, or nothing if something has
 # changed since it was read. It takes its locks in the same order as the slow path: the idempotency key, then the wine.
 LONGEST_BODY = 2_048  # bytes; a single price has about 120
-# As formats.py has them, without what JSON can write in more than one way.
+# The same patterns as in formats.py, minus the characters that JSON can encode in more than one way.
 _WINE_ID = re.compile(rf'"wine_id"\s{{0,8}}:\s{{0,8}}"({WINE_ID_PATTERN})"'.encode())
 _DELIVERY_ID = re.compile(rf'"delivery_id"\s{{0,8}}:\s{{0,8}}"([ !#-\[\]-~]{{1,{LONGEST_DELIVERY_ID}}})"'.encode())
 _KEY = re.compile(rf"[ -~]{{1,{LONGEST_DELIVERY_ID}}}")

@@ -54,7 +54,7 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
         prefetched=(lookup, offer) if lookup and offer else None,
     )
     batches = formats.read(media_type, headers, feed_request.body, merchant_id=merchant.pk, now=now)
-    # An id of the whole request counts before those in its body.
+    # A request-level id takes precedence over the ids in the body.
     key = request.META.get("HTTP_IDEMPOTENCY_KEY")
     request_key = webhook_id if key is None else formats.check_delivery_id(key, "Idempotency-Key")
     if request_key is not None and batches:

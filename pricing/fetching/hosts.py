@@ -18,9 +18,8 @@ from django.conf import settings
 from jobs.lib import safe_http
 from jobs.lib.database import execute, fetch_tuples
 
-# The row is ours if it is free from the end of our turn on. If another request has its turn, or the host's pause is not
-# over, we get the next start that nobody else was given, so that all who wait come back one after another. An interval
-# of 0 reserves no start.
+# We have the turn if the row's `free_at` is the end of our turn. If another request is running or the host is paused,
+# we reserve the next free start time, so that waiting requests retry one by one. An interval of 0 reserves nothing.
 TAKE = """
 INSERT INTO pricing_fetchhost AS h (host, free_at, next_start_at, failures)
 VALUES (%(host)s, now() + %(limit)s, now() + %(interval)s, 0)
@@ -35,8 +34,8 @@ UPDATE pricing_fetchhost
 SET free_at = now() + %(pause)s, next_start_at = greatest(next_start_at, now() + %(pause)s), failures = %(failures)s
 WHERE host = %(host)s AND free_at = %(free_at)s
 """
-PAUSE_AND_REQUEST = 1.5  # pauses between the starts of those who wait
-SHORTEST_WAIT = 0.05  # seconds between two looks at a busy host
+PAUSE_AND_REQUEST = 1.5  # the gap between the start times of waiting requests, in pauses
+SHORTEST_WAIT = 0.05  # seconds between polls of a busy host
 NO_INTERVAL = timedelta(0)
 
 

@@ -213,7 +213,7 @@ def set_aside(*, listing_id: int, now: datetime) -> bool:
 
 
 def expect_changes(merchant: Merchant) -> None:
-    """Has every row of the merchant's next catalogue file recorded, also those that have not changed."""
+    """Makes the next import record every row of the merchant's catalogue file, including unchanged ones."""
     Listing.objects.filter(merchant=merchant, file_asked__isnull=False).update(file_asked=0)
 
 
@@ -267,7 +267,7 @@ def _lock_removed(merchant: Merchant, removed: str) -> None:
 
 
 def _lock_listed_wines(listings: Iterable[Listing], before: Mapping[str, ColumnValues]) -> dict[str, Wine]:
-    """Locks the listings' wines, so that none can be retired, and those of before, whose offers may end."""
+    """Locks the listings' wines, so that none can be retired, and their previous wines, whose offers may end."""
     old_wine_ids = {values["wine_id"] for values in before.values()}
     wines = _lock_wines({*old_wine_ids, *(listing.wine_id for listing in listings)})
     for listing in listings:

@@ -211,7 +211,7 @@ def _contradict(one: WineName, other: WineName) -> bool:
         _explain(one.places, other.region) or _explain(other.places, one.region)
     ):
         return True
-    # Of both producers, the other name lacks a part: Bartolo and Giuseppe Mascarello.
+    # Each producer has a word that the other name lacks: Bartolo and Giuseppe Mascarello.
     missing, extra, _ = _drop_similar(one.producer - other.all_words, other.producer - one.all_words)
     return bool(missing and extra) and not _have_other_owners(one, other)
 
@@ -466,7 +466,7 @@ pinot bianco: pinot blanc; weissburgunder: pinot blanc; gewurztraminer; gruner v
 marsanne; roussanne; albarino; verdejo; vermentino; assyrtiko; furmint; silvaner; garganega; fiano; vidal
 pedro ximenez; px: pedro ximenez; muscat; moscato: muscat; moscatel: muscat
 """
-# Appellations that one producer has several of. Wines of two of them are different.
+# Appellations that distinguish a producer's wines: different appellations mean different wines.
 _PLACES = """
 gevrey chambertin; chambolle musigny; morey saint denis; vosne romanee; nuits saint georges; nsg: nuits saint georges
 vougeot; fixin; marsannay; pommard; volnay; beaune; savigny les beaune; pernand vergelesses; aloxe corton; ladoix

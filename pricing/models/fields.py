@@ -38,7 +38,7 @@ def tax_field(help_text: str) -> models.CharField[str, str]:
 
 
 def link_field(help_text: str) -> models.CharField[str, str]:
-    """A field for what `offers.links.read_link` returns."""
+    """A field for what `constants.read_link` returns."""
     return models.CharField(max_length=MAX_LINK_LENGTH, blank=True, db_default="", help_text=help_text)
 
 

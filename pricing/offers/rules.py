@@ -26,7 +26,7 @@ class PriceObservation:
 
     A price in another currency is in `native_price` and `native_currency`. `price_usd` is then its conversion, and None
     until a rate is known. Prices have two decimals, times a time zone. `url` and `image_url` are those of the product's
-    page and picture, checked by `links.read_link`, or "". `quantity` is how many bottles the merchant has, if known.
+    page and picture, checked by `constants.read_link`, or "". `quantity` is the number of bottles in stock, if known.
     `counted_at` is since when the listing with this price has had this number, or none.
     """
 

@@ -93,7 +93,7 @@ def record_observations(
 
     `attributes` go with every event, `own_attributes[i]` with those of observation i. `trusted` means that a person
     vouches for the prices: jumps are not held, and the last known rate is used, however old. `locked` is the result of
-    `store.lock_wines` for these wines, or more, if the caller has locked them already.
+    `lock_wines` for these wines, or more, if the caller has locked them already.
 
     The function in the setting COUNT_STOCK gets the numbers of bottles, if there are any.
     """

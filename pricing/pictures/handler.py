@@ -39,7 +39,7 @@ class PictureTask:
 
 @dataclass(frozen=True, slots=True)
 class PictureResult:
-    """What an attempt brought. No `picture` and no `error`: the merchant still has the same one."""
+    """The result of an attempt. With neither `picture` nor `error`, the picture is unchanged."""
 
     picture: ConvertedPicture | None = None
     etag: str = ""

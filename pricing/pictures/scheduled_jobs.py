@@ -16,8 +16,8 @@ from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
 from pricing.events import FETCH_PICTURE, NO_ATTRIBUTES
 
-WINES_AT_ONCE = 5_000  # that one transaction looks at
-CHUNKS = 20  # of a run, which takes a second or two. Of a million wines, each has its turn within the hour.
+WINES_AT_ONCE = 5_000  # wines checked per transaction
+CHUNKS = 20  # a run takes a second or two, and a million wines are all checked within an hour
 GO_ON_AFTER = "go on after"  # the run's record of the last wine it has looked at
 PICTURES_AT_ONCE, ROWS_AT_ONCE = 500, 5_000  # a picture has some ten thousand bytes
 

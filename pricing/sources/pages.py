@@ -194,7 +194,7 @@ def _record(source: PriceSource, url: str, product: PageProduct, now: datetime) 
 
 
 def _lock(source: PriceSource) -> None:
-    """Locks a source, first of all: a user who adds the page now either waits for its wine or is found waiting."""
+    """Locks the source first, so that a user who adds the page now either waits for its wine or is seen waiting."""
     PriceSource.objects.select_for_update(of=("self",)).get(pk=source.pk)
 
 
@@ -207,7 +207,7 @@ def _followed(source: PriceSource, wine: Wine | None, now: datetime) -> dict[str
 
 
 def _find_merchant(url: str, currency: str) -> Merchant:
-    """Returns the merchant with this page, or creates one that is called like its host. Raises SourceRefusedError."""
+    """Returns the page's merchant, or creates one named after its host. Raises SourceRefusedError."""
     website = "{0.scheme}://{0.netloc}".format(urlsplit(url))
     for merchant in services.merchants_at(url):
         if not _takes_page_prices(merchant):

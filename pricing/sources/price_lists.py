@@ -305,7 +305,7 @@ def _parse_json(page: Download) -> Any:
 
 
 def _try(read: Callable[[], Any]) -> Any:
-    """Returns None if the shop has no such list. Errors that pass are raised, and that a list is cut off."""
+    """Returns None if the shop has no such list. Raises for temporary errors and for a truncated list."""
     try:
         return read()
     except CutOffError:

@@ -31,7 +31,7 @@ from winecellar.accounts.models import User
 log = structlog.get_logger(__name__)
 # Rows that are deleted with a person and yet are not theirs, with the reason.
 NOT_PERSONAL: dict[type[Model], str] = {LogEntry: "says who did what in the admin: the site's record, not a person's"}
-# Columns that open an account, by model. The export leaves them out.
+# Columns with credentials, by model. The export leaves them out.
 SECRETS = {
     "accounts.User": {"password"},
     "accounts.Session": {"session_key", "session_data"},

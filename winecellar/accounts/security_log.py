@@ -1,4 +1,4 @@
-"""Logs sign-ins and changes of what opens an account, by the user's number. Logs no address and nothing that was typed.
+"""Logs sign-ins and credential changes by user ID. Never logs email addresses or user input.
 
 Listens to the signals of Django and allauth.
 """

@@ -59,7 +59,7 @@ class SessionStore(DatabaseStore):
 
     def _rows(self, session_key: str) -> models.QuerySet[Session]:
         row_keys = [hash_key(session_key)]
-        if len(session_key) < HASH_LENGTH:  # otherwise it was read in the table, and must not sign anybody in
+        if len(session_key) < HASH_LENGTH:  # otherwise the key was copied from the table and must not sign anyone in
             row_keys.append(session_key)
         return Session.objects.filter(session_key__in=row_keys)
 

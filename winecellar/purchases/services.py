@@ -249,7 +249,7 @@ def _check(lookup: StockLookup, quantity: int, total: Decimal, currency: str, sh
 
 
 def save_address(*, buyer: Any, address: Mapping[str, str]) -> None:
-    """Saves where a person's next purchases are sent. Those of before keep their address."""
+    """Saves the delivery address for a user's future purchases. Existing purchases keep theirs."""
     get_user_model().objects.filter(pk=buyer.pk).update(delivery_address=dict(address))
 
 
@@ -287,7 +287,7 @@ def _log(purchase: Purchase, kind: Entry.Kind, says: str, now: datetime) -> None
 
 
 def check_payment_now(*, purchase: Purchase) -> None:
-    """Has a payment checked at once, when its buyer comes back from their bank's page."""
+    """Queues an immediate payment check when the buyer returns from their bank's page."""
     if purchase.state in RESERVES:
         with transaction.atomic():
             publish([purchase_command(purchase.pk, CHECK_PAYMENT)])
@@ -386,7 +386,7 @@ WHERE item.id = new.id
 """
 
 
-# Of paid purchases. Their merchant gets the email at the time of their last change.
+# Counts paid purchases only. The merchant is emailed at the time of a purchase's last change.
 SOLD_SINCE = f"""
 SELECT new.id, sum(purchase.quantity)
 FROM jsonb_to_recordset(%s::jsonb) AS new (id bigint, since timestamptz)

@@ -1,4 +1,4 @@
-"""Keeps the number of bottles right while purchases take some and merchants count the others.
+"""Keeps stock correct while purchases reduce it and merchants report their own counts.
 
 Merchants count without our reservations, and often without our latest sales: they hear of a sale by email and subtract
 it later. So a count replaces ours only if it is news. The functions change stock items in memory; their caller has
@@ -15,13 +15,13 @@ from winecellar.purchases.state_machine import Bottles
 
 
 def move_bottles(item: StockItem, quantity: int, bottles: Bottles, *, now: datetime) -> None:
-    """Does with reserved or sold bottles what a transition says."""
+    """Applies a transition's stock change to reserved or sold bottles."""
     actual = item.actual
     if bottles in (Bottles.RELEASE, Bottles.SELL):
         item.reserved -= quantity
     if bottles in (Bottles.SELL, Bottles.TAKE):
         actual -= quantity
-    if bottles is Bottles.RETURN:  # no more than the merchant has counted, who may not have put them back yet
+    if bottles is Bottles.RETURN:  # capped at the merchant's count, which may not include the returned bottles yet
         actual = actual + quantity if item.counted is None else max(min(actual + quantity, item.counted), actual)
     if actual != item.actual:
         item.changed_at = now
@@ -37,7 +37,7 @@ def count_bottles(item: StockItem, count: StockCount, *, sold: int = 0) -> None:
     """
     if count.at < (item.counted_at or item.changed_at) or (count.quantity is None and item.counted is None):
         return
-    quantity = count.quantity or 0  # a listing without a number has not the bottles of another one
+    quantity = count.quantity or 0  # a listing without a count does not inherit another listing's stock
     if count.since is not None:
         actual = max(quantity - sold, 0)
     elif item.counted is None or count.is_new or (quantity != item.counted and count.at >= item.changed_at):

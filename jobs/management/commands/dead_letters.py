@@ -55,7 +55,7 @@ PARAMETERS: dict[str, tuple[Callable[[str], Any], str]] = {
 
 
 REQUIRED = ("wake_at", "to")
-MAX_CHECKED = 2_000  # a recommendation says how many would pass, and why others would not, of at most so many
+MAX_CHECKED = 2_000  # the most dead letters checked to report how many would pass and why others would not
 
 
 class Command(BaseCommand):
@@ -248,7 +248,7 @@ def _add_filters(parser: ArgumentParser) -> None:
 
 
 def _select(options: dict[str, Any]) -> Selection:
-    """Returns the selection, without the letters that arrive from now on: what is counted is what is done."""
+    """Returns the selection without dead letters that arrive later, so that the action matches the count shown."""
     return Selection.from_query({**options, "up_to": store.last_id() or 1})
 
 

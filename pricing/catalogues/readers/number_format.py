@@ -95,7 +95,7 @@ class NumberColumn:
         self._shapes.add(shape)
         if cell := parse_cell(text):
             reading = tuple(count_decimals(cell.number, style) for style in _ALL_STYLES)
-            if any(decimals is not None for decimals in reading):  # ignores what is no number in any style
+            if any(decimals is not None for decimals in reading):  # ignore cells that are not a number in any style
                 self._readings.setdefault(reading, text)
 
     def style(self) -> NumberStyle:

@@ -267,7 +267,7 @@ def read_quantity(text: str) -> int | None:
 
 
 def add_quantity(availability: str, quantity: str) -> str:
-    """Returns the number of bottles instead of a word that says that there are some."""
+    """Returns the stock count in place of a word such as “in stock”."""
     try:
         return quantity if read_quantity(quantity) and is_available(availability) else availability
     except UnclearAvailabilityError:

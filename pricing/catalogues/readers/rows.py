@@ -91,7 +91,7 @@ def validate(raw: RawRow) -> RawRow | RejectedRow:
         return RejectedRow(raw.line, "title", "The row has neither a name nor a wine ID, LWIN or GTIN.", raw.source_id)
     if len(raw.title) > MAX_TITLE_LENGTH:
         return RejectedRow(raw.line, "title", f"The name has more than {MAX_TITLE_LENGTH} characters.", raw.source_id)
-    if len(raw.image_url) > MAX_TEXT_LENGTH:  # such as a picture within its own address
+    if len(raw.image_url) > MAX_TEXT_LENGTH:  # such as a picture in a data: URL
         raw = raw._replace(image_url="")
     if len(raw.producer) > MAX_PRODUCER_LENGTH or len(raw.category) > MAX_CATEGORY_LENGTH:
         raw = raw._replace(producer=raw.producer[:MAX_PRODUCER_LENGTH], category=raw.category[:MAX_CATEGORY_LENGTH])

@@ -87,7 +87,7 @@ def text(value: Any, field: str, *, longest: int) -> str:
 
 
 def bottles(value: Any) -> int | None:
-    """Reads a number of bottles in stock. Less than none, after overselling, are none."""
+    """Reads the number of bottles in stock. A negative number, caused by overselling, counts as 0."""
     digits = value.text if isinstance(value, Number) else ""
     return max(int(digits), 0) if _WHOLE_NUMBER.fullmatch(digits) else None
 

@@ -15,8 +15,8 @@ from pricing.catalogues import wine_tables
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.models import Wine
 
-MOST_WINES = 10  # whose addresses are printed
-MOST_PROBLEMS = 20  # that are printed
+MOST_WINES = 10  # the most wine URLs to print
+MOST_PROBLEMS = 20  # the most problems to print
 
 
 class Command(BaseCommand):

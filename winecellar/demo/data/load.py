@@ -157,7 +157,7 @@ def _add_people(now: datetime) -> tuple[int, int]:
             is_staff=person.is_operator,
             is_superuser=person.is_operator,
         )
-        if person.password:  # which everybody knows, so its hash does not have to take a second
+        if person.password:  # the password is public, so its hash need not take a second
             user.password = PBKDF2PasswordHasher().encode(person.password, salt="demo", iterations=1)
             user.save(update_fields=["password"])
         for alert in catalogue.alerts()[person.email]:

@@ -27,7 +27,7 @@ HOST = "127.0.0.1"
 READY_SECONDS = 60.0
 TABLES_SECONDS = 300.0  # on a slow and busy machine
 MAIL_PORT = 8025  # if it is free
-SHOP_PORT = 8026  # if it is free, or a shop of an earlier run would be another one
+SHOP_PORT = 8026  # preferred, since on another port the shop from an earlier run would count as a different shop
 PORTS_TO_TRY = 100
 SECONDS_BETWEEN_CHANGES = 3.0  # of our shop's prices
 

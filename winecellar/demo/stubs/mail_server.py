@@ -69,7 +69,7 @@ class SmtpHandler:
         return "250 kept"
 
     def _should_fail(self) -> bool:
-        """Counts instead of drawing lots, so that each run has as many failures."""
+        """Uses a counter instead of randomness, so that every run has the same number of failures."""
         seconds = time.monotonic() - self._started_at
         if not any(brownout.start <= seconds < brownout.start + brownout.duration for brownout in self._brownouts):
             return False

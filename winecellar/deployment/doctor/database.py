@@ -62,7 +62,7 @@ def is_standby() -> bool:
 
 
 def check_standby() -> Iterator[Finding]:
-    """Reading from a standby is fine here. Whether the site itself writes to one, `site.check_proxy` asks it."""
+    """Accepts a standby here. `site.check_proxy` checks whether the site itself tries to write to one."""
     if is_standby():
         says = "DATABASE_URL names a standby server. A process with this setting cannot save anything."
         yield note("standby", says, "Name the primary in the environment of all processes.")

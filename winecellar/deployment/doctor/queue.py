@@ -1,4 +1,4 @@
-"""Checks that the queue and the schedule are worked off."""
+"""Checks that queued messages and scheduled jobs are being processed."""
 
 from __future__ import annotations
 

@@ -129,7 +129,7 @@ def _judge(arrived: dict[str, Any]) -> Iterator[Finding]:
 
 
 def _check_settings() -> Iterator[Finding]:
-    """Judges by the settings alone, when the site cannot be asked. gunicorn believes a proxy on its own host anyway."""
+    """Checks only the settings when the site is unreachable. gunicorn always trusts a proxy on its own host."""
     is_proxy_elsewhere = not settings.WEB_BIND.startswith(("127.", "localhost", "[::1]", "unix:"))
     if is_proxy_elsewhere and not settings.BEHIND_TLS_PROXY and settings.SECURE_SSL_REDIRECT:
         says = "BEHIND_TLS_PROXY is not set, so behind a proxy on another host pages redirect to themselves forever."

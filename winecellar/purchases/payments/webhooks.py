@@ -1,4 +1,4 @@
-"""Receives the payment provider's webhooks. A report only has the payment checked; its content is not trusted.
+"""Receives the payment provider's webhooks. They only trigger a payment check; their content is not trusted.
 
 A report without a valid signature is a 401 and changes nothing, one that cannot be read a 400. The same report again
 changes nothing, and the order of reports does not matter. A report and what follows from it are one transaction; if the
@@ -115,7 +115,7 @@ def _valid_id(value: Any) -> str:
 
 
 def save_report(report: Report, *, now: datetime) -> None:
-    """Has the purchase's payment checked, if the report is new."""
+    """Queues a check of the purchase's payment if the webhook is new."""
     is_reported = Q(reference=report.reference) if report.reference else Q(intent_id=report.intent_id)
     with transaction.atomic():
         _, is_new = ProviderReport.objects.get_or_create(
