@@ -18,11 +18,19 @@ from jobs.messages import Message
 from jobs.queue import Partition
 from jobs.queue.settle import HeldDeliveries
 
+# Names the sequence that remembers a partition's last attempt. The partitions of all subscriptions are numbered
+# through, because a busy partition would overwrite the attempt of one that shares its sequence, and so hide its crash.
+SEQUENCES = 64
+_SEQUENCE = f"""(SELECT 'jobs_attempt_' || (coalesce(sum(partitions), 0) + {{part}}) %% {SEQUENCES}
+    FROM jobs_subscription WHERE id < {{subscription}})"""  # noqa: S608
+ATTEMPT_SEQUENCE = _SEQUENCE.format(subscription="%(subscription)s", part="%(part)s")
+
 # Locks the partition until the transaction ends, or notes that another worker has it. The timeouts end a handler that
 # hangs. A worker that is suspended while it sends statements is neither idle nor running one; only the timeout for the
 # whole transaction (Postgres 17 and later) ends its session.
-LOCK = """
+LOCK = f"""
 SELECT set_config('jobs.partition', pg_try_advisory_xact_lock(%(space)s, %(partition)s)::text, true),
+       set_config('jobs.attempts', {ATTEMPT_SEQUENCE}, true),
        set_config('statement_timeout', %(limit)s, true),
        set_config('idle_in_transaction_session_timeout', %(limit)s, true),
        CASE WHEN current_setting('server_version_num')::int >= 170000
@@ -56,7 +64,7 @@ ready AS MATERIALIZED (
 # its worker's number (23 bits) there. If that delivery is still ready, the worker died (`crash`).
 CHOOSE = """
 crash AS MATERIALIZED (
-    SELECT attempt FROM pg_sequence_last_value(%(attempts)s::regclass) AS attempt CROSS JOIN LATERAL (
+    SELECT attempt FROM pg_sequence_last_value(current_setting('jobs.attempts')) AS attempt CROSS JOIN LATERAL (
         SELECT id, key FROM jobs_delivery
         WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = attempt >> 23
           AND visible_at <= clock_timestamp() OFFSET 0
@@ -103,7 +111,7 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
            'chosen', batch.count,
            'fresh', {fresh},
            'attempt', CASE WHEN batch.count > 0
-                           THEN setval(%(attempts)s::regclass, batch.last << 23 | %(worker_number)s) END
+                           THEN setval(current_setting('jobs.attempts'), batch.last << 23 | %(worker_number)s) END
        )::text AS scan
 FROM first, (SELECT count(*) AS count, min(id) AS first FROM head) scanned,
      (SELECT count(*) AS count, max(id) AS last FROM chosen) batch
@@ -142,11 +150,10 @@ FROM (
     FROM pg_locks WHERE locktype = 'advisory' AND classid = {LOCK_SPACE} AND objsubid = 2 AND granted
       AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
 ) locked CROSS JOIN LATERAL pg_sequence_last_value(
-    ('jobs_attempt_' || (subscription_id * 16 + part) %% 64)::regclass) AS value
+    {_SEQUENCE.format(subscription="locked.subscription_id", part="locked.part")}) AS value
 WHERE EXISTS (SELECT FROM jobs_delivery d
               WHERE (d.subscription_id, d.part, d.id) = (locked.subscription_id, locked.part, value >> 23))
 """  # noqa: S608
-SEQUENCES = 64  # If two partitions share one, a crash may go uncharged. The message is then received once more.
 WORKER_BITS = 23
 UNIQUE_VIOLATION = "23505"
 
@@ -204,14 +211,10 @@ class Scan:
         return {**vars(self), **self.partition._asdict(), "batch": batch}
 
 
-def attempt_sequence(partition: Partition) -> str:
-    """Returns the name of the sequence that remembers the last attempt on a partition."""
-    return f"jobs_attempt_{(partition.subscription * 16 + partition.part) % SEQUENCES}"
-
-
 def _lock_parameters(partition: Partition) -> dict[str, Any]:
     limit = int(settings.HANDLER_TIME_LIMIT.total_seconds() * 1000)
     return {
+        **partition._asdict(),
         "space": LOCK_SPACE,
         "partition": partition.subscription << 15 | partition.part,
         "limit": f"{limit}ms",
@@ -234,7 +237,7 @@ def take(scan: Scan, batch: int, *, check_ledger: bool = False) -> Batch:
 
     Raises AlreadyAppliedError if the ledger has one of them. Roll back and try again with `check_ledger`.
     """
-    parameters = {**scan.parameters(batch), "attempts": attempt_sequence(scan.partition)}
+    parameters = scan.parameters(batch)
     try:
         # The lock has a statement of its own, so that the next one sees everything that was committed before we got it.
         (*_, scanned), *rows = fetch_by_index(
@@ -266,4 +269,4 @@ def charge_crash(scan: Scan, crashed: int) -> int:
 
 def clear_attempt(partition: Partition) -> None:
     """Records that the last attempt on a partition failed, so that nobody takes it for a crash."""
-    execute("SELECT setval(%s::regclass, 0)", [attempt_sequence(partition)])
+    execute(f"SELECT setval({ATTEMPT_SEQUENCE}, 0)", partition._asdict())

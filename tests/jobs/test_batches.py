@@ -87,7 +87,6 @@ def test_at_most_the_batch_is_taken_whatever_the_planner_does(
 TYPES = {
     "subscription": "bigint", "part": "int", "consumer": "text", "ordered": "boolean", "window": "int",
     "from_id": "bigint", "skip_keys": "text[]", "suspect_crashes": "int", "worker_number": "int", "batch": "int",
-    "attempts": "text",
 }  # fmt: skip
 
 
@@ -108,7 +107,7 @@ def test_no_more_than_the_window_is_touched_at_a_hundred_thousand_rows_with_stal
         )
         # No ANALYZE: the planner believes what it believed of the empty tables. One key waits, as it may.
         cursor.execute("UPDATE jobs_delivery SET visible_at = 'infinity' WHERE part = 0 AND key = 'k4'")
-        parameters = {**scan().parameters(500), "attempts": batches.attempt_sequence(partition())}
+        parameters = scan().parameters(500)
         cursor.execute("BEGIN")
         batches.lock(partition())
         cursor.execute(database.USE_INDEXES)
@@ -244,6 +243,18 @@ def test_after_its_second_crash_a_message_waits_until_no_other_consumer_is_busy(
     assert waiting() == [(ids[0], 2), (ids[1], 1)]
     consumer.run_once()
     assert effects() == ids
+
+
+def test_a_crash_is_found_whatever_other_partitions_did_meanwhile(send: Any, one_partition: None) -> None:
+    """A handler that hangs leaves them half a minute to write their own attempts."""
+    send("a")
+    die()
+    others = Subscription.objects.exclude(name="strict")
+    others.filter(name="loose").update(partitions=batches.SEQUENCES - others.count())
+    for other in others:
+        for part in range(other.partitions):
+            batches.clear_attempt(Partition(other.pk, part))
+    assert take().crashed is not None
 
 
 def test_who_has_failed_and_says_so_is_not_taken_for_dead(send: Any, one_partition: None) -> None:
