@@ -19,8 +19,8 @@ from jobs.queue import Partition
 from jobs.queue.settle import HeldDeliveries
 
 # Names the sequence that remembers a partition's last attempt. The partitions of all subscriptions are numbered
-# through, because a busy partition would overwrite the attempt of one that shares its sequence, and so hide its crash.
-SEQUENCES = 64
+# consecutively: if two shared a sequence, the busy one would overwrite the other's attempt and hide its crash.
+SEQUENCES = 256
 _SEQUENCE = f"""(SELECT 'jobs_attempt_' || (coalesce(sum(partitions), 0) + {{part}}) %% {SEQUENCES}
     FROM jobs_subscription WHERE id < {{subscription}})"""  # noqa: S608
 ATTEMPT_SEQUENCE = _SEQUENCE.format(subscription="%(subscription)s", part="%(part)s")

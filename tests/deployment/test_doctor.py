@@ -297,8 +297,9 @@ def test_processes_that_are_silent_or_never_ran_are_named(well: None, settings: 
 def test_a_subscription_that_is_paused_narrowed_or_nobodys_is_named(well: None) -> None:
     Subscription.objects.filter(name="price-history").update(paused_at=timezone.now())
     Subscription.objects.filter(name="search-index").update(message_types=[])
-    Subscription.objects.create(name="of-old-code", message_types=["x"], ordered=False, partitions=1)
+    Subscription.objects.create(name="of-old-code", message_types=["x"], ordered=False, partitions=250)
     try:
+        assert_names(queue.check_subscriptions, FindingLevel.WARN, "partitions. Above 256")
         assert_names(queue.check_subscriptions, FindingLevel.WARN, "price-history has been paused")
         assert_names(queue.check_subscriptions, FindingLevel.FAIL, "search-index differs between database and code")
         assert_names(

@@ -10,6 +10,7 @@ from django.db.models import Max, Min
 from jobs.incidents.selectors import open_incidents
 from jobs.lib import database
 from jobs.models import Delivery, Process, ScheduledJob, Subscription
+from jobs.queue.batches import SEQUENCES
 from jobs.scheduler.job import load_schedule
 from jobs.subscriptions import load_routes
 from winecellar.deployment.doctor.database import query
@@ -53,6 +54,10 @@ def check_subscriptions() -> Iterator[Finding]:
         do = f"Deploy the code for it, or run manage.py subscriptions remove {name}."
         says = f"No code processes the messages of the subscription {name}, which pile up."
         yield warn("subscriptions", says, do)
+    if (partitions := sum(row.partitions for row in rows.values())) > SEQUENCES:
+        wrong = True
+        says = f"There are {partitions} partitions. Above {SEQUENCES}, a message that hangs may be retried forever."
+        yield warn("subscriptions", says, "Use fewer, with manage.py subscriptions repartition.")
     if not wrong:
         yield ok("subscriptions", f"{len(routes)}, all up to date")
 
