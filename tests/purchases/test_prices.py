@@ -85,9 +85,10 @@ def test_the_wines_page_says_which_offers_can_be_bought_here(provider: PaymentSe
         merchant=other, wine=wine(), price_usd="160.00", occurred_at=timezone.now(), seen_at=timezone.now(),
         event_id="evt_1", url="https://cave.example/montrose",
     )  # fmt: skip
+    Offer.objects.exclude(merchant=other).update(url="https://x.example/montrose")
     page = Page(Client().get("/wines/wn_4417").content.decode())
     here, there = page.table("Shop")
-    assert here[0].startswith("Merchant X 3 in stock · checked")
-    assert here[2] == "Buy here from Merchant X"
+    assert here[0].startswith("Merchant X x.example 3 in stock · checked")
+    assert here[2] == "Buy here from Merchant X Go to shop : Merchant X"
     assert there[2] == "Go to shop : La Cave du Pont"
     assert [link["href"] for link in page.all("a")].count(f"/buy/{item.pk}") == 2
