@@ -267,7 +267,7 @@ def describe_promise(*, user_id: int, alert_id: int | None = None) -> str:
     offers = Offer.objects.filter(Exists(alerts.filter(of_shop, wine=OuterRef("wine"))))
     sources = PriceSource.objects.filter(followed_at__isnull=False, stopped_at=None, merchant__isnull=False)
     is_followed = Exists(sources.filter(merchant=OuterRef("merchant")))
-    person = get_user_model().objects.filter(pk=user_id)
+    person = get_user_model().objects.using(alerts.db).filter(pk=user_id)  # on a replica, if alerts are read there
     off_at, frequency, has_pushed, has_followed, follows_shops = person.values_list(
         "mail_wish__alerts_off_at",
         "mail_wish__frequency",

@@ -151,7 +151,7 @@ def _queued_state(delivery: QueuedDelivery) -> tuple[TimelineState, str]:
         return TimelineState.AVAILABLE, "Waiting for a worker."
     if count:
         return TimelineState.REDELIVERED, "Failed, and waiting for the next attempt."
-    return TimelineState.AVAILABLE, "Waiting for its delay to pass."
+    return TimelineState.AVAILABLE, "Delayed until its scheduled time."
 
 
 def _queued_steps(queued: Iterable[QueuedDelivery]) -> list[TimelineStep]:
