@@ -49,11 +49,16 @@ class PageProduct:
 def read_product(page: str, *, url: str) -> PageProduct:
     """Returns the product that a page is about. Raises UnreadablePageError."""
     page = page[:LONGEST_PAGE]
+    problem = UnreadablePageError(NO_PRODUCT)
     for find in (_find_json_ld, _find_microdata, _find_open_graph):
         products = [each for each in find(page) if _text(each.get("name"))]
         if products:
-            return _to_product(_choose(products, url), url)
-    raise UnreadablePageError(NO_PRODUCT)
+            product = _choose(products, url)
+            try:
+                return _to_product(product, url)
+            except UnreadablePageError as error:  # A widget for reviews may describe the product without its price.
+                problem = error
+    raise problem
 
 
 # --- Choosing the product and its offer -------------------------------------------------------------------------

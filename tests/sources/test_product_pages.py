@@ -109,6 +109,12 @@ def test_open_graph_is_enough() -> None:
     assert (product.name, product.price, product.currency) == ("Krug Grande Cuvée", "189.00", "EUR")
 
 
+def test_a_description_without_a_price_does_not_hide_one_with_it() -> None:
+    reviews = page({"@type": "Product", "name": "Krug", "aggregateRating": {"ratingValue": 5}})
+    tags = '<meta property="og:title" content="Krug"><meta property="product:price:amount" content="189.00">'
+    assert read_product(reviews + tags, url=URL).price == "189.00"
+
+
 def test_a_sold_out_bottle_may_have_no_price() -> None:
     sold_out = {"@type": "Offer", "availability": "https://schema.org/SoldOut"}
     assert read_product(page({**PRODUCT, "offers": sold_out}), url=URL).in_stock is False
