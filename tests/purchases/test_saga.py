@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from jobs.messages import Message
 from jobs.models import DeadLetter, Delivery, LoggedMessage
+from jobs.worker.worker import drain
 from pricing.events import PRICE_CHANGED
 from tests.purchases.cast import (
     at_once,
@@ -28,7 +29,7 @@ from tests.purchases.cast import (
 )
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
-from winecellar.purchases import scheduled_jobs, services
+from winecellar.purchases import scheduled_jobs, services, transitions
 from winecellar.purchases.events import CHARGE_PURCHASE
 from winecellar.purchases.models import Entry, Money, ProviderReport, Purchase, PurchaseMail, StockItem
 from winecellar.purchases.payments import handler as payments_handler
@@ -253,6 +254,23 @@ def test_a_refund_that_fails_at_the_bank_can_be_retried_by_an_operator(provider:
     assert state_of(purchase) is PurchaseState.REFUNDED
     assert [refund["status"] for refund in provider.bank.refunds.values()] == ["failed", "succeeded"]
     check_books(provider, bottles={item.pk: 1})
+
+
+@pytest.mark.parametrize("was_sent", [False, True])
+def test_a_refund_that_came_back_and_was_repeated_is_reported_once(provider: PaymentServer, was_sent: bool) -> None:
+    """If the money comes back while the first email waits, that email is dropped as untrue."""
+    purchase = buy(buyer(provider), stock(1))
+
+    def happen(*events: Event, then_send: bool = True) -> list[str]:
+        with transaction.atomic():
+            transitions.apply([transitions.StepResult(purchase.pk, event) for event in events], now=timezone.now())
+        if then_send:
+            drain(["purchase-mail"])
+        return [email.subject.partition(":")[0] for email in mail.outbox]
+
+    happen(Event.REFUND_MADE, then_send=was_sent)
+    assert happen(Event.REFUND_FAILED) == ["Your refund"] * was_sent
+    assert happen(Event.RESUME, Event.REFUND_MADE) == ["Your refund"]
 
 
 def test_a_payment_that_is_unclear_for_a_day_waits_for_an_operator(provider: PaymentServer) -> None:

@@ -67,7 +67,7 @@ LOCK_STOCK = lock_statement(
 )
 # Writes all tables at once: with the ORM, a statement for each table took most of a worker's time. Money that was
 # already recorded only gets its fee, which may be known later. Emails that already exist are returned with their ids;
-# emails.py does not send one again.
+# emails.py does not send one again. One that was dropped as untrue, because a refund had come back, is queued again.
 SAVED_COLUMNS = ("id", "state", "changed_at", "asked_at", "intent_id", "reason", "bank_url", "canceled_at")
 SAVE = """
 WITH purchase AS (
@@ -102,10 +102,12 @@ money AS (
     ON CONFLICT (purchase_id, kind, provider_id) DO UPDATE SET fee = EXCLUDED.fee
         WHERE purchases_money.fee IS NULL AND EXCLUDED.fee IS NOT NULL
 )
-INSERT INTO purchases_purchasemail (purchase_id, kind, state, created_at)
+INSERT INTO purchases_purchasemail AS email (purchase_id, kind, state, created_at)
 SELECT new.purchase, new.kind, 'queued', %(now)s
 FROM jsonb_to_recordset(%(emails)s::jsonb) AS new (purchase bigint, kind text)
-ON CONFLICT (purchase_id, kind) DO UPDATE SET kind = EXCLUDED.kind
+ON CONFLICT (purchase_id, kind) DO UPDATE SET
+    state = CASE email.state WHEN 'unwanted' THEN 'queued' ELSE email.state END,
+    settled_at = CASE WHEN email.state <> 'unwanted' THEN email.settled_at END
 RETURNING id, purchase_id, kind
 """
 
