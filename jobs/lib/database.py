@@ -274,12 +274,15 @@ class _Pipeline(psycopg.Pipeline):
 
 
 # Hash and merge joins read whole tables, so they are off too. The settings end with the transaction.
-USE_INDEXES = (
+_PREFER_INDEXES = (
     "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
     " set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),"
     " set_config('plan_cache_mode', 'force_generic_plan', true)"
 )
-USE_DEFAULTS = USE_INDEXES.replace("'off'", "'on'").replace("force_generic_plan", "auto")
+# Before Postgres 18, a plan that still needs a disabled step counts as so expensive that the server compiles it to
+# machine code, at each execution. JIT stays off for the rest of the transaction.
+USE_INDEXES = f"{_PREFER_INDEXES}, set_config('jit', 'off', true)"
+USE_DEFAULTS = _PREFER_INDEXES.replace("'off'", "'on'").replace("force_generic_plan", "auto")
 
 
 @contextmanager

@@ -98,6 +98,7 @@ def fill() -> dict[str, Any]:
                 f" SELECT {values} FROM (SELECT * FROM {table} LIMIT 1) one, generate_series(1, {OTHERS}) n"
             )
         cursor.execute("SET LOCAL session_replication_role = origin")
+        cursor.execute("SET LOCAL jit = off")
         cursor.execute("SET LOCAL enable_seqscan = off")  # so Postgres scans a table only if no index helps
         cursor.execute(f"ANALYZE {', '.join(COPIES)}")
     return {"alert": watch.pk, "bottle": mine.pk, "digest": digest.pk, "purchase": purchase.pk}

@@ -235,3 +235,10 @@ def test_an_exchange_on_a_connection_that_is_ended_says_why():
     assert connection_is_lost(raised.value)
     assert sqlstate(raised.value) == "57P01"  # admin_shutdown
     connection.close()
+
+
+def test_statements_by_index_are_not_compiled_on_a_server_with_jit() -> None:
+    """JIT is on by default, but not on the embedded server."""
+    with transaction.atomic():
+        database.execute("SET LOCAL jit = on")
+        assert fetch_by_index(("SELECT current_setting('jit')", {})) == [("off",)]

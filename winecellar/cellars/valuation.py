@@ -181,8 +181,8 @@ WITH line AS (
 SELECT count(*), coalesce(sum(bottles), 0), coalesce(sum(without_value), 0) FROM valued
 """
 # Enough memory to join a chunk's bottles without temporary files. Sequential scans look cheaper while there are few
-# bottles, but the cost of a night would grow with the square of their number.
-CHUNK_SETTINGS = "SET LOCAL work_mem = '32MB'; SET LOCAL enable_seqscan = off"
+# bottles, but the cost of a night would grow with the square of their number. For JIT, see database.USE_INDEXES.
+CHUNK_SETTINGS = "SET LOCAL work_mem = '32MB'; SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
 SOURCES = {source.name.lower(): source.value for source in Source}
 
 
