@@ -55,13 +55,19 @@ def test_a_host_that_is_cut_off_in_the_middle_of_a_batch_doubles_nothing_and_hol
     for host in network.hosts:
         with network.on(host):
             workers[host] = processes.worker("strict", QUEUE_FAULTS="1", **environment)
-    published = publish(database, 0, EVENTS, fault="slow")
-    wait_until(lambda: sessions_of(database, CUT_OFF), what="the host has a batch in its hands")
+    published: list[str] = []
+
+    def has_a_batch() -> bool:
+        if len(database.effects()) >= len(published):  # the other hosts may finish before this one has started
+            published.extend(publish(database, len(published), EVENTS, fault="slow"))
+        return bool(sessions_of(database, CUT_OFF))
+
+    wait_until(has_a_batch, what="the host has a batch in its hands")
     assert reaches(network, CUT_OFF)
     network.cut(CUT_OFF)
     assert not reaches(network, CUT_OFF)
 
-    wait_until(lambda: len(database.effects()) >= EVENTS, what="the other hosts do all of the work")
+    wait_until(lambda: len(database.effects()) >= len(published), what="the other hosts do all of the work")
     assert sorted(database.effects()) == sorted(published), "each effect once, none lost"
     assert workers[CUT_OFF].poll() is None
 
@@ -69,7 +75,7 @@ def test_a_host_that_is_cut_off_in_the_middle_of_a_batch_doubles_nothing_and_hol
     for host in set(network.hosts) - {CUT_OFF}:
         workers[host].send_signal(signal.SIGTERM)
         assert workers[host].wait(timeout=PATIENCE) == 0
-    published += publish(database, EVENTS, KEYS)
+    published += publish(database, len(published), KEYS)
     wait_until(lambda: len(database.effects()) >= len(published), what="the healed host works alone")
     assert sorted(database.effects()) == sorted(published)
 
