@@ -92,7 +92,10 @@ def record_prices(
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
         match_listings(merchant, listings.values())
         _keep_renamed_matches(listings.values(), before)
-        similar_wines.settle(merchant, listings.values(), now)
+        if merchant.adds_wines and (unsettled := similar_wines.unsettled(listings.values())):
+            similar_wines.lock()
+            match_listings(merchant, unsettled)  # another import may have added their wines while we waited
+            similar_wines.settle(merchant, unsettled, now)
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
         wines = _lock_listed_wines(listings.values(), before)

@@ -38,15 +38,16 @@ ORDER BY l.n, w.shared DESC, w.name, w.producer
 """
 
 
+def unsettled(listings: Iterable[Listing]) -> list[Listing]:
+    return [each for each in listings if not (each.wine_id or each.set_aside_at or each.said_wine_id)]
+
+
 def settle(merchant: Merchant, listings: Iterable[Listing], now: datetime) -> None:
     """Matches the listings of a merchant that `adds_wines`, if their wines are certain, and adds the new wines.
 
-    Sets products aside that are not wine. The caller saves the listings.
+    Sets products aside that are not wine. The caller holds the `lock`, and saves the listings.
     """
-    waiting = [each for each in listings if not (each.wine_id or each.set_aside_at or each.said_wine_id)]
-    if not (merchant.adds_wines and waiting):
-        return
-    lock()
+    waiting = unsettled(listings)
     findings = identify_listings([(listing_details(each), merchant) for each in waiting])
     certain = [(listing, found) for listing, found in zip(waiting, findings, strict=True) if not found.doubt]
     add_wines((found.wine for _, found in certain if found.wine and not found.wine_id), now)

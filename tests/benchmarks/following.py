@@ -16,7 +16,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from datetime import timedelta
 
 from tests.benchmarks import server
@@ -122,10 +122,10 @@ def follow(options: argparse.Namespace) -> dict[str, dict[str, float]]:
     settings.FETCH_PAUSE = timedelta(0)
     results = {}
 
-    def run(name: str) -> None:
+    def run(name: str, start: Callable[..., object] = services.check_now) -> None:
         events, ours, theirs = PriceHistory.objects.count(), time.process_time(), server_cpu_seconds()
         for source in PriceSource.objects.all():
-            services.check_now(source=source)
+            start(source=source)
         drain(seconds=3_600)
         results[name] = {
             "ours": time.process_time() - ours,
@@ -136,9 +136,7 @@ def follow(options: argparse.Namespace) -> dict[str, dict[str, float]]:
     for host in options.addresses.split(","):
         services.add_source(address=f"http://{host}")
     run("preview")
-    for source in PriceSource.objects.all():
-        services.follow(source=source, now=timezone.now())
-    drain(seconds=3_600)
+    run("first import", lambda source: services.follow(source=source, now=timezone.now()))
     run("unchanged")
     os.kill(options.shops_process, signal.SIGUSR1)
     time.sleep(1.0)

@@ -12,12 +12,12 @@ from django.utils import timezone
 
 from jobs.models import LoggedMessage
 from pricing.catalogues import wine_tables
-from pricing.listings import unclear
+from pricing.listings import similar_wines, unclear
 from pricing.models import Listing, Merchant, Wine
 from pricing.sources import pages
 from pricing.sources.services import discard
 from tests import cast
-from tests.catalogues.importing import prices
+from tests.catalogues.importing import prices, shelf
 from tests.pages.cellar import project
 from tests.pricing.test_admin import staff
 from tests.sources.conftest import OpenShop, cuvees
@@ -257,3 +257,14 @@ def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -
     assert "There are no wines yet." not in shown
     project()
     assert "New wines appear" not in client.get("/wines").content.decode()
+
+
+def test_a_wine_that_another_import_adds_meanwhile_is_matched_at_once(
+    open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shop = open_shop()
+    shop.bottles = [ShopBottle("Cuvée 1 2019", "20.00", "")]
+    monkeypatch.setattr(similar_wines, "MAX_LABELS", 0)  # as if many other wines had similar names
+    monkeypatch.setattr(similar_wines, "lock", lambda: shelf(1))  # while this import waits for the lock
+    follow(shop)
+    assert prices() == {"wn_1": "20.00"}
