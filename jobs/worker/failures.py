@@ -7,6 +7,7 @@ too: they are often recoverable, and the limit of receives bounds them.
 
 from __future__ import annotations
 
+import errno
 import random
 import traceback
 from collections.abc import Callable, Sequence
@@ -60,6 +61,17 @@ def classify(error: BaseException) -> FailureKind:
     if isinstance(error, TransientError | TimeoutError | ConnectionError) or database_is_unavailable(error):
         return FailureKind.TRANSIENT
     return FailureKind.UNCLASSIFIED
+
+
+def shortest_wait(error: BaseException) -> float:
+    """Returns the seconds that must pass before the next receive.
+
+    A worker without free file descriptors fails every message at once, and would use up all their receives within
+    seconds. The receive still counts, since the handler itself may be the cause.
+    """
+    if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
+        return settings.VISIBILITY_TIMEOUT.total_seconds()
+    return float(getattr(error, "retry_after", 0.0))
 
 
 def longest_backoff(receive_count: int, *, base: float) -> float:
@@ -125,7 +137,7 @@ def settle_failure(
         receive_count=message.receive_count,
         max_receives=min(settings.MAX_RECEIVES, getattr(error, "most_receives", settings.MAX_RECEIVES)),
         base=settings.RETRY_BACKOFF_BASE.total_seconds(),
-        retry_after=getattr(error, "retry_after", 0.0),
+        retry_after=shortest_wait(error),
         uniform=random.uniform,
     )
     details = {

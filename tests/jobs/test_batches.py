@@ -1,7 +1,9 @@
 """Taking a batch: never more than asked for, never out of order, never by a full scan; and who pays for a death."""
 
+import errno
 import json
 from collections.abc import Iterator
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -22,7 +24,7 @@ from jobs.worker import failures
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, rows
-from tests.jobs.lanes import lane
+from tests.jobs.lanes import lane, turn
 from tests.jobs.sessions import Open, elsewhere
 
 SWITCHES = ["hashjoin", "mergejoin", "nestloop", "material", "indexscan", "bitmapscan", "hashagg", "sort", "seqscan"]
@@ -312,6 +314,21 @@ def test_a_message_that_kills_five_workers_is_dead_lettered_and_its_mates_are_ap
     assert [(failure["receive"], failure["worker"]) for failure in silent] == [(n, "host:1") for n in range(1, 6)]
     assert waiting() == []
     assert {first, last}.isdisjoint({letter.event_id})
+
+
+@pytest.mark.parametrize(("code", "receives"), [(errno.EMFILE, 1), (errno.ENFILE, 1), (errno.ENOENT, 3)])
+def test_a_shortage_of_file_descriptors_does_not_use_up_the_receives(
+    send: Any, one_partition: None, settings: Any, code: int, receives: int
+) -> None:
+    settings.RETRY_BACKOFF_BASE, settings.VISIBILITY_TIMEOUT = timedelta(0), timedelta(hours=1)
+    (event_id,) = send("a")
+
+    def open_a_file(messages: Any) -> None:
+        raise OSError(code, "cannot open it")
+
+    for _ in range(3):
+        turn("strict", open_a_file)
+    assert waiting() == [(event_id, receives)]
 
 
 def test_a_batch_that_is_applied_leaves_nothing_to_charge(send: Any, one_partition: None) -> None:
