@@ -23,6 +23,8 @@ sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]
 # Saves a millisecond for each of some hundred thousand commits, and a tenth of the server's processor time, since each
 # test process has a database for autovacuum to look at. Tests that cut the power use other servers.
 SERVER_SETTINGS = {"fsync": "off", "wal_compression": "off", "autovacuum_naptime": "60s"}
+# Otherwise a checkpoint of one test process removes the log that the replica of another still needs.
+SERVER_SETTINGS["wal_keep_size"] = "2GB"
 
 
 def set_up_server() -> None:
