@@ -220,7 +220,7 @@ def test_a_worker_that_is_suspended_while_it_sends_statements_loses_its_partitio
     session = psycopg.connect(database_url(), autocommit=True)
     if session.info.server_version < 170000:
         pytest.skip("transaction_timeout came with Postgres 17")
-    limits = {"space": batches.LOCK_SPACE, "partition": 1, "limit": "50ms", "longest": "200ms"}
+    limits = batches._lock_parameters(batches.Partition(0, 1))
     statement = psycopg.ClientCursor(session).mogrify(batches.LOCK, limits)
     session.pgconn.enter_pipeline_mode()
     for sql in ("BEGIN", statement):
