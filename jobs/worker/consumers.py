@@ -1,4 +1,4 @@
-"""What the two kinds of consumers share. Each consumer is a thread with its own database connection.
+"""Runs consumers and polls for their work. Each consumer is a thread with its own database connection.
 
 A `DatabaseConsumer` (database_consumer.py) applies effects in our Postgres; all such subscriptions share a few of them.
 An `ExternalConsumer` (external_consumer.py) performs effects outside it; each such subscription has its own, so that a
@@ -22,6 +22,7 @@ from jobs.metrics.counters import worker_counters
 from jobs.models import Subscription
 from jobs.queue import Partition, rates
 from jobs.queue.ready import ready_partitions
+from jobs.queue.starting_marks import Horizon, find_marks, read_horizon
 from jobs.subscriptions import Route
 from jobs.worker.partitions import PartitionTracker
 
@@ -98,6 +99,8 @@ class Poller:
         self.partitions = partitions
         self.subscriptions = subscriptions
         self.worker_number = 0  # in jobs_process; set before any consumer starts
+        self.needs_starting_marks = False  # also set before any consumer starts
+        self._horizons: dict[int, Horizon] = {}  # by `partitions.server`
         self._due = 0.0
         self._lock = threading.Lock()
         self._controls: dict[int, Subscription] = {}
@@ -124,10 +127,21 @@ class Poller:
             {subscription for subscription in self.subscriptions if not self.controls(subscription).paused_at},
             {s: c.concurrency for s, c in self._controls.items() if c.concurrency is not None},
         )
+        if self.needs_starting_marks:
+            self._find_starting_marks()
         ready = ready_partitions(list(self.subscriptions), self.partitions.low_water_marks())
         self.partitions.mark_ready(ready)
         self._due = time.monotonic() + pause  # counted from here, or a slow database would be polled without a pause
         return pause
+
+    def _find_starting_marks(self) -> None:
+        server = self.partitions.server
+        if server not in self._horizons:
+            self._horizons[server] = read_horizon()
+        marks = find_marks(self.subscriptions, self._horizons[server])
+        if marks is not None:
+            self.partitions.raise_marks(marks, server=server)
+            self.needs_starting_marks = False
 
 
 def limit_to_rate(partition: Partition, count: int, controls: Subscription) -> int:
@@ -182,7 +196,7 @@ class IsolationLock:
                 self._changed.notify_all()
 
     def has_exclusive_waiter(self) -> bool:
-        """Returns whether a consumer waits to work alone. Whoever shares the lock for long should then release it."""
+        """Returns whether a consumer waits to work alone. Consumers that share the lock should then release it."""
         return self._exclusive_waiters > 0
 
     def release(self) -> None:

@@ -14,7 +14,7 @@ import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from jobs.queue import Partition
@@ -127,6 +127,14 @@ class PartitionTracker:
             return {
                 partition: state.low_water_mark for partition, state in self._states.items() if state.low_water_mark
             }
+
+    def raise_marks(self, marks: Mapping[Partition, int], *, server: int) -> None:
+        """Takes over marks that are higher. `server` is the value of `self.server` before they were read."""
+        with self._lock:
+            if server == self.server:
+                for partition, mark in marks.items():
+                    state = self._state(partition)
+                    state.low_water_mark = max(state.low_water_mark, mark)
 
     def window(self, partition: Partition, batch: int) -> int:
         """Returns how many deliveries to scan for a batch: twice as many if some were not ready the last time."""

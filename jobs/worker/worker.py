@@ -98,6 +98,8 @@ class Worker:
         number = processes.register_process(KIND, process_name())
         for group in self._groups:
             group.poller.worker_number = number
+            # Only one group reads the whole table. External effects have far fewer deliveries to skip.
+            group.poller.needs_starting_marks = isinstance(group.consumers[0], DatabaseConsumer)
         listener = Listener(self._on_notification) if settings.WORKER_LISTEN else None
         if listener:
             listener.start()
