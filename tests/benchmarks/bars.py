@@ -38,9 +38,12 @@ class Readings:
 
     def ratio(self, over: tuple[Any, ...], under: tuple[Any, ...]) -> Found:
         """Returns the median of the runs' ratios. Values of one run come from the same machine at the same time."""
-        above, below = self.values(*over), self.values(*under)
-        ratios = [above[run] / below[run] for run in above if run in below]
+        ratios = self.ratios(over, under)
         return middle(ratios) if ratios else None
+
+    def ratios(self, over: tuple[Any, ...], under: tuple[Any, ...]) -> list[float]:
+        above, below = self.values(*over), self.values(*under)
+        return [above[run] / below[run] for run in above if run in below]
 
 
 @dataclass(frozen=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -24,9 +24,15 @@ class Size:
     add: int
     pace: int
     peers: tuple[str, ...]
+    # Where ours is compared with itself. Its drains are short, and on a virtual machine they vary by more than the
+    # tenth that the targets allow.
+    own_runs: int = 1
+
+    def runs_of(self, system: System) -> range:
+        return range(self.own_runs if system.name == OURS else self.runs)
 
 
-FULL = Size(3, 20_000, 200_000, 1_000_000, 1_000, 300, tuple(name for name in SYSTEMS if name != OURS))
+FULL = Size(3, 20_000, 200_000, 1_000_000, 1_000, 300, tuple(name for name in SYSTEMS if name != OURS), own_runs=9)
 QUICK = Size(1, 5_000, 20_000, 50_000, 200, 60, (REFERENCE,))
 
 
@@ -106,23 +112,31 @@ def backlog(bench: Bench) -> None:
     """Drains a backlog of a million. The rate must not depend on its size, nor a worker's memory on the jobs it has
     done.
     """
-    for run in range(bench.size.runs):
-        for system in bench.systems(only=(OURS, REFERENCE)):
-            for case, count in (("small", bench.size.large), ("huge", bench.size.huge)):
+    counts = {"small": bench.size.large, "huge": bench.size.huge}
+    for system in bench.systems(only=(OURS, REFERENCE)):
+        database, filled = database_of(system), {}
+        for run in bench.size.runs_of(system):
+            for case, count in counts.items():
                 with bench.noting("backlog", system.name, run, case) as record:
-                    measure.fresh(system)
-                    measure.fill(system, count)
+                    if case not in filled:  # copying is much faster than filling
+                        measure.fresh(system)
+                        measure.fill(system, count)
+                        filled[case] = f"{database}-{case}"
+                        server.create(filled[case], template=database)
+                    server.create(database, template=filled[case])
                     record.update(measure.drain(system, count, 1).record())
+        for copy in filled.values():
+            server.drop(copy)
 
 
 def snapshot(bench: Bench) -> None:
     """Drains a small backlog after many changes, with and without an old snapshot in another session."""
-    for run in range(bench.size.runs):
-        for system in bench.systems(slow=False):
+    for system in bench.systems(slow=False):
+        for run in bench.size.runs_of(system):
             for held in (False, True):
                 with bench.noting("snapshot", system.name, run, "held" if held else "clean") as record:
                     measure.fresh(system)
-                    with measure.held_snapshot(system) if held else _nothing():
+                    with measure.held_snapshot(system) if held else nullcontext():
                         measure.fill(system, bench.size.large)
                         record["churn"] = measure.drain(system, bench.size.large, 1).rate
                         measure.fill(system, bench.size.small)
@@ -158,11 +172,6 @@ def publish(bench: Bench) -> None:
         with bench.noting("publish", "COPY of the same rows", run, "bulk") as record:
             measure.fresh(SYSTEMS[OURS])
             record["rate"] = limits.copy(bench.size.small, (1, 2, 3))
-
-
-@contextmanager
-def _nothing() -> Iterator[None]:
-    yield
 
 
 SCENARIOS: dict[str, Callable[[Bench], None]] = {

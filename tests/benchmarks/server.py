@@ -52,7 +52,7 @@ def drop(database: str) -> None:
 def create(database: str, template: str = "") -> None:
     """Creates an empty database or a copy of another. Replaces a database of this name."""
     drop(database)
-    execute(f'CREATE DATABASE "{database}" TEMPLATE "{template or TEMPLATE}"')
+    execute(f'CREATE DATABASE "{database}" TEMPLATE "{template or TEMPLATE}" STRATEGY FILE_COPY')
 
 
 @contextmanager

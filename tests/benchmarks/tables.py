@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from statistics import median
+
 from tests.benchmarks.bars import Readings
 from tests.benchmarks.scenarios import Bench
 from tests.benchmarks.systems import OURS, PLAIN_SQL, REFERENCE, SYSTEMS
@@ -55,6 +57,12 @@ def number(value: float | None, digits: int = 0) -> str:
     return "–" if value is None else f"{value:,.{digits}f}"
 
 
+def with_range(ratios: list[float]) -> str:
+    if len(ratios) < 2:
+        return number(min(ratios, default=None), 2)
+    return f"{median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f} in {len(ratios)} runs)"
+
+
 def drain(bench: Bench, readings: Readings) -> str:
     header = ["", "1 process, jobs/s", "ratio", "2 processes, jobs/s", "ratio"]
     header += ["client CPU µs", "server CPU µs", "WAL bytes", "commits"]
@@ -105,7 +113,7 @@ def backlog(bench: Bench, readings: Readings) -> str:
         sizes = [r["memory_mb"] for r in readings.of(*huge) if "memory_mb" in r]
         memory = " → ".join(f"{sum(pair[i] for pair in sizes) / len(sizes):.0f}" for i in (0, 1)) if sizes else "–"
         rates = [number(readings.median(*case)) for case in (small, huge)]
-        rows.append([name, *rates, number(readings.ratio(huge, small), 2), memory])
+        rows.append([name, *rates, with_range(readings.ratios(huge, small)), memory])
     counts = (f"{count:,} waiting, jobs/s" for count in (bench.size.large, bench.size.huge))
     return BACKLOG + "\n" + table(["", *counts, "ratio", "resident MB, at a tenth → at the end"], rows)
 
@@ -117,7 +125,7 @@ def snapshot(bench: Bench, readings: Readings) -> str:
         for figure in ("churn", "rate"):
             clean, held = (("snapshot", name, case, figure) for case in ("clean", "held"))
             medians = [number(readings.median(*case)) for case in (clean, held)]
-            cells += [*medians, number(readings.ratio(held, clean), 2)]
+            cells += [*medians, with_range(readings.ratios(held, clean))]
         if cells[1] != "–":
             rows.append(cells)
     large, small = f"{bench.size.large:,}", f"{bench.size.small:,}"
