@@ -21,7 +21,7 @@ from winecellar.demo.stubs.payments_bank import Bank
 from winecellar.purchases import scheduled_jobs, services
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.models import Card, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
-from winecellar.purchases.state_machine import ENDED, NEEDS_PERSON, RESERVES, SOLD, Event, PurchaseState
+from winecellar.purchases.state_machine import ENDED, NEEDS_OPERATOR, RESERVES, SOLD, Event, PurchaseState
 
 SUBSCRIPTIONS = ("purchase-payment", "purchase-mail")
 
@@ -148,7 +148,7 @@ def check_books(provider: PaymentServer, *, bottles: dict[int, int], ended: bool
         ours = sum((m.amount if m.kind != Money.Kind.REFUND else -m.amount for m in row.money.all()), Decimal(0))
         theirs = Decimal(taken.get(row.reference, 0)) / 100
         if ended:
-            assert state in ENDED | NEEDS_PERSON, f"{row.reference} is left in {state}"
+            assert state in ENDED | NEEDS_OPERATOR, f"{row.reference} is left in {state}"
         if state in ENDED:
             assert ours == theirs, f"{row.reference}: our ledger says {ours}, the provider's {theirs}"
             by_hand = Decimal(refunded_by_hand(provider, row)) / 100

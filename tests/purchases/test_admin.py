@@ -126,7 +126,7 @@ def test_alarms_report_unclear_and_stuck_purchases(unclear: Purchase) -> None:
     now = timezone.now()
     (page,) = incident_checks.find_conditions(now)
     assert (page.alarm, page.severity) == ("purchase-needs-person", "page")
-    assert page.summary.startswith("1 purchase needs a decision by an operator, the oldest for")
+    assert page.summary.startswith("1 purchase needs a decision. It has been waiting for")
     Purchase.objects.update(state=PurchaseState.NOTIFYING, changed_at=now - timedelta(minutes=61))
     (slow,) = incident_checks.find_conditions(now)
     assert (slow.alarm, slow.subject) == ("purchase-slow", "notifying")

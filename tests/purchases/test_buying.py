@@ -15,7 +15,7 @@ from tests import cast, soak
 from tests.purchases.cast import buy, buyer, check_books, state_of, stock, upkeep_now, work
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases.models import Purchase, StockItem
-from winecellar.purchases.services import BuyRefusedError, TooFewError, TotalChangedError
+from winecellar.purchases.services import BuyRefusedError, NotEnoughStockError, TotalChangedError
 from winecellar.purchases.state_machine import PurchaseState
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -45,8 +45,8 @@ def test_four_times_as_many_concurrent_buyers_as_bottles_get_them_all(provider: 
     item = stock(bottles)
     people = [buyer(provider, f"p{n}") for n in range(4 * bottles)]
     results = at_once(len(people), lambda n: buy(people[n], item))
-    assert Counter(type(result) for result in results) == {Purchase: bottles, TooFewError: 3 * bottles}
-    assert {str(result) for result in results if isinstance(result, TooFewError)} == {
+    assert Counter(type(result) for result in results) == {Purchase: bottles, NotEnoughStockError: 3 * bottles}
+    assert {str(result) for result in results if isinstance(result, NotEnoughStockError)} == {
         "This wine has just sold out. Nothing was bought."
     }
     work()

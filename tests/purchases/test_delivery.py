@@ -26,7 +26,7 @@ US CA: 45.00 USD
         ("DE", "USD", None),  # no rate in the currency of the purchase
     ],
 )
-def test_shipping_costs_what_the_merchant_says_for_the_country(country: str, currency: str, cost: str | None) -> None:
+def test_shipping_uses_the_merchants_rate_for_the_country(country: str, currency: str, cost: str | None) -> None:
     assert shipping_cost(RATES, country=country, currency=currency) == (None if cost is None else Decimal(cost))
 
 
@@ -59,7 +59,7 @@ def test_an_address_is_written_as_in_its_country(address: dict[str, str], lines:
     assert label == ["Alice Winter", "Rebstr. 7", "2nd floor", *lines, "Phone: +49 30 1234"]
 
 
-def test_countries_are_those_that_have_a_post() -> None:
+def test_only_real_countries_are_listed() -> None:
     assert {"DE", "US", "XK", "GB"} <= countries().keys()
     assert not {"EU", "ZZ", "XA"} & countries().keys()
 

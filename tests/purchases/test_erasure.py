@@ -26,7 +26,7 @@ from winecellar.purchases.models import Card, Purchase, Removal, StockItem
 from winecellar.purchases.payments import cards
 from winecellar.purchases.payments.status import ProviderCard
 from winecellar.purchases.services import BuyRefusedError
-from winecellar.purchases.state_machine import ENDED, NEEDS_PERSON, PurchaseState
+from winecellar.purchases.state_machine import ENDED, NEEDS_OPERATOR, PurchaseState
 
 pytestmark = pytest.mark.django_db(transaction=True)
 PATIENCE = 30
@@ -286,6 +286,6 @@ def test_an_unclear_purchase_keeps_the_erased_buyers_address_for_operators(provi
     erase_account(user=user)
     later(purchase, minutes=1)
     upkeep_now()
-    assert state_of(purchase) in NEEDS_PERSON
+    assert state_of(purchase) in NEEDS_OPERATOR
     run_jobs()
     assert Purchase.objects.get().buyer_email == ADDRESS

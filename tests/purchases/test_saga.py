@@ -133,7 +133,7 @@ def test_an_expired_reservation_gives_its_bottles_to_others(provider: PaymentSer
     slow = buy(buyer(provider), item)
     work()
     later(slow, minutes=1)
-    assert upkeep_now()[Event.TIME_UP] == 1
+    assert upkeep_now()[Event.RESERVATION_EXPIRED] == 1
     assert state_of(slow) is PurchaseState.LAPSED
     quick = buy(buyer(provider, "bob"), item)
     work(waits=True)
@@ -283,9 +283,9 @@ def test_a_payment_that_is_unclear_for_a_day_waits_for_an_operator(provider: Pay
     at_once()
     work()
     assert state_of(purchase) is PurchaseState.LAPSED
-    assert not upkeep_now()[Event.PATIENCE_OVER], "not before its time"
+    assert not upkeep_now()[Event.ESCALATED], "not before its time"
     later(purchase, hours=25)
-    assert upkeep_now()[Event.PATIENCE_OVER] == 1
+    assert upkeep_now()[Event.ESCALATED] == 1
     assert state_of(purchase) is PurchaseState.CHARGE_UNCLEAR
     at_once()
     work(waits=True)

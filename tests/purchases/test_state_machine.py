@@ -8,13 +8,13 @@ from winecellar.purchases import labels, state_machine
 from winecellar.purchases import state_machine as purchases_state_machine
 from winecellar.purchases.state_machine import (
     RESERVES,
-    Bottles,
     Category,
+    EmailSet,
     Event,
-    Mails,
     PurchaseRefusedError,
     PurchaseState,
     SagaStep,
+    StockChange,
     Transition,
     decide,
 )
@@ -24,12 +24,12 @@ S, E = PurchaseState, Event
 KEPT = "kept"  # nothing changes, and no command is published
 NO = "refused"  # impossible for operators
 
-SOLD = Transition(S.NOTIFYING, Bottles.SELL, mails=Mails.SALE)
-SOLD_BY_MERCHANT = Transition(S.REFUNDING, Bottles.RELEASE, command=REFUND)
-TAKEN = Transition(S.NOTIFYING, Bottles.TAKE, mails=Mails.SALE)
-LET_GO = Transition(S.RELEASED, Bottles.RELEASE)
+SOLD = Transition(S.NOTIFYING, StockChange.SELL, emails=EmailSet.SALE)
+SOLD_BY_MERCHANT = Transition(S.REFUNDING, StockChange.RELEASE, command=REFUND)
+TAKEN = Transition(S.NOTIFYING, StockChange.TAKE, emails=EmailSet.SALE)
+LET_GO = Transition(S.RELEASED, StockChange.RELEASE)
 TO_REFUND = Transition(S.REFUNDING, command=REFUND)
-BACK = Transition(S.REFUNDED, mails=Mails.REFUND)
+BACK = Transition(S.REFUNDED, emails=EmailSet.REFUND)
 
 _RESERVED = {
     E.CHARGED: SOLD,
@@ -37,16 +37,16 @@ _RESERVED = {
     E.CANCELLED: LET_GO,
     E.PENDING: Transition(S.ASKING, command=CHARGE, later=True),
     E.NO_ANSWER: Transition(S.ASKING),
-    E.REFUND_MADE: Transition(S.REFUNDED, Bottles.RELEASE, mails=Mails.REFUND),
-    E.TIME_UP: Transition(S.LAPSED, Bottles.RELEASE, command=CALL_OFF),
-    E.COMPENSATE: Transition(S.CALLING_OFF, Bottles.RELEASE, command=CALL_OFF),
+    E.REFUND_MADE: Transition(S.REFUNDED, StockChange.RELEASE, emails=EmailSet.REFUND),
+    E.RESERVATION_EXPIRED: Transition(S.LAPSED, StockChange.RELEASE, command=CALL_OFF),
+    E.COMPENSATE: Transition(S.CALLING_OFF, StockChange.RELEASE, command=CALL_OFF),
 }
 _CALLED_OFF = {
     E.CHARGED: TO_REFUND,
     E.DECLINED: Transition(S.RELEASED),
     E.CANCELLED: Transition(S.RELEASED),
     E.REFUND_MADE: BACK,
-    E.PATIENCE_OVER: Transition(S.CHARGE_UNCLEAR),
+    E.ESCALATED: Transition(S.CHARGE_UNCLEAR),
 }
 TABLE = {
     S.CHARGING: {**_RESERVED, E.RESUME: Transition(S.CHARGING, command=CHARGE), E.RESOLVE: NO},
@@ -68,14 +68,14 @@ TABLE = {
     S.NOTIFYING: {
         E.NOTIFIED: Transition(S.COMPLETED),
         E.REFUND_MADE: Transition(S.REFUND_UNCLEAR),
-        E.RESUME: Transition(S.NOTIFYING, mails=Mails.SALE),
+        E.RESUME: Transition(S.NOTIFYING, emails=EmailSet.SALE),
         E.COMPENSATE: NO,
         E.RESOLVE: NO,
     },
     S.REFUNDING: {
         E.REFUND_MADE: BACK,
         E.REFUND_FAILED: Transition(S.REFUND_UNCLEAR),
-        E.PATIENCE_OVER: Transition(S.REFUND_UNCLEAR),
+        E.ESCALATED: Transition(S.REFUND_UNCLEAR),
         E.PENDING: Transition(S.REFUNDING, command=REFUND, later=True),
         E.RESUME: Transition(S.REFUNDING, command=REFUND),
         E.COMPENSATE: NO,
@@ -119,7 +119,7 @@ def test_every_state_handles_every_event(state: PurchaseState) -> None:
 
 def test_only_a_paid_purchase_that_is_not_shipped_can_be_canceled_afterwards() -> None:
     """Once the emails about the sale are sent. Nothing else depends on the delivery."""
-    back = Transition(S.REFUNDING, Bottles.RETURN, command=REFUND, mails=Mails.CANCELLATION)
+    back = Transition(S.REFUNDING, StockChange.RETURN, command=REFUND, emails=EmailSet.CANCELLATION)
     assert decide(S.COMPLETED, E.COMPENSATE, in_stock=False, is_unshipped=True) == back
     assert decide(S.NOTIFYING, E.COMPENSATE, in_stock=False, is_unshipped=True) == Transition(
         S.NOTIFYING, is_canceled=True
@@ -142,7 +142,7 @@ def test_reserved_bottles_are_released_or_sold_exactly_when_the_reservation_ends
         except PurchaseRefusedError:
             continue
         ends = state in state_machine.RESERVES and transition.state not in state_machine.RESERVES
-        assert ends == (transition.bottles in (Bottles.RELEASE, Bottles.SELL)), (state, event)
+        assert ends == (transition.bottles in (StockChange.RELEASE, StockChange.SELL)), (state, event)
         assert transition.state not in state_machine.RESERVES or state in state_machine.RESERVES, (
             "nothing is reserved anew"
         )
@@ -192,7 +192,7 @@ def test_irreversible_steps_come_last() -> None:
         (SagaStep("a", Category.REVERSIBLE, may_fail=True), "a is reversible and names no compensation."),
         (
             SagaStep("a", Category.COMPENSABLE, may_fail=True, undone_by="b"),
-            "a must say what stays after its compensation if, and only if, something does.",
+            "a must have a residue if it is compensable, and none otherwise.",
         ),
         (
             SagaStep("a", Category.IRREVERSIBLE, may_fail=False, undone_by="b"),

@@ -21,7 +21,7 @@ from tests.purchases.cast import buy, buyer, check_books, state_of, stock, work
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases import selectors
 from winecellar.purchases.models import Seller, StockItem
-from winecellar.purchases.services import TooFewError
+from winecellar.purchases.services import NotEnoughStockError
 from winecellar.purchases.state_machine import PurchaseState
 from winecellar.purchases.stock import count_bottles
 
@@ -223,7 +223,7 @@ def test_bottles_that_the_merchant_sold_before_the_payment_are_refunded(
     feed(1)
     item.refresh_from_db()
     assert (item.actual, item.reserved, item.free) == (1, 3, 0)
-    with pytest.raises(TooFewError):
+    with pytest.raises(NotEnoughStockError):
         buy(buyer(provider, "dora"), item)
     work(waits=True)
     assert sorted(state_of(purchase) for purchase in purchases) == [
@@ -255,7 +255,7 @@ def test_what_the_feed_no_longer_offers_cannot_be_bought(seller: Merchant, provi
     client = Client()
     client.force_login(alice)
     assert "Sold out" in client.get(f"/buy/{item.pk}").content.decode()
-    with pytest.raises(TooFewError):
+    with pytest.raises(NotEnoughStockError):
         buy(alice, item)
     feed(3)
     assert free() == 3

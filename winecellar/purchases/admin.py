@@ -1,4 +1,4 @@
-"""Purchases, stock and merchants' order addresses in the admin.
+"""Shows purchases, stock and sellers in the admin.
 
 Operators edit the stock. They cannot edit a purchase, but resume it, compensate it or mark it as resolved.
 """
@@ -22,9 +22,9 @@ from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.time_format import span
 from pricing.listings.services import expect_changes
 from winecellar.purchases import labels, services
-from winecellar.purchases.models import Dispute, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
+from winecellar.purchases.models import HAS_ENDED, Dispute, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
 from winecellar.purchases.selectors import get_item
-from winecellar.purchases.state_machine import ENDED, NEEDS_PERSON, Event, PurchaseRefusedError, PurchaseState
+from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError, PurchaseState
 
 RUNBOOK = "docs/runbooks/purchases.md"
 
@@ -66,14 +66,13 @@ class PurchaseStateFilter(admin.SimpleListFilter):
         return [("person", "Needs a decision"), ("open", "In progress"), ("ended", "Finished")]
 
     def queryset(self, request: HttpRequest, queryset: QuerySet[Purchase]) -> QuerySet[Purchase]:
-        ended = [state.value for state in sorted(ENDED)]
         match self.value():
             case "person":
-                return queryset.filter(state__in=[state.value for state in NEEDS_PERSON]).order_by("changed_at")
+                return queryset.filter(state__in=[state.value for state in NEEDS_OPERATOR]).order_by("changed_at")
             case "open":
-                return queryset.exclude(state__in=ended).order_by("changed_at")
+                return queryset.exclude(HAS_ENDED).order_by("changed_at")
             case "ended":
-                return queryset.filter(state__in=ended)
+                return queryset.filter(HAS_ENDED)
         return queryset
 
 
@@ -110,9 +109,9 @@ class PurchaseAdmin(ReadOnlyAdmin):
 
     def changelist_view(self, request: HttpRequest, extra_context: dict[str, Any] | None = None) -> HttpResponse:
         """Shows above the list how many purchases are in progress in each state, and since when."""
-        in_progress = Purchase.objects.order_by().exclude(state__in=[state.value for state in sorted(ENDED)])
+        in_progress = Purchase.objects.order_by().exclude(HAS_ENDED)
         rows = in_progress.values("state").annotate(count=Count("pk"), oldest=Min("changed_at")).order_by("oldest")
-        states = [(row["state"], row["count"], row["oldest"], row["state"] in NEEDS_PERSON) for row in rows]
+        states = [(row["state"], row["count"], row["oldest"], row["state"] in NEEDS_OPERATOR) for row in rows]
         return super().changelist_view(request, {"states": states, "runbook": RUNBOOK, **(extra_context or {})})
 
     def change_view(
@@ -130,7 +129,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
             disputes=Dispute.objects.filter(purchase=purchase),
             actions=[action for action in ACTIONS.values() if request.user.has_perm(action.permission)],
             description=labels.DESCRIPTIONS[PurchaseState(purchase.state)],
-            needs_person=purchase.state in NEEDS_PERSON,
+            needs_operator=purchase.state in NEEDS_OPERATOR,
             keys=[f"{purchase.reference}-{step}" for step in ("open", "confirm", "refund-1")],
         )
 
@@ -155,7 +154,7 @@ class PurchaseAdmin(ReadOnlyAdmin):
             except PurchaseRefusedError as error:
                 form.add_error(None, str(error))
             else:
-                messages.success(request, f"{purchase.reference}: {labels.EVENTS[action.event].lower()}.")
+                messages.success(request, labels.ACTION_DONE[action.event].format(reference=purchase.reference))
                 return redirect("admin:purchases_purchase_change", pk)
         return self._render(request, "action", purchase, action=action, form=form)
 
@@ -194,9 +193,7 @@ class StockForm(forms.ModelForm):  # type: ignore[type-arg]
     def clean_on_hand(self) -> int:
         on_hand: int = self.cleaned_data["on_hand"]
         if on_hand < self.instance.reserved:
-            raise forms.ValidationError(
-                f"{self.instance.reserved} bottles are reserved for payments in progress. Enter at least this number."
-            )
+            raise forms.ValidationError(labels.BELOW_RESERVED.format(count=self.instance.reserved))
         return on_hand
 
 
@@ -217,7 +214,7 @@ class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return False  # purchases refer to it; set the bottles on hand to 0 instead
 
     def save_model(self, request: HttpRequest, obj: StockItem, form: Any, change: bool) -> None:
-        """Locks the item, since somebody may be buying, and keeps what was reserved since the page was shown."""
+        """Saves under the item's lock, so that reservations made since the page was loaded are kept."""
         saved = services.set_stock(
             merchant=obj.merchant,
             wine=obj.wine,
@@ -237,7 +234,7 @@ class SellerAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     autocomplete_fields = ("merchant",)
 
     def save_model(self, request: HttpRequest, obj: Seller, form: Any, change: bool) -> None:
-        """If the stock comes from the feeds from now on, the next price list counts as new."""
+        """Treats the merchant's next price list as new if the stock comes from the feeds from now on."""
         super().save_model(request, obj, form, change)
         if obj.stock_from_feed and (not change or "stock_from_feed" in form.changed_data):
             expect_changes(obj.merchant)

@@ -1,4 +1,4 @@
-"""System checks about the order of a purchase's steps, and about incomplete or insecure payment settings."""
+"""Checks the order of a purchase's steps, and finds incomplete or insecure payment settings."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Delivery addresses, and what merchants add to their prices for shipping and tax. Pure."""
+"""Formats delivery addresses, and calculates shipping costs and tax. Pure."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from django.core.exceptions import ValidationError
 from pricing.constants import CURRENCIES
 from winecellar.purchases.payments.minor_units import smallest_amount
 
-# Codes of Babel that are no country, and parts of one that another code names.
-_NO_COUNTRIES = frozenset({"CP", "CQ", "DG", "EA", "EU", "EZ", "IC", "QO", "UN", "XA", "XB", "ZZ"})
+# Babel's codes for groups of countries, for placeholders, and for territories that another code covers.
+_NOT_COUNTRIES = frozenset({"CP", "CQ", "DG", "EA", "EU", "EZ", "IC", "QO", "UN", "XA", "XB", "ZZ"})
 POSTCODE_LAST = frozenset({"AU", "CA", "GB", "HK", "IE", "IN", "NZ", "SG", "US", "ZA"})
 ELSEWHERE = "*"
 _RATE = re.compile(r"(\*|[A-Z]{2}(?:[ ,]+[A-Z]{2})*) *: *([0-9]{1,7}(?:\.[0-9]{1,2})?) *([A-Z]{3})")
 
 
 class ShippingRate(NamedTuple):
-    """What a merchant charges for an order to some countries."""
+    """A merchant's shipping cost per order for a group of countries."""
 
     countries: frozenset[str]
     cost: Decimal
@@ -33,7 +33,7 @@ class ShippingRate(NamedTuple):
 def countries() -> dict[str, str]:
     """Returns the countries' names by code, in the order of their names."""
     names: Any = Locale("en").territories
-    codes = (code for code in names if len(code) == 2 and code.isalpha() and code not in _NO_COUNTRIES)
+    codes = (code for code in names if len(code) == 2 and code.isalpha() and code not in _NOT_COUNTRIES)
     return {code: names[code] for code in sorted(codes, key=lambda code: names[code].replace("Å", "A"))}
 
 
@@ -65,19 +65,19 @@ def read_rates(text: str) -> list[ShippingRate]:
         is_known = found is not None and found[3] in CURRENCIES and codes <= {ELSEWHERE, *countries()}
         if found is None or not is_known or Decimal(found[2]) % smallest_amount(found[3]):
             raise ValidationError(
-                f"“{line}” is not clear. Write the countries’ codes and the cost, such as DE: 9.90 EUR."
+                f"“{line}” is not a shipping rate. Enter the country codes and the cost, such as DE: 9.90 EUR."
             )
         rates.append(ShippingRate(codes, Decimal(found[2]).quantize(Decimal("0.01")), found[3]))
     return rates
 
 
 def add_tax(price: Decimal, percent: Decimal, currency: str) -> Decimal:
-    """Returns the price of a bottle with tax, in whole units of the currency."""
+    """Returns the price of a bottle with tax, rounded to the currency's smallest unit."""
     return (price * (1 + percent / 100)).quantize(smallest_amount(currency), ROUND_HALF_UP) if percent else price
 
 
 def check_rates(text: str) -> None:
-    """Raises ValidationError."""
+    """Validates Seller.shipping_rates. Migrations refer to it by name."""
     read_rates(text)
 
 
@@ -86,5 +86,5 @@ def shipping_cost(rates: str, *, country: str, currency: str) -> Decimal | None:
     if not rates.strip():
         return Decimal(0)
     known = [rate for rate in read_rates(rates) if rate.currency == currency]
-    fitting = [rate for code in (country, ELSEWHERE) for rate in known if code in rate.countries]
-    return fitting[0].cost if fitting else None
+    matching = [rate for code in (country, ELSEWHERE) for rate in known if code in rate.countries]
+    return matching[0].cost if matching else None

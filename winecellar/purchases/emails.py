@@ -1,8 +1,8 @@
 """Sends the emails about a purchase to its buyer and its merchant: the handler of the subscription `purchase-mail`.
 
-This is a purchase's last step, since nothing undoes it. An email is sent only while it is true: about a sale that still
-holds, a delivery, or a refund that was made. Each attempt sends the same bytes and Message-ID. The purchase is
-completed when each of its emails was sent or refused for good.
+This is a purchase's last step, since it cannot be undone. An email is skipped if it no longer applies, for example
+because the sale was canceled. Each attempt sends the same bytes and Message-ID. The purchase is completed when each of
+its emails was sent or permanently rejected.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from jobs.email.transport import REFUSED, SENT, stable_message_id
 from jobs.lib.database import by_index, pipelined, run
 from jobs.lib.signed_links import LinkSigner
 from jobs.messages import Message
+from winecellar.purchases import labels
 from winecellar.purchases.models import Purchase, PurchaseMail
 from winecellar.purchases.state_machine import CHARGE, Event, PurchaseState
 from winecellar.purchases.transitions import StepResult, apply, lock_statement, read_rows
@@ -48,16 +49,8 @@ TRUE_IN = {
     },
 }
 TO_MERCHANT = (Kind.SOLD, Kind.CANCELED)
-# The link in the merchant's email. It has no time, so that each attempt has the same bytes.
+# Signs the link in the merchant's email. It has no timestamp, so that each attempt has the same bytes.
 SIGNER = LinkSigner("purchases.shipping")
-SUBJECTS = {
-    Kind.BOUGHT: "Your order: {bottles}, {total}",
-    Kind.SOLD: "Sold: {bottles}, {total}",
-    Kind.REFUNDED: "Your refund: {total} for {bottles}",
-    Kind.SHIPPED: "Shipped: {bottles}",
-    Kind.TRACKING: "New tracking number: {bottles}",
-    Kind.CANCELED: "Canceled, please don’t ship: {bottles}",
-}
 READ_QUEUED = """
 SELECT email.id, email.kind, purchase.id, purchase.reference, purchase.state, purchase.merchant_name,
     purchase.wine_name, purchase.quantity, purchase.unit_price, purchase.amount, purchase.currency, purchase.card_label,
@@ -124,7 +117,7 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
 
 
 def record(results: Sequence[tuple[Message, str | None]]) -> None:
-    """Saves what became of the emails, and completes the purchases that have no other email to send."""
+    """Saves the result of each email, and completes the purchases that have no other email to send."""
     now = timezone.now()
     states = {message.number("purchase_mail_id"): STATE_OF_RESULT[result].value for message, result in results}
     ids = list(states)
@@ -159,14 +152,15 @@ def compose(email: PurchaseEmail) -> EmailMultiAlternatives | None:
         "residue": CHARGE.residue,
         "url": settings.SITE_URL + reverse("purchase", args=[email.purchase_id]),
         "ship_url": settings.SITE_URL + reverse("ship-order", args=[SIGNER.sign(email.reference)]),
-        "buyer": email.buyer_contact or email.buyer_email or "unknown: the account was erased",
+        "buyer": email.buyer_contact or email.buyer_email or labels.ERASED_BUYER,
     }
     # There is an email for each corrected tracking number.
     name = f"{email.reference}-{email.id}" if kind is Kind.TRACKING else email.reference
-    bottles_of_wine = " ".join(f"{bottles} of {email.wine_name}".split())  # a line break would end the header
+    wine = " ".join(email.wine_name.split())  # a line break would end the header
+    subject = labels.EMAIL_SUBJECTS[kind].format(bottles=bottles, wine=wine, total=total)
     message = EmailMultiAlternatives(
-        subject=SUBJECTS[kind].format(bottles=bottles_of_wine, total=total)[: settings.MAIL_SUBJECT_LONGEST],
-        body=render_to_string("purchases/mail/purchase.txt", context),
+        subject=subject[: settings.MAIL_SUBJECT_LONGEST],
+        body=render_to_string(f"purchases/mail/{kind.value}.txt", context),
         from_email=settings.MAIL_FROM,
         to=[to],
         headers={

@@ -9,26 +9,25 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from django.db.models import Q
 from django.utils import timezone
 
-from winecellar.purchases.models import Card, Purchase
+from winecellar.purchases.models import HAS_ENDED, Card, Purchase
 from winecellar.purchases.payments.cards import request_deletion
-from winecellar.purchases.state_machine import ENDED, Event, PurchaseState
+from winecellar.purchases.state_machine import Event, PurchaseState
 from winecellar.purchases.transitions import StepResult, apply, lock_purchases
 
 # Not known to be paid. Purchases in other states are paid, are already being undone, or have ended.
 UNPAID = (PurchaseState.CHARGING, PurchaseState.ASKING, PurchaseState.LAPSED, PurchaseState.CHARGE_UNCLEAR)
-HAS_ENDED = Q(state__in=[state.value for state in sorted(ENDED)])
 WITHOUT_BUYER = {"buyer_email": "", "ship_to": "", "customer_id": "", "method_id": "", "card_label": ""}
 BATCH = 1_000
 
 
 def detach_buyer(*, user_id: int, email: str) -> None:
-    """Call it in the transaction that erases the person, before the person is locked, and again afterwards.
+    """Cancels a user's unpaid purchases and removes their data from ended ones. Listed in ERASURE_STEPS.
 
-    It locks the purchases and their stock. Buying locks stock first and then, through the foreign key, the person, so
-    another order could deadlock. The setting ERASURE_STEPS names this function.
+    Call it in the transaction that erases the user, before the user is locked, and again afterwards. It locks the
+    purchases and their stock. Buying locks stock first and then, through the foreign key, the user, so another order
+    could deadlock.
     """
     now = timezone.now()
     purchases = Purchase.objects.filter(buyer_id=user_id)

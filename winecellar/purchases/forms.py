@@ -1,4 +1,4 @@
-"""The forms to buy bottles at the total that was shown, and to enter a delivery address."""
+"""Validates orders, delivery addresses and tracking numbers."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ORDER_FIELDS = ("quantity", "total", "currency", "ship_to", "token")
 
 
 class BuyForm(forms.Form):
-    """The hidden fields hold the order that the buyer saw, which is compared with the present price and address."""
+    """Holds the order as the buyer saw it, to be compared with the current price and address."""
 
     quantity = forms.TypedChoiceField(
         coerce=int,
@@ -44,7 +44,7 @@ class BuyForm(forms.Form):
 
 
 def new_form(checkout: Checkout) -> BuyForm:
-    """Returns a form with the present total and a new token."""
+    """Returns a form with the current total and a new token."""
     return BuyForm(
         initial={
             "quantity": checkout.quantity,

@@ -1,4 +1,4 @@
-"""The texts for the states and events of a purchase, for its buyer and for operators. Pure."""
+"""Holds the texts about purchases that are not in templates, for buyers, merchants and operators. Pure."""
 
 from __future__ import annotations
 
@@ -49,10 +49,16 @@ TO_BE_SHIPPED = "Your order is paid. The shop will send it to your address."
 TO_BE_ARRANGED = "Your order is paid. The shop will email you to arrange the delivery."
 ON_THE_WAY = "The shop has shipped your order."
 ARRIVED = "Your order has arrived."
-BEING_REFUNDED = "{who} canceled this order. We are refunding the full amount."
-CANCELED_UNPAID = "{who} canceled this order. Your card was not charged."
-CANCELED_AND_REFUNDED = "{who} canceled this order. We refunded the full amount."
-BUYER, TEAM = "You", "Our team"
+CANCELED_BY_BUYER_DESCRIPTIONS = {
+    PurchaseState.REFUNDING: "You canceled this order. We are refunding the full amount.",
+    PurchaseState.REFUNDED: "You canceled this order. We refunded the full amount.",
+    PurchaseState.RELEASED: "You canceled this order. Your card was not charged.",
+}
+CANCELED_BY_TEAM_DESCRIPTIONS = {
+    PurchaseState.REFUNDING: "Our team canceled this order. We are refunding the full amount.",
+    PurchaseState.REFUNDED: "Our team canceled this order. We refunded the full amount.",
+    PurchaseState.RELEASED: "Our team canceled this order. Your card was not charged.",
+}
 RESERVED = "The bottles were reserved"
 ORDER_CANCELED = "Order canceled. If your card was charged, you get a full refund."
 TOO_LATE_TO_CANCEL = "This order can’t be canceled now."
@@ -75,6 +81,22 @@ ONE_LEFT = "Only 1 bottle is left. Nothing was bought."
 FEW_LEFT = "Only {count} bottles are left. Nothing was bought."
 NO_AGE = "Please confirm your age. Nothing was bought."
 BAD_FORM = "Please check your order. Nothing was bought."
+BAD_TOKEN = "Please reload the page and try again."  # noqa: S105  # not a secret
+NO_PAYMENTS = "You can’t buy wine at the moment. Nothing was bought."
+EMAIL_UNCONFIRMED = "Please confirm your email address first."
+NO_CARD = "Add a card first."
+NO_ADDRESS = "Add a delivery address first."
+WINE_RETIRED = "This wine is no longer available."
+BAD_QUANTITY = "You can buy 1 to {maximum} bottles at once."
+CHANGE_QUANTITY = "Nothing was bought. Choose another number of bottles."
+TOO_MANY_UNPAID = "Some of your orders are not paid yet. Please wait until one of them is finished."
+# Why a charge was declined.
+DECLINED = "Your bank declined the charge."
+INSUFFICIENT_FUNDS = "Your card has insufficient funds."
+CARD_EXPIRED = "Your card has expired."
+NOT_CONFIRMED = "Your bank did not confirm the payment."
+UNKNOWN_CARD = "This card is no longer on file. Please add it again."
+# After changing the address or the card.
 ADDRESS_SAVED = "Delivery address saved."
 PAYMENT_UNAVAILABLE = "The payment provider is unavailable. Nothing was changed. Please try again in a minute."
 CARD_ADDED = "Card added: {card}."
@@ -96,9 +118,31 @@ EVENTS = {
     Event.REFUND_MADE: "The money was refunded",
     Event.REFUND_FAILED: "The refund did not go through",
     Event.NOTIFIED: "The emails were sent",
-    Event.TIME_UP: "The reservation expired",
-    Event.PATIENCE_OVER: "Our team was asked to check",
+    Event.RESERVATION_EXPIRED: "The reservation expired",
+    Event.ESCALATED: "The payment was sent to our team for review",
     Event.RESUME: "Our team resumed the purchase",
     Event.COMPENSATE: "Our team canceled the purchase",
     Event.RESOLVE: "Our team resolved the purchase",
 }
+# By PurchaseMail.Kind.
+EMAIL_SUBJECTS = {
+    "bought": "Your order: {bottles} of {wine}, {total}",
+    "sold": "Sold: {bottles} of {wine}, {total}",
+    "refunded": "Your refund: {total} for {bottles} of {wine}",
+    "shipped": "Shipped: {bottles} of {wine}",
+    "tracking": "New tracking number: {bottles} of {wine}",
+    "canceled": "Canceled, please don’t ship: {bottles} of {wine}",
+}
+ERASED_BUYER = "unknown: the account was erased"
+# For operators.
+ACTION_DONE = {
+    Event.RESUME: "Purchase {reference} was resumed.",
+    Event.COMPENSATE: "Purchase {reference} was canceled.",
+    Event.RESOLVE: "Purchase {reference} was marked as resolved.",
+}
+BELOW_RESERVED = "{count} bottles are reserved for payments in progress. Enter at least this number."
+ONE_NEEDS_DECISION = "1 purchase needs a decision. It has been waiting for {age}."
+MANY_NEED_DECISION = "{count:,} purchases need a decision. The oldest has been waiting for {age}."
+STUCK = "{purchases} in state {state}. The oldest has been waiting for {age}."
+DISPUTED = "The buyer disputes the charge for {reference}. Respond in the provider’s dashboard."
+DISPUTED_WITH_DEADLINE = "The buyer disputes the charge for {reference}. Respond by {deadline}."

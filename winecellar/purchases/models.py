@@ -1,4 +1,4 @@
-"""Stock, cards, and purchases with their log, money and emails.
+"""Stores stock, cards, and purchases with their log, money and emails.
 
 The log and the money are append-only, which the database enforces. transitions.py and services.py write purchases.
 """
@@ -22,24 +22,25 @@ from winecellar.purchases.payments.minor_units import AmountError, to_minor_unit
 from winecellar.purchases.state_machine import ENDED, SOLD, Event, PurchaseState
 
 AMOUNT_DIGITS = NATIVE_DIGITS + 2  # for several bottles
+HAS_ENDED = Q(state__in=[state.value for state in sorted(ENDED)])
 
 
 def new_reference() -> str:
-    """Returns a random name, since a counter would repeat names after a restore, and the provider remembers them."""
+    """Returns a random reference. A counter would repeat after a restore, and the provider remembers references."""
     return f"pur_{secrets.token_hex(10)}"
 
 
 class Seller(models.Model):
-    """The address to which a merchant's orders are sent."""
+    """A merchant who sells here, with the settings for orders, shipping and tax."""
 
     merchant = models.OneToOneField(Merchant, on_delete=models.CASCADE, primary_key=True, related_name="seller")
     orders_to = models.EmailField("email address for orders", help_text="Receives an email for each paid purchase.")
     # Sellers of earlier releases sell only what an operator has entered.
     stock_from_feed = models.BooleanField(
-        "sell what is in the feeds",
+        "use stock from feeds",
         default=True,
         db_default=False,
-        help_text="Takes the stock from the merchant’s feeds and price lists, if they have numbers of bottles.",
+        help_text="Updates the stock from the quantities in the merchant’s feeds and price lists.",
     )
     shipping_rates = models.TextField(
         "shipping costs",
@@ -47,8 +48,8 @@ class Seller(models.Model):
         default="",
         db_default="",
         validators=[check_rates],
-        help_text="Of an order, in a line for each group of countries: “DE, AT: 9.90 EUR”. “*” means all others. Empty "
-        "if the merchant ships everywhere and the prices include it.",
+        help_text="The cost per order, one line per group of countries: “DE, AT: 9.90 EUR”. Use “*” for all other "
+        "countries. Leave empty if the merchant ships everywhere at no extra cost.",
     )
     tax_percent = models.DecimalField(
         max_digits=4,
@@ -56,7 +57,7 @@ class Seller(models.Model):
         default=0,
         db_default=0,
         validators=[MinValueValidator(0)],
-        help_text="Added to the merchant’s prices without tax.",
+        help_text="Added to prices that the merchant lists without tax.",
     )
 
     def __str__(self) -> str:
@@ -106,7 +107,7 @@ class StockItem(models.Model):
 
     @property
     def actual(self) -> int:
-        """The bottles that the merchant has and that are not sold."""
+        """Returns the number of unsold bottles that the merchant really has."""
         return self.on_hand - self.missing
 
     def clean(self) -> None:
@@ -176,7 +177,7 @@ class Purchase(models.Model):
     ship_to = models.TextField("delivery address", blank=True, default="", db_default="")
     shipped_at = models.DateTimeField(null=True, help_text="When the merchant confirmed that the bottles were sent.")
     tracking = models.CharField("tracking number", max_length=100, blank=True, default="", db_default="")
-    arrived_at = models.DateTimeField(null=True, help_text="When the buyer said that the bottles have arrived.")
+    arrived_at = models.DateTimeField(null=True, help_text="When the buyer confirmed that the bottles arrived.")
     canceled_at = models.DateTimeField(
         null=True, help_text="When it was canceled, if the emails about the sale were still being sent."
     )
@@ -203,8 +204,8 @@ class Purchase(models.Model):
     class Meta:
         ordering = ("-id",)
         permissions = (
-            ("resume_purchase", "Can have a purchase go on"),
-            ("compensate_purchase", "Can have a purchase undone"),
+            ("resume_purchase", "Can resume a purchase"),
+            ("compensate_purchase", "Can cancel and refund a purchase"),
             ("resolve_purchase", "Can mark a purchase as resolved"),
         )
         constraints = (
@@ -224,15 +225,15 @@ class Purchase(models.Model):
             models.Index(
                 name="purchases_under_way",
                 fields=["changed_at"],
-                condition=~Q(state__in=[state.value for state in sorted(ENDED)]),
+                condition=~HAS_ENDED,
             ),
-            # Canceled and completed all the same, for the scheduled job: hardly ever any.
+            # Purchases that were completed despite a cancellation, for the scheduled job. Very rare.
             models.Index(
                 name="purchases_canceled",
                 fields=["id"],
                 condition=Q(state=PurchaseState.COMPLETED.value, canceled_at__isnull=False),
             ),
-            # For the provider's reports.
+            # For the provider's webhooks.
             models.Index(name="purchases_by_intent", fields=["intent_id"], condition=~Q(intent_id="")),
             # For the bottles that were sold since a merchant counted them.
             models.Index(name="purchases_of_item", fields=["item", "changed_at"]),
@@ -250,12 +251,12 @@ class Purchase(models.Model):
 
     @property
     def is_unshipped(self) -> bool:
-        """Whether the merchant still has the bottles. Those of earlier releases' purchases were never confirmed."""
+        """Returns whether the merchant still has the bottles. False for earlier releases, which did not track it."""
         return bool(self.ship_to) and self.shipped_at is None and self.arrived_at is None
 
     @property
     def is_bought(self) -> bool:
-        """Whether it is paid, and nobody has canceled it."""
+        """Returns whether the purchase is paid and not canceled."""
         return self.state in SOLD and not (self.state == PurchaseState.NOTIFYING and self.canceled_at)
 
 
@@ -263,8 +264,8 @@ class Entry(models.Model):
     """A line in a purchase's log. Append-only: the database refuses to change or delete a row."""
 
     class Kind(models.TextChoices):
-        BEGUN = "begun", "started"
-        ASKED = "asked", "request sent to the provider"
+        STARTED = "begun", "started"
+        REQUESTED = "asked", "request sent to the provider"
         ANSWERED = "answered", "answer from the provider"
         CHANGED = "changed", "state changed"
         LOST = "lost", "no answer from the provider"
@@ -384,7 +385,7 @@ class PurchaseMail(models.Model):
 
 
 class ProviderReport(models.Model):
-    """A webhook report that was received, so that the same report again changes nothing."""
+    """A received webhook event, stored so that duplicates are ignored."""
 
     event_id = models.CharField(primary_key=True, max_length=100)
     kind = models.CharField(max_length=100)

@@ -1,4 +1,4 @@
-"""The scheduled job `purchase-upkeep`: ends expired reservations, and hands purchases without an answer to operators.
+"""Ends expired reservations and escalates unanswered payments to operators: the scheduled job `purchase-upkeep`.
 
 It also removes the data of buyers who erased their account, and old webhook reports. Each purchase is decided under its
 lock, so one that was charged a moment ago is sold, not released. Purchases that others have locked wait for the next
@@ -38,20 +38,20 @@ def run(run: Run) -> None:
 
 
 def due(now: datetime) -> dict[Event, Q]:
-    """Returns the events that the clock causes, each with a filter for its purchases."""
+    """Returns the time-based events, each with a filter for its purchases."""
     unanswered = [PurchaseState.LAPSED.value, PurchaseState.CALLING_OFF.value, PurchaseState.REFUNDING.value]
     return {
-        Event.TIME_UP: Q(state__in=[state.value for state in RESERVES], reserved_until__lte=now),
+        Event.RESERVATION_EXPIRED: Q(state__in=[state.value for state in RESERVES], reserved_until__lte=now),
         # A worker of the previous release, which does not know this kind of cancellation, has completed these.
         Event.COMPENSATE: Q(state=PurchaseState.COMPLETED.value, canceled_at__isnull=False, shipped_at=None)
         & Q(arrived_at=None)
         & ~Q(ship_to=""),
-        Event.PATIENCE_OVER: Q(state__in=unanswered, changed_at__lte=now - settings.PAYMENT_PATIENCE),
+        Event.ESCALATED: Q(state__in=unanswered, changed_at__lte=now - settings.PAYMENT_PATIENCE),
     }
 
 
 def apply_due(event: Event, is_due: Q, *, now: datetime) -> int:
-    """Applies an event to a batch of purchases, in the caller's transaction. Returns how many they were."""
+    """Applies an event to a batch of purchases, in the caller's transaction. Returns their number."""
     purchases = lock_purchases(Purchase.objects.filter(is_due), limit=BATCH, skip=True)
     apply([StepResult(purchase.pk, event) for purchase in purchases], now=now)
     return len(purchases)

@@ -1,4 +1,4 @@
-"""Reads what the pages about purchases show. Changes nothing."""
+"""Reads stock, checkouts and purchases for pages."""
 
 from __future__ import annotations
 
@@ -20,11 +20,6 @@ from winecellar.purchases.state_machine import CHARGE, ENDED, RESERVES, SOLD, Ev
 PAGE_SIZE = 20
 # The states in which a buyer can cancel, besides a paid purchase that is not shipped.
 CANCELABLE = RESERVES | {PurchaseState.LAPSED, PurchaseState.CHARGE_UNCLEAR}
-CANCELED_DESCRIPTIONS = {
-    PurchaseState.REFUNDING: labels.BEING_REFUNDED,
-    PurchaseState.REFUNDED: labels.CANCELED_AND_REFUNDED,
-    PurchaseState.RELEASED: labels.CANCELED_UNPAID,
-}
 
 
 def available_stock(wine_id: str) -> dict[str, StockItem]:
@@ -69,7 +64,7 @@ class Checkout:
 
     @property
     def price(self) -> Decimal:
-        """The price of the bottles without shipping."""
+        """Returns the price of the bottles without shipping."""
         return self.item.price * self.quantity
 
     @property
@@ -101,19 +96,16 @@ def get_card(user_id: int) -> Card | None:
 
 
 @dataclass(frozen=True)
-class PurchaseLogLine:
-    at: datetime
-    text: str
-
-
-@dataclass(frozen=True)
 class PurchaseStatus:
     """A purchase as its buyer sees it."""
 
     purchase: Purchase
-    lines: list[PurchaseLogLine]
+    entries: list[Entry]
     money: list[Money]
-    canceled_by: str  # labels.BUYER or TEAM; empty if nobody did
+
+    @property
+    def history(self) -> list[tuple[datetime, str]]:
+        return [(entry.at, text) for entry in self.entries if (text := _entry_label(entry))]
 
     @property
     def state(self) -> PurchaseState:
@@ -121,7 +113,7 @@ class PurchaseStatus:
 
     @property
     def bank_url(self) -> str:
-        """The page on which the buyer's bank asks for a confirmation; empty if it does not."""
+        """Returns the page on which the buyer's bank asks for a confirmation; empty if it does not."""
         return self.purchase.bank_url if self.is_reserved else ""
 
     @property
@@ -136,8 +128,10 @@ class PurchaseStatus:
     def description(self) -> str:
         if self.bank_url:
             return labels.CONFIRM_WITH_BANK_DESCRIPTION
-        if self.canceled_by and self.state in CANCELED_DESCRIPTIONS:
-            return CANCELED_DESCRIPTIONS[self.state].format(who=self.canceled_by)
+        if cancellation := next((entry for entry in self.entries if entry.event == Event.COMPENSATE), None):
+            texts = labels.CANCELED_BY_TEAM_DESCRIPTIONS if cancellation.by else labels.CANCELED_BY_BUYER_DESCRIPTIONS
+            if self.state in texts:
+                return texts[self.state]
         if self.state is PurchaseState.COMPLETED:
             if self.purchase.arrived_at:
                 return labels.ARRIVED
@@ -170,7 +164,7 @@ class PurchaseStatus:
 
     @property
     def residue(self) -> str:
-        """What remains on the buyer's statement after a refund; empty if there is none."""
+        """Returns the note about how a refund appears on the buyer's statement; empty without a refund."""
         refunded = Decimal(0)
         for row in self.money:
             if row.kind != Money.Kind.CHARGE:
@@ -181,19 +175,11 @@ class PurchaseStatus:
 def get_purchase_status(*, user_id: int, pk: int) -> PurchaseStatus:
     """Raises Purchase.DoesNotExist, also for another person's purchase. Three queries."""
     purchase = Purchase.objects.select_related("item").get(pk=pk, buyer_id=user_id)
-    entries = list(purchase.entries.all())
-    return PurchaseStatus(
-        purchase,
-        [line for entry in entries if (line := _log_line(entry))],
-        list(purchase.money.all()),
-        canceled_by=next(
-            (labels.TEAM if entry.by else labels.BUYER for entry in entries if entry.event == Event.COMPENSATE), ""
-        ),
-    )
+    return PurchaseStatus(purchase, list(purchase.entries.all()), list(purchase.money.all()))
 
 
 def state_for_buyer(purchase: Purchase) -> PurchaseState:
-    """Returns the state of a purchase. One that was canceled is being refunded, whatever has to be done before."""
+    """Returns the state to show. A canceled purchase counts as being refunded, even before the refund has started."""
     is_canceled = purchase.state in SOLD and not purchase.is_bought
     return PurchaseState.REFUNDING if is_canceled else PurchaseState(purchase.state)
 
@@ -205,21 +191,17 @@ def status_label(purchase: Purchase) -> str:
     return labels.STATES[state_for_buyer(purchase)]
 
 
-def _is_canceled_by_buyer(entry: Entry) -> bool:
-    return entry.event == Event.COMPENSATE and not entry.by
-
-
-def _log_line(entry: Entry) -> PurchaseLogLine | None:
-    """Returns None for entries that only operators need."""
-    if entry.kind == Entry.Kind.BEGUN:
-        return PurchaseLogLine(entry.at, labels.RESERVED)
+def _entry_label(entry: Entry) -> str:
+    """Returns a log entry's text for the buyer; empty for entries that only operators need."""
+    if entry.kind == Entry.Kind.STARTED:
+        return labels.RESERVED
     if entry.kind in labels.DELIVERY_ENTRIES:
-        return PurchaseLogLine(entry.at, labels.DELIVERY_ENTRIES[entry.kind])
-    if _is_canceled_by_buyer(entry):
-        return PurchaseLogLine(entry.at, labels.CANCELED_BY_BUYER)
+        return labels.DELIVERY_ENTRIES[entry.kind]
+    if entry.event == Event.COMPENSATE and not entry.by:
+        return labels.CANCELED_BY_BUYER
     if entry.kind == Entry.Kind.CHANGED or entry.event == Event.NO_ANSWER:
-        return PurchaseLogLine(entry.at, labels.EVENTS[Event(entry.event)])
-    return None
+        return labels.EVENTS[Event(entry.event)]
+    return ""
 
 
 @dataclass(frozen=True)
@@ -244,7 +226,7 @@ def list_purchases(*, user_id: int, before: int | None) -> PurchaseHistory:
 def list_deliveries(user_id: int | None) -> list[tuple[Purchase, str]]:
     """Returns a person's paid purchases that have not arrived, with their state. One query.
 
-    Purchases of earlier releases are left out: nobody told us whether they have arrived.
+    Purchases of earlier releases are left out: their arrival was not recorded.
     """
     sold = Purchase.objects.filter(buyer_id=user_id, state__in=[state.value for state in SOLD], canceled_at=None)
     on_the_way = sold.filter(arrived_at=None).exclude(ship_to="", shipped_at=None).order_by("pk")

@@ -1,7 +1,7 @@
-"""Buys, sets the stock, and lets operators intervene. Each function is one transaction. None asks the payment provider.
+"""Places, cancels and ships orders, sets the stock, and lets operators intervene.
 
-Bottles are never reserved twice, a form that is sent twice makes one purchase, and the buyer pays the total that they
-confirmed or nothing.
+Each function is one transaction, and none calls the payment provider. Bottles are never reserved twice, a form that is
+sent twice makes one purchase, and the buyer pays the total that they confirmed or nothing.
 """
 
 from __future__ import annotations
@@ -42,6 +42,7 @@ from winecellar.purchases.transitions import (
     lock_purchases,
     purchase_command,
     read_rows,
+    to_records,
 )
 
 TOKEN = re.compile(r"[0-9a-f]{32}")
@@ -58,9 +59,7 @@ class TotalChangedError(BuyRefusedError):
         super().__init__(labels.TOTAL_CHANGED)
 
 
-class TooFewError(BuyRefusedError):
-    """Too few bottles are left."""
-
+class NotEnoughStockError(BuyRefusedError):
     def __init__(self, free: int) -> None:
         text = {0: labels.SOLD_OUT, 1: labels.ONE_LEFT}.get(free, labels.FEW_LEFT)
         super().__init__(text.format(count=free))
@@ -109,7 +108,7 @@ VALUES (%(id)s, 'begun', '', '', %(state)s, 'The buyer confirmed their age.', ''
 
 @dataclass(frozen=True)
 class StockLookup:
-    """A locked stock item, and what matters about its buyer."""
+    """A locked stock item, and the buyer's data needed to check an order."""
 
     free: int
     listed_price: Decimal
@@ -126,7 +125,7 @@ class StockLookup:
     card_label: str
     existing_purchase_id: int | None  # of the same form
     open_purchases: int
-    is_address_confirmed: bool
+    is_email_confirmed: bool
     next_purchase_id: int
 
     @property
@@ -163,7 +162,7 @@ def buy(
     It takes three round trips: lock the item, write the purchase with its command, commit.
     """
     if not TOKEN.fullmatch(token):
-        raise BuyRefusedError("Please reload the page and try again.")
+        raise BuyRefusedError(labels.BAD_TOKEN)
     try:
         with transaction.atomic():
             lookup = _lock_item(item_id=item_id, buyer_id=buyer.pk, token=token)
@@ -218,33 +217,33 @@ def _lock_item(*, item_id: int, buyer_id: int, token: str) -> StockLookup:
 
 
 def _check(lookup: StockLookup, quantity: int, total: Decimal, currency: str, ship_to: str) -> Decimal:
-    """Returns the cost of shipping. Raises BuyRefusedError."""
+    """Checks that the order can be placed, and returns the shipping cost. Raises BuyRefusedError."""
     if settings.PAYMENTS is None:
-        raise BuyRefusedError("You can’t buy wine at the moment. Nothing was bought.")
-    if not lookup.is_address_confirmed:
-        raise BuyRefusedError("Please confirm your email address first.")
+        raise BuyRefusedError(labels.NO_PAYMENTS)
+    if not lookup.is_email_confirmed:
+        raise BuyRefusedError(labels.EMAIL_UNCONFIRMED)
     if not lookup.method_id:
-        raise BuyRefusedError("Add a card first.")
+        raise BuyRefusedError(labels.NO_CARD)
     if lookup.is_retired:
-        raise BuyRefusedError("This wine is no longer available.")
+        raise BuyRefusedError(labels.WINE_RETIRED)
     if not 1 <= quantity <= settings.PURCHASE_MOST_BOTTLES:
-        raise BuyRefusedError(f"You can buy 1 to {settings.PURCHASE_MOST_BOTTLES} bottles at once.")
+        raise BuyRefusedError(labels.BAD_QUANTITY.format(maximum=settings.PURCHASE_MOST_BOTTLES))
     if not lookup.address:
-        raise BuyRefusedError("Add a delivery address first.")
+        raise BuyRefusedError(labels.NO_ADDRESS)
     if ship_to != one_line(format_address(lookup.address)):
         raise BuyRefusedError(labels.ADDRESS_CHANGED)
     if (shipping := lookup.shipping) is None:
         raise BuyRefusedError(labels.NOT_SHIPPED.format(shop=lookup.merchant_name))
     if lookup.free < quantity:
-        raise TooFewError(lookup.free)
+        raise NotEnoughStockError(lookup.free)
     if (total, currency) != (lookup.price * quantity + shipping, lookup.currency):
         raise TotalChangedError
     try:
         check_total(total, lookup.currency)
     except AmountError as error:
-        raise BuyRefusedError(f"{error} Nothing was bought. Choose another number of bottles.") from error
+        raise BuyRefusedError(f"{error} {labels.CHANGE_QUANTITY}") from error
     if lookup.open_purchases >= settings.PURCHASES_AT_ONCE:
-        raise BuyRefusedError("Some of your orders are not paid yet. Please wait until one of them is finished.")
+        raise BuyRefusedError(labels.TOO_MANY_UNPAID)
     return shipping
 
 
@@ -264,7 +263,7 @@ def cancel_order(*, buyer: Any, purchase_id: int, now: datetime) -> None:
 
 
 def confirm_arrival(*, buyer: Any, purchase_id: int, now: datetime) -> Purchase | None:
-    """Records that a purchase has arrived. Returns None if its buyer said so before, or if it is not paid.
+    """Records that a purchase has arrived. Returns None if that was already recorded, or if it is not paid.
 
     Raises Purchase.DoesNotExist, also for another person's.
     """
@@ -282,8 +281,8 @@ def _lock_purchase(**filters: Any) -> Purchase:
     return Purchase.objects.select_for_update(no_key=True, of=("self",)).get(**filters)
 
 
-def _log(purchase: Purchase, kind: Entry.Kind, says: str, now: datetime) -> None:
-    Entry.objects.create(purchase=purchase, kind=kind, state=purchase.state, says=says, at=now)
+def _log(purchase: Purchase, kind: Entry.Kind, detail: str, now: datetime) -> None:
+    Entry.objects.create(purchase=purchase, kind=kind, state=purchase.state, says=detail, at=now)
 
 
 def check_payment_now(*, purchase: Purchase) -> None:
@@ -299,7 +298,7 @@ def check_payment_now(*, purchase: Purchase) -> None:
 def confirm_shipping(*, reference: str, tracking: str, now: datetime) -> Purchase:
     """Records that the merchant has sent the bottles, or a corrected tracking number, and emails the buyer.
 
-    The same again changes nothing. Canceled purchases and those that have arrived stay as they are. Raises
+    Repeating it changes nothing. Canceled purchases and those that have arrived stay as they are. Raises
     Purchase.DoesNotExist.
     """
     with transaction.atomic():
@@ -340,7 +339,7 @@ def set_stock(
 
 def _record_price(merchant: Merchant, wine: Wine, price: Decimal, currency: str, now: datetime) -> None:
     if price <= 0 or currency not in CURRENCIES:
-        return  # full_clean says what is wrong
+        return  # full_clean reports the error
     adds_tax = Seller.objects.filter(merchant=merchant, tax_percent__gt=0).exists()
     if adds_tax and _is_offered_at(merchant, wine, price, currency):
         return  # its own price may be without tax
@@ -410,10 +409,7 @@ def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
         sold = _sold_since({item: since for item in items if (since := counts[item.wine_id].since)})
         for item in items:
             count_bottles(item, counts[item.wine_id], sold=sold.get(item.pk, 0))
-        saved = [
-            {name: getattr(item, name) for name in ("id", "on_hand", "missing", "counted", "counted_at")}
-            for item in items
-        ]
+        saved = to_records(items, ("id", "on_hand", "missing", "counted", "counted_at"))
         run(SAVE_COUNTED, [dumps(saved)], keep_plan=False)
 
 
@@ -429,9 +425,9 @@ def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: dateti
     The caller checks the permission. Raises PurchaseRefusedError and Purchase.DoesNotExist.
     """
     if not by.strip():
-        raise PurchaseRefusedError("by: give your name.")
+        raise PurchaseRefusedError("Enter your name.")
     if not note.strip():
-        raise PurchaseRefusedError("note: give a reason. It is saved with the purchase.")
+        raise PurchaseRefusedError("Enter a reason. It is saved with the purchase.")
     with transaction.atomic():
         before = lock_purchases(Purchase.objects.filter(pk=purchase_id))
         if not before:

@@ -1,7 +1,7 @@
-"""The steps of a purchase, its states, and what follows from each event. Pure; transitions.py writes what it decides.
+"""Defines a purchase's steps and states, and decides the transition for each event. Pure; transitions.py saves it.
 
 The steps are reserve, charge and notify. A later step may fail, and then the earlier ones are undone. So a step that
-cannot be undone comes after all steps that can fail; `manage.py check` holds the list to that.
+cannot be undone comes after all steps that can fail; `manage.py check` enforces this order.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ class Category(StrEnum):
 
 @dataclass(frozen=True)
 class SagaStep:
-    """`may_fail`: whether the purchase can still fail here. `undone_by`: the name of its compensation.
+    """A step of a purchase. `may_fail`: whether the purchase can still fail here.
 
-    `residue`: what remains after the compensation, as the buyer is told.
+    `undone_by`: the name of its compensation. `residue`: a note for the buyer on the effects that remain after it.
     """
 
     name: str
@@ -42,7 +42,7 @@ CHARGE = SagaStep(
     residue="The refund arrives within 5 to 10 business days. Your statement will show both the charge and the refund. "
     "Your bank may keep its currency conversion fee.",
 )
-# Cannot fail: the step is over when each email was sent or refused for good.
+# Cannot fail: the step is over when each email was sent or permanently rejected.
 NOTIFY = SagaStep("notify", Category.IRREVERSIBLE, may_fail=False)
 SAGA = (RESERVE, CHARGE, NOTIFY)
 
@@ -58,7 +58,7 @@ def find_step_errors(steps: Sequence[SagaStep]) -> Iterator[str]:
         if step.category is not Category.IRREVERSIBLE and not step.undone_by:
             yield f"{step.name} is {step.category} and names no compensation."
         if (step.category is Category.COMPENSABLE) != bool(step.residue):
-            yield f"{step.name} must say what stays after its compensation if, and only if, something does."
+            yield f"{step.name} must have a residue if it is compensable, and none otherwise."
 
 
 class PurchaseState(StrEnum):
@@ -73,7 +73,7 @@ class PurchaseState(StrEnum):
     COMPLETED = "completed"
     RELEASED = "released"  # ended without any charge
     REFUNDED = "refunded"  # ended with a full refund
-    RESOLVED = "resolved"  # ended by an operator, who says how
+    RESOLVED = "resolved"  # ended by an operator, with a reason
 
 
 class Event(StrEnum):
@@ -84,17 +84,15 @@ class Event(StrEnum):
     NO_ANSWER = "no_answer"
     REFUND_MADE = "refund_made"
     REFUND_FAILED = "refund_failed"
-    NOTIFIED = "notified"  # every email was sent or refused for good
-    TIME_UP = "time_up"  # the reservation expired
-    PATIENCE_OVER = "patience_over"  # nothing has been known for so long that an operator should look
+    NOTIFIED = "notified"  # every email was sent or permanently rejected
+    RESERVATION_EXPIRED = "time_up"
+    ESCALATED = "patience_over"  # the outcome has been unknown for so long that an operator must check
     RESUME = "resume"
     COMPENSATE = "compensate"
     RESOLVE = "resolve"
 
 
-class Bottles(StrEnum):
-    """What a transition does with the bottles."""
-
+class StockChange(StrEnum):
     KEEP = "keep"
     RELEASE = "release"  # ends the reservation
     SELL = "sell"  # takes reserved bottles out of the stock
@@ -102,7 +100,7 @@ class Bottles(StrEnum):
     RETURN = "return"  # puts sold bottles back
 
 
-class Mails(StrEnum):
+class EmailSet(StrEnum):
     NONE = "none"
     SALE = "sale"  # to the buyer and to the merchant
     REFUND = "refund"  # to the buyer
@@ -112,33 +110,33 @@ class Mails(StrEnum):
 RESERVES = frozenset({PurchaseState.CHARGING, PurchaseState.ASKING})
 SOLD = frozenset({PurchaseState.NOTIFYING, PurchaseState.COMPLETED})
 ENDED = frozenset({PurchaseState.COMPLETED, PurchaseState.RELEASED, PurchaseState.REFUNDED, PurchaseState.RESOLVED})
-NEEDS_PERSON = frozenset({PurchaseState.CHARGE_UNCLEAR, PurchaseState.REFUND_UNCLEAR})
+NEEDS_OPERATOR = frozenset({PurchaseState.CHARGE_UNCLEAR, PurchaseState.REFUND_UNCLEAR})
 OPERATOR_EVENTS = frozenset({Event.RESUME, Event.COMPENSATE, Event.RESOLVE})
 
 
 @dataclass(frozen=True)
 class Transition:
-    """`command` is published with the change; with `later`, after a delay.
+    """The next state and its effects. `command` is published with the change, delayed if `later` is set.
 
     `is_canceled`: the purchase will be canceled as soon as the emails about the sale are sent.
     """
 
     state: PurchaseState
-    bottles: Bottles = Bottles.KEEP
+    bottles: StockChange = StockChange.KEEP
     command: str = ""
     later: bool = False
-    mails: Mails = Mails.NONE
+    emails: EmailSet = EmailSet.NONE
     is_canceled: bool = False
 
 
 class PurchaseRefusedError(ValueError):
-    """An operator or the buyer requested what is impossible in this state; the message tells operators why."""
+    """The requested action is not possible in this state. The message is for operators."""
 
 
 def decide(
     state: PurchaseState, event: Event, *, in_stock: bool, is_unshipped: bool = False, is_canceled: bool = False
 ) -> Transition:
-    """Returns what follows from an event. `in_stock`: whether there are enough bottles for this purchase.
+    """Returns the transition for an event. `in_stock`: whether there are enough bottles for this purchase.
 
     `is_unshipped`: whether the merchant still has the bottles, so that a paid purchase can be canceled. `is_canceled`:
     whether it was canceled while the emails about the sale were being sent. The merchant gets those first.
@@ -151,7 +149,9 @@ def decide(
         (state, event) == (PurchaseState.COMPLETED, Event.COMPENSATE)
         or (state, event, is_canceled) == (PurchaseState.NOTIFYING, Event.NOTIFIED, True)
     ):
-        return Transition(PurchaseState.REFUNDING, Bottles.RETURN, command=REFUND_PURCHASE, mails=Mails.CANCELLATION)
+        return Transition(
+            PurchaseState.REFUNDING, StockChange.RETURN, command=REFUND_PURCHASE, emails=EmailSet.CANCELLATION
+        )
     if event in OPERATOR_EVENTS:
         return _decide_for_operator(state, event, is_canceled=is_canceled)
     match state:
@@ -168,7 +168,7 @@ def decide(
             return Transition(PurchaseState.COMPLETED if is_done else state)
         case PurchaseState.REFUNDING:
             return _decide_refunding(event)
-        case PurchaseState.RELEASED if event is Event.CHARGED:  # should never happen, and is put right if it does
+        case PurchaseState.RELEASED if event is Event.CHARGED:  # should never happen, and is refunded if it does
             return Transition(PurchaseState.REFUNDING, command=REFUND_PURCHASE)
         case PurchaseState.REFUNDED if event is Event.REFUND_FAILED:  # the buyer's bank returned it days later
             return Transition(PurchaseState.REFUND_UNCLEAR)
@@ -179,42 +179,42 @@ def decide(
 def _decide_reserved(state: PurchaseState, event: Event, *, in_stock: bool) -> Transition:
     match event:
         case Event.CHARGED if not in_stock:  # the merchant has sold the reserved bottles
-            return Transition(PurchaseState.REFUNDING, Bottles.RELEASE, command=REFUND_PURCHASE)
+            return Transition(PurchaseState.REFUNDING, StockChange.RELEASE, command=REFUND_PURCHASE)
         case Event.CHARGED:
-            return Transition(PurchaseState.NOTIFYING, Bottles.SELL, mails=Mails.SALE)
+            return Transition(PurchaseState.NOTIFYING, StockChange.SELL, emails=EmailSet.SALE)
         case Event.DECLINED | Event.CANCELLED:
-            return Transition(PurchaseState.RELEASED, Bottles.RELEASE)
+            return Transition(PurchaseState.RELEASED, StockChange.RELEASE)
         case Event.REFUND_MADE:
-            return Transition(PurchaseState.REFUNDED, Bottles.RELEASE, mails=Mails.REFUND)
+            return Transition(PurchaseState.REFUNDED, StockChange.RELEASE, emails=EmailSet.REFUND)
         case Event.NO_ANSWER:
             return Transition(PurchaseState.ASKING)
         case Event.PENDING:
             return Transition(PurchaseState.ASKING, command=CHARGE_PURCHASE, later=True)
-        case Event.TIME_UP:
-            return Transition(PurchaseState.LAPSED, Bottles.RELEASE, command=CALL_OFF_PURCHASE)
+        case Event.RESERVATION_EXPIRED:
+            return Transition(PurchaseState.LAPSED, StockChange.RELEASE, command=CALL_OFF_PURCHASE)
         case _:
             return Transition(state)
 
 
 def _decide_canceling(state: PurchaseState, event: Event, *, in_stock: bool) -> Transition:
     if event is Event.CHARGED and state is PurchaseState.LAPSED and in_stock:  # the buyer still wants the bottles
-        return Transition(PurchaseState.NOTIFYING, Bottles.TAKE, mails=Mails.SALE)
+        return Transition(PurchaseState.NOTIFYING, StockChange.TAKE, emails=EmailSet.SALE)
     if event is Event.PENDING:
         return Transition(state, command=CALL_OFF_PURCHASE, later=True)
-    if event is Event.PATIENCE_OVER:
+    if event is Event.ESCALATED:
         return Transition(PurchaseState.CHARGE_UNCLEAR)
     return _decide_unreserved(event) or Transition(state)
 
 
 def _decide_unreserved(event: Event) -> Transition | None:
-    """Ends a purchase without reserved bottles by the outcome of its payment; None if the event is no outcome."""
+    """Ends a purchase without reserved bottles by the outcome of its payment; None if the event is not final."""
     match event:
         case Event.CHARGED:
             return Transition(PurchaseState.REFUNDING, command=REFUND_PURCHASE)
         case Event.DECLINED | Event.CANCELLED:
             return Transition(PurchaseState.RELEASED)
         case Event.REFUND_MADE:
-            return Transition(PurchaseState.REFUNDED, mails=Mails.REFUND)
+            return Transition(PurchaseState.REFUNDED, emails=EmailSet.REFUND)
         case _:
             return None
 
@@ -222,8 +222,8 @@ def _decide_unreserved(event: Event) -> Transition | None:
 def _decide_refunding(event: Event) -> Transition:
     match event:
         case Event.REFUND_MADE:
-            return Transition(PurchaseState.REFUNDED, mails=Mails.REFUND)
-        case Event.REFUND_FAILED | Event.PATIENCE_OVER:
+            return Transition(PurchaseState.REFUNDED, emails=EmailSet.REFUND)
+        case Event.REFUND_FAILED | Event.ESCALATED:
             return Transition(PurchaseState.REFUND_UNCLEAR)
         case Event.PENDING:
             return Transition(PurchaseState.REFUNDING, command=REFUND_PURCHASE, later=True)
@@ -252,9 +252,9 @@ def _decide_for_operator(state: PurchaseState, event: Event, *, is_canceled: boo
         case Event.RESUME, PurchaseState.REFUNDING | PurchaseState.REFUND_UNCLEAR:
             return Transition(PurchaseState.REFUNDING, command=REFUND_PURCHASE)
         case Event.RESUME, _:  # NOTIFYING: sends the emails that were not sent yet
-            return Transition(state, mails=Mails.SALE)
+            return Transition(state, emails=EmailSet.SALE)
         case Event.COMPENSATE, PurchaseState.CHARGING | PurchaseState.ASKING:
-            return Transition(PurchaseState.CALLING_OFF, Bottles.RELEASE, command=CALL_OFF_PURCHASE)
+            return Transition(PurchaseState.CALLING_OFF, StockChange.RELEASE, command=CALL_OFF_PURCHASE)
         case Event.COMPENSATE, PurchaseState.LAPSED | PurchaseState.CHARGE_UNCLEAR:
             return Transition(PurchaseState.CALLING_OFF, command=CALL_OFF_PURCHASE)
         case Event.COMPENSATE, PurchaseState.NOTIFYING if not is_canceled:

@@ -1,8 +1,8 @@
 """Keeps stock correct while purchases reduce it and merchants report their own counts.
 
 Merchants count without our reservations, and often without our latest sales: they hear of a sale by email and subtract
-it later. So a count replaces ours only if it is news. The functions change stock items in memory; their caller has
-locked them.
+it later. So a count replaces ours only if it has new information. The functions change stock items in memory; their
+caller has locked them.
 """
 
 from __future__ import annotations
@@ -11,17 +11,17 @@ from datetime import datetime
 
 from pricing.offers.services import StockCount
 from winecellar.purchases.models import StockItem
-from winecellar.purchases.state_machine import Bottles
+from winecellar.purchases.state_machine import StockChange
 
 
-def move_bottles(item: StockItem, quantity: int, bottles: Bottles, *, now: datetime) -> None:
+def move_bottles(item: StockItem, quantity: int, change: StockChange, *, now: datetime) -> None:
     """Applies a transition's stock change to reserved or sold bottles."""
     actual = item.actual
-    if bottles in (Bottles.RELEASE, Bottles.SELL):
+    if change in (StockChange.RELEASE, StockChange.SELL):
         item.reserved -= quantity
-    if bottles in (Bottles.SELL, Bottles.TAKE):
+    if change in (StockChange.SELL, StockChange.TAKE):
         actual -= quantity
-    if bottles is Bottles.RETURN:  # capped at the merchant's count, which may not include the returned bottles yet
+    if change is StockChange.RETURN:  # capped at the merchant's count, which may not include the returned bottles yet
         actual = actual + quantity if item.counted is None else max(min(actual + quantity, item.counted), actual)
     if actual != item.actual:
         item.changed_at = now
@@ -32,8 +32,8 @@ def count_bottles(item: StockItem, count: StockCount, *, sold: int = 0) -> None:
     """Applies a merchant's count.
 
     A repeated number, or one from before our last sale, does not include our sales: then only its difference to the
-    merchant's last count changes ours. The number of a listing may not be that of the last count, which may have been
-    another listing's: `sold` is how many bottles were sold here since the merchant last changed it.
+    merchant's last count changes ours. If the count comes from one of several listings, the last count may have been
+    another listing's. Then `sold` is subtracted: the bottles sold here since the merchant last changed this count.
     """
     if count.at < (item.counted_at or item.changed_at) or (count.quantity is None and item.counted is None):
         return
@@ -49,7 +49,9 @@ def count_bottles(item: StockItem, count: StockCount, *, sold: int = 0) -> None:
 
 
 def _set(item: StockItem, actual: int) -> None:
-    """Reserved bottles always count as on hand, also if the merchant no longer has them. Then the first buyers to pay
-    get the others, and the rest a refund."""
+    """Sets the stock. Reserved bottles count as on hand even if the merchant no longer has them.
+
+    In that case the first buyers to pay get the remaining bottles, and the others get a refund.
+    """
     item.on_hand = max(actual, item.reserved)
     item.missing = item.on_hand - actual

@@ -1,7 +1,7 @@
-"""Applies results to purchases: the only code that changes purchases under way.
+"""Applies results to purchases: the only code that changes purchases in progress.
 
 It writes states, stock, money, log entries, emails and the next commands together in the caller's transaction, as
-state_machine.py decides. The same result twice changes nothing more. It locks the purchases in the order of their ids,
+state_machine.py decides. A repeated result has no further effect. It locks the purchases in the order of their ids,
 then their stock items in the same order. Never call it while waiting for the payment provider.
 
 The statements use indexes only (see jobs.lib.database.by_index), so the server may keep their plans.
@@ -26,18 +26,26 @@ from jobs.outbox import follow_up, publish
 from winecellar.purchases.events import SEND_DELIVERY_EMAIL, SEND_PURCHASE_EMAIL
 from winecellar.purchases.models import Entry, Money, Purchase, PurchaseMail, StockItem
 from winecellar.purchases.payments.status import PaymentStatus
-from winecellar.purchases.state_machine import RESERVES, Bottles, Event, Mails, PurchaseState, Transition, decide
+from winecellar.purchases.state_machine import (
+    RESERVES,
+    EmailSet,
+    Event,
+    PurchaseState,
+    StockChange,
+    Transition,
+    decide,
+)
 from winecellar.purchases.stock import move_bottles
 
 log = structlog.get_logger(__name__)
 Row = TypeVar("Row", bound=Model)
 EMAILS = {
-    Mails.NONE: (),
-    Mails.SALE: (PurchaseMail.Kind.BOUGHT, PurchaseMail.Kind.SOLD),
-    Mails.REFUND: (PurchaseMail.Kind.REFUNDED,),
-    Mails.CANCELLATION: (PurchaseMail.Kind.CANCELED,),
+    EmailSet.NONE: (),
+    EmailSet.SALE: (PurchaseMail.Kind.BOUGHT, PurchaseMail.Kind.SOLD),
+    EmailSet.REFUND: (PurchaseMail.Kind.REFUNDED,),
+    EmailSet.CANCELLATION: (PurchaseMail.Kind.CANCELED,),
 }
-# In these states the stock changes no more.
+# In these states the stock no longer changes.
 STOCK_SETTLED = {
     PurchaseState.NOTIFYING,
     PurchaseState.COMPLETED,
@@ -59,16 +67,22 @@ def read_rows(model: type[Row], cursor: CursorWrapper) -> list[Row]:
     return [model.from_db(cursor.db.alias, columns, row) for row in cursor.fetchall()]
 
 
+def to_records(rows: Iterable[Model], columns: Sequence[str]) -> list[dict[str, Any]]:
+    """Returns these columns of each row, for jsonb_to_recordset."""
+    return [{name: getattr(row, name) for name in columns} for row in rows]
+
+
 LOCK_PURCHASES = lock_statement(Purchase, "%s")
 LOCK_STOCK = lock_statement(
     StockItem,
     "ARRAY(SELECT item_id FROM purchases_purchase"
     " WHERE id = ANY(%s) AND (state <> ALL(%s) OR canceled_at IS NOT NULL))",
 )
+PURCHASE_COLUMNS = ("id", "state", "changed_at", "asked_at", "intent_id", "reason", "bank_url", "canceled_at")
+STOCK_COLUMNS = ("id", "on_hand", "reserved", "missing", "changed_at")
 # Writes all tables at once: with the ORM, a statement for each table took most of a worker's time. Money that was
 # already recorded only gets its fee, which may be known later. Emails that already exist are returned with their ids;
 # emails.py does not send one again. One that was dropped as untrue, because a refund had come back, is queued again.
-SAVED_COLUMNS = ("id", "state", "changed_at", "asked_at", "intent_id", "reason", "bank_url", "canceled_at")
 SAVE = """
 WITH purchase AS (
     UPDATE purchases_purchase SET state = new.state, changed_at = new.changed_at, asked_at = new.asked_at,
@@ -87,11 +101,11 @@ stock AS (
 ),
 entry AS (
     INSERT INTO purchases_entry (purchase_id, kind, event, came_from, state, says, by, at)
-    SELECT new.purchase, new.kind, new.event, new.came_from, new.state, new.says, new.by, %(now)s
+    SELECT new.purchase, new.kind, new.event, new.came_from, new.state, new.detail, new.by, %(now)s
     FROM ROWS FROM (
         jsonb_to_recordset(%(entries)s::jsonb)
-            AS (purchase bigint, kind text, event text, came_from text, state text, says text, by text)
-    ) WITH ORDINALITY AS new (purchase, kind, event, came_from, state, says, by, position)
+            AS (purchase bigint, kind text, event text, came_from text, state text, detail text, by text)
+    ) WITH ORDINALITY AS new (purchase, kind, event, came_from, state, detail, by, position)
     ORDER BY new.position
 ),
 money AS (
@@ -114,7 +128,7 @@ RETURNING id, purchase_id, kind
 
 @dataclass(frozen=True)
 class StepResult:
-    """An event of a purchase. `status`: the provider's answer, if it was asked. `detail`: evidence for the log.
+    """An event of a purchase. `status`: the provider's answer, if there is one. `detail`: evidence for the log.
 
     `by`: the operator who decided. `cause`: the message that led to it, for the event history.
     """
@@ -147,9 +161,9 @@ def _attributes(cause: Message | None) -> dict[str, str]:
 
 
 def apply(results: Sequence[StepResult], *, now: datetime, rows: Sequence[Purchase] | None = None) -> None:
-    """Writes what follows from results. `rows`: their purchases, if the caller has locked them already.
+    """Decides and saves the transition for each result. `rows`: the purchases, if the caller has locked them already.
 
-    Raises PurchaseRefusedError, and changes nothing, if an operator requested what is impossible now.
+    Raises PurchaseRefusedError, and changes nothing, if an operator requested an action that the state does not allow.
     """
     if not results:
         return
@@ -215,7 +229,7 @@ class _Changes:
                 "event": result.event.value,
                 "came_from": purchase.state if is_changed else "",
                 "state": transition.state.value,
-                "says": result.detail,
+                "detail": result.detail,
                 "by": result.by,
             }
         )
@@ -230,8 +244,8 @@ class _Changes:
             purchase.reason = (result.status.reason or purchase.reason)[:200]
             purchase.bank_url = result.status.bank_url
             self._add_money(purchase, result.status)
-        self.has_stock_changes |= transition.bottles is not Bottles.KEEP
-        self.emails += [{"purchase": purchase.pk, "kind": email.value} for email in EMAILS[transition.mails]]
+        self.has_stock_changes |= transition.bottles is not StockChange.KEEP
+        self.emails += [{"purchase": purchase.pk, "kind": email.value} for email in EMAILS[transition.emails]]
         self.causes[purchase.pk] = result.cause
         if transition.command:
             command = purchase_command(purchase.pk, transition.command, result.cause)
@@ -259,13 +273,9 @@ class _Changes:
                 add(Money.Kind.RETURNED, refund.refund_id, refund.amount)
 
     def save(self, purchases: Iterable[Purchase], items: Iterable[StockItem]) -> None:
-        stock = [
-            {name: getattr(row, name) for name in ("id", "on_hand", "reserved", "missing", "changed_at")}
-            for row in items
-        ]
         tables = {
-            "purchases": [{name: getattr(row, name) for name in SAVED_COLUMNS} for row in purchases],
-            "stock": stock if self.has_stock_changes else [],
+            "purchases": to_records(purchases, PURCHASE_COLUMNS),
+            "stock": to_records(items, STOCK_COLUMNS) if self.has_stock_changes else [],
             "entries": self.entries,
             "money": self.money,
             "emails": self.emails,

@@ -1,4 +1,4 @@
-"""The pages of buyers, the page on which merchants confirm shipping, and the payment provider's webhook."""
+"""Routes the buyers' pages, the merchants' shipping confirmation, and the payment provider's webhook."""
 
 from django.urls import path
 
@@ -15,5 +15,5 @@ urlpatterns = [
     path("purchases/card", views.card_begin, name="card-begin"),
     path("purchases/card/back", views.card_back, name="card-back"),
     path("purchases/card/remove", views.card_remove, name="card-remove"),
-    path("payments/reports", webhooks.payment_reports, name="payment-reports"),
+    path("payments/reports", webhooks.receive_webhook, name="payment-reports"),
 ]

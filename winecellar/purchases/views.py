@@ -1,4 +1,4 @@
-"""The pages to buy wine, to see one's purchases, and to add or remove a card. Another person's purchase is a 404."""
+"""Serves the pages to buy wine, view purchases, and add or remove a card. Another user's purchase is a 404."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def buy(request: HttpRequest, pk: int) -> HttpResponse:
 def _buy_page(
     request: HttpRequest, pk: int, quantity: str, *, error: str = "", confirmed: dict[str, Any] | None = None
 ) -> HttpResponse:
-    """`confirmed`: the form's values, if the total has changed since, to show both totals."""
+    """Renders the checkout. `confirmed`: the form's values, if the total has changed since, to show both totals."""
     assert request.user.pk is not None, "behind login_required"
     try:
         checkout = selectors.get_checkout(pk, quantity=quantity[:3], address=_address(request))
@@ -65,7 +65,7 @@ def _buy_page(
         "checkout": checkout,
         "form": new_form(checkout),
         "card": selectors.get_card(request.user.pk),
-        "is_address_confirmed": bool(getattr(request.user, "address_is_confirmed", False)),
+        "is_email_confirmed": bool(getattr(request.user, "address_is_confirmed", False)),
         "is_available": bool(item.free) and item.wine.retired_at is None,
         "error": error,
         "confirmed": confirmed,
@@ -102,7 +102,7 @@ def purchase_page(request: HttpRequest, pk: int) -> HttpResponse:
     try:
         status = selectors.get_purchase_status(user_id=request.user.pk, pk=pk)
     except Purchase.DoesNotExist as error:
-        raise Http404("No such purchase of this person") from error
+        raise Http404("Purchase not found") from error
     if "payment_intent" in request.GET:  # back from the bank's page; the redirect removes a secret from the address
         services.check_payment_now(purchase=status.purchase)
         return redirect("purchase", pk=pk)
@@ -116,7 +116,7 @@ def purchase_cancel(request: HttpRequest, pk: int) -> HttpResponse:
     try:
         services.cancel_order(buyer=request.user, purchase_id=pk, now=timezone.now())
     except Purchase.DoesNotExist as error:
-        raise Http404("No such purchase of this person") from error
+        raise Http404("Purchase not found") from error
     except PurchaseRefusedError:
         messages.error(request, labels.TOO_LATE_TO_CANCEL)
     else:
@@ -127,13 +127,13 @@ def purchase_cancel(request: HttpRequest, pk: int) -> HttpResponse:
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def ship_order(request: HttpRequest, key: str) -> HttpResponse:
-    """The merchant confirms that the bottles were sent, by the link in the email about the order.
+    """Lets the merchant confirm shipping, through the link in the order email.
 
-    Until they have arrived, the same page corrects the tracking number.
+    Until the order has arrived, the same page corrects the tracking number.
     """
     purchase = Purchase.objects.filter(reference=SIGNER.read(key) or "").first()
     if purchase is None:
-        raise Http404("Not a link of ours")
+        raise Http404("Invalid link")
     if request.method == "POST" and not ratelimit.consume(
         request, app="winecellar", action="ship-order", key=purchase.reference, config=settings.ACTION_RATES
     ):
@@ -202,7 +202,7 @@ def card_begin(request: HttpRequest) -> HttpResponse:
 @login_required
 @require_safe
 def card_back(request: HttpRequest) -> HttpResponse:
-    """The page to which the provider returns people, with or without a new card."""
+    """Saves the new card, if there is one, when the user returns from the provider's page."""
     session_id = request.GET.get("session_id", "")
     if not session_id.replace("_", "").isalnum():
         messages.info(request, labels.NO_CARD_ADDED)

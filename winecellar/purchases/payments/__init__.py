@@ -1,7 +1,7 @@
-"""The interface to payment providers. stripe_provider.py implements it.
+"""Defines the interface to payment providers. stripe_provider.py implements it.
 
 Every provider guarantees: `open` moves no money; an intent is charged at most once, however often that is requested; a
-canceled intent is never charged; `look` returns the present status. Nothing here uses the database, so it may run in a
+canceled intent is never charged; `look` returns the current status. Nothing here uses the database, so it may run in a
 thread pool.
 """
 
@@ -17,7 +17,7 @@ from winecellar.purchases.payments.status import Payment, PaymentStatus, Provide
 
 
 class Provider(Protocol):
-    """Methods raise AwayError if there was no answer, and PermanentError if trying again is useless."""
+    """Talks to a payment provider. Raises AwayError if there is no answer, and PermanentError if no retry can help."""
 
     def look(self, payment: Payment) -> PaymentStatus | None:
         """Returns the payment's status, or None if the provider does not know it."""
@@ -29,10 +29,10 @@ class Provider(Protocol):
         """Charges the card."""
 
     def cancel(self, payment: Payment, intent_id: str) -> PaymentStatus:
-        """Makes sure that the card is never charged. The status says if it was charged already."""
+        """Prevents any future charge. The status shows whether the card was already charged."""
 
     def refund(self, payment: Payment, intent_id: str) -> PaymentStatus:
-        """Refunds what is not refunded yet."""
+        """Refunds the remaining amount."""
 
     def begin_card(self, *, reference: str, customer_id: str, back_to: str) -> tuple[str, str]:
         """Creates the provider's page to add a card. Returns the customer's id and the page's address."""
@@ -55,7 +55,7 @@ _local = threading.local()
 
 
 def get_provider() -> Provider:
-    """Returns this thread's provider, made anew when the settings change. Raises NotSetUpError."""
+    """Returns this thread's provider, recreated when the settings change. Raises NotSetUpError."""
     account: Account | None = settings.PAYMENTS
     if account is None:
         raise NotSetUpError("PAYMENTS_URL names no payment provider.")

@@ -1,7 +1,7 @@
-"""People's cards: which one pays, and their deletion at the payment provider (the scheduled job `payment-removals`).
+"""Saves users' cards, and deletes them at the payment provider (the scheduled job `payment-removals`).
 
-The provider deletes cards that were removed here, and customers who erased their account. It is asked until it has done
-so, but not while a purchase still needs the card, and never inside a transaction.
+The provider deletes cards that were removed here, and customers who erased their account. A request is retried until it
+succeeds. It is never sent while a purchase still needs the card, and never inside a transaction.
 """
 
 from __future__ import annotations
@@ -17,9 +17,8 @@ from django.utils import timezone
 from jobs.errors import PermanentError, TransientError
 from jobs.scheduler.job import Run
 from winecellar.purchases import payments
-from winecellar.purchases.models import Card, Purchase, Removal
+from winecellar.purchases.models import HAS_ENDED, Card, Purchase, Removal
 from winecellar.purchases.payments.status import ProviderCard
-from winecellar.purchases.state_machine import ENDED
 
 log = structlog.get_logger(__name__)
 BATCH = 10  # per run: each takes up to two requests of PAYMENT_TIMEOUT
@@ -61,7 +60,7 @@ def _change(card: Card, *, method_id: str, label: str, now: datetime) -> None:
 
 
 def request_deletion(*, customer_id: str, method_id: str = "", now: datetime) -> None:
-    """Has the provider delete a card, or the whole customer if `method_id` is empty."""
+    """Queues the deletion of a card at the provider, or of the whole customer if `method_id` is empty."""
     if customer_id:
         removal = Removal(customer_id=customer_id, method_id=method_id, created_at=now, ask_at=now)
         Removal.objects.bulk_create([removal], ignore_conflicts=True)
@@ -90,8 +89,7 @@ def run_deletions(run: Run) -> None:
 
 def _due(now: datetime) -> QuerySet[Removal]:
     """Leaves out customers with a purchase in progress, which may still be charged or looked up by its customer."""
-    in_progress = Purchase.objects.exclude(state__in=[state.value for state in sorted(ENDED)])
-    is_needed = Exists(in_progress.filter(customer_id=OuterRef("customer_id")))
+    is_needed = Exists(Purchase.objects.filter(~HAS_ENDED, customer_id=OuterRef("customer_id")))
     return Removal.objects.filter(~is_needed, ask_at__lte=now).order_by("ask_at", "pk")
 
 

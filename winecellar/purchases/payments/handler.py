@@ -1,6 +1,6 @@
-"""The handler of the subscription `purchase-payment`: charges, cancels, refunds and checks payments.
+"""Charges, cancels, refunds and checks payments: the handler of the subscription `purchase-payment`.
 
-No transaction and no lock is open while the provider is asked, and each request is recorded before it is made. If an
+No transaction and no lock is open during a provider request, and each request is recorded before it is sent. If an
 earlier request's outcome is unknown, the handler looks the payment up first. A purchase has a single intent, and the
 provider charges an intent once at most, so no purchase is charged twice.
 """
@@ -45,11 +45,11 @@ FROM jsonb_to_recordset(%(requests)s::jsonb) AS request (purchase bigint, state 
 
 @dataclass(frozen=True)
 class Task:
-    """`asked_before`: whether the provider may know the payment already."""
+    """A request to make. `was_attempted`: whether an earlier request for this payment may have reached the provider."""
 
     command: str
     payment: Payment
-    asked_before: bool
+    was_attempted: bool
 
 
 def check(message: Message) -> None:
@@ -80,18 +80,18 @@ def prepare(messages: Sequence[Message]) -> list[Task | None]:
 
 
 def perform(task: Task) -> PaymentStatus | None:
-    """Asks the provider. Raises AwayError if there was no answer; the next attempt then looks the payment up first."""
+    """Calls the provider. Raises AwayError without an answer; the next attempt then looks the payment up first."""
     try:
         provider = payments.get_provider()
     except NotSetUpError as error:
         raise AwayError(str(error)) from error
     payment = task.payment
-    status = provider.look(payment) if task.asked_before or payment.intent_id else None
+    status = provider.look(payment) if task.was_attempted or payment.intent_id else None
     match task.command:
         case events.CHARGE_PURCHASE:
             return _charge(provider, payment, status)
         case events.CALL_OFF_PURCHASE:
-            return _cancel(provider, payment, status, asked_before=task.asked_before)
+            return _cancel(provider, payment, status, was_attempted=task.was_attempted)
         case events.REFUND_PURCHASE if status is not None and status.taken > status.given_back:
             return provider.refund(payment, status.intent_id)
     return status
@@ -103,8 +103,10 @@ def _charge(provider: Provider, payment: Payment, status: PaymentStatus | None) 
     return provider.charge(payment, status.intent_id) if status.charge is Charge.OPEN else status
 
 
-def _cancel(provider: Provider, payment: Payment, status: PaymentStatus | None, *, asked_before: bool) -> PaymentStatus:
-    if status is None and not asked_before:
+def _cancel(
+    provider: Provider, payment: Payment, status: PaymentStatus | None, *, was_attempted: bool
+) -> PaymentStatus:
+    if status is None and not was_attempted:
         return NEVER_OPENED
     if status is None:
         # An earlier request may still arrive. It has the same idempotency key, so it gets the intent canceled here.

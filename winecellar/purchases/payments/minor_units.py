@@ -1,6 +1,6 @@
 """Converts amounts to Stripe's: whole numbers of a currency's smallest unit. Pure.
 
-Amounts are never rounded: one that is no whole number of units, or that Stripe does not accept, is refused. The rules
+Amounts are never rounded: fractions of a unit, and amounts that Stripe does not accept, are refused. The rules
 are those of https://docs.stripe.com/currencies.
 """
 
@@ -45,7 +45,7 @@ def _exponent(currency: str) -> int:
 
 
 def smallest_amount(currency: str) -> Decimal:
-    """Returns what our prices in a currency are multiples of: 0.01, or 1 without cents."""
+    """Returns the smallest price step of a currency: 0.01, or 1 without cents."""
     return Decimal(1) if currency in WITHOUT_CENTS | WHOLE_IN_HUNDREDTHS else Decimal("0.01")
 
 

@@ -1,4 +1,4 @@
-"""A payment and its status as the provider reports it, and what that means for the purchase. Pure."""
+"""Defines payments and their status at the provider, and maps a status to a purchase event. Pure."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Charge(StrEnum):
 
 @dataclass(frozen=True)
 class Payment:
-    """`reference` is our own unique name. With the name of a request it is the idempotency key."""
+    """A payment to make. Our unique `reference` and the name of a request form the idempotency key."""
 
     reference: str
     amount: Decimal
@@ -42,9 +42,9 @@ class Refund:
 
 @dataclass(frozen=True)
 class PaymentStatus:
-    """`taken` and `fee` are what the provider reports, not what we requested. `reason` is shown to the buyer.
+    """The provider's view of a payment. `taken` and `fee` are the amounts it reports, not those we requested.
 
-    `bank_url` is the page on which the buyer's bank asks for a confirmation.
+    `reason` is shown to the buyer. `bank_url` is the page on which the buyer's bank asks for a confirmation.
     """
 
     charge: Charge
@@ -63,7 +63,7 @@ class PaymentStatus:
 
 @dataclass(frozen=True)
 class ProviderCard:
-    """`label` is what its owner recognizes it by: “Visa ending in 4242”."""
+    """A card stored at the provider. `label` is shown to its owner: “Visa ending in 4242”."""
 
     customer_id: str
     method_id: str
@@ -74,7 +74,7 @@ NEVER_OPENED = PaymentStatus(Charge.CANCELLED, "")  # there is no intent that co
 
 
 def event_of(command: str, status: PaymentStatus) -> Event | None:
-    """Returns the event that an answer to a command means; None if a mere check finds nothing decided."""
+    """Returns the event for the provider's answer to a command; None if a check finds no outcome yet."""
     if status.taken and status.given_back >= status.taken:
         return Event.REFUND_MADE
     if status.refunds and command in (REFUND_PURCHASE, CHECK_PAYMENT):
@@ -83,7 +83,7 @@ def event_of(command: str, status: PaymentStatus) -> Event | None:
             return Event.PENDING if command == REFUND_PURCHASE else None
         if "failed" in states or command == REFUND_PURCHASE:
             return Event.REFUND_FAILED
-        # A part was refunded by hand. That decides nothing.
+        # A manual partial refund does not change the purchase's state.
     if status.charge in (Charge.OPEN, Charge.PENDING, Charge.CONFIRMING):
         return None if command == CHECK_PAYMENT else Event.PENDING
     return Event(status.charge.value)

@@ -21,6 +21,7 @@ from jobs.email.provider_errors import parse_retry_after
 from jobs.errors import AwayError, PermanentError
 from jobs.lib.http_deadline import AdapterWithDeadline, Deadline
 from winecellar.config.payments_url import Account
+from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import from_minor_units, to_minor_units
 from winecellar.purchases.payments.status import Charge, Payment, PaymentStatus, ProviderCard, Refund
 
@@ -36,20 +37,17 @@ _CHARGES = {
 _REFUNDS = {"succeeded": "made", "pending": "pending", "requires_action": "pending"}
 # Includes the fee and the refunds in the answer.
 _EXPAND = ["latest_charge.balance_transaction", "latest_charge.refunds"]
+# Lost and stolen cards get the general reason: Stripe asks not to reveal that a card was reported.
 REASONS = {
-    "insufficient_funds": "Your card has insufficient funds.",
-    "expired_card": "Your card has expired.",
-    "authentication_required": "Your bank did not confirm the payment.",
-    "payment_intent_authentication_failure": "Your bank did not confirm the payment.",
-    "lost_card": "Your bank declined the charge.",  # Stripe asks not to tell a thief that the card is reported
-    "stolen_card": "Your bank declined the charge.",
+    "insufficient_funds": labels.INSUFFICIENT_FUNDS,
+    "expired_card": labels.CARD_EXPIRED,
+    "authentication_required": labels.NOT_CONFIRMED,
+    "payment_intent_authentication_failure": labels.NOT_CONFIRMED,
 }
-DECLINED = "Your bank declined the charge."
-UNKNOWN_CARD = "The payment provider no longer knows this card. Please add it again."
 
 
 class StripePayments:
-    """Use one instance per thread."""
+    """Calls Stripe's API. Use one instance per thread."""
 
     def __init__(self, account: Account) -> None:
         self._deadline = Deadline()
@@ -95,12 +93,12 @@ class StripePayments:
 
         try:
             return _to_status(self._send_with_key(f"{payment.reference}-open", create))
-        except _UnknownThingError:
-            return PaymentStatus(Charge.DECLINED, "", reason=UNKNOWN_CARD)
+        except _MissingResourceError:
+            return PaymentStatus(Charge.DECLINED, "", reason=labels.UNKNOWN_CARD)
 
     def charge(self, payment: Payment, intent_id: str) -> PaymentStatus:
         def confirm(key: str) -> Any:
-            """The buyer may have to confirm with their bank, which then returns them to `return_url`."""
+            # The buyer may have to confirm with their bank, which then returns them to `return_url`.
             return self._client.v1.payment_intents.confirm(
                 intent_id, {"return_url": payment.return_url, "expand": _EXPAND}, {"idempotency_key": key}
             )
@@ -115,11 +113,11 @@ class StripePayments:
             return PaymentStatus(Charge.DECLINED, intent_id, reason=_explain(error.error))
         except _WrongStateError:  # an earlier request charged or canceled it
             return self._retrieve(intent_id)
-        except _UnknownThingError:
-            return PaymentStatus(Charge.DECLINED, intent_id, reason=UNKNOWN_CARD)
+        except _MissingResourceError:
+            return PaymentStatus(Charge.DECLINED, intent_id, reason=labels.UNKNOWN_CARD)
 
     def cancel(self, payment: Payment, intent_id: str) -> PaymentStatus:
-        """Needs no idempotency key, since canceling twice does no harm."""
+        """Cancels without an idempotency key, since canceling twice does no harm."""
         try:
             with self._request():
                 return _to_status(self._client.v1.payment_intents.cancel(intent_id, {"expand": _EXPAND}))
@@ -145,7 +143,7 @@ class StripePayments:
             return before
         name = f"{payment.reference}-refund-{len(before.refunds) + 1}"
         request: Any = {"payment_intent": intent_id, "metadata": {"purchase": payment.reference}}
-        if refunded:  # a part, in Stripe's dashboard
+        if refunded:  # partly refunded in Stripe's dashboard
             request["amount"] = to_minor_units(before.taken - refunded, before.currency)
             name += f"-of-{request['amount']}"
         with suppress(_WrongStateError):  # an earlier request refunded it
@@ -178,7 +176,7 @@ class StripePayments:
                 session: Any = self._client.v1.checkout.sessions.retrieve(
                     session_id, {"expand": ["setup_intent.payment_method"]}
                 )
-        except _UnknownThingError:
+        except _MissingResourceError:
             return None
         setup = session.setup_intent
         if session.status != "complete" or setup is None or setup.status != "succeeded":
@@ -188,12 +186,12 @@ class StripePayments:
 
     def forget_card(self, method_id: str) -> None:
         """Looks the card up first, since detaching it twice is an error without a specific code."""
-        with suppress(_UnknownThingError), self._request():
+        with suppress(_MissingResourceError), self._request():
             if self._client.v1.payment_methods.retrieve(method_id).customer:
                 self._client.v1.payment_methods.detach(method_id)
 
     def forget_customer(self, customer_id: str) -> None:
-        with suppress(_UnknownThingError), self._request():
+        with suppress(_MissingResourceError), self._request():
             self._client.v1.customers.delete(customer_id)
 
     # --- Requests -----------------------------------------------------------------------------------------------
@@ -202,8 +200,8 @@ class StripePayments:
         try:
             with self._request():
                 return _to_status(self._client.v1.payment_intents.retrieve(intent_id, {"expand": _EXPAND}))
-        except _UnknownThingError as error:  # the secret key is another account's: an operator must see it
-            raise PermanentError("payment provider: does not know the intent") from error
+        except _MissingResourceError as error:  # the secret key is another account's: an operator must see it
+            raise PermanentError("payment provider: payment intent not found") from error
 
     def _send_with_key(
         self, key: str, send: Callable[[str], Any], find_outcome: Callable[[], Any] = lambda: None
@@ -219,13 +217,13 @@ class StripePayments:
             try:
                 with self._request():
                     return send(key if number == 1 else f"{key}-{number}")
-            except _RepeatedError:
+            except _ReplayedError:
                 # All earlier requests are done by now, so looking once is enough.
                 if number == 1 and (found := find_outcome()) is not None:
                     return found
                 if time.monotonic() > until:
                     break
-        raise AwayError("payment provider: repeats a failure")
+        raise AwayError("payment provider: replayed a stored server error")
 
     @contextmanager
     def _request(self) -> Iterator[None]:
@@ -242,7 +240,7 @@ class StripePayments:
             raise AwayError("payment provider: no answer in time") from error
 
 
-class _RepeatedError(Exception):
+class _ReplayedError(Exception):
     """Stripe repeated a 500 that it had stored under the idempotency key."""
 
 
@@ -250,7 +248,7 @@ class _WrongStateError(Exception):
     """The intent or the charge can no longer be changed like this."""
 
 
-class _UnknownThingError(Exception):
+class _MissingResourceError(Exception):
     """Stripe does not know the card, the customer or the session."""
 
 
@@ -258,7 +256,7 @@ _WRONG_STATE_CODES = {"payment_intent_unexpected_state", "charge_already_refunde
 
 
 def _translate(error: stripe.StripeError) -> Exception:
-    """The messages contain only statuses and codes, none of Stripe's texts."""
+    """Returns our error for one of Stripe's. Its message has only statuses and codes, none of Stripe's text."""
     status, headers = error.http_status, error.headers or {}
     match error:
         case stripe.CardError():
@@ -270,11 +268,11 @@ def _translate(error: stripe.StripeError) -> Exception:
         case stripe.InvalidRequestError(code=code) if code in _WRONG_STATE_CODES:
             return _WrongStateError(code)
         case stripe.InvalidRequestError(code="resource_missing"):
-            return _UnknownThingError(error.param)
+            return _MissingResourceError(error.param)
         case stripe.IdempotencyError() | stripe.InvalidRequestError():
             return PermanentError(f"payment provider: {status} {error.code or ''}".rstrip())
     if headers.get("Idempotent-Replayed") == "true" and status is not None and status >= 500:
-        return _RepeatedError(status)
+        return _ReplayedError(status)
     # All other errors affect every purchase: an outage, a rate limit, a secret key that is not accepted.
     return AwayError(f"payment provider: {status or type(error).__name__}", retry_after=parse_retry_after(headers))
 
@@ -294,7 +292,7 @@ def _to_status(intent: Any) -> PaymentStatus:
     if intent.status == "requires_payment_method" and getattr(intent, "last_payment_error", None):
         charge, reason = Charge.DECLINED, _explain(intent.last_payment_error)
     elif charge is Charge.DECLINED:
-        reason = REASONS["authentication_required"]
+        reason = labels.NOT_CONFIRMED
     latest = getattr(intent, "latest_charge", None)
     latest = None if isinstance(latest, str) else latest
     balance = getattr(latest, "balance_transaction", None)
@@ -322,4 +320,4 @@ def _bank_url(intent: Any) -> str:
 
 def _explain(error: Any) -> str:
     """Returns the reason for a declined charge, for the buyer."""
-    return REASONS.get(getattr(error, "decline_code", None) or getattr(error, "code", None) or "", DECLINED)
+    return REASONS.get(getattr(error, "decline_code", None) or getattr(error, "code", None) or "", labels.DECLINED)

@@ -1,8 +1,8 @@
 """Receives the payment provider's webhooks. They only trigger a payment check; their content is not trusted.
 
-A report without a valid signature is a 401 and changes nothing, one that cannot be read a 400. The same report again
-changes nothing, and the order of reports does not matter. A report and what follows from it are one transaction; if the
-database is unavailable, the answer is 503 and the provider sends the report again.
+An invalid signature gets a 401 and an unreadable body a 400; neither changes anything. Duplicates are ignored, and the
+order of events does not matter. An event and its effects are saved in one transaction. If the database is unavailable,
+the response is 503 and the provider sends the event again.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ from winecellar.purchases.models import Dispute, ProviderReport, Purchase
 from winecellar.purchases.transitions import purchase_command
 
 log = structlog.get_logger(__name__)
-MAX_BYTES = 200_000  # a report is some kilobytes
+MAX_BYTES = 200_000  # an event is a few kilobytes
 _ID = re.compile(r"[A-Za-z0-9_]{1,100}")
 _KIND = re.compile(r"[a-z0-9_.]{1,100}")
 
 
 @dataclass(frozen=True)
-class DisputeReport:
+class DisputeUpdate:
     dispute_id: str
     status: str
     respond_by: datetime | None
@@ -42,30 +42,30 @@ class DisputeReport:
 
 
 @dataclass(frozen=True)
-class Report:
-    """`reference` or `intent_id` identifies the purchase; both are empty if the report is about none."""
+class PaymentEvent:
+    """A parsed webhook. `reference` or `intent_id` identifies the purchase; both are empty for other objects."""
 
     event_id: str
     kind: str
     reference: str
     intent_id: str
-    dispute: DisputeReport | None = None
+    dispute: DisputeUpdate | None = None
 
 
 @csrf_exempt
 @require_POST
-def payment_reports(request: HttpRequest) -> HttpResponse:
+def receive_webhook(request: HttpRequest) -> HttpResponse:
     if not settings.PAYMENTS_WEBHOOK_SECRET:
-        raise Http404("We know no secret of the reports")
+        raise Http404("PAYMENTS_WEBHOOK_SECRET is not set")
     if int(request.headers.get("Content-Length") or 0) > MAX_BYTES:
         return _text_response("The request body is too large.", 413)
     if not _is_signed(request.body, request.headers.get("Stripe-Signature", "")):
-        log.warning("payment.report_refused")
+        log.warning("payment.webhook_rejected")
         return _text_response("The signature does not match the request body.", 401)
-    report = parse_report(request.body)
-    if report is None:
+    event = parse_event(request.body)
+    if event is None:
         return _text_response("The request body could not be read.", 400)
-    save_report(report, now=timezone.now())
+    save_event(event, now=timezone.now())
     return HttpResponse()
 
 
@@ -82,8 +82,8 @@ def _is_signed(body: bytes, signature: str) -> bool:
     return True
 
 
-def parse_report(body: bytes) -> Report | None:
-    """Returns None if the body is no report."""
+def parse_event(body: bytes) -> PaymentEvent | None:
+    """Returns None if the body is not a valid event."""
     try:
         document: Any = json.loads(body)
         resource = document["data"]["object"]
@@ -96,13 +96,13 @@ def parse_report(body: bytes) -> Report | None:
         return None
     if not (isinstance(event_id, str) and _ID.fullmatch(event_id) and isinstance(kind, str) and _KIND.fullmatch(kind)):
         return None
-    return Report(event_id, kind, _valid_id(reference), _valid_id(intent_id), dispute)
+    return PaymentEvent(event_id, kind, _valid_id(reference), _valid_id(intent_id), dispute)
 
 
-def _parse_dispute(resource: dict[str, Any], created: int) -> DisputeReport:
-    """Raises ValueError, KeyError, TypeError or the like if the document is no dispute."""
+def _parse_dispute(resource: dict[str, Any], created: int) -> DisputeUpdate:
+    """Raises ValueError, KeyError, TypeError or the like if the document is not a dispute."""
     respond_by = (resource.get("evidence_details") or {}).get("due_by")
-    return DisputeReport(
+    return DisputeUpdate(
         dispute_id=_valid_id(resource["id"]),
         status=str(resource["status"])[:50],
         respond_by=datetime.fromtimestamp(respond_by, UTC) if respond_by else None,
@@ -114,29 +114,29 @@ def _valid_id(value: Any) -> str:
     return value if isinstance(value, str) and _ID.fullmatch(value) else ""
 
 
-def save_report(report: Report, *, now: datetime) -> None:
+def save_event(event: PaymentEvent, *, now: datetime) -> None:
     """Queues a check of the purchase's payment if the webhook is new."""
-    is_reported = Q(reference=report.reference) if report.reference else Q(intent_id=report.intent_id)
+    lookup = Q(reference=event.reference) if event.reference else Q(intent_id=event.intent_id)
     with transaction.atomic():
         _, is_new = ProviderReport.objects.get_or_create(
-            event_id=report.event_id, defaults={"kind": report.kind, "received_at": now}
+            event_id=event.event_id, defaults={"kind": event.kind, "received_at": now}
         )
         purchase = None
-        if is_new and (report.reference or report.intent_id):
-            purchase = Purchase.objects.filter(is_reported).values_list("pk", flat=True).first()
+        if is_new and (event.reference or event.intent_id):
+            purchase = Purchase.objects.filter(lookup).values_list("pk", flat=True).first()
         if purchase is not None:
             publish([purchase_command(purchase, CHECK_PAYMENT)])
-            if report.dispute:
-                _save_dispute(purchase, report.dispute)
-    log.info("payment.reported", kind=report.kind, purchase=purchase, new=is_new)
+            if event.dispute:
+                _save_dispute(purchase, event.dispute)
+    log.info("payment.webhook_received", kind=event.kind, purchase=purchase, new=is_new)
 
 
-def _save_dispute(purchase_id: int, report: DisputeReport) -> None:
-    """Keeps the latest report of a dispute, since reports may arrive in any order."""
-    values = {"status": report.status, "respond_by": report.respond_by, "reported_at": report.at}
-    dispute = Dispute(dispute_id=report.dispute_id, purchase_id=purchase_id, **values)
+def _save_dispute(purchase_id: int, event: DisputeUpdate) -> None:
+    """Keeps the latest event of a dispute, since events may arrive in any order."""
+    values = {"status": event.status, "respond_by": event.respond_by, "reported_at": event.at}
+    dispute = Dispute(dispute_id=event.dispute_id, purchase_id=purchase_id, **values)
     Dispute.objects.bulk_create([dispute], ignore_conflicts=True)
-    Dispute.objects.filter(pk=report.dispute_id, reported_at__lt=report.at).update(**values)
+    Dispute.objects.filter(pk=event.dispute_id, reported_at__lt=event.at).update(**values)
 
 
 def _text_response(text: str, status: int) -> HttpResponse:

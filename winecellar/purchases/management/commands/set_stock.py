@@ -32,8 +32,10 @@ class Command(BaseCommand):
                 currency=options["currency"],
                 now=timezone.now(),
             )
-        except (Merchant.DoesNotExist, Wine.DoesNotExist) as error:
-            raise CommandError(f"There is no {error.args[0].split()[0].lower()} with this ID.") from error
+        except Merchant.DoesNotExist as error:
+            raise CommandError("There is no merchant with this ID.") from error
+        except Wine.DoesNotExist as error:
+            raise CommandError("There is no wine with this ID.") from error
         except InvalidOperation as error:
             raise CommandError(f"{options['price']!r} is not a price. Write it like 154.00.") from error
         except ValidationError as error:
