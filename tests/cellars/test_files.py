@@ -59,7 +59,7 @@ def only(content: bytes) -> BottleDetails:
         (tabs(LIST), 0, 0, 0),
     ],
 )
-def test_only_what_lies_in_the_cellar_is_held(content: bytes, bottles: int, pending: int, consumed: int) -> None:
+def test_only_bottles_in_the_cellar_count_as_held(content: bytes, bottles: int, pending: int, consumed: int) -> None:
     reading = read(content)
     gone = sum(each.entry.quantity for each in reading.consumed) + reading.undated
     assert (reading.bottles, sum(lot.on_order for lot in reading.orders), gone) == (bottles, pending, consumed)
@@ -86,7 +86,7 @@ def test_consumed_bottles_have_a_date_a_rating_and_a_note(content: bytes, entry:
     assert (consumed.details.name, consumed.details.source_wine) == ("Château Montrose", "ct:11")
 
 
-def test_a_pack_in_the_size_is_so_many_bottles() -> None:
+def test_a_pack_size_multiplies_the_quantity() -> None:
     (lot,) = read(tabs(INVENTORY, {"Size": "6x750ml", "NativePrice": "90"})).lots
     assert (lot.quantity, len(lot.keys), lot.details.size_ml, lot.details.paid) == (6, 6, 750, D("15.00"))
     (lot,) = read(tabs(PURCHASE, {"Size": "6 x 750 ml", "Quantity": "2", "Remaining": "2"})).lots
@@ -123,12 +123,12 @@ def test_my_score_is_the_rating_of_the_bottles() -> None:
         ({"Wine": "  Krug Grande Cuvée "}, {"name": "Krug Grande Cuvée"}),
     ],
 )
-def test_its_words_for_nothing_sizes_and_dates_are_understood(cells: Row, expected: dict[str, Any]) -> None:
+def test_cellartracker_placeholders_sizes_and_dates_are_parsed(cells: Row, expected: dict[str, Any]) -> None:
     details = only(tabs(INVENTORY, cells))
     assert {name: getattr(details, name) for name in expected} == expected
 
 
-def test_my_own_value_in_a_list_is_one() -> None:
+def test_my_value_in_a_list_becomes_the_owners_estimate() -> None:
     details = only(tabs(LIST, {"MyValue": "99.5"}))
     assert (details.own_value, details.own_currency) == (D("99.50"), "EUR")
 
@@ -143,7 +143,7 @@ def test_my_own_value_in_a_list_is_one() -> None:
         ({"Barcode": ""}, "barcode is missing"),
     ],
 )
-def test_a_row_that_cannot_be_taken_is_rejected_with_its_line_and_the_others_are_taken(cells: Row, reason: str) -> None:
+def test_an_invalid_row_is_rejected_with_its_line_and_the_others_are_kept(cells: Row, reason: str) -> None:
     reading = read(tabs(INVENTORY, {"Barcode": "1"}, {"Barcode": "2", **cells}, {"Barcode": "3"}))
     (rejected,) = reading.rejected
     assert rejected.line == 3
@@ -169,9 +169,7 @@ def test_a_row_that_cannot_be_taken_is_rejected_with_its_line_and_the_others_are
         ({"StoreName": "x" * 121}, "store", {"store": "x" * 120}),
     ],
 )
-def test_a_field_beside_the_bottle_that_cannot_be_read_is_left_out_and_noted(
-    cells: Row, name: str, without: dict[str, Any]
-) -> None:
+def test_an_unreadable_optional_field_is_left_out_and_reported(cells: Row, name: str, without: dict[str, Any]) -> None:
     reading = read(tabs(INVENTORY, {"Barcode": "1"}, {"Barcode": "2", "iWine": "12", **cells}))
     assert (reading.bottles, reading.rejected) == (2, [])
     assert {name: (noted.rows, noted.line) for name, noted in reading.left_out.items()} == {name: (1, 3)}
@@ -185,14 +183,14 @@ def test_a_list_without_its_currency_holds_the_bottles_without_their_price() -> 
     assert (reading.bottles, reading.lots[0].details.paid, list(reading.left_out)) == (3, None, ["Price"])
 
 
-def test_lines_are_counted_right_behind_a_cell_with_line_ends() -> None:
+def test_line_numbers_are_correct_after_a_multiline_cell() -> None:
     content = text(INVENTORY, [{"BottleNote": "one\ntwo\r\nthree"}, {"Barcode": "2", "Wine": ""}], delimiter=",")
     reading = read(content.encode())
     assert [row.line for row in reading.rejected] == [5]
     assert reading.lots[0].details.note == "one\ntwo\r\nthree"
 
 
-def test_a_quotation_mark_in_a_file_of_tabs_is_only_one() -> None:
+def test_a_quotation_mark_in_a_tab_delimited_file_is_literal() -> None:
     content = inventory("1", "2").decode().replace("Château Montrose\tFrance", '"Le Grand\tFrance', 1)
     reading = read(content.encode())
     assert {lot.details.name for lot in reading.lots} == {'"Le Grand', "Château Montrose"}
@@ -231,7 +229,7 @@ def test_every_encoding_that_people_save_in_is_read(content: bytes) -> None:
         (b"Winecellar keys,Quantity\nwc:1,2", "Missing columns"),
     ],
 )
-def test_what_is_no_such_file_is_refused_in_words(content: bytes, words: str) -> None:
+def test_unsupported_files_are_refused_with_a_reason(content: bytes, words: str) -> None:
     with pytest.raises(UnreadableCellarFileError, match=words):
         read(content)
 
@@ -341,7 +339,7 @@ def lots(draw: st.DrawFn) -> Lot:
 
 @settings(suppress_health_check=[HealthCheck.too_slow])  # the first draws read all our modules for constants
 @given(st.lists(lots(), max_size=6))
-def test_our_own_file_reads_again_as_what_was_written(held: list[Lot]) -> None:
+def test_our_own_format_round_trips(held: list[Lot]) -> None:
     for number, lot in enumerate(held):
         lot.keys = [f"{key}-{number}" for key in lot.keys]
     content = "".join(own_format.write(held))
@@ -358,11 +356,11 @@ def test_no_cell_of_our_file_is_a_formula(held: list[Lot]) -> None:
 
 
 @given(TRICKY | st.text())
-def test_an_apostrophe_that_guards_a_cell_comes_off_again(cell: str) -> None:
+def test_formula_escaping_round_trips(cell: str) -> None:
     assert own_format.unescape_formula(own_format.escape_formula(cell)) == cell
 
 
-def test_a_file_of_ours_with_rows_spoilt_in_a_spreadsheet_says_which() -> None:
+def test_damaged_rows_in_our_own_format_are_reported() -> None:
     held = [Lot(BottleDetails("A", purchased_on=date(2020, 1, 2)), 2, [f"wc:{n}"]) for n in range(4)]
     content = "".join(own_format.write(held)).replace("2020-01-02", "02.01.2020", 1).replace("wc:2,2", "wc:1,2")
     reading = read(content.encode())
@@ -470,7 +468,7 @@ def test_our_own_file_saved_by_a_spreadsheet_is_the_same_cellar(content: bytes) 
     assert reading.lots == HELD
 
 
-def test_an_encoding_that_cannot_be_told_is_asked_about() -> None:
+def test_an_undetectable_encoding_must_be_chosen() -> None:
     content = text(INVENTORY, [{"Wine": "拉菲古堡"}]).replace("Château", "Ch").replace("é", "e").replace("è", "e")
     with pytest.raises(UnreadableCellarFileError, match="choose its text encoding under “File format”"):
         read(content.encode("gb18030"))
@@ -479,7 +477,7 @@ def test_an_encoding_that_cannot_be_told_is_asked_about() -> None:
 
 
 @pytest.mark.parametrize("name", [str.lower, lambda name: re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name)])
-def test_names_of_columns_count_in_any_case_and_with_spaces(name: Callable[[str], str]) -> None:
+def test_column_names_ignore_case_and_spaces(name: Callable[[str], str]) -> None:
     cells = {"NativePrice": "120.50", "BeginConsume": "2,026", "EndConsume": "2050.0"}
     header, _, rows = text(INVENTORY, [cells]).partition("\n")
     bottle = only(f"{name(header)}\n{rows}".encode())

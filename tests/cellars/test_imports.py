@@ -46,7 +46,7 @@ def held(of: Cellar | None = None) -> int:
     return sum((of or cellar()).bottles.values_list("quantity", flat=True))
 
 
-def test_the_preview_says_all_the_numbers_and_writes_no_bottle() -> None:
+def test_the_preview_reports_all_counts_and_writes_no_bottle() -> None:
     wine()
     rows = [
         {"Barcode": "1"},
@@ -80,7 +80,7 @@ def test_the_preview_says_all_the_numbers_and_writes_no_bottle() -> None:
     assert not Bottle.objects.exists()
 
 
-def test_what_a_person_says_of_a_file_holds_for_its_preview_and_its_import() -> None:
+def test_format_options_apply_to_the_preview_and_the_import() -> None:
     content = tabs(INVENTORY, {"Wine": "Bílé", "PurchaseDate": "10/12/2019", "NativePrice": "8,750"})
     content = content.decode().replace("Château", "Bílé").replace("é", "e").replace("è", "e").encode("cp1250")
     one = look(content, options=imports.ImportOptions(decimal_sign=",", date_order="dmy", encoding="cp1250"))
@@ -90,7 +90,7 @@ def test_what_a_person_says_of_a_file_holds_for_its_preview_and_its_import() -> 
     assert (bottle.paid, str(bottle.purchased_on)) == (D("8.75"), "2019-12-10")
 
 
-def test_what_was_confirmed_is_written_with_all_its_facts_and_its_wine() -> None:
+def test_a_confirmed_import_saves_all_details_and_the_wine() -> None:
     montrose = wine()
     report = bring(inventory("1", "2"))
     (one,) = Bottle.objects.all()
@@ -129,7 +129,7 @@ def test_bar_codes_whose_zeros_a_spreadsheet_has_dropped_are_the_same_bottles(fi
     assert held() == 3
 
 
-def test_bottles_that_were_brought_with_dates_as_they_were_written_are_known_again() -> None:
+def test_keys_with_the_old_date_format_are_recognized() -> None:
     """Keys of CellarTracker's table Bottles once had the date of delivery as the file has it."""
     bring(tabs(BOTTLES, {}))
     held_before = Bottle.objects.get()
@@ -309,7 +309,7 @@ def test_probable_wines_are_linked_if_their_owner_accepts_them(accepted: Any, li
 # --- Undoing, and limits ---------------------------------------------------------------------------------------
 
 
-def test_an_import_is_undone_as_a_whole_and_can_be_brought_again() -> None:
+def test_an_import_is_undone_as_a_whole_and_can_be_repeated() -> None:
     bottle(name="Mine")
     one = look(inventory("1", "2", "3"))
     imports.apply(cellar=cellar(), import_id=one.pk, now=SLOT)

@@ -90,14 +90,14 @@ def post(client: Client, path: str, **data: Any) -> Page:
 # --- My cellar -------------------------------------------------------------------------------------------------
 
 
-def test_an_empty_cellar_says_what_to_do(alice: Client) -> None:
+def test_an_empty_cellar_shows_the_next_step(alice: Client) -> None:
     page = get(alice, "/cellar")
     assert "Your cellar is empty." in page.words
     assert "Import bottles" in page.words
 
 
 @pytest.mark.usefixtures("full")
-def test_my_cellar_says_what_it_is_worth_what_changed_it_and_what_is_left_out(alice: Client) -> None:
+def test_the_cellar_page_shows_value_changes_and_unvalued_bottles(alice: Client) -> None:
     words = get(alice, "/cellar").words
     assert "$405.00 Bottles 9 You paid $50.00 Difference $0.00 (0%)" in words  # 3 × 110 + 50 + 25
     assert "The difference is for the 1 bottle with both prices." in words
@@ -185,7 +185,7 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
         ("days=x&page=-1&show=zzz&sort=zzz&size=%3Cb%3E", "No bottles match", "Newcomer 75"),
     ],
 )
-def test_bottles_are_chosen_by_the_address(alice: Client, query: str, there: str, not_there: str) -> None:
+def test_bottles_are_filtered_by_query_parameters(alice: Client, query: str, there: str, not_there: str) -> None:
     words = get(alice, f"/cellar?{query}").words.partition("Sort by")[2]
     assert there in words
     assert not_there not in words
@@ -260,7 +260,7 @@ def test_a_wine_is_found_and_added(alice: Client) -> None:
     assert (one.own_value, one.own_currency) == (None, "")
 
 
-def test_a_wine_that_we_do_not_list_is_written_down(alice: Client) -> None:
+def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
     wine()
     assert "No wines match." in get(alice, "/cellar/add?wine=zzz").words
     assert get(alice, "/cellar/add/other?name=zzz").all("input")
@@ -298,7 +298,7 @@ def test_a_wine_that_we_do_not_list_is_written_down(alice: Client) -> None:
         ("location", "x" * 81, "at most 80"),
     ],
 )
-def test_what_is_no_bottle_is_said_beside_the_field_and_what_was_typed_is_kept(
+def test_invalid_input_is_kept_and_explained_beside_its_field(
     alice: Client, field: str, value: str, words: str
 ) -> None:
     data = {**DETAILS, "drink_from": "2000", "region": "kept as typed", field: value}
@@ -336,7 +336,7 @@ def test_names_are_sorted_by_the_rules_of_language(alice: Client) -> None:
     assert regions == ["Ardèche", "Île", "Zell"]
 
 
-def test_bottles_are_edited_moved_drunk_and_struck_out(alice: Client) -> None:
+def test_bottles_are_edited_moved_drunk_and_deleted(alice: Client) -> None:
     one = bottle(quantity=3)
     here = f"/cellar/bottles/{one.pk}"
     assert get(alice, f"{here}/edit").all("input")
@@ -364,7 +364,7 @@ def test_bottles_are_edited_moved_drunk_and_struck_out(alice: Client) -> None:
         ("move", {"quantity": "9", "location": "x"}, "You only have 3 bottles here."),
     ],
 )
-def test_a_wrong_action_is_said_on_the_bottles_page_and_does_nothing(
+def test_an_invalid_action_shows_an_error_and_changes_nothing(
     alice: Client, action: str, data: dict[str, str], words: str
 ) -> None:
     one = bottle(quantity=3)
@@ -372,9 +372,7 @@ def test_a_wrong_action_is_said_on_the_bottles_page_and_does_nothing(
     assert Bottle.objects.get().quantity == 3
 
 
-def test_a_bottles_page_says_what_it_is_worth_by_which_source_and_since_when(
-    alice: Client, full: Cellar, today: Any
-) -> None:
+def test_a_bottles_page_shows_its_value_with_source_and_date(alice: Client, full: Cellar, today: Any) -> None:
     montrose, talbot, anon = (full.bottles.get(name=name) for name in ("Ch. Montrose", "Talbot", "Anon"))
     words = get(alice, f"/cellar/bottles/{montrose.pk}").words
     assert "$110.00" in words
@@ -478,7 +476,7 @@ def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
     assert count() == few
 
 
-def test_which_wine_it_is_can_be_corrected(alice: Client) -> None:
+def test_the_matched_wine_can_be_corrected(alice: Client) -> None:
     wine(), wine("2", name="Bandol", vintage=2022)
     search_index.rebuild()
     one = bottle(wine())
@@ -498,7 +496,7 @@ def upload(client: Client, content: bytes, **data: str) -> Page:
     return post(client, "/cellar/import", file=SimpleUploadedFile("mine.tsv", content), **data)
 
 
-def test_a_file_is_looked_at_confirmed_and_undone(alice: Client) -> None:
+def test_an_import_is_previewed_confirmed_and_undone(alice: Client) -> None:
     content = tabs(INVENTORY, {}, {"Barcode": "2", "Vintage": "1001", "Size": "?"}, {"Barcode": "3", "Wine": ""})
     page = upload(alice, content)
     assert "Rows with errors We don’t import them. 1" in page.words
@@ -579,7 +577,7 @@ def test_a_file_that_cannot_be_read_is_refused_beside_the_field(alice: Client, c
     assert not Import.objects.exists()
 
 
-def test_the_decimal_sign_can_be_said(alice: Client) -> None:
+def test_the_decimal_separator_can_be_chosen(alice: Client) -> None:
     assert "8.75" in upload(alice, tabs(INVENTORY, {"NativePrice": "8,750"}), decimal_sign=",").words
 
 
@@ -604,7 +602,7 @@ def test_the_export_downloads_and_imports_again(alice: Client) -> None:
 # --- Whose -----------------------------------------------------------------------------------------------------
 
 
-def test_what_is_another_persons_is_a_404_and_who_is_not_signed_in_signs_in(alice: Client) -> None:
+def test_other_users_objects_are_a_404_and_visitors_must_sign_in(alice: Client) -> None:
     bobs = bottle(inside=cellar("bob"), quantity=2)
     gone = Consumption.objects.create(bottle=bobs, quantity=1, on=timezone.now().date())
     one = Import.objects.create(cellar=cellar("bob"), file_name="x", content=b"x")

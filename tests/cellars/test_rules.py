@@ -78,7 +78,7 @@ def line(bottle: int, quantity: int, unit: str | None, source: Source = Source.O
         ([line(1, 1, None, Source.NONE)], [line(1, 1, "8")], "1", {"revalued": D(8)}),
     ],
 )
-def test_a_change_is_told_by_its_causes(before: list, after: list, rate: str, causes: dict) -> None:
+def test_a_change_is_split_by_cause(before: list, after: list, rate: str, causes: dict) -> None:
     change = explain_change(before, after, rate_before=D(1), rate_after=D(rate))
     every = {name: change.amount(name) for name in ("price", "rate", "added", "removed", "revalued")}
     assert {name: amount for name, amount in every.items() if amount} == causes

@@ -112,7 +112,7 @@ def test_a_cellar_takes_no_more_than_the_limit(settings: LazySettings) -> None:
 
 
 @pytest.mark.django_db(transaction=True)
-def test_ten_windows_cannot_drink_more_than_is_there() -> None:
+def test_concurrent_requests_cannot_consume_more_bottles_than_exist() -> None:
     one = bottle(quantity=4)
     barrier, refused = threading.Barrier(10), []
 

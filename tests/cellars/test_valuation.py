@@ -163,7 +163,7 @@ def test_a_cellar_whose_currency_has_no_rate_is_not_valued_and_others_are(rated:
     assert not Valuation.objects.filter(cellar=cellar("bob")).exists()
 
 
-def test_the_statement_and_the_rule_agree_on_every_kind_of_bottle(rated: dict[str, Decimal]) -> None:
+def test_sql_and_python_valuations_agree_on_every_kind_of_bottle(rated: dict[str, Decimal]) -> None:
     """Six hundred bottles with every combination of what may be known, in three currencies: SQL against the rule."""
     dice = random.Random(45)
     fresh, old, gone = (wine(str(n), name=f"Wine {n}", size_ml=750) for n in (1, 2, 3))
@@ -248,9 +248,7 @@ def test_a_cellar_made_after_the_run_is_valued_by_the_next_run_of_that_night_at_
 
 
 @pytest.mark.parametrize("stops_after", range(6))
-def test_a_run_that_stopped_anywhere_goes_on_there_and_comes_to_the_same_result(
-    stops_after: int, settings: LazySettings
-) -> None:
+def test_an_interrupted_run_resumes_with_the_same_result(stops_after: int, settings: LazySettings) -> None:
     settings.VALUATION_CHUNK = 2
     five_cellars()
     with transaction.atomic():
@@ -281,7 +279,7 @@ def test_a_run_that_stopped_anywhere_goes_on_there_and_comes_to_the_same_result(
         assert result() == expected
 
 
-def test_progress_says_how_far_it_is_and_what_is_in_doubt(settings: LazySettings) -> None:
+def test_progress_reports_valued_cellars_and_unvalued_bottles(settings: LazySettings) -> None:
     settings.VALUATION_CHUNK = 2
     five_cellars()
     bottle(inside=cellar("owner0"), quantity=7)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import date
@@ -52,6 +53,10 @@ def vintage_label(vintage: int | None, *, non_vintage: bool) -> str:
     return str(vintage) if vintage else "NV" if non_vintage else ""
 
 
+def name_with_vintage(name: str, vintage: int | None, *, non_vintage: bool) -> str:
+    return f"{name} {vintage_label(vintage, non_vintage=non_vintage)}".strip()
+
+
 class HeldBottles(NamedTuple):
     """A row of bottles in a cellar, with the value of one bottle today, and its price converted to the same currency.
 
@@ -89,7 +94,7 @@ class HeldBottles(NamedTuple):
 
     @property
     def main_region(self) -> str:
-        """“Bordeaux” for “Pauillac, Bordeaux”; the country if there is no region."""
+        """Returns “Bordeaux” for “Pauillac, Bordeaux”; the country if there is no region."""
         return self.region.rpartition(",")[2].strip() or self.country
 
     @property
@@ -207,18 +212,20 @@ def group_bottles(
     bottles: Sequence[HeldBottles], get_label: Callable[[HeldBottles], str], *, max_groups: int
 ) -> list[BottleGroup]:
     """Returns the largest groups by value, then by bottles. The smallest are merged into “Other”."""
-    totals: dict[str, tuple[int, int, Decimal]] = {}
+    cellar_value = sum((bottle.value or ZERO for bottle in bottles), ZERO)
+
+    def summarize(label: str, rows: Sequence[HeldBottles]) -> BottleGroup:
+        value = sum((row.value or ZERO for row in rows), ZERO)
+        without_value = sum(row.quantity for row in rows if row.unit_value is None)
+        percent = value / cellar_value * 100 if cellar_value else ZERO
+        return BottleGroup(label, sum(row.quantity for row in rows), without_value, value, percent)
+
+    by_label = defaultdict(list)
     for bottle in bottles:
-        label = get_label(bottle)
-        count, without_value, value = totals.get(label, (0, 0, ZERO))
-        unvalued = bottle.quantity if bottle.value is None else 0
-        totals[label] = (count + bottle.quantity, without_value + unvalued, value + (bottle.value or ZERO))
-    groups = sorted(totals.items(), key=lambda group: (-group[1][2], -group[1][0], fold(group[0])))
+        by_label[get_label(bottle)].append(bottle)
+    groups = [summarize(label, rows) for label, rows in by_label.items()]
+    groups.sort(key=lambda group: (-group.value, -group.bottles, fold(group.label)))
     if len(groups) > max_groups:
-        counts, without_values, values = zip(*(total for _, total in groups[max_groups - 1 :]), strict=True)
-        groups[max_groups - 1 :] = [("Other", (sum(counts), sum(without_values), sum(values, ZERO)))]
-    cellar_value = sum((value for _, (_, _, value) in groups), ZERO)
-    return [
-        BottleGroup(label, count, without_value, value, value / cellar_value * 100 if cellar_value else ZERO)
-        for label, (count, without_value, value) in groups
-    ]
+        rest = [row for group in groups[max_groups - 1 :] for row in by_label[group.label]]
+        groups[max_groups - 1 :] = [summarize("Other", rest)]
+    return groups

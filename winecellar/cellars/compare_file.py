@@ -21,8 +21,8 @@ from winecellar.cellars.files.parsed_rows import (
     normalize_key,
 )
 
-CONSUMED_KEY = "consumed:"  # begins the keys of bottles that were consumed before they were imported
-NOT_FROM_FILES = (CONSUMED_KEY, "wc:")  # those of CellarTracker's tables that list bottles
+CONSUMED_KEY = "consumed:"  # prefix of the keys of bottles that were consumed before they were imported
+NOT_FROM_FILES = (CONSUMED_KEY, "wc:")  # prefixes of keys that are not from CellarTracker's lists of bottles
 WineSize = tuple[str, int]  # the wine's ID in the file, and the size
 
 
@@ -54,7 +54,7 @@ class DiaryRow(NamedTuple):
 
 @dataclass(slots=True)
 class Changes:
-    """What importing a file changes.
+    """The changes that importing a file makes.
 
     `new` also has lots of which nothing is left, and `existing` counts bottles that the cellar has, or has had.
     `arrived` counts bottles on order, and `consumed` lists those that have left the cellar since the last import, each
@@ -183,7 +183,7 @@ def _compare_consumed(
 
 
 def _merge(old: DiaryRow, new: ConsumptionDetails) -> ConsumptionDetails | None:
-    """Adds what a file says about an entry of the diary. Returns None if there is nothing new."""
+    """Merges a file's rating and note into a diary entry. Returns None if there is nothing new."""
     rating = old.rating or new.rating
     note = old.note if new.note in old.note else f"{old.note}\n{new.note}".strip()
     return None if (rating, note) == (old.rating, old.note) else new._replace(rating=rating, note=note)

@@ -1,4 +1,4 @@
-"""Forms for bottles, consumptions, moves, uploads and the cellar's settings."""
+"""Validates the forms for bottles, consumptions, moves, uploads and the cellar's settings."""
 
 import re
 from datetime import date
@@ -13,15 +13,19 @@ from django.utils.safestring import SafeString
 from pricing.amounts import PriceField
 from pricing.constants import CURRENCIES, LARGEST_PRICE
 from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE, UnclearVintageError, read_vintage
-from winecellar.cellars.files.cells import DAY_FIRST, MONTH_FIRST, RowError, parse_rating, parse_size
+from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE
+from winecellar.cellars.files.cells import DAY_FIRST, MONTH_FIRST, RowError, parse_rating, parse_size, parse_vintage
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH, MAX_RATING
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 
 COUNT = re.compile(r"[0-9]{1,7}")
 SIZES = (187, 200, 375, 500, 750, 1000, 1500, 3000, 4500, 5000, 6000, 9000, 12_000, 15_000)
-WINE_FIELDS = ("name", "producer", "colour", "country", "region")
-TEXT_FIELDS = ("store", "location", "bin", "note")
+# These have the same value in the form and in Bottle.
+PLAIN_FIELDS = (
+    *("name", "producer", "colour", "country", "region", "size_ml", "drink_from", "drink_until"),
+    *("paid", "own_value", "purchased_on", "store", "location", "bin", "rating", "note"),
+)
+NUMBER_INPUT = forms.TextInput(attrs={"inputmode": "numeric", "autocomplete": "off", "size": 6})
 MAIN_FIELDS = ("name", "vintage", "size_ml", "quantity", "paid", "paid_currency", "purchased_on", "location")
 
 
@@ -29,8 +33,7 @@ class CountField(forms.CharField):
     """A number of bottles, at least `min_count`."""
 
     def __init__(self, label: str, *, min_count: int = 1) -> None:
-        widget = forms.TextInput(attrs={"inputmode": "numeric", "autocomplete": "off", "size": 6})
-        super().__init__(label=label, max_length=20, widget=widget)
+        super().__init__(label=label, max_length=20, widget=NUMBER_INPUT)
         self.min_count = min_count
         self.error_messages["required"] = "Enter the number of bottles."
 
@@ -46,8 +49,7 @@ class YearField(forms.CharField):
     """A year, cleaned to an int, or None if empty."""
 
     def __init__(self, label: str) -> None:
-        widget = forms.TextInput(attrs={"inputmode": "numeric", "autocomplete": "off", "size": 6})
-        super().__init__(label=label, required=False, max_length=20, widget=widget)
+        super().__init__(label=label, required=False, max_length=20, widget=NUMBER_INPUT)
 
     def clean(self, value: Any) -> Any:
         text = super().clean(value)
@@ -66,10 +68,9 @@ class VintageField(forms.CharField):
 
     def clean(self, value: Any) -> Any:
         try:
-            vintage = read_vintage(super().clean(value))
-        except UnclearVintageError as error:
+            return parse_vintage(super().clean(value))
+        except RowError as error:
             raise forms.ValidationError("Enter a year, or NV for a non-vintage wine.") from error
-        return (vintage.year, vintage.year is None) if vintage else (None, False)
 
 
 class SizeInput(forms.TextInput):
@@ -123,8 +124,7 @@ class RatingField(forms.CharField):
     """A rating out of 100, cleaned to an int, or None if empty."""
 
     def __init__(self) -> None:
-        widget = forms.TextInput(attrs={"inputmode": "numeric", "autocomplete": "off", "size": 6})
-        super().__init__(label="Your rating, out of 100", required=False, max_length=20, widget=widget)
+        super().__init__(label="Your rating, out of 100", required=False, max_length=20, widget=NUMBER_INPUT)
 
     def clean(self, value: Any) -> Any:
         try:
@@ -192,37 +192,21 @@ class BottleForm(forms.Form):
     def details(self) -> dict[str, Any]:
         """Returns the fields of Bottle except the quantity."""
         data = self.cleaned_data
-        details = {
-            name: data[name]
-            for name in (*WINE_FIELDS, *TEXT_FIELDS, "size_ml", "purchased_on", "drink_from", "drink_until", "rating")
-        }
+        details = {name: data[name] for name in PLAIN_FIELDS}
         details["vintage"], details["non_vintage"] = data["vintage"]
         for amount, currency in (("paid", "paid_currency"), ("own_value", "own_currency")):
-            details[amount] = data[amount]
             details[currency] = data[currency] if data[amount] else ""
         return details
 
 
 def _initial(bottle: Bottle) -> dict[str, Any]:
-    fields = (
-        *WINE_FIELDS,
-        *TEXT_FIELDS,
-        "size_ml",
-        "quantity",
-        "paid",
-        "purchased_on",
-        "drink_from",
-        "drink_until",
-        "rating",
-        "own_value",
-    )
-    initial = {name: getattr(bottle, name) for name in fields}
+    initial = {name: getattr(bottle, name) for name in (*PLAIN_FIELDS, "quantity")}
     currencies = {"paid_currency": bottle.paid_currency, "own_currency": bottle.own_currency}
     return initial | {"vintage": bottle.vintage_label} | {name: code for name, code in currencies.items() if code}
 
 
 class EntryForm(forms.Form):
-    """An entry of the diary. `today` is that of the reader."""
+    """An entry of the diary. `today` is the date in the user's time zone."""
 
     rating = RatingField()
     note = note_field("Tasting note")
@@ -264,7 +248,7 @@ class CellarForm(forms.ModelForm):  # type: ignore[type-arg]
         fields = ("currency", "scales_by_size", "drink_reminder")
         labels: ClassVar = {
             "scales_by_size": "Adjust prices to the bottle size",
-            "drink_reminder": "Remind me in the weekly email what to drink next",
+            "drink_reminder": "Show what to drink next in my weekly email",
         }
         help_texts: ClassVar = {
             "scales_by_size": "A magnum is valued at twice the price of a standard bottle.",

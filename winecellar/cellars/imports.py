@@ -1,8 +1,8 @@
 """Imports files of bottles: a preview first, then everything new in one transaction. An import can be undone.
 
 Importing a file again adds nothing, and two confirmations at the same time import once. Undoing removes the bottles
-that the import added and the owner has not changed since. What it changed about other bottles stays: those that have
-arrived or were consumed since.
+that the import added and the owner has not changed since. Existing bottles that it marked as arrived or consumed stay
+that way.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from jobs.lib.processes import uncollected
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
 from pricing.listings.matching import Match, MatchedBy
+from winecellar.cellars.bottle_list import name_with_vintage
 from winecellar.cellars.compare_file import Changes, DiaryRow, HeldRow, check_room, compare_file
 from winecellar.cellars.files import own_format
 from winecellar.cellars.files.csv_table import UnreadableCellarFileError
@@ -42,9 +43,12 @@ HELD_COLUMNS = ("id", "keys", "quantity", "on_order", "source_wine", "size_ml")
 PURGE_CHUNK = 50  # files of up to CELLAR_MAX_FILE_BYTES, deleted in one transaction
 # The details in the order of the table's columns. The barcode and the wine's id are only used to find the wine.
 STORED_DETAILS = BottleDetails._fields[: BottleDetails._fields.index("gtin")]
-COPIED_COLUMNS = ("cellar_id", "imported_by_id", "created_at", "keys", "quantity", "on_order", "wine_id", "linked_by")
+COLUMNS = (
+    *("cellar_id", "imported_by_id", "created_at", "keys", "quantity", "on_order", "wine_id", "linked_by"),
+    *STORED_DETAILS,
+)
 # Many times faster than INSERT.
-COPY = f"COPY cellars_bottle ({', '.join((*COPIED_COLUMNS, *STORED_DETAILS))}) FROM STDIN"
+COPY = f"COPY cellars_bottle ({', '.join(COLUMNS)}) FROM STDIN"
 
 
 class ImportRefusedError(Exception):
@@ -197,7 +201,7 @@ def _make_report(plan: _Plan) -> dict[str, Any]:
         if lot.details.paid:
             paid[lot.details.paid_currency] += lot.details.paid * lot.quantity
     unknown = {
-        _full_name(lot.details): None
+        name_with_vintage(bottle.name, bottle.vintage, non_vintage=bottle.non_vintage): None
         for lot in changes.new
         if (bottle := identify(lot.details)) not in plan.wines and bottle not in plan.guesses
     }
@@ -224,37 +228,23 @@ def _make_report(plan: _Plan) -> dict[str, Any]:
     }
 
 
-def _full_name(details: BottleDetails) -> str:
-    return f"{details.name} {details.vintage or ('NV' if details.non_vintage else '')}".strip()
+def _bottle_row(import_: Import, plan: _Plan, lot: Lot, now: datetime) -> tuple[Any, ...]:
+    """Returns a lot's values in the order of COLUMNS."""
+    match = plan.wines.get(identify(lot.details))
+    wine = (match.wine_id, match.by.value) if match else (None, "")
+    details = lot.details[: len(STORED_DETAILS)]
+    return (import_.cellar_id, import_.pk, now, lot.keys, lot.quantity, lot.on_order, *wine, *details)
 
 
 def _copy_bottles(import_: Import, plan: _Plan, lots: Iterable[Lot], now: datetime) -> None:
     with connection.cursor() as cursor, cursor.copy(COPY) as rows:
         for lot in lots:
-            match = plan.wines.get(identify(lot.details))
-            wine = (match.wine_id, match.by.value) if match else (None, "")
-            details = lot.details[: len(STORED_DETAILS)]
-            rows.write_row((import_.cellar_id, import_.pk, now, lot.keys, lot.quantity, lot.on_order, *wine, *details))
+            rows.write_row(_bottle_row(import_, plan, lot, now))
 
 
 def _add_history(import_: Import, plan: _Plan, lots: Sequence[Lot], now: datetime) -> None:
-    """Adds lots with entries of the diary."""
-    bottles = []
-    for lot in lots:
-        match = plan.wines.get(identify(lot.details))
-        bottles.append(
-            Bottle(
-                cellar_id=import_.cellar_id,
-                imported_by=import_,
-                created_at=now,
-                keys=lot.keys,
-                quantity=lot.quantity,
-                on_order=lot.on_order,
-                wine_id=match.wine_id if match else None,
-                linked_by=match.by.value if match else "",
-                **dict(zip(STORED_DETAILS, lot.details, strict=False)),
-            )
-        )
+    """Adds lots with diary entries. The entries need the bottles' IDs, which COPY does not return."""
+    bottles = [Bottle(**dict(zip(COLUMNS, _bottle_row(import_, plan, lot, now), strict=True))) for lot in lots]
     Bottle.objects.bulk_create(bottles, batch_size=HISTORY_CHUNK)
     entries = [
         Consumption(bottle=bottle, created_at=now, **entry._asdict())

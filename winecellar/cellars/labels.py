@@ -1,4 +1,4 @@
-"""The texts of the cellar's pages and messages that depend on its bottles. Pure."""
+"""Holds the cellar's messages, and picks the texts for values and drinking windows. Pure."""
 
 from __future__ import annotations
 
@@ -22,6 +22,9 @@ SOURCE_SENTENCES = {
     Source.PAID: "This is the price you paid.",
     Source.NONE: "We have no price for this wine yet. Add your own estimate to include it in your cellar’s value.",
 }
+LAST_PRICE = "last shop price, {when}"
+LAST_PRICE_SENTENCE = "This is the last shop price, seen {when}."
+DRINK_BY = "drink by {last}"
 DRINK_WINDOWS = {
     DrinkWindowState.UNKNOWN: "",
     DrinkWindowState.EARLY: "drink from {first}",
@@ -29,6 +32,8 @@ DRINK_WINDOWS = {
     DrinkWindowState.LAST_YEAR: "drink this year",
     DrinkWindowState.PAST: "past its drinking window",
 }
+DRINK_SOON = "drink soon"
+SUGGESTED = "{window} (suggested)"
 CAUSES = {
     "price": "Prices",
     "rate": "Exchange rate",
@@ -55,7 +60,8 @@ CONSUMPTION_UNDONE = "The bottles are back in your cellar."
 MOVED = "Moved {bottles} to {location}."
 MOVED_NOWHERE = "Moved {bottles}."
 DELETED = "The bottles were deleted."
-SETTINGS_SAVED = "Saved."
+NOT_ENOUGH_BOTTLES = "You only have {bottles} here."
+CELLAR_FULL = "Your cellar can hold {maximum:,} bottles and already has {count:,}."
 IMPORTED = "Imported {bottles}."
 IMPORT_UNDONE = "The import was undone."
 IMPORT_PARTLY_UNDONE = "The import was undone, except for bottles you have changed since."
@@ -64,12 +70,12 @@ IMPORT_CANCELED = "The import was canceled."
 
 def format_source(source: Source, seen_on: date | None, day: date) -> str:
     """Returns, for example, “last shop price, 12 days ago”. `day` is that of the valuation."""
-    return f"last shop price, {_format_age(seen_on, day)}" if seen_on else SOURCES[source]
+    return LAST_PRICE.format(when=_format_age(seen_on, day)) if seen_on else SOURCES[source]
 
 
 def describe_source(source: Source, seen_on: date | None, day: date) -> str:
     """Returns a sentence about the current value of a bottle."""
-    return f"This is the last shop price, seen {_format_age(seen_on, day)}." if seen_on else SOURCE_SENTENCES[source]
+    return LAST_PRICE_SENTENCE.format(when=_format_age(seen_on, day)) if seen_on else SOURCE_SENTENCES[source]
 
 
 def _format_age(seen_on: date, day: date) -> str:
@@ -80,11 +86,11 @@ def _format_age(seen_on: date, day: date) -> str:
 def format_drink_window(bottle: HeldBottles, year: int) -> str:
     """Returns, for example, “drink by 2030”; "" without a drinking window."""
     state = drink_window_state(bottle, year)
-    if bottle.is_suggested and state is DrinkWindowState.PAST:
-        return "drink soon (suggested)"  # nobody has said that it is too late
-    is_limited = state is DrinkWindowState.NOW and bottle.drink_until
-    text = "drink by {last}" if is_limited else DRINK_WINDOWS[state]
-    return text.format(first=bottle.drink_from, last=bottle.drink_until) + " (suggested)" * bottle.is_suggested
+    text = DRINK_BY if state is DrinkWindowState.NOW and bottle.drink_until else DRINK_WINDOWS[state]
+    if bottle.is_suggested:
+        # A suggestion is only a guess, so it never calls a wine too old.
+        text = SUGGESTED.format(window=DRINK_SOON if state is DrinkWindowState.PAST else text)
+    return text.format(first=bottle.drink_from, last=bottle.drink_until)
 
 
 def list_causes(change: ValueChange) -> list[tuple[str, str, Decimal]]:

@@ -1,7 +1,7 @@
-"""Finds the catalogue's wine for each bottle of an import, also if its name is written differently.
+"""Finds the catalogue's wine for each bottle of an import, even if its name is written differently.
 
 Only certain matches are linked; the owner decides about probable ones. A bottle of another size may be linked to the
-wine's ordinary bottle; the cellar's settings say whether its value is scaled.
+wine's standard bottle; the cellar's settings decide whether its value is scaled.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ def find_wines(bottles: Mapping[BottleIdentity, BottleDetails]) -> FoundWines:
 def _match_name(
     details: BottleDetails, vintage: Vintage, index: WineIndex, bottle: BottleIdentity, found: FoundWines
 ) -> None:
-    """Adds the wine whose name means the same, in this size or else as an ordinary bottle."""
+    """Adds the wine with an equivalent name, in this size or else as a standard bottle."""
     for size_ml in dict.fromkeys((details.size_ml, BOTTLE_ML)):
         listed = read_wine(
             details.name,
@@ -116,11 +116,9 @@ def _match(listing: ListingDetails, candidates: Candidates) -> Match | None:
 
 def _make_listing(bottle: BottleIdentity) -> ListingDetails:
     """Describes a bottle as a merchant's listing. Its vintage and size take precedence over those in its name."""
-    listing = _read_name(bottle.name, bottle.gtin)
+    listing = _read_name(bottle.name, gtin=bottle.gtin)
     vintage = Vintage(bottle.vintage) if bottle.vintage or bottle.non_vintage else listing.vintage
     return replace(listing, vintage=vintage, packing=Packing(1, bottle.size_ml), unclear="")
 
 
-@lru_cache(maxsize=10_000)
-def _read_name(name: str, gtin: str) -> ListingDetails:
-    return read_listing(name, gtin=gtin)
+_read_name = lru_cache(maxsize=10_000)(read_listing)

@@ -1,4 +1,4 @@
-"""Tables of cellars: bottles, consumptions, imports and nightly valuations.
+"""Stores cellars with their bottles, consumptions, imports and nightly valuations.
 
 Each bottle has its owner's description of the wine, and a link to the catalogue's wine if we know it.
 """
@@ -13,6 +13,7 @@ from django.db.models.functions import Now
 
 from pricing.listings.matching import MatchedBy
 from pricing.models import PRICE_DECIMALS, PRICE_DIGITS, Wine
+from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH
 from winecellar.cellars.valuation_rules import Source
 
@@ -152,11 +153,11 @@ class Bottle(models.Model):
 
     @property
     def vintage_label(self) -> str:
-        return str(self.vintage) if self.vintage else "NV" if self.non_vintage else ""
+        return vintage_label(self.vintage, non_vintage=self.non_vintage)
 
     @property
     def full_name(self) -> str:
-        return f"{self.name} {self.vintage_label}".strip()
+        return name_with_vintage(self.name, self.vintage, non_vintage=self.non_vintage)
 
 
 class Consumption(models.Model):
@@ -244,7 +245,7 @@ class Valuation(models.Model):
         help_text="Bottles without a known value. They are not part of the total."
     )
     valued_at = models.DateTimeField(db_default=Now())
-    factor = Decimal(1)  # not a column: from the currency in which it was valued, if selectors have converted it
+    factor = Decimal(1)  # not a column: the conversion factor, if selectors changed the currency
 
     class Meta:
         ordering = ("day",)

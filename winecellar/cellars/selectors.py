@@ -24,6 +24,7 @@ from winecellar.cellars.bottle_list import (
     MAX_SEARCH_WORDS,
     HeldBottles,
     list_ready_bottles,
+    name_with_vintage,
     suggest_drink_window,
     vintage_label,
 )
@@ -84,15 +85,6 @@ SELECT wine_id, size_ml, min(usd) FILTER (WHERE is_current), (array_agg(usd ORDE
        max(last_at AT TIME ZONE 'UTC')::date
 FROM price JOIN pricing_wine ON id = wine_id GROUP BY wine_id, size_ml
 """  # noqa: S608  (constants)
-
-
-@dataclass(frozen=True, slots=True)
-class Mover:
-    """A row of bottles that changed the cellar's value."""
-
-    bottle_id: int
-    name: str
-    amount: Decimal
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,16 +191,12 @@ def compare_valuations(now: Valuation, before: Valuation) -> ValueComparison:
     return ValueComparison(before, change.total, change)  # converted totals may differ from it by some cents
 
 
-def top_movers(change: ValueChange, causes: Iterable[str], limit: int) -> dict[str, list[Mover]]:
-    """Returns the bottles that each cause changed most: 1 query. Deleted ones are left out."""
+def top_movers(change: ValueChange, causes: Iterable[str], limit: int) -> dict[str, list[tuple[Bottle, Decimal]]]:
+    """Returns the bottles that each cause changed most, with the amounts: 1 query. Deleted ones are left out."""
     largest = {cause: change.largest(cause, limit) for cause in causes}
     bottles = Bottle.objects.in_bulk({row.bottle_id for rows in largest.values() for row in rows})
     return {
-        cause: [
-            Mover(row.bottle_id, bottles[row.bottle_id].full_name, getattr(row, cause))
-            for row in rows
-            if row.bottle_id in bottles
-        ]
+        cause: [(bottles[row.bottle_id], getattr(row, cause)) for row in rows if row.bottle_id in bottles]
         for cause, rows in largest.items()
     }
 
@@ -232,9 +220,9 @@ VALUED_COLUMNS = ("own_value", "own_currency", "paid", "paid_currency", "wine__c
 
 
 def list_bottles(cellar: Cellar, *, now: datetime, **filters: Any) -> list[HeldBottles]:
-    """Returns a cellar's bottles with their values at this moment: 3 queries. `filters` choose others than those left.
+    """Returns a cellar's bottles with their current values: 3 queries. Without `filters`, skips empty rows.
 
-    The values have the rules of the nightly valuation. Bottles without a drinking window get a suggestion.
+    The values follow the rules of the nightly valuation. Bottles without a drinking window get a suggestion.
     """
     return _list_bottles([cellar], now, filters or {"quantity__gt": 0})[cellar.pk]
 
@@ -356,7 +344,7 @@ DIARY_ENTRY = tuple(f"consumptions__{name}" for name in ("id", "on", "quantity",
 
 
 def list_diary(cellar: Cellar, search: str = "") -> list[DiaryEntry]:
-    """Returns what left the cellar, the latest first: 1 query. Every word of the search must occur."""
+    """Returns the diary, the latest first: 1 query. Every word of the search must occur."""
     is_finished = Q(consumptions__isnull=False) | Q(quantity=0, on_order=0)
     rows = Bottle.objects.filter(is_finished, cellar=cellar).order_by(
         F("consumptions__on").desc(nulls_last=True), "-consumptions__id", "name", "pk"
@@ -412,21 +400,21 @@ class MatchedWines(NamedTuple):
 
 def list_matched_wines(import_: Import) -> MatchedWines:
     """Returns the wines that a preview has found: 1 query, or none if there are none."""
-    links = {(_file_name(*bottle), wine_id) for *bottle, wine_id, _ in import_.links}
+    links = {(_name_in_file(*bottle), wine_id) for *bottle, wine_id, _ in import_.links}
     wine_ids = {wine_id for _, wine_id in links} | {guess[-1] for guess in import_.guesses}
     wines = Wine.objects.defer("names", "words").in_bulk(wine_ids) if wine_ids else {}
     return MatchedWines(
         [(name, wines[wine_id]) for name, wine_id in sorted(links) if wine_id in wines],
         [
-            (number, _file_name(*bottle), wines[wine_id])
+            (number, _name_in_file(*bottle), wines[wine_id])
             for number, (*bottle, wine_id) in enumerate(import_.guesses)
             if wine_id in wines
         ],
     )
 
 
-def _file_name(name: str, vintage: int | None, non_vintage: bool, *_: object) -> str:
-    return f"{name} {vintage_label(vintage, non_vintage=non_vintage)}".strip()
+def _name_in_file(name: str, vintage: int | None, non_vintage: bool, *_: object) -> str:
+    return name_with_vintage(name, vintage, non_vintage=non_vintage)
 
 
 def export_lots(cellar: Cellar) -> Iterator[Lot]:

@@ -1,6 +1,6 @@
 """Changes cellars and bottles for their owners. Only this module and imports.py write them.
 
-Each function is one transaction that locks the row it changes, so that two windows cannot drink the same bottle.
+Each function is one transaction that locks the row it changes, so that two requests cannot consume the same bottle.
 Bottles of other users raise DoesNotExist.
 """
 
@@ -19,6 +19,7 @@ from django.db.models import F, Sum
 from pricing.display_currency import shown_currency
 from pricing.listings.matching import MatchedBy
 from pricing.models import Wine
+from winecellar.cellars import labels
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.templatetags.cellar import bottle_count
 
@@ -46,7 +47,7 @@ def update_cellar(*, cellar: Cellar, currency: str, **settings: bool) -> None:
 def add_bottles(
     *, cellar: Cellar, quantity: int, details: Mapping[str, Any], wine: Wine | None, now: datetime
 ) -> Bottle:
-    """`details` are the descriptive fields of Bottle. Raises CellarRefusedError if the cellar is full."""
+    """Adds a row of bottles. `details` are its descriptive fields. Raises CellarRefusedError if the cellar is full."""
     with transaction.atomic():
         Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
         _check_room(cellar, quantity)
@@ -64,7 +65,7 @@ def add_bottles(
 def update_bottles(
     *, cellar: Cellar, bottle_id: int, quantity: int, details: Mapping[str, Any], now: datetime
 ) -> Bottle:
-    """Raises CellarRefusedError if the cellar is full."""
+    """Changes a row's quantity and details. Raises CellarRefusedError if the cellar is full."""
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
         if quantity > bottle.quantity:
@@ -83,7 +84,7 @@ def consume_bottles(
     now: datetime,
     rating: int | None = None,
 ) -> Consumption:
-    """Records that bottles left the cellar. Raises CellarRefusedError if there are not so many."""
+    """Records that bottles left the cellar. Raises CellarRefusedError if there are too few."""
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
         _check_quantity(bottle, quantity)
@@ -113,7 +114,7 @@ def receive_bottles(*, cellar: Cellar, bottle_id: int, now: datetime) -> int:
 
 
 def undo_consumption(*, cellar: Cellar, consumption_id: int, now: datetime) -> Bottle:
-    """Raises Consumption.DoesNotExist."""
+    """Deletes a diary entry and puts its bottles back. Raises Consumption.DoesNotExist."""
     with transaction.atomic():
         consumption = Consumption.objects.select_for_update().get(pk=consumption_id, bottle__cellar=cellar)
         bottle = _lock(cellar, consumption.bottle_id)
@@ -125,7 +126,7 @@ def undo_consumption(*, cellar: Cellar, consumption_id: int, now: datetime) -> B
 def move_bottles(*, cellar: Cellar, bottle_id: int, quantity: int, location: str, bin: str, now: datetime) -> Bottle:
     """Moves all bottles of a row, or some of them to a new row. Returns the row that moved.
 
-    Raises CellarRefusedError if there are not so many.
+    Raises CellarRefusedError if there are too few.
     """
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
@@ -172,12 +173,10 @@ def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
 
 def _check_quantity(bottle: Bottle, quantity: int) -> None:
     if not 1 <= quantity <= bottle.quantity:
-        raise CellarRefusedError(f"You only have {bottle_count(bottle.quantity)} here.")
+        raise CellarRefusedError(labels.NOT_ENOUGH_BOTTLES.format(bottles=bottle_count(bottle.quantity)))
 
 
 def _check_room(cellar: Cellar, added: int) -> None:
     quantity = cellar.bottles.aggregate(total=Sum("quantity"))["total"] or 0
     if quantity + added > settings.CELLAR_MAX_BOTTLES:
-        raise CellarRefusedError(
-            f"Your cellar can hold {settings.CELLAR_MAX_BOTTLES:,} bottles and already has {quantity:,}."
-        )
+        raise CellarRefusedError(labels.CELLAR_FULL.format(maximum=settings.CELLAR_MAX_BOTTLES, count=quantity))

@@ -1,4 +1,4 @@
-"""Routes of the cellar, its bottles, and imports and exports."""
+"""Routes the pages of the cellar, its bottles, and imports and exports."""
 
 from django.urls import path
 

@@ -29,7 +29,7 @@ Progress = Callable[..., object]
 
 @dataclass(frozen=True, slots=True)
 class ValuationTotals:
-    """What a run, or one chunk of it, has valued. Cellars whose currency has no exchange rate are skipped."""
+    """The totals of a run or of one chunk. Cellars whose currency has no exchange rate are skipped."""
 
     cellars: int = 0
     bottles: int = 0
@@ -79,7 +79,7 @@ ON CONFLICT (day) DO NOTHING
 """
 # Each merchant's price as of the slot: the offer's, or from the price history if the offer is newer. Prices in other
 # currencies are converted at this night's rate. `ended_at` is set if the price was withdrawn by then, which the offer
-# says, or the history of availability if the offer came back since. Wines without a current offer keep their last one.
+# shows, or the availability history if the offer came back since. Wines without a current offer keep their last one.
 FREEZE_PRICES = """
 WITH rate AS MATERIALIZED (
     SELECT key AS currency, value::numeric AS per_usd

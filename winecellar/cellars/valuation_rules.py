@@ -160,7 +160,7 @@ def explain_change(
 
 
 def _compare(before: ValuationLine | None, after: ValuationLine | None, rate_change: Decimal) -> BottleChange:
-    """Added and removed bottles count at their value on the night they were in the cellar."""
+    """Splits a row's change by cause. Added and removed bottles count at their value while in the cellar."""
     if before is None:
         assert after is not None, "a row of bottles is in one of the nights"
         return BottleChange(after.bottle_id, added=after.value)

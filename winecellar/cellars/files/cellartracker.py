@@ -109,18 +109,11 @@ class _Row(NamedTuple):
 COLUMNS = frozenset({*_Row._fields, *PRICES, *MARKS})
 
 
-def detect_table(header: list[str]) -> str | None:
-    """Returns the name of the table with this header; None if we do not know it."""
-    if "iWine" not in header:
-        return None
-    return next((table for mark, table in MARKS.items() if mark in header), None)
-
-
 def read(
     table: CsvTable, parse_amount: cells.AmountParser, parse_date: cells.DateParser, *, max_per_row: int
 ) -> ParsedFile:
     """Reads any of the tables. Raises UnreadableCellarFileError if it is unknown or lacks a column."""
-    kind = detect_table(table.header)
+    kind = next((name for mark, name in MARKS.items() if mark in table.header), None)
     if kind is None:
         raise UnreadableCellarFileError(
             "This CellarTracker table has no bottles. Export Bottles, and Notes for your ratings and tasting notes."
@@ -132,15 +125,13 @@ def read(
     parsed = ParsedFile(f"CellarTracker {kind}", rows=table.count, has_all=kind == BOTTLES)
     rows = _RowReader(table, kind, FieldReader(parsed, parse_amount, parse_date), max_per_row)
     for row in table.rows():
-        width = len(row.cells) - row.missing
-        uneven = f"This row has the wrong number of cells: {width} instead of {len(table.header)}."
         if len(row.cells) != len(table.header):
-            parsed.reject(row.line, uneven)
+            parsed.reject(row.line, table.describe_width(row))
             continue
         try:
             rows.read(row.line, row.cells)
         except RowError as error:
-            parsed.reject(row.line, uneven if row.missing else str(error))
+            parsed.reject(row.line, table.describe_width(row) if row.missing else str(error))
     return parsed
 
 
@@ -161,7 +152,7 @@ class _RowReader:
         self.barcodes: set[str] = set()
 
     def read(self, line: int, row: list[str]) -> None:
-        """Raises RowError."""
+        """Adds one row to the parsed file. Raises RowError."""
         self.fields.line = line
         self.add_row(_Row._make(self.pick([*row, ""])))
 
@@ -304,7 +295,7 @@ def _price_of_one(price: Price, pack: int) -> Price:
     return ((amount / pack).quantize(cells.CENT) or None, currency) if amount else price
 
 
-# A cellar has few vintages, sizes, places and dates, and many bottles.
+# Cached, because a cellar has few vintages, sizes, places and dates, and many bottles.
 _parse_text = lru_cache(maxsize=10_000)(lambda cell: html.unescape(cells.parse_text(cell)))
 _parse_vintage = lru_cache(maxsize=1_000)(cells.parse_vintage)
 _parse_packing = lru_cache(maxsize=1_000)(cells.parse_packing)

@@ -1,6 +1,6 @@
 """Reads the cells of cellar files: texts, vintages, sizes, quantities, prices and dates. Pure.
 
-How prices and dates are written is detected for a whole column. One that can be read in two ways is never guessed.
+How prices and dates are written is detected for a whole column. Ambiguous values are never guessed.
 """
 
 from __future__ import annotations
@@ -272,7 +272,7 @@ def _detect_order(cells: Iterable[str], default: str) -> str:
 
 
 def _split_date(cell: str, order: str) -> tuple[int, int, int]:
-    """Returns year, month and day. Raises ValueError if the cell is no date, and RowError if it could be two."""
+    """Returns year, month and day. Raises ValueError if the cell is not a date, and RowError if it is ambiguous."""
     if found := _YEAR_FIRST.fullmatch(cell):
         return int(found[1]), int(found[2]), int(found[3])
     if found := _MONTH_NAME.fullmatch(cell):

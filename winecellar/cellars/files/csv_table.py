@@ -60,6 +60,10 @@ class CsvTable:
                     del cells[width:]
                 yield TableRow(line + self.lines_before, cells, missing)
 
+    def describe_width(self, row: TableRow) -> str:
+        """Returns the error for a row with too few or too many cells."""
+        return f"This row has the wrong number of cells: {len(row.cells) - row.missing} instead of {len(self.header)}."
+
     def cells(self, names: Collection[str]) -> Iterator[str]:
         """Yields the cells of these columns."""
         indexes = [index for index, name in enumerate(self.header) if name in names]

@@ -1,6 +1,6 @@
 """Writes a cellar and its diary as CSV and reads them again, without loss. Pure.
 
-Below the row of a lot, each entry of its diary has a row with the same key. No cell is a formula to a spreadsheet.
+Below the row of a lot, each entry of its diary has a row with the same key. Spreadsheet formulas are escaped.
 """
 
 from __future__ import annotations
@@ -116,7 +116,7 @@ def _format_field(details: BottleDetails, name: str) -> str:
 def read(
     table: CsvTable, parse_amount: cells.AmountParser, parse_date: cells.DateParser, *, max_per_row: int
 ) -> ParsedFile:
-    """Raises UnreadableCellarFileError if a column is missing."""
+    """Reads our own export. Raises UnreadableCellarFileError if a column is missing."""
     if missing := [name for name in COLUMNS if name not in table.header]:
         raise UnreadableCellarFileError(f"Missing columns: {', '.join(missing)}. Export your cellar again.")
     indexes = {name: table.header.index(name) for name in (KEYS, *COLUMNS, *NEW_COLUMNS) if name in table.header}
@@ -126,9 +126,7 @@ def read(
     blank = dict.fromkeys(NEW_COLUMNS, "")
     for row in table.rows():
         if len(row.cells) != len(table.header):
-            parsed.reject(
-                row.line, f"This row has the wrong number of cells: {len(row.cells)} instead of {len(table.header)}."
-            )
+            parsed.reject(row.line, table.describe_width(row))
             continue
         fields.line = row.line
         try:
@@ -175,7 +173,7 @@ def _add_entry(parsed: ParsedFile, lots: dict[str, Lot], lot: Lot, entry: Consum
 
 
 def _read_lot(row: dict[str, str], fields: FieldReader, max_per_row: int) -> Lot:
-    """Raises RowError if the row has no key, name or quantity."""
+    """Reads the bottles of a row. Raises RowError if the row has no key, name or quantity."""
 
     def text(column: str) -> str:
         return fields.read_text(column, COLUMNS[column], row[column])

@@ -1,4 +1,4 @@
-"""The parsed content of a cellar file: bottles in the cellar, on order and consumed, and rejected rows. Pure.
+"""Holds the parsed content of a cellar file: bottles in the cellar, on order and consumed, and rejected rows. Pure.
 
 Every row of a file is in one of these, or is rejected with its line and a reason.
 """
@@ -11,7 +11,7 @@ from datetime import date
 from decimal import Decimal
 from typing import NamedTuple
 
-# As the columns of cellars_bottle.
+# The column lengths of cellars_bottle.
 MAX_LENGTHS = {
     "name": 200,
     "producer": 200,
@@ -153,7 +153,7 @@ class ParsedFile:
 
     @property
     def key_prefix(self) -> str:
-        """The start of the keys of all bottles in this kind of table."""
+        """Returns the prefix of the keys of all bottles in this kind of table."""
         return f"{self.table.rpartition(' ')[2].lower()}:"
 
     @property

@@ -1,4 +1,4 @@
-"""Template tag with a user's bottles of a wine, for pages of other apps, which may not import cellars."""
+"""Provides a user's bottles of a wine to the templates of other apps, which cannot import cellars."""
 
 from django import template
 

@@ -1,11 +1,9 @@
-"""Pages and actions for bottles: add, show, edit, link to a wine, consume, move and delete."""
+"""Serves the pages and actions for bottles: add, show, edit, link to a wine, consume, move and delete."""
 
-from collections.abc import Callable
 from typing import Any
 
 from django.contrib import messages
 from django.http import HttpRequest, HttpResponse
-from django.http.response import HttpResponseBase
 from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
@@ -154,44 +152,36 @@ def bottle_wine(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     return render(request, "cellar/wine.html", {"bottle": bottle, **search})
 
 
-def _make_action(
-    form_name: str, make_form: Callable[..., Any], act: Callable[..., str]
-) -> Callable[..., HttpResponseBase]:
-    """Returns a view for a form on the bottle's page. The page shows the form again if it has errors."""
-
-    @own_cellar
-    @require_POST
-    def view(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
-        now = timezone.now()
-        form = make_form(request.POST, now)
-        if form.is_valid():
-            try:
-                message = act(cellar=cellar, bottle_id=pk, now=now, **form.cleaned_data)
-            except services.CellarRefusedError as error:
-                form.add_error("quantity", str(error))
-            else:
-                messages.success(request, message)
-                return redirect("bottle", pk=pk)
-        return _bottle_response(request, cellar, pk, **{form_name: form})
-
-    return view
+@own_cellar
+@require_POST
+def bottle_consume(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
+    now = timezone.now()
+    form = ConsumeForm(request.POST, today=timezone.localdate(now))
+    if form.is_valid():
+        try:
+            entry = services.consume_bottles(cellar=cellar, bottle_id=pk, now=now, **form.cleaned_data)
+        except services.CellarRefusedError as error:
+            form.add_error("quantity", str(error))
+        else:
+            messages.success(request, labels.CONSUMED[entry.how].format(bottles=bottle_count(entry.quantity)))
+            return redirect("bottle", pk=pk)
+    return _bottle_response(request, cellar, pk, consume_form=form)
 
 
-def _consume(**arguments: Any) -> str:
-    consumption = services.consume_bottles(**arguments)
-    return labels.CONSUMED[consumption.how].format(bottles=bottle_count(consumption.quantity))
-
-
-def _move(**arguments: Any) -> str:
-    bottle = services.move_bottles(**arguments)
-    text = labels.MOVED if bottle.location else labels.MOVED_NOWHERE
-    return text.format(bottles=bottle_count(bottle.quantity), location=bottle.location)
-
-
-bottle_consume = _make_action(
-    "consume_form", lambda data, now: ConsumeForm(data, today=timezone.localdate(now)), _consume
-)
-bottle_move = _make_action("move_form", lambda data, now: MoveForm(data), _move)
+@own_cellar
+@require_POST
+def bottle_move(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
+    form = MoveForm(request.POST)
+    if form.is_valid():
+        try:
+            moved = services.move_bottles(cellar=cellar, bottle_id=pk, now=timezone.now(), **form.cleaned_data)
+        except services.CellarRefusedError as error:
+            form.add_error("quantity", str(error))
+        else:
+            text = labels.MOVED if moved.location else labels.MOVED_NOWHERE
+            messages.success(request, text.format(bottles=bottle_count(moved.quantity), location=moved.location))
+            return redirect("bottle", pk=pk)
+    return _bottle_response(request, cellar, pk, move_form=form)
 
 
 @own_cellar

@@ -1,5 +1,6 @@
-"""The cellar's page, with its value, its bottles and what changed, and its settings."""
+"""Serves the cellar's page, with its value, bottles and latest changes, and its settings."""
 
+from collections.abc import Callable
 from datetime import date, timedelta
 
 from django.contrib import messages
@@ -14,14 +15,7 @@ from pricing.pictures.selectors import find_pictures
 from pricing.search.text import fold
 from pricing.views import page_number
 from winecellar.cellars import labels, selectors, services
-from winecellar.cellars.bottle_list import (
-    SORTS,
-    BottleFilter,
-    HeldBottles,
-    group_bottles,
-    list_ready_bottles,
-    sum_worth,
-)
+from winecellar.cellars.bottle_list import BottleFilter, HeldBottles, group_bottles, list_ready_bottles, sum_worth
 from winecellar.cellars.forms import CellarForm
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.valuation_rules import Source
@@ -32,6 +26,11 @@ LIST_LENGTH = 8  # of the short lists beside the value
 MAX_GROUPS = 8
 PERIODS = {"90": timedelta(days=90), "365": timedelta(days=365)}
 FILTERS = ("region", "vintage", "size", "location")
+GROUPS: dict[str, Callable[[HeldBottles], str]] = {
+    "Region": lambda row: row.main_region or labels.UNKNOWN_GROUP,
+    "Vintage": lambda row: row.vintage_label or labels.UNKNOWN_GROUP,
+    "Size": lambda row: format_size(row.size_ml),
+}
 
 
 @own_cellar
@@ -46,8 +45,7 @@ def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         sort=get_query_text(request, "sort") or "name",
     )
     filtered = bottle_filter.apply(bottles, today.year)
-    paginator = Paginator(filtered, PAGE_SIZE)
-    page = paginator.page(min(max(page_number(request), 1), paginator.num_pages))
+    page = Paginator(filtered, PAGE_SIZE).get_page(max(page_number(request), 1))
     ready = list_ready_bottles(bottles, today.year)
     unvalued = [row for row in bottles if row.source is Source.NONE]
     context = {
@@ -59,7 +57,7 @@ def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         "page": page,
         "rows": [(row, _source_label(row, now.date()), labels.format_drink_window(row, today.year)) for row in page],
         "options": {name: _list_options(bottles, name) for name in FILTERS},
-        "sorts": [(name, labels.SORTS[name]) for name in SORTS],
+        "sorts": labels.SORTS.items(),
         "orders": selectors.list_orders(cellar),
         "ready": [(row, labels.format_drink_window(row, today.year)) for row in ready[:LIST_LENGTH]],
         "ready_count": sum(row.quantity for row in ready),
@@ -67,15 +65,7 @@ def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         "unvalued": unvalued[:LIST_LENGTH],
         "has_more_unvalued": len(unvalued) > LIST_LENGTH,
         "is_filtered": bottle_filter != BottleFilter(),
-        "groups": {
-            "Region": group_bottles(
-                bottles, lambda row: row.main_region or labels.UNKNOWN_GROUP, max_groups=MAX_GROUPS
-            ),
-            "Vintage": group_bottles(
-                bottles, lambda row: row.vintage_label or labels.UNKNOWN_GROUP, max_groups=MAX_GROUPS
-            ),
-            "Size": group_bottles(bottles, lambda row: format_size(row.size_ml), max_groups=MAX_GROUPS),
-        },
+        "groups": {title: group_bottles(bottles, key, max_groups=MAX_GROUPS) for title, key in GROUPS.items()},
         **_value_context(cellar, get_query_text(request, "days")),
     }
     context["pictures"] = find_pictures(row.wine_id for row in page if row.wine_id)
@@ -118,6 +108,6 @@ def cellar_settings(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     form = CellarForm(request.POST or None, instance=cellar, currencies=currencies)
     if request.method == "POST" and form.is_valid():
         services.update_cellar(cellar=cellar, **form.cleaned_data)
-        messages.success(request, labels.SETTINGS_SAVED)
+        messages.success(request, labels.SAVED)
         return redirect("cellar")
     return render(request, "cellar/settings.html", {"cellar": cellar, "form": form})

@@ -1,4 +1,4 @@
-"""“What I drank”: the diary of opened bottles, with notes and ratings."""
+"""Serves “What I drank”: the diary of opened bottles, with notes and ratings."""
 
 from django.contrib import messages
 from django.core.paginator import Paginator
@@ -22,8 +22,7 @@ PAGE_SIZE = 50
 @require_safe
 def diary_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     search = get_query_text(request, "q")
-    paginator = Paginator(selectors.list_diary(cellar, search), PAGE_SIZE)
-    page = paginator.page(min(max(page_number(request), 1), paginator.num_pages))
+    page = Paginator(selectors.list_diary(cellar, search), PAGE_SIZE).get_page(max(page_number(request), 1))
     finished = {entry.wine_id for entry in page if entry.wine_id and not entry.left}
     offers = cheapest_offers(finished) if finished else []
     context = {

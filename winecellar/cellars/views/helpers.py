@@ -1,4 +1,4 @@
-"""Shared by the cellar's views: the signed-in user's cellar, and query parameters."""
+"""Loads the signed-in user's cellar, and reads query parameters, for the cellar's views."""
 
 from collections.abc import Callable
 from functools import wraps
@@ -30,7 +30,7 @@ def own_cellar(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpRespo
         try:
             return view(request, cellar, **kwargs)
         except ObjectDoesNotExist as error:
-            raise Http404("Not there, or another person's") from error
+            raise Http404("Not found in this user's cellar") from error
 
     return wrapped
 

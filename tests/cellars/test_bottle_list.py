@@ -94,7 +94,7 @@ ROWS = [
         (BottleFilter(sort="location"), [3, 4, 1, 2]),
     ],
 )
-def test_bottles_are_chosen_and_sorted(choice: BottleFilter, expected: list[int]) -> None:
+def test_bottles_are_filtered_and_sorted(choice: BottleFilter, expected: list[int]) -> None:
     assert [row.id for row in choice.apply(ROWS, 2026)] == expected
 
 
@@ -156,12 +156,12 @@ def test_groups_count_what_has_no_value_and_add_nothing_for_it() -> None:
     assert sum(one.percent for one in groups) == 100
 
 
-def test_what_is_beyond_the_largest_groups_is_put_together() -> None:
+def test_the_smallest_groups_are_merged() -> None:
     rows = [held(id=n, name=str(n), unit_value=D(n)) for n in range(1, 6)]
     groups = group_bottles(rows, lambda row: row.name, max_groups=3)
     assert [(one.label, one.value) for one in groups] == [("5", D(10)), ("4", D(8)), ("Other", D(12))]
 
 
-def test_a_cellar_without_any_value_has_groups_of_no_part() -> None:
+def test_groups_of_a_cellar_without_value_have_zero_percent() -> None:
     (one,) = group_bottles([held(unit_value=None, source=Source.NONE)], lambda row: "x", max_groups=8)
     assert (one.value, one.percent) == (D(0), D(0))
