@@ -16,6 +16,7 @@ from django.shortcuts import redirect
 from django.utils import timezone
 
 from jobs.admin.base import ReadOnlyAdmin
+from pricing import labels
 from pricing.catalogues import files, importer, report, row_source
 from pricing.feeds.raw_requests import mask_secrets
 from pricing.models import CatalogueFile, CatalogueSettings
@@ -94,7 +95,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
     def response_add(
         self, request: HttpRequest, obj: CatalogueFile, post_url_continue: str | None = None
     ) -> HttpResponse:
-        self.message_user(request, f"{obj.name} was uploaded. The import starts as soon as a worker is free.")
+        self.message_user(request, labels.FILE_UPLOADED.format(name=obj.name))
         return redirect("admin:pricing_cataloguefile_change", obj.pk)
 
     def change_view(
@@ -106,7 +107,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
             shown = report.as_json(file)
             context = context | {
                 "report": shown,
-                "counts": [(report.MEANING[name], shown[name]) for name in report.COUNTS],
+                "counts": [(labels.ROW_COUNTS[name], shown[name]) for name in report.COUNTS],
                 "refresh_seconds": None if file.status in CatalogueFile.FINISHED else REFRESH_SECONDS,
                 "document": mask_secrets(row_source.read_excerpt(file, source_id=request.GET.get("listing", ""))),
             }
@@ -120,13 +121,11 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
                 if accepted:
                     self.log_change(request, file, f"Accepted {file.rows:,} rows as normal.")
             if accepted:
-                self.message_user(
-                    request, f"The normal number of rows for files of {file.merchant_id} is now {file.rows:,}."
-                )
+                self.message_user(request, labels.FILE_SIZE_ACCEPTED.format(merchant=file.merchant_id, rows=file.rows))
             else:
                 self.message_user(
                     request,
-                    f"{file.name} was not imported completely, so its size cannot be accepted.",
+                    labels.FILE_SIZE_NOT_ACCEPTED.format(name=file.name),
                     messages.WARNING,
                 )
 

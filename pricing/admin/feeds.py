@@ -16,6 +16,7 @@ from django.template.response import TemplateResponse
 from django.utils import timezone
 
 from jobs.admin.base import ReadOnlyAdmin
+from pricing import labels
 from pricing.feeds import credentials, raw_requests
 from pricing.models import FeedKey, IgnoredWebhook, RawBody, SigningSecret
 
@@ -85,11 +86,9 @@ class CredentialAdmin(ReadOnlyAdmin):
         """Shows a new key or secret that we created, which is in `shown_once`."""
         if not hasattr(obj, "shown_once"):
             return super().response_add(request, obj, post_url_continue)
-        kind = self.opts.verbose_name
         context = {
             **self.admin_site.each_context(request),
-            "title": f"New {kind} for {obj.merchant}",
-            "kind": kind,
+            "title": f"New {self.opts.verbose_name} for {obj.merchant}",
             "opts": self.opts,
             "credential": obj,
         }
@@ -107,9 +106,9 @@ class CredentialAdmin(ReadOnlyAdmin):
                 if revoked:
                     self.log_change(request, credential, "Revoked.")
             if revoked:
-                self.message_user(request, f"{credential} of {credential.merchant} was revoked.")
+                self.message_user(request, labels.REVOKED.format(credential=credential, merchant=credential.merchant))
             else:
-                text = f"{credential} of {credential.merchant} was already revoked before."
+                text = labels.ALREADY_REVOKED.format(credential=credential, merchant=credential.merchant)
                 self.message_user(request, text, messages.WARNING)
 
 

@@ -15,6 +15,7 @@ from django.template.response import TemplateResponse
 from django.urls import path
 from django.utils import timezone
 
+from pricing import labels
 from pricing.listings import matching, services, state, unclear
 from pricing.models import Listing, Wine
 
@@ -63,7 +64,7 @@ class ListingForm(forms.ModelForm):  # type: ignore[type-arg]
             raise forms.ValidationError("Choose one wine.")
         wine = Wine.objects.filter(pk=chosen.pop(), retired_at__isnull=True).first()
         if wine is None:
-            raise forms.ValidationError("There is no listed wine with this ID.")
+            raise forms.ValidationError(labels.UNKNOWN_WINE_ID)
         if mismatch := matching.find_mismatch(state.listing_details(self.instance), wine):
             raise forms.ValidationError(mismatch)
         return {**cleaned, "wine": wine}
@@ -116,9 +117,9 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         except services.MismatchError as error:
             self.message_user(request, f"{listing}: {error}", messages.ERROR)
             return
-        result = f"was matched to {wine}" if wine else "was set aside"
-        self.log_change(request, listing, f"Decided: {result}.")
-        self.message_user(request, f"{listing.title} {result}.")
+        text = (labels.MATCHED if wine else labels.SET_ASIDE).format(listing=listing.title, wine=wine)
+        self.log_change(request, listing, text)
+        self.message_user(request, text)
 
     def has_add_permission(self, request: HttpRequest) -> bool:
         return False
@@ -141,12 +142,10 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
             self.message_user(request, f"Not matched. {error}", messages.ERROR)
             return
         obj.is_matched = True
-        outcome = (
-            f"Its price: {result.outcome.verdict.value}."
-            if result.outcome
-            else f"Its price was not published: {result.kept}."
+        price = (
+            labels.PRICE_VERDICTS[result.outcome.verdict] if result.outcome else labels.KEPT_REASONS[str(result.kept)]
         )
-        self.message_user(request, f"{obj} is now matched to {wine}. {outcome}")
+        self.message_user(request, f"{labels.MATCHED.format(listing=obj, wine=wine)} {price}")
 
     def log_change(self, request: HttpRequest, obj: Any, message: Any) -> Any:
         return super().log_change(request, obj, message) if getattr(obj, "is_matched", True) else None
@@ -164,6 +163,6 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
                 if was_set_aside:
                     self.log_change(request, listing, "Set aside.")
             if was_set_aside:
-                self.message_user(request, f"{listing} was set aside.")
+                self.message_user(request, labels.SET_ASIDE.format(listing=listing))
             else:
-                self.message_user(request, f"{listing} is already matched or set aside.", messages.WARNING)
+                self.message_user(request, labels.ALREADY_REVIEWED.format(listing=listing), messages.WARNING)

@@ -15,12 +15,12 @@ from django.shortcuts import redirect
 from django.utils import timezone
 from django.utils.formats import date_format
 
+from pricing import labels
 from pricing.catalogues import importer
 from pricing.models import PriceSource, validate_currency
 from pricing.sources import preview, services
 
 REFRESH_SECONDS = 2
-CHECKING = "We’ll check the shop as soon as it allows. Reload this page to see the result."
 
 
 class SourceForm(forms.ModelForm):  # type: ignore[type-arg]
@@ -53,7 +53,7 @@ class KindFilter(admin.SimpleListFilter):
 
     def lookups(self, request: HttpRequest, model_admin: Any) -> list[tuple[str, str]]:
         self.is_search = bool(request.GET.get(SEARCH_VAR))
-        return [("pages", "Bottles’ pages")]
+        return [("pages", "Product pages")]
 
     def choices(self, changelist: Any) -> Iterator[Any]:
         everything, *others = super().choices(changelist)
@@ -79,8 +79,8 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     @admin.display(description="state")
     def state(self, source: PriceSource) -> str:
         if source.stopped_at:
-            return "Stopped"
-        return "Followed" if source.followed_at else "Not followed yet"
+            return labels.STOPPED
+        return labels.FOLLOWED if source.followed_at else labels.NOT_FOLLOWED
 
     @admin.display(description="state")
     def result(self, source: PriceSource) -> str:
@@ -155,15 +155,17 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
                 self._follow(request, source)
             case "check":
                 services.check_now(source=source)
-                self.message_user(request, CHECKING)
+                self.message_user(request, labels.CHECK_QUEUED)
             case "accept" if source.file is not None and importer.accept_size(file_id=source.file.pk):
                 services.check_now(source=source)
                 self.log_change(request, source, f"Accepted {source.file.rows:,} products as normal.")
-                self.message_user(request, f"The normal number of products is now {source.file.rows:,}. {CHECKING}")
+                self.message_user(
+                    request, f"{labels.LIST_SIZE_ACCEPTED.format(count=source.file.rows)} {labels.CHECK_QUEUED}"
+                )
             case "stop":
                 services.stop(source=source, now=timezone.now())
                 self.log_change(request, source, "Stopped.")
-                self.message_user(request, f"You no longer follow {source}. Its offers are marked as out of stock.")
+                self.message_user(request, labels.NO_LONGER_FOLLOWING.format(source=source))
             case "discard" if source.followed_at is None:
                 services.discard(source=source)
                 return redirect("admin:pricing_pricesource_changelist")
@@ -181,4 +183,4 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
             self.message_user(request, str(error), messages.ERROR)
             return
         self.log_change(request, source, "Followed.")
-        self.message_user(request, f"You now follow {source}. Its prices appear within minutes.")
+        self.message_user(request, labels.NOW_FOLLOWING.format(source=source))

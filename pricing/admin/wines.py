@@ -18,7 +18,8 @@ from django.utils.html import format_html
 from django.views.decorators.http import require_POST
 
 from jobs.admin.base import ReadOnlyAdmin
-from pricing import wines
+from jobs.labels import count_of
+from pricing import labels, wines
 from pricing.catalogues import wine_tables
 from pricing.listings import details
 from pricing.models import Availability, ExchangeRate, HeldPrice, Merchant, Offer, PriceHistory, Wine
@@ -76,7 +77,7 @@ class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         if not self.has_add_permission(request):
             raise PermissionDenied
         result = wine_tables.add_starter_wines(now=timezone.now())
-        self.message_user(request, f"{result.added} wines were added.")
+        self.message_user(request, f"Added {count_of(result.added, 'wine')}.")
         return redirect("wines")
 
     def save_model(self, request: HttpRequest, obj: Wine, form: forms.ModelForm, change: bool) -> None:  # type: ignore[type-arg]
@@ -139,8 +140,7 @@ class HeldPriceAdmin(ReadOnlyAdmin):
         """Returns the selected prices. Says so if somebody else has settled them all meanwhile."""
         selected = list(queryset)
         if not selected:
-            text = "These prices were already released or rejected."
-            self.message_user(request, text, messages.WARNING)
+            self.message_user(request, labels.HELD_ALREADY_REVIEWED, messages.WARNING)
         return selected
 
     @admin.action(description="Release (the price is right)", permissions=["settle"])
@@ -152,13 +152,14 @@ class HeldPriceAdmin(ReadOnlyAdmin):
                     if outcome and outcome.verdict is not PriceVerdict.NO_RATE:
                         self.log_change(request, held, f"Released: {outcome.verdict.value}.")
             except UnknownWineError:
-                self.message_user(request, f"{held}: this wine is no longer listed. Reject the price.", messages.ERROR)
+                self.message_user(request, labels.HELD_WINE_RETIRED.format(price=held), messages.ERROR)
                 continue
             if outcome and outcome.verdict is PriceVerdict.NO_RATE:
-                message = f"{held}: no exchange rate for {held.native_currency}. Load one with `manage.py load_rates`."
+                message = labels.HELD_NO_RATE.format(price=held, currency=held.native_currency)
                 self.message_user(request, message, messages.ERROR)
             elif outcome:
-                self.message_user(request, f"{held}: released. Result: {outcome.verdict.value}.")
+                result = labels.PRICE_VERDICTS[outcome.verdict]
+                self.message_user(request, f"{labels.HELD_RELEASED.format(price=held)} {result}")
 
     @admin.action(description="Reject (the price is wrong)", permissions=["settle"])
     def reject(self, request: HttpRequest, queryset: QuerySet[HeldPrice]) -> None:
@@ -168,4 +169,4 @@ class HeldPriceAdmin(ReadOnlyAdmin):
                 if rejected:
                     self.log_change(request, held, "Rejected.")
             if rejected:
-                self.message_user(request, f"{held}: rejected.")
+                self.message_user(request, labels.HELD_REJECTED.format(price=held))

@@ -26,6 +26,7 @@ from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
+from pricing import labels
 from pricing.catalogues import staging
 from pricing.events import REFRESH_CATALOGUE
 from pricing.listings import unclear
@@ -175,7 +176,7 @@ def claim(*, file_id: int, now: datetime) -> CatalogueFile | None:
             if is_leased and (other.pk != file.pk or other.lease_token):
                 raise ImportRunningError(f"File {other.pk} of {merchant_id} is being imported.")
             if other.pk != file.pk:
-                _refuse(other, f"The import was interrupted, and file {file.pk} was imported instead.", now)
+                _refuse(other, labels.IMPORT_REPLACED.format(file=file.pk), now)
         _start_lease(file)
     return file
 

@@ -11,20 +11,12 @@ from typing import Any, NamedTuple
 
 from django.conf import settings
 
+from pricing import labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.listings.matching import ListingDetails
 from pricing.models import CatalogueFile, CatalogueRemark
 
 COUNTS = ("changed", "unchanged", "stale", "held", "unmatched", "kept", "rejected")
-MEANING = {
-    "changed": "with a new price, now online",
-    "unchanged": "with the same price as before",
-    "stale": "older than a price that we already have (added to the history)",
-    "held": "with an unusual price or a currency without an exchange rate (we check these first)",
-    "unmatched": "not matched to a wine yet (we check these)",
-    "kept": "without a price, sold out, or not a wine that we list",
-    "rejected": "not readable",
-}
 
 
 def as_json(file: CatalogueFile) -> dict[str, Any]:
@@ -73,30 +65,22 @@ def notes(file: CatalogueFile) -> list[str]:
     found = []
     policy = (file.settings or {}).get("absent")
     if file.shrunken:
-        found.append(
-            "The file has far fewer rows than the last one. Its prices were imported, but no offers were marked as out"
-            " of stock. If the file is complete, tell us."
-        )
+        found.append(labels.FILE_SHRUNKEN)
     if file.late:
-        found.append("A newer file had already been imported. These prices were only added to the history.")
+        found.append(labels.FILE_LATE)
     if file.broken:
-        found.append(
-            "The file is damaged. The rows before the error were imported, and no offers were marked as out of stock."
-        )
+        found.append(labels.FILE_BROKEN)
     if file.bare:
         currency = (file.settings or {}).get("file", {}).get("currency")
-        found.append(f"Prices without a currency: {file.bare:,}" + (f", read as {currency}." if currency else "."))
+        text = labels.CURRENCY_ASSUMED if currency else labels.CURRENCY_MISSING
+        found.append(text.format(count=file.bare, currency=currency))
     if file.absent:
-        listings = "1 listing" if file.absent == 1 else f"{file.absent:,} listings"
         if file.nameless:
-            found.append(
-                f"Missing from this file: {listings}. {file.nameless:,} unreadable rows may be among them, so no offers"
-                " were marked as out of stock."
-            )
+            found.append(labels.ABSENT_UNCERTAIN.format(absent=file.absent, nameless=file.nameless))
         elif policy == "withdraw":
-            found.append(f"Missing from this file: {listings}. Offers marked as out of stock: {file.withdrawn:,}.")
+            found.append(labels.ABSENT_WITHDRAWN.format(absent=file.absent, withdrawn=file.withdrawn))
         else:
-            found.append(f"Missing from this file: {listings}. Their prices stay online.")
+            found.append(labels.ABSENT_KEPT.format(absent=file.absent))
     return found
 
 
@@ -108,7 +92,7 @@ def as_lines(file: CatalogueFile) -> list[str]:
     lines.append(f"{file.seen:>9,} rows read")
     counts = {name: getattr(file, name) for name in COUNTS}
     counts["rejected"] += file.unread
-    lines += [f"{count:>9,} {MEANING[name]}" for name, count in counts.items() if count]
+    lines += [f"{count:>9,} {labels.ROW_COUNTS[name]}" for name, count in counts.items() if count]
     for problem in Problems(file.problems).as_list():
         value = f", “{problem['value']}”" if problem["value"] else ""
         field = f"{problem['field']}: " if problem["field"] else ""
@@ -139,14 +123,6 @@ MAX_REASONS = 50  # in each part of the import; rows with further reasons are co
 MAX_VALUE_LENGTH = 80
 OTHER_REASON = "|Other reasons."
 _UNCLEAR_FIELD = re.compile(r"(title|size|vintage): (.*)", re.DOTALL)
-
-# Why a row is unmatched, by the codes that the SQL of diff.py returns.
-UNMATCHED_REASONS = {
-    "pack": ("size", "This is a pack of several bottles. We only compare prices of single bottles."),
-    "vintage": ("vintage", "The vintage is missing. Add the year, or NV for wines without a vintage."),
-    "size": ("size", "The bottle size is missing. Add it, for example 75cl."),
-    "name": ("title", "We are not sure which wine this is. Our team will check it."),
-}
 
 
 class Problem(NamedTuple):
@@ -192,9 +168,9 @@ def rejection_problem(row: RejectedRow, raw: RawRow) -> Problem:
 
 
 def unmatched_problem(reason: str, raw: RawRow, count: int = 1) -> Problem:
-    """`reason` is a key of UNMATCHED_REASONS, or the text of the listing's `unclear`."""
+    """`reason` is a key of labels.UNMATCHED_REASONS, or the text of the listing's `unclear`."""
     unclear = _UNCLEAR_FIELD.fullmatch(reason)
-    field, text = UNMATCHED_REASONS.get(reason) or (unclear.groups() if unclear else ("", reason))
+    field, text = labels.UNMATCHED_REASONS.get(reason) or (unclear.groups() if unclear else ("", reason))
     return Problem(RejectedRow(raw.line, field, text, raw.source_id), count, getattr(raw, field) if field else "")
 
 

@@ -17,6 +17,7 @@ from typing import Any
 
 from django.conf import settings
 
+from pricing import labels
 from pricing.catalogues.files import open_file
 from pricing.catalogues.readers.number_format import NumberColumn, NumberStyle
 from pricing.catalogues.readers.open_catalogue import open_catalogue
@@ -218,7 +219,7 @@ _WINE_ID = re.compile(r"wn_[A-Za-z0-9_]{1,37}", re.ASCII)
 def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: datetime) -> ListedPrice | RejectedRow:
     """`now` is the time of the file's prices."""
     if failed := next((field for field in FORMULA_FIELDS if is_formula_error(getattr(raw, field))), None):
-        reason = f"{getattr(raw, failed)[:20]} is a spreadsheet error. Correct the formula."
+        reason = labels.FORMULA_ERROR.format(cell=getattr(raw, failed)[:20])
         return RejectedRow(raw.line, failed, reason, raw.source_id)
     try:
         in_stock = is_available(raw.availability)
@@ -246,7 +247,7 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         category=raw.category,
     )
     if len(listed.name) > MAX_NAME_LENGTH:
-        reason = f"The name has more than {MAX_NAME_LENGTH} characters."
+        reason = labels.NAME_TOO_LONG.format(limit=MAX_NAME_LENGTH)
         return RejectedRow(raw.line, "title", reason, raw.source_id)
     if listed.packing is None and settings.unsaid_size_ml and not listed.unclear:
         listed = replace(listed, packing=Packing(1, settings.unsaid_size_ml))

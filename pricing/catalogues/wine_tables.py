@@ -16,6 +16,7 @@ from typing import BinaryIO
 
 from django.db import transaction
 
+from pricing import labels
 from pricing.catalogues.readers.columns import COLUMN_NAMES, SIZE_UNITS, normalize_name
 from pricing.catalogues.readers.csv_rows import find_header_line
 from pricing.catalogues.readers.options import DELIMITERS, ColumnKind, FileLimits
@@ -76,8 +77,10 @@ def _add_rows(rows: list[tuple[int, TableRow]], result: TableResult, now: dateti
             result.wine_ids.append(finding.wine_id)
         elif finding.wine is None:
             result.problems.append(f"Line {line}: {finding.unlisted}")
-        elif missing := [name for name in ("producer", "colour") if not getattr(finding.wine, name)]:
-            result.problems.append(f"Line {line}: The {missing[0]} is missing.")
+        elif not finding.wine.producer:
+            result.problems.append(f"Line {line}: {labels.PRODUCER_MISSING}")
+        elif not finding.wine.colour:
+            result.problems.append(f"Line {line}: {labels.COLOUR_MISSING}")
         elif details.unclear:
             result.problems.append(f"Line {line}: {details.unclear}")
         else:

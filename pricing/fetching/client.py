@@ -15,6 +15,7 @@ from jobs.errors import NotInTransactionError
 from jobs.lib import safe_http, tracing
 from jobs.lib.database import in_transaction
 from jobs.lib.safe_http import DownloadResponse
+from pricing import labels
 from pricing.fetching import robots
 from pricing.fetching.hosts import HostTurn, host_key, take_turn
 
@@ -22,13 +23,6 @@ MAX_REDIRECTS = 3
 REDIRECTS = {301, 302, 303, 307, 308}
 NOT_MODIFIED, TOO_MANY_REQUESTS = 304, 429
 LONGEST_HEADER = 200
-MEANINGS = {
-    401: "It asks for a password.",
-    403: "It does not let us read this address.",
-    404: "There is nothing at this address.",
-    410: "There is nothing at this address any more.",
-    429: "It is busy at the moment.",
-}
 
 
 class FetchError(Exception):
@@ -179,8 +173,7 @@ def _read(response: DownloadResponse, url: str) -> Download:
         return Download(None, url=url)
     if response.status != 200:
         retry_after = parse_retry_after(response.headers)
-        meaning = "It has a problem." if response.status >= 500 else MEANINGS.get(response.status, "")
-        reason = f"The server answered {response.status}. {meaning}".rstrip()
+        reason = labels.describe_http_error(response.status)
         raise FetchError(reason, status=response.status, retry_after=retry_after)
     etag, last_modified = _header(response, "ETag"), _header(response, "Last-Modified")
     return Download(response.body, etag, last_modified, url, response.headers)

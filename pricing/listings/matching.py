@@ -18,6 +18,7 @@ from typing import Protocol, TypeVar
 
 from rapidfuzz import fuzz
 
+from pricing import labels
 from pricing.listings.bottle_sizes import Packing, UnclearSizeError, read_packing
 from pricing.listings.details import (
     InvalidCodeError,
@@ -44,6 +45,9 @@ OTHER_WINE_WORDS = frozenset(
     }
 )
 MIN_WORD_SIMILARITY = 85  # percent of letters: Montroze is Montrose
+# Texts in `unclear` are stored and compared: with another wording, a listing's details count as changed.
+DIFFERENT_VINTAGES = "The listing names different vintages."
+DIFFERENT_SIZES = "The listing names different sizes."
 _TAG = re.compile(r"<[^<>]{1,200}>")
 
 
@@ -153,8 +157,8 @@ def read_listing(
     return ListingDetails(
         title=title,
         name=from_title.name,
-        vintage=_single_value((from_title.vintage, from_vintage, from_lwin.vintage), "vintages", unclear),
-        packing=_single_value(packings, "sizes", unclear),
+        vintage=_single_value((from_title.vintage, from_vintage, from_lwin.vintage), DIFFERENT_VINTAGES, unclear),
+        packing=_single_value(packings, DIFFERENT_SIZES, unclear),
         gtin=valid_gtin,
         lwin=from_lwin.wine,
         wine_id=wine_id,
@@ -178,10 +182,10 @@ def _drop_pack_bottles(found: Iterable[Packing | None]) -> list[Packing | None]:
     return [None if each and each.pack == 1 and each.size_ml in pack_sizes else each for each in packings]
 
 
-def _single_value(found: Iterable[Value | None], kind: str, unclear: list[str]) -> Value | None:
+def _single_value(found: Iterable[Value | None], conflict: str, unclear: list[str]) -> Value | None:
     different = {each for each in found if each is not None}
     if len(different) > 1:
-        unclear.append(f"The listing names different {kind}.")
+        unclear.append(conflict)
         return None
     return different.pop() if different else None
 
@@ -192,11 +196,11 @@ def _single_value(found: Iterable[Value | None], kind: str, unclear: list[str]) 
 def find_mismatch(listed: ListingDetails, wine: WineCandidate) -> str | None:
     """Returns why the listing cannot be the wine, or None. The rules also apply to matches by people."""
     if listed.packing and listed.packing.pack != 1:
-        return f"This listing is a pack of {listed.packing.pack} bottles. We only compare prices of single bottles."
+        return labels.PACK_MISMATCH.format(pack=listed.packing.pack)
     if listed.packing and listed.packing.size_ml != wine.size_ml:
-        return f"The listing is a bottle of {listed.packing.size_ml} ml, but the wine has {wine.size_ml} ml."
+        return labels.SIZE_MISMATCH.format(listing=listed.packing.size_ml, wine=wine.size_ml)
     if listed.vintage and listed.vintage.year != wine.vintage:
-        return f"The listing has the vintage {listed.vintage.year or 'NV'}, but the wine is {wine.vintage or 'NV'}."
+        return labels.VINTAGE_MISMATCH.format(listing=listed.vintage.year or "NV", wine=wine.vintage or "NV")
     return None
 
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from hashlib import blake2b
 
+from pricing import labels
 from pricing.listings.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.listings.details import UnclearVintageError, comparable, read_title
 from pricing.listings.matching import COMMON_WORDS, ListingDetails
@@ -23,7 +24,7 @@ _FIELD = re.compile("^(?:title|size|vintage): ")  # of a listing that is unclear
 
 
 @dataclass(slots=True, eq=False)
-class Label:
+class WineFamily:
     """A wine in all its vintages and sizes."""
 
     name: str
@@ -95,33 +96,33 @@ def _is_rare(word: str) -> bool:
 
 
 def identify(
-    listed: ListingDetails, labels: Iterable[Label], *, shop: str, unsaid_size_ml: int | None
+    listed: ListingDetails, families: Iterable[WineFamily], *, shop: str, unsaid_size_ml: int | None
 ) -> IdentifiedWine:
-    """`labels` are those that share words with the listing. `shop` is the merchant's name."""
+    """`families` are those that share words with the listing. `shop` is the merchant's name."""
     if not _is_producer(listed.producer, shop):
         listed = replace(listed, producer="")
     if listed.packing and listed.packing.pack > 1:
-        return IdentifiedWine(unlisted="We only list single bottles.")
+        return IdentifiedWine(unlisted=labels.ONLY_SINGLE_BOTTLES)
     words = set(f"{listed.name} {comparable(listed.category)}".split())
     size_ml = listed.packing.size_ml if listed.packing else unsaid_size_ml
-    draft, name = _describe(listed, words, labels, size_ml=size_ml or BOTTLE_ML)
+    draft, name = _describe(listed, words, families, size_ml=size_ml or BOTTLE_ML)
     if words & THINGS or (words & DRINKS_AND_FOOD and not _is_wine_like_food(listed, name)):
-        return IdentifiedWine(unlisted="This is not a wine.", is_wine=False)
-    same, similar = _compare(listed, name, labels)
-    label = same[0] if len(same) == 1 else None
-    if label:
-        draft = _copy_label(draft, label)
+        return IdentifiedWine(unlisted=labels.NOT_A_WINE, is_wine=False)
+    same, similar = _compare(listed, name, families)
+    family = same[0] if len(same) == 1 else None
+    if family:
+        draft = _copy_family(draft, family)
     is_wine = bool(same or listed.vintage or name.grapes or draft.region or draft.colour or words & WINE_WORDS)
-    choices = [] if label else [*same, *similar]
-    doubt = _FIELD.sub("", listed.unclear) or (f"This may be {choices[0].name}." if choices else "")
-    doubt = doubt or _find_missing(listed, draft, label, is_wine=is_wine, has_size=size_ml is not None)
-    if doubt or not label:
-        copies = [(each, _copy_label(draft, each)) for each in choices]
+    choices = [] if family else [*same, *similar]
+    doubt = _FIELD.sub("", listed.unclear) or (labels.MAYBE_KNOWN_WINE.format(wine=choices[0].name) if choices else "")
+    doubt = doubt or _find_missing(listed, draft, family, is_wine=is_wine, has_size=size_ml is not None)
+    if doubt or not family:
+        copies = [(each, _copy_family(draft, each)) for each in choices]
         found = {each.wines.get((copy.vintage, copy.size_ml)) or copy.id: copy for each, copy in copies}
         return IdentifiedWine(wine=draft, doubt=doubt, is_wine=is_wine, similar=found)
-    known = label.wines.get((draft.vintage, draft.size_ml))
+    known = family.wines.get((draft.vintage, draft.size_ml))
     if known == "":
-        return IdentifiedWine(unlisted="We no longer list this wine.")
+        return IdentifiedWine(unlisted=labels.WINE_RETIRED)
     return IdentifiedWine(wine_id=known or "", wine=draft)
 
 
@@ -132,47 +133,51 @@ def _is_wine_like_food(listed: ListingDetails, name: WineName) -> bool:
     return bool(listed.vintage and (name.grapes or is_in_wines))
 
 
-def _copy_label(draft: NewWine, label: Label) -> NewWine:
+def _copy_family(draft: NewWine, family: WineFamily) -> NewWine:
     return replace(
         draft,
-        name=label.name,
-        producer=label.producer,
-        colour=label.colour,
-        country=label.country,
-        region=label.region,
+        name=family.name,
+        producer=family.producer,
+        colour=family.colour,
+        country=family.country,
+        region=family.region,
     )
 
 
-def _find_missing(listed: ListingDetails, draft: NewWine, label: Label | None, *, is_wine: bool, has_size: bool) -> str:
+def _find_missing(
+    listed: ListingDetails, draft: NewWine, family: WineFamily | None, *, is_wine: bool, has_size: bool
+) -> str:
     """Returns which fact is missing, or ""."""
     if not is_wine:
-        return "This may not be a wine."
-    if label is None and ADDITIONS.intersection(comparable(draft.name).split()):
-        return "The name has extra words."
+        return labels.MAYBE_NOT_A_WINE
+    if family is None and ADDITIONS.intersection(comparable(draft.name).split()):
+        return labels.EXTRA_WORDS
     if not (draft.producer and draft.name):
-        return "The producer is missing."
+        return labels.PRODUCER_MISSING
     if not draft.colour:
-        return "The color is missing."
+        return labels.COLOUR_MISSING
     # Shops name the vintage of still wines only. Champagne and port without one are non-vintage.
-    needs_vintage = draft.colour not in ("sparkling", "fortified") or (label is not None and label.has_years)
+    needs_vintage = draft.colour not in ("sparkling", "fortified") or (family is not None and family.has_years)
     if listed.vintage is None and needs_vintage:
-        return "The vintage is missing."
-    return "" if has_size else "The bottle size is missing."
+        return labels.VINTAGE_MISSING
+    return "" if has_size else labels.SIZE_MISSING
 
 
-def _compare(listed: ListingDetails, name: WineName, labels: Iterable[Label]) -> tuple[list[Label], list[Label]]:
-    """Returns the labels with the same name, and those that may be the same."""
+def _compare(
+    listed: ListingDetails, name: WineName, families: Iterable[WineFamily]
+) -> tuple[list[WineFamily], list[WineFamily]]:
+    """Returns the families with the same name, and those that may be the same."""
     same, similar = [], []
     without_producer = replace(name, producer=frozenset())
     vintage = listed.vintage.year if listed.vintage else None
-    for label in labels:
+    for family in families:
         known = replace(
-            _read_label(label.name, label.producer, label.region, label.colour),
+            _read_family(family.name, family.producer, family.region, family.colour),
             vintage=name.vintage,
             packing=name.packing,
         )
         likeness = compare(known, name)
-        is_other_kind = bool(listed.vintage) and label.has_years != bool(vintage)  # Krug 2008 is no Grande Cuvée.
+        is_other_kind = bool(listed.vintage) and family.has_years != bool(vintage)  # Krug 2008 is no Grande Cuvée.
         # Shops also name the importer.
         is_by_other = listed.producer and likeness is Likeness.DIFFERENT
         if (likeness is Likeness.SAME and is_other_kind) or (
@@ -180,14 +185,14 @@ def _compare(listed: ListingDetails, name: WineName, labels: Iterable[Label]) ->
         ):
             likeness = Likeness.PROBABLY
         if likeness is Likeness.SAME:
-            same.append(label)
+            same.append(family)
         elif likeness is Likeness.PROBABLY:
-            similar.append(label)
+            similar.append(family)
     return same, similar
 
 
 @lru_cache(maxsize=10_000)
-def _read_label(name: str, producer: str, region: str, colour: str) -> WineName:
+def _read_family(name: str, producer: str, region: str, colour: str) -> WineName:
     return read_wine(name, producer=producer, region=region, colour=colour)
 
 
@@ -195,7 +200,7 @@ def _read_label(name: str, producer: str, region: str, colour: str) -> WineName:
 
 
 def _describe(
-    listed: ListingDetails, words: set[str], labels: Iterable[Label], *, size_ml: int
+    listed: ListingDetails, words: set[str], families: Iterable[WineFamily], *, size_ml: int
 ) -> tuple[NewWine, WineName]:
     """Returns what the listing says about its wine, as far as it is known, and its name for comparison."""
     title = strip_title(listed.title)
@@ -203,7 +208,7 @@ def _describe(
     origin = find_origin(f"{listed.name} {comparable(listed.category)}")
     draft = NewWine(
         name=title[:MAX_NAME_LENGTH],
-        producer=(listed.producer or find_producer(title, [label.producer for label in labels]))[:MAX_NAME_LENGTH],
+        producer=(listed.producer or find_producer(title, [family.producer for family in families]))[:MAX_NAME_LENGTH],
         vintage=listed.vintage.year if listed.vintage else None,
         size_ml=size_ml,
         colour=_find_colour(name, words, listed.category, origin),

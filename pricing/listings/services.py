@@ -17,6 +17,7 @@ from django.db import transaction
 from django.db.models import F, Q
 
 from jobs.lib.database import fetch_tuples
+from pricing import labels
 from pricing.constants import CURRENCIES
 from pricing.listings import matching, similar_wines, state, wine_offers
 from pricing.listings.matching import ListedPrice, ListingDetails, MatchedBy
@@ -177,7 +178,7 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
         wines = _lock_wines({wine_id, old_wine_id})
         wine = wines.get(wine_id)
         if wine is None or wine.retired_at:
-            raise MismatchError("There is no listed wine with this ID.")
+            raise MismatchError(labels.UNKNOWN_WINE_ID)
         details = listing_details(listing)
         if mismatch := matching.find_mismatch(details, wine):
             raise MismatchError(mismatch)

@@ -15,14 +15,14 @@ from jobs.lib.database import fetch_all, fetch_tuples
 from jobs.messages import dumps
 from pricing.listings.details import comparable
 from pricing.listings.matching import ListingDetails, MatchedBy
-from pricing.listings.new_wines import IdentifiedWine, Label, NewWine, identify, search_words, strip_title
+from pricing.listings.new_wines import IdentifiedWine, NewWine, WineFamily, identify, search_words, strip_title
 from pricing.listings.state import listing_details
 from pricing.models import Listing, Merchant, Wine
 from pricing.wines import describe
 
-MAX_LABELS = 40  # that share the most words with a listing
+MAX_FAMILIES = 40  # that share the most words with a listing
 # Searches a million wines by the index of their words.
-FIND_LABELS = """
+FIND_FAMILIES = """
 SELECT l.n, w.name, w.producer, w.colour, w.country, w.region, w.wines
 FROM jsonb_to_recordset(%s::jsonb) AS l (n int, words text[])
 CROSS JOIN LATERAL (
@@ -77,42 +77,42 @@ def add_wines(new: Iterable[NewWine], now: datetime) -> list[Wine]:
 
 def identify_listings(listings: Sequence[tuple[ListingDetails, Merchant]]) -> Iterator[IdentifiedWine]:
     """Yields what each listing is. A new wine counts as known for the following ones: 1 query."""
-    labels = _Labels([each for each, _ in listings])
+    families = _FamilyIndex([each for each, _ in listings])
     for n, (each, merchant) in enumerate(listings):
-        found = identify(each, labels.near(n), shop=merchant.name, unsaid_size_ml=merchant.unsaid_size_ml)
+        found = identify(each, families.near(n), shop=merchant.name, unsaid_size_ml=merchant.unsaid_size_ml)
         if found.wine and not found.wine_id and not found.doubt:
-            labels.add(found.wine)
+            families.add(found.wine)
         yield found
 
 
-class _Labels:
-    """The labels that share words with some listings."""
+class _FamilyIndex:
+    """The families that share words with some listings."""
 
     def __init__(self, listed: Sequence[ListingDetails]) -> None:
         self._words = [search_words(each) for each in listed]
-        self._all: dict[tuple[str, str], Label] = {}
-        self._near: dict[int, list[Label]] = defaultdict(list)
-        self._new: dict[str, list[Label]] = defaultdict(list)  # by word
+        self._all: dict[tuple[str, str], WineFamily] = {}
+        self._near: dict[int, list[WineFamily]] = defaultdict(list)
+        self._new: dict[str, list[WineFamily]] = defaultdict(list)  # by word
         searches = [{"n": n, "words": sorted(words)} for n, words in enumerate(self._words) if words]
-        for row in fetch_all(FIND_LABELS, [dumps(searches), MAX_LABELS]):
-            label = self._label(row.name, row.producer, row.colour, row.country, row.region)
-            label.wines |= {(vintage, size_ml): wine_id for vintage, size_ml, wine_id in json.loads(row.wines)}
-            if label not in self._near[row.n]:
-                self._near[row.n].append(label)
+        for row in fetch_all(FIND_FAMILIES, [dumps(searches), MAX_FAMILIES]):
+            family = self._family(row.name, row.producer, row.colour, row.country, row.region)
+            family.wines |= {(vintage, size_ml): wine_id for vintage, size_ml, wine_id in json.loads(row.wines)}
+            if family not in self._near[row.n]:
+                self._near[row.n].append(family)
 
-    def near(self, n: int) -> list[Label]:
-        new = [label for word in self._words[n] for label in self._new.get(word, ())]
-        return list({id(label): label for label in (*self._near[n], *new)}.values())
+    def near(self, n: int) -> list[WineFamily]:
+        new = [family for word in self._words[n] for family in self._new.get(word, ())]
+        return list({id(family): family for family in (*self._near[n], *new)}.values())
 
     def add(self, new: NewWine) -> None:
-        label = self._label(new.name, new.producer, new.colour, new.country, new.region)
-        if not label.wines:
+        family = self._family(new.name, new.producer, new.colour, new.country, new.region)
+        if not family.wines:
             for word in set(comparable(f"{new.producer} {new.name}").split()):
-                self._new[word].append(label)
-        label.wines[new.vintage, new.size_ml] = new.id
+                self._new[word].append(family)
+        family.wines[new.vintage, new.size_ml] = new.id
 
-    def _label(self, name: str, producer: str, colour: str, country: str, region: str) -> Label:
-        """Returns the same label for a name with and without a size: “Krug Magnum”."""
+    def _family(self, name: str, producer: str, colour: str, country: str, region: str) -> WineFamily:
+        """Returns the same family for a name with and without a size: “Krug Magnum”."""
         name = strip_title(name)
-        label = Label(name, producer, colour, country, region)
-        return self._all.setdefault((comparable(name), comparable(producer)), label)
+        family = WineFamily(name, producer, colour, country, region)
+        return self._all.setdefault((comparable(name), comparable(producer)), family)

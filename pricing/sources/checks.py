@@ -16,7 +16,7 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from pricing import exchange_rates
+from pricing import exchange_rates, labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.files import FileTooLargeError
 from pricing.catalogues.row_source import FileRefusedError
@@ -46,8 +46,7 @@ def check_source(source_id: int) -> timedelta | None:
         return None
     if source.followed_at and source.merchant and _sends_price_lists(source.merchant):
         source.stopped_at = timezone.now()
-        reason = "The shop sends its own price lists now, so we no longer follow it."
-        PriceSource.objects.filter(pk=source.pk).update(stopped_at=source.stopped_at, error=reason)
+        PriceSource.objects.filter(pk=source.pk).update(stopped_at=source.stopped_at, error=labels.SHOP_SENDS_LISTS)
     if source.stopped_at:
         return _end_offers(source, timezone.now())
     try:

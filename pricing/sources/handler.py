@@ -22,6 +22,7 @@ from jobs.lib.time_format import span
 from jobs.messages import Message, NewMessage
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
+from pricing import labels
 from pricing.models import PriceSource
 from pricing.sources.checks import check_source
 from pricing.sources.pages import read_page
@@ -56,8 +57,7 @@ def perform(source_id: int) -> timedelta | None:
         return read_page(source_id) if is_page else check_source(source_id)
     except Exception:
         with suppress(DatabaseError, PriceSource.DoesNotExist):
-            reason = "Something went wrong on our side. We will try again."
-            save_failure(PriceSource.objects.get(pk=source_id), reason, is_our_fault=True)
+            save_failure(PriceSource.objects.get(pk=source_id), labels.INTERNAL_ERROR, is_our_fault=True)
         raise
     finally:
         connection.close()
@@ -89,8 +89,8 @@ def find_failing_sources(now: datetime) -> Iterator[Condition]:
     followed = PriceSource.objects.filter(followed_at__isnull=False, stopped_at=None).exclude(kind=Kind.PAGE)
     since = followed.annotate(since=Coalesce("succeeded_at", "followed_at")).order_by("address")
     for source in since.filter(since__lt=now - settings.SOURCE_ALARM_AFTER):
-        reason = source.error or "It was not checked, or its list was not imported: see the dead letters."
-        summary = f"{source.address} has had no complete price list for {span(now - source.since)}. {reason}"
+        reason = source.error or labels.NOT_CHECKED
+        summary = labels.SOURCE_FAILING.format(address=source.address, duration=span(now - source.since), reason=reason)
         yield Condition(ALARM, str(source.pk), Severity.WARN, summary)
 
 

@@ -21,7 +21,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from jobs.outbox import publish
-from pricing import exchange_rates
+from pricing import exchange_rates, labels
 from pricing.feeds import raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.raw_requests import FeedRequest
@@ -125,7 +125,7 @@ def read_page(source_id: int) -> timedelta | None:
     now = timezone.now()
     if source.merchant and not _takes_page_prices(source.merchant):
         source.stopped_at = now
-        PriceSource.objects.filter(pk=source.pk).update(stopped_at=now, error="We get all prices from this shop now.")
+        PriceSource.objects.filter(pk=source.pk).update(stopped_at=now, error=labels.SHOP_SENDS_PRICES)
     if source.stopped_at:
         _end_offer(source, now)
         return None

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from django.utils import timezone
 
-from pricing import exchange_rates
+from pricing import exchange_rates, labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_source import CatalogueReader, RowInterpreter, interpret
 from pricing.constants import PRICE_CURRENCY
@@ -23,7 +23,6 @@ from pricing.models import CatalogueFile, Wine
 ROWS_AT_ONCE = 1_000
 ECB_RATES = "https://www.ecb.europa.eu/stats/eurofxref/eurofxref.zip"
 EXAMPLES = 8
-NOT_ADDED = "Not matched, because adding this merchant’s wines is turned off."
 
 
 def summarize(file: CatalogueFile) -> dict[str, Any]:
@@ -101,7 +100,7 @@ def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _Prev
         for each, finding in zip(others, findings, strict=True):
             doubt, packing = finding.doubt, each.listed.packing
             if not (file.merchant.adds_wines or (packing and packing.pack > 1)):  # then a person decides
-                doubt = doubt or finding.unlisted or NOT_ADDED
+                doubt = doubt or finding.unlisted or labels.ADDING_WINES_OFF
             if finding.wine and not doubt:
                 wine_id = finding.wine_id or finding.wine.id
                 new |= {wine_id} if not finding.wine_id else set()
@@ -121,16 +120,13 @@ def _name(wine: Wine | NewWine) -> str:
 def describe(preview: Mapping[str, Any], *, currency: str = "") -> Iterator[tuple[int, str]]:
     """Yields the numbers of a preview, and what each of them counts. `currency` replaces that of the list."""
     currencies = [currency] if currency else sorted(filter(None, preview["currencies"]))
-    yield preview["products"], f"products, of which {preview['wines']:,} are wine"
-    yield preview["prices"], "with a price" + (f" in {' and '.join(currencies)}" if currencies else "")
-    yield preview["sold_out"], "out of stock"
-    yield preview["known"], "already in your catalogue"
-    if preview["new"]:
-        yield preview["new"], "to be added to your catalogue"
-    if preview["unclear"]:
-        yield preview["unclear"], "unclear, for you to review later"
+    texts = labels.PREVIEW_COUNTS
+    yield preview["products"], texts["products"].format(wines=preview["wines"])
+    yield preview["prices"], texts["prices_in" if currencies else "prices"].format(currencies=" and ".join(currencies))
+    yield from ((preview[name], texts[name]) for name in ("sold_out", "known"))
+    yield from ((preview[name], texts[name]) for name in ("new", "unclear") if preview[name])
     for reason, count in preview["rejected"].items():
-        yield count, f"unreadable: {reason}"
+        yield count, texts["rejected"].format(reason=reason)
 
 
 def missing_rates(currencies: set[str]) -> Iterator[str]:
@@ -138,7 +134,4 @@ def missing_rates(currencies: set[str]) -> Iterator[str]:
     today = timezone.now().date()
     wanted = {(currency, today) for currency in currencies - {"", PRICE_CURRENCY}}
     if unknown := sorted({currency for currency, _ in wanted - exchange_rates.find_rates(wanted).keys()}):
-        yield (
-            f"We have no exchange rates for {' and '.join(unknown)}, so these prices are not shown yet. Follow the"
-            " rates of the European Central Bank as well."
-        )
+        yield labels.RATES_MISSING.format(currencies=" and ".join(unknown))

@@ -226,7 +226,7 @@ def _parse_shopify_page(download: Download) -> ListPage:
     document = _parse_json(download)
     products = document.get("products") if isinstance(document, dict) else None
     if not isinstance(products, list):
-        raise NoPriceListError("The shop no longer publishes its products where Shopify shops do.")
+        raise NoPriceListError("The shop no longer publishes a Shopify product list.")
     return ListPage(list(_with_one_picture(_keep(products, _SHOPIFY_FIELDS))), not products, download.etag)
 
 
@@ -286,7 +286,7 @@ def _woocommerce_pages(url: str, query: str, cache: PageCache) -> Iterator[dict[
 def _parse_woocommerce_page(number: int, download: Download) -> ListPage:
     products = _parse_json(download)
     if not isinstance(products, list):
-        raise NoPriceListError("The shop no longer publishes its products where WooCommerce shops do.")
+        raise NoPriceListError("The shop no longer publishes a WooCommerce product list.")
     pages = download.headers.get("X-WP-TotalPages", "")
     is_last = not products or (pages.isdecimal() and number >= int(pages))
     # A full last page keeps its ETag when another page is added after it.

@@ -14,6 +14,7 @@ from html.parser import HTMLParser
 from typing import Any
 from urllib.parse import parse_qsl, urljoin, urlsplit
 
+from pricing import labels
 from pricing.listings.matching import strip_html
 
 LONGEST_PAGE = 2_000_000  # characters
@@ -22,10 +23,6 @@ MOST_PRODUCTS = 500
 DEEPEST, DEEPEST_ELEMENT = 12, 300  # nested objects and elements
 PRODUCTS = frozenset({"product", "productgroup", "productmodel", "individualproduct"})
 OUT_OF_STOCK = frozenset({"outofstock", "soldout", "discontinued", "out of stock", "oos"})
-
-NO_PRODUCT = "We couldn’t find a product on this page. Paste the address of a single bottle’s page."
-SEVERAL_PRODUCTS = "This page lists several products. Paste the address of a single bottle’s page."
-NO_PRICE = "This page shows no price. The shop may show prices only to customers who have signed in."
 
 
 class UnreadablePageError(Exception):
@@ -49,7 +46,7 @@ class PageProduct:
 def read_product(page: str, *, url: str) -> PageProduct:
     """Returns the product that a page is about. Raises UnreadablePageError."""
     page = page[:LONGEST_PAGE]
-    problem = UnreadablePageError(NO_PRODUCT)
+    problem = UnreadablePageError(labels.NO_PRODUCT)
     for find in (_find_json_ld, _find_microdata, _find_open_graph):
         products = [each for each in find(page) if _text(each.get("name"))]
         if products:
@@ -71,7 +68,7 @@ def _choose(products: list[Node], url: str) -> Node:
     own = [each for each in products if _is_page(each, url)] or [each for each in products if not _links(each)]
     names = {_text(each.get("name")) for each in own or products}
     if len(names) > 1:
-        raise UnreadablePageError(SEVERAL_PRODUCTS)
+        raise UnreadablePageError(labels.SEVERAL_PRODUCTS)
     return (own or products)[0]
 
 
@@ -96,7 +93,7 @@ def _to_product(node: Node, url: str) -> PageProduct:
     price, currency = _read_price(offer)
     in_stock = _text(offer.get("availability")).rpartition("/")[2].lower() not in OUT_OF_STOCK
     if not price and (in_stock or not offer):
-        raise UnreadablePageError(NO_PRICE)
+        raise UnreadablePageError(labels.NO_PRICE)
     both = (variant, node)
     name = _text(variant.get("name")) or _text(node.get("name"))
     option = _text(offer.get("name"))  # such as the size

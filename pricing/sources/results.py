@@ -6,12 +6,8 @@ from datetime import datetime
 
 from django.db.models import F
 
+from pricing import labels
 from pricing.models import CatalogueFile, PriceSource
-
-SHRUNKEN = (
-    "The list has far fewer products than before. Prices were updated, but no offers were marked as out of stock. If"
-    " the shop really sells less, accept the new size."
-)
 
 
 def record_import(file: CatalogueFile, *, now: datetime) -> None:
@@ -23,4 +19,4 @@ def record_import(file: CatalogueFile, *, now: datetime) -> None:
     if file.status == CatalogueFile.Status.DONE and not (file.shrunken or file.broken):
         source.update(succeeded_at=now, failures=0, error="")
     else:
-        source.update(failures=F("failures") + 1, error=file.error or SHRUNKEN)
+        source.update(failures=F("failures") + 1, error=file.error or labels.LIST_SHRUNKEN)

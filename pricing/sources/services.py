@@ -19,6 +19,7 @@ from jobs.lib import safe_http
 from jobs.lib.database import execute
 from jobs.messages import NewMessage
 from jobs.outbox import publish
+from pricing import labels
 from pricing.catalogues import files
 from pricing.constants import CURRENCIES
 from pricing.events import CHECK_SOURCE, READ_PAGE
@@ -104,10 +105,7 @@ def save_failure(
     if isinstance(error, DisallowedError):
         since = source.forbidden_since or now
         if source.followed_at and since <= now - settings.ROBOTS_PATIENCE:
-            is_over, reason = (
-                True,
-                "The site’s robots.txt has not allowed us to read it for days, so we no longer follow it.",
-            )
+            is_over, reason = True, labels.BLOCKED_BY_ROBOTS
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk).update(
             checked_at=now,

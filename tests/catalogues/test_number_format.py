@@ -64,7 +64,7 @@ def test_a_cellars_export_with_four_decimals_has_decimal_commas():
     ],
 )
 def test_ambiguous_columns_are_refused(column, cells):
-    with pytest.raises(UnclearNumbersError, match="Tell us the decimal separator") as caught:
+    with pytest.raises(UnclearNumbersError, match="Specify the decimal separator") as caught:
         detect_numbers(column)
     assert caught.value.cells == cells
     assert cells[0] in str(caught.value)

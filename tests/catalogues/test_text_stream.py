@@ -68,7 +68,7 @@ def test_the_merchants_encoding_is_used_if_a_file_is_not_utf_8():
 def test_other_encodings_are_not_read_as_windows_1252(data, at_most):
     fault = fault_of(data, at_most=at_most)
     assert fault.line == 3
-    assert "tell us its encoding" in fault.reason
+    assert "specify its encoding" in fault.reason
 
 
 def test_western_text_is_plausible():

@@ -135,7 +135,7 @@ def test_the_declared_charset_of_an_upload_is_used(merchant, key):
     drain()
     sent = send(key, data, media_type="text/csv; charset=windows-1250").json()
     drain()
-    assert "tell us its encoding" in ask(key, refused["report"]).json()["error"]
+    assert "specify its encoding" in ask(key, refused["report"]).json()["error"]
     assert ask(key, sent["report"]).json()["status"] == "done"
     assert Listing.objects.get().title == "Disznókő Tokaji Aszú"
 
@@ -387,7 +387,7 @@ def test_the_command_continues_an_interrupted_import(merchant, stock, settings):
     CatalogueFile.objects.update(leased_until=at(-1))
     stock.write_bytes(data)
     said = run("mch_082", stock)
-    assert "An interrupted import of this file was continued" in said
+    assert "Resumed an interrupted import of this file" in said
     assert "6 with a new price" in said
     assert len(published()) == 6
 

@@ -47,7 +47,7 @@ def test_the_page_shows_the_listing_and_suggests_wines(client, wine, listing):
 def test_a_chosen_wine_is_matched_and_its_price_recorded(client, wine, listing, field):
     staff(client, "view_listing", "change_listing")
     answer = client.post(page(listing), {field: wine.pk}, follow=True).content.decode()
-    assert "is now matched to Ch. Montrose 2016. Its price: applied." in answer
+    assert "is now matched to Ch. Montrose 2016. The price is now online." in answer
     assert str(Offer.objects.get().price_usd) == "180.00"
     assert Listing.objects.get().matched_by == "person"
     assert published()[0]["attributes"]["matched_by"] == str(cast.person("charlie").pk)

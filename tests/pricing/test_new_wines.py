@@ -3,11 +3,11 @@
 import pytest
 
 from pricing.listings.matching import read_listing
-from pricing.listings.new_wines import IdentifiedWine, Label, find_producer, identify, strip_title
+from pricing.listings.new_wines import IdentifiedWine, WineFamily, find_producer, identify, strip_title
 from pricing.listings.origins import Origin, find_origin
 
-LABELS = [
-    Label(
+FAMILIES = [
+    WineFamily(
         "Ch. Montrose",
         "Château Montrose",
         "red",
@@ -15,13 +15,13 @@ LABELS = [
         "Saint-Estèphe, Bordeaux",
         {(2016, 750): "wn_4417", (2012, 750): ""},
     ),
-    Label("Krug Grande Cuvée", "Krug", "sparkling", "France", "Champagne", {(None, 750): "wn_4601"}),
-    Label("Dom Pérignon", "Moët & Chandon", "sparkling", "France", "Champagne", {(2013, 750): "wn_4605"}),
+    WineFamily("Krug Grande Cuvée", "Krug", "sparkling", "France", "Champagne", {(None, 750): "wn_4601"}),
+    WineFamily("Dom Pérignon", "Moët & Chandon", "sparkling", "France", "Champagne", {(2013, 750): "wn_4605"}),
 ]
 
 
 def find(title: str, *, size_ml: int | None = 750, **said: str) -> IdentifiedWine:
-    return identify(read_listing(title, **said), LABELS, shop="Corner Cellars", unsaid_size_ml=size_ml)
+    return identify(read_listing(title, **said), FAMILIES, shop="Corner Cellars", unsaid_size_ml=size_ml)
 
 
 @pytest.mark.parametrize(

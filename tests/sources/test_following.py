@@ -104,7 +104,7 @@ def test_an_address_without_a_price_list_says_what_we_can_read(open_shop: OpenSh
     shop = open_shop("pages")
     source = preview(shop)
     assert source.error.startswith("There is no price list here. Enter the address of a Shopify or WooCommerce shop")
-    assert preview(f"{shop.address}/none").error == "The server answered 404. There is nothing at this address."
+    assert preview(f"{shop.address}/none").error == "The page was not found (HTTP 404)."
     assert not Merchant.objects.exists()
 
 
@@ -285,7 +285,7 @@ def test_a_shop_that_disappears_raises_an_alarm_after_a_while(open_shop: OpenSho
     assert list(find_failing_sources(now + timedelta(days=2))) == []
     [condition] = find_failing_sources(now + timedelta(days=4))
     assert f"{shop.address} has had no complete price list for 4 d" in condition.summary
-    assert "answered 404" in condition.summary
+    assert "HTTP 404" in condition.summary
     assert len(prices()) == 3
 
 

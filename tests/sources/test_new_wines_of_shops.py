@@ -124,7 +124,7 @@ def test_one_click_decides_about_the_same_product_of_all_shops(client: Client, o
     button = f"{group.listing.pk} sparkling"
     assert f'value="{button}">Add as new wine</button>' in choices(client)
     answer = client.post(reverse("admin:pricing_listing_unclear"), {"choice": button}, follow=True)
-    assert "Cristal 2015 was matched to Cristal 2015." in answer.content.decode()
+    assert "Cristal 2015 is now matched to Cristal 2015." in answer.content.decode()
     assert "pack of 6" not in answer.content.decode()
     assert names() == ["Cristal 2015"]
     assert Listing.objects.filter(wine__name="Cristal").count() == 2
@@ -212,9 +212,9 @@ def test_a_table_of_wines_is_imported_once(tmp_path, db: None) -> None:  # type:
         "Llano Estacado 2020",
     ]
     assert all(line.startswith("http://127.0.0.1:8000/wines/wn_") for line in wines)
-    assert (added, problem) == ("Added 2 wines. 1 were there already.", "Line 6: The colour is missing.")
+    assert (added, problem) == ("Added 2 wines. Already in the catalogue: 1.", "Line 6: The color is missing.")
     assert Wine.objects.get(name="Llano Estacado", vintage=2020).region == "Texas High Plains"
-    assert import_wines(str(table))[3] == "Added 0 wines. 3 were there already."
+    assert import_wines(str(table))[3] == "Added 0 wines. Already in the catalogue: 3."
 
 
 def test_a_file_that_is_no_table_of_wines_is_refused(tmp_path, db: None) -> None:  # type: ignore[no-untyped-def]
@@ -222,7 +222,7 @@ def test_a_file_that_is_no_table_of_wines_is_refused(tmp_path, db: None) -> None
     table.write_text("a,b\n1,2\n")
     for arguments, reason in (
         ((str(table),), "names of the columns"),
-        ((), "Name one file"),
+        ((), "Specify either a file"),
         (("none.csv",), "Could not read none.csv: No such file"),
     ):
         with pytest.raises(CommandError, match=reason):
@@ -232,7 +232,7 @@ def test_a_file_that_is_no_table_of_wines_is_refused(tmp_path, db: None) -> None
 def test_a_table_with_a_missing_quotation_mark_or_a_long_region(tmp_path, db: None) -> None:  # type: ignore[no-untyped-def]
     table = tmp_path / "wines.csv"
     table.write_text(f"name,producer,vintage,colour,region\nKrug,Krug,2008,sparkling,{'x' * 200}\n")
-    assert import_wines(str(table))[1] == "Added 1 wines. 0 were there already."
+    assert import_wines(str(table))[1] == "Added 1 wine. Already in the catalogue: 0."
     table.write_text('name,producer\n"Krug,Krug\n' + "Krug,Krug\n" * 20_000)
     with pytest.raises(CommandError, match="Check its quotation marks"):
         import_wines(str(table))
@@ -241,8 +241,8 @@ def test_a_table_with_a_missing_quotation_mark_or_a_long_region(tmp_path, db: No
 def test_the_starter_catalogue_is_complete(db: None) -> None:
     rows = [row for _, row in wine_tables.read_table(io.BytesIO(wine_tables.STARTER_FILE.read_bytes()))]
     expected = sum(len(row["vintage"].split()) for row in rows)  # type: ignore[index]
-    assert import_wines("--starter") == [f"Added {expected} wines. 0 were there already."]
-    assert import_wines("--starter") == [f"Added 0 wines. {expected} were there already."]
+    assert import_wines("--starter") == [f"Added {expected} wines. Already in the catalogue: 0."]
+    assert import_wines("--starter") == [f"Added 0 wines. Already in the catalogue: {expected}."]
     assert not Wine.objects.filter(region="").exists()
 
 
@@ -252,7 +252,7 @@ def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -
     page = client.get("/wines").content.decode()
     assert reverse("admin:pricing_pricesource_add") in page
     shown = client.post(reverse("admin:pricing_wine_starter"), follow=True).content.decode()
-    assert "wines were added" in shown
+    assert f"Added {Wine.objects.count()} wines." in shown
     assert "New wines appear here within a minute." in shown
     assert "There are no wines yet." not in shown
     project()
@@ -264,7 +264,7 @@ def test_a_wine_that_another_import_adds_meanwhile_is_matched_at_once(
 ) -> None:
     shop = open_shop()
     shop.bottles = [ShopBottle("Cuvée 1 2019", "20.00", "")]
-    monkeypatch.setattr(similar_wines, "MAX_LABELS", 0)  # as if many other wines had similar names
+    monkeypatch.setattr(similar_wines, "MAX_FAMILIES", 0)  # as if many other wines had similar names
     monkeypatch.setattr(similar_wines, "lock", lambda: shelf(1))  # while this import waits for the lock
     follow(shop)
     assert prices() == {"wn_1": "20.00"}

@@ -90,12 +90,12 @@ def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, o
 
 
 def test_the_list_shows_problems_and_hides_the_pages_of_users(client: Client, db: None) -> None:
-    PriceSource.objects.create(address="https://shop.example", error="The server answered 404.")
+    PriceSource.objects.create(address="https://shop.example", error="The page was not found (HTTP 404).")
     PriceSource.objects.create(address="https://shop.example/krug", kind=PriceSource.Kind.PAGE)
     staff(client, "view_pricesource")
     url = reverse("admin:pricing_pricesource_changelist")
     shops = client.get(url).content.decode()
-    assert "Not followed yet. The server answered 404." in shops
+    assert "Not followed yet. The page was not found (HTTP 404)." in shops
     assert "https://shop.example/krug" not in shops
     for query in ("?kind=pages", "?q=krug"):
         assert "https://shop.example/krug" in client.get(url + query).content.decode()

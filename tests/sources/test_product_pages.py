@@ -5,7 +5,8 @@ from typing import Any
 
 import pytest
 
-from pricing.sources.product_pages import NO_PRICE, NO_PRODUCT, SEVERAL_PRODUCTS, UnreadablePageError, read_product
+from pricing.labels import NO_PRICE, NO_PRODUCT, SEVERAL_PRODUCTS
+from pricing.sources.product_pages import UnreadablePageError, read_product
 
 URL = "https://shop.example/products/montrose"
 OFFER = {"@type": "Offer", "price": "154.00", "priceCurrency": "EUR", "availability": "https://schema.org/InStock"}

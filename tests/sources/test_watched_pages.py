@@ -142,7 +142,7 @@ def test_a_wine_that_we_know_meanwhile_can_be_chosen(client: Client, open_shop: 
     ("path", "reason"),
     [
         ("/", "find a product on this page"),
-        ("/none", "There is nothing at this address."),
+        ("/none", "The page was not found (HTTP 404)."),
         ("/product/riedel-burgundy-glass", "This is not a wine"),
         ("/product/surprise", "does not look like a wine"),
     ],

@@ -216,7 +216,7 @@ def _price_column(places: Mapping[str, list[int]], settings: FileSettings) -> st
     if len(chosen) > 1:
         listed = ", ".join(f"“{name}”" for name in chosen)
         raise UnreadableCatalogueError(
-            f"Several columns could be the price: {listed}. Rename the others, or tell us which one to use.", line=1
+            f"Several columns could be the price: {listed}. Rename the others, or specify which one to use.", line=1
         )
     return chosen[0] if chosen else ""
 
@@ -229,6 +229,6 @@ def _require_columns(found: Mapping[ColumnKind, int]) -> None:
         missing.append("title")
     if missing:
         raise UnreadableCatalogueError(
-            f"Missing columns: {', '.join(missing)}. Add them to the first line, or tell us their names.",
+            f"Missing columns: {', '.join(missing)}. Add them to the first line, or specify their names.",
             line=1,
         )

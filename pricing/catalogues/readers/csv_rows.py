@@ -243,7 +243,7 @@ class RowBuilder:
         if self.text.open_end and self.check_last_cell and not self._is_complete_price(cells[-1]):
             reason = (
                 "The file ends here without a line break, so this row may be cut off. End the file with a line break,"
-                " or tell us that yours have none."
+                " or contact us if your files never have one."
             )
             return RejectedRow(line, str(self.last_field), reason)
         return None

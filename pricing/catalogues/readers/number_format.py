@@ -105,7 +105,7 @@ class NumberColumn:
         ]
         if not possible:
             raise UnclearNumbersError(
-                "The prices have different formats. Tell us the decimal separator. Prices in another format are then"
+                "The prices have different formats. Specify the decimal separator. Prices in another format are then"
                 " rejected.",
                 cells=self._conflicting_cells(),
             )
@@ -113,7 +113,7 @@ class NumberColumn:
         if unclear:
             raise UnclearNumbersError(
                 f"Prices such as {unclear[0]} are unclear: the separator could be for decimals or for thousands."
-                " Tell us the decimal separator.",
+                " Specify the decimal separator.",
                 cells=unclear,
             )
         return NumberStyle(

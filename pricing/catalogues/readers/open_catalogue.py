@@ -158,7 +158,7 @@ def detect_format(name: str, head: str, settings: FileSettings) -> Format:
     if _WINE_SEARCHER_ROW.match(lines[0]) or re.search(r"wine[-_ ]?searcher", name, re.IGNORECASE):
         return Format.WINE_SEARCHER_TEXT
     raise UnreadableCatalogueError(
-        "The first line must have the names of the columns. If this is a Wine-Searcher list without names, tell us.",
+        "The first line must have the names of the columns. If this is a Wine-Searcher list without them, contact us.",
         line=1,
     )
 

@@ -11,6 +11,7 @@ from datetime import UTC, datetime, time, timedelta
 from decimal import ROUND_HALF_UP, Decimal
 from functools import lru_cache
 
+from pricing import labels
 from pricing.catalogues.readers.number_format import NumberStyle, count_decimals, parse_cell
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY
 from pricing.search.text import fold
@@ -81,7 +82,7 @@ class InvalidCurrencyError(Exception):
 def read_price(text: str, style: NumberStyle, *, currency: str, unit: str = "currency") -> Decimal | None:
     """Returns the price with two decimals, or None if there is none. Raises InvalidPriceError."""
     if is_formula_error(text):
-        raise InvalidPriceError(f"{text.strip()[:20]} is a spreadsheet error. Correct the formula.")
+        raise InvalidPriceError(labels.FORMULA_ERROR.format(cell=text.strip()[:20]))
     cell = parse_cell(text)
     if cell is None:
         if is_no_price(text):
@@ -95,11 +96,10 @@ def read_price(text: str, style: NumberStyle, *, currency: str, unit: str = "cur
     largest = LARGEST_PRICE if currency == PRICE_CURRENCY else LARGEST_NATIVE_PRICE
     decimals = count_decimals(cell.number, style)
     if len(digits) - (decimals or 0) > 15 or len(digits) > MAX_DIGITS:
-        raise InvalidPriceError(f"Prices in {currency} can be at most {largest:,}.")
+        raise InvalidPriceError(labels.PRICE_TOO_HIGH.format(currency=currency, limit=largest))
     if decimals is None:
-        raise InvalidPriceError(
-            f"This price has a different format from the rest of the file ({_describe_style(style)})."
-        )
+        advice = f"Use “{style.decimal}” as the decimal separator." if style.decimal else "Write it without decimals."
+        raise InvalidPriceError(f"This price has a different format from the rest of the file. {advice}")
     currency_decimals = MINOR_UNITS.get(currency, 2)
     if unit == "cents":
         if decimals:
@@ -110,9 +110,9 @@ def read_price(text: str, style: NumberStyle, *, currency: str, unit: str = "cur
         amount = amount.quantize(CENT, ROUND_HALF_UP)
     allowed_decimals = min(currency_decimals, STORED_DECIMALS)
     if amount != amount.quantize(Decimal(1).scaleb(-allowed_decimals)):
-        raise InvalidPriceError(f"Prices in {currency} have at most {allowed_decimals} decimals.")
+        raise InvalidPriceError(f"Prices in {currency} can have at most {allowed_decimals} decimals.")
     if amount > largest:
-        raise InvalidPriceError(f"Prices in {currency} can be at most {largest:,}.")
+        raise InvalidPriceError(labels.PRICE_TOO_HIGH.format(currency=currency, limit=largest))
     return amount.quantize(CENT)
 
 
@@ -148,7 +148,7 @@ def read_currency(text: str, *, row_currency: str, default: str) -> str:
             raise InvalidCurrencyError("The price has a different currency from its row, or two currencies.")
     if possible is None:
         if not default:
-            raise InvalidCurrencyError("The currency is missing. Add a column for it, or tell us your currency.")
+            raise InvalidCurrencyError("The currency is missing. Add a column for it, or specify your currency.")
         return default
     if len(possible) == 1:
         return next(iter(possible))
@@ -165,10 +165,6 @@ def possible_currencies(mark: str) -> frozenset[str]:
     if known := CURRENCY_SIGNS.get(fold(mark).strip(" .")):
         return known
     raise InvalidCurrencyError("This is not a currency. Write its code, such as USD.")
-
-
-def _describe_style(style: NumberStyle) -> str:
-    return f"with “{style.decimal}” as the decimal separator" if style.decimal else "without decimals"
 
 
 # --- Sales ------------------------------------------------------------------------------------------------------

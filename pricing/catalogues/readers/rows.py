@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from hashlib import blake2b
 from typing import NamedTuple
 
+from pricing import labels
 from pricing.listings.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 
 # As in the table of listings.
@@ -90,7 +91,7 @@ def validate(raw: RawRow) -> RawRow | RejectedRow:
     if not (raw.title or raw.wine_id or raw.lwin or raw.gtin):
         return RejectedRow(raw.line, "title", "The row has neither a name nor a wine ID, LWIN or GTIN.", raw.source_id)
     if len(raw.title) > MAX_TITLE_LENGTH:
-        return RejectedRow(raw.line, "title", f"The name has more than {MAX_TITLE_LENGTH} characters.", raw.source_id)
+        return RejectedRow(raw.line, "title", labels.NAME_TOO_LONG.format(limit=MAX_TITLE_LENGTH), raw.source_id)
     if len(raw.image_url) > MAX_TEXT_LENGTH:  # such as a picture in a data: URL
         raw = raw._replace(image_url="")
     if len(raw.producer) > MAX_PRODUCER_LENGTH or len(raw.category) > MAX_CATEGORY_LENGTH:

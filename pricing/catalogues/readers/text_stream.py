@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from itertools import chain
 from typing import BinaryIO, cast
 
+from pricing import labels
 from pricing.catalogues.readers.options import FileLimits, encoding_named
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.workbook import ZIP, workbook_to_csv
@@ -120,7 +121,7 @@ GZIP_WINDOW = 31  # makes zlib expect a gzip header and checksum
 RATIO_FROM = 10_000_000  # unpacked bytes before the ratio counts: a short file may repeat itself
 # Other kinds of files, by their first bytes.
 UNSUPPORTED = {
-    b"PK\x03\x04": "Zip archives are not supported. Send the file in it, or compress it with gzip.",
+    b"PK\x03\x04": labels.ZIP_UNSUPPORTED,
     b"\xd0\xcf\x11\xe0": "This workbook is in an old Excel format or has a password. Save it as .xlsx or CSV.",
     b"%PDF": "PDF files are not supported. Send a CSV file or an Excel workbook.",
     b"BZh": "bzip2 is not supported. Compress the file with gzip, or send it uncompressed.",
@@ -208,7 +209,7 @@ _IMPLAUSIBLE = re.compile(
 )
 MAX_CHECKED = 1_000_000  # characters that are checked for plausibility
 DETECTION_BYTES = 1 << 18  # decide between UTF-8 and the merchant's encoding
-ADVICE = "Save the file as UTF-8, or tell us its encoding."
+ADVICE = "Save the file as UTF-8, or specify its encoding."
 
 
 def decode(pieces: Iterator[bytes], fallback: str) -> Iterator[str]:

@@ -19,6 +19,7 @@ from functools import lru_cache
 from typing import Any, BinaryIO
 from xml.etree.ElementTree import ParseError
 
+from pricing import labels
 from pricing.catalogues.readers.options import FileLimits
 from pricing.catalogues.readers.prices import InvalidCurrencyError, possible_currencies
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
@@ -86,9 +87,7 @@ def _check_archive(file: Any, size: int, limits: FileLimits) -> bool:
                 raise UnreadableCatalogueError(
                     "OpenDocument spreadsheets are not supported. Save the file as .xlsx or CSV."
                 )
-            raise UnreadableCatalogueError(
-                "Zip archives are not supported. Send the file in it, or compress it with gzip."
-            )
+            raise UnreadableCatalogueError(labels.ZIP_UNSUPPORTED)
         unpacked = sum(parts.values())
         if unpacked > limits.text_bytes or (unpacked > RATIO_FROM and unpacked > size * limits.inflation):
             raise UnreadableCatalogueError("The workbook is too large. Send it as CSV or in several files.")

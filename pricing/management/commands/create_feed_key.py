@@ -13,21 +13,15 @@ from pricing.models import Merchant
 
 
 class Command(BaseCommand):
-    """`called` is the word for the credential, `shown` the text before a new one."""
-
     help = "Create a feed key for a merchant and show it once."
-    called = "key"
-    shown = "Copy this key now. It is not shown again:"
+    copy_prompt = "Copy this key now. It is not shown again:"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("merchant_id", help="the merchant ID, for example mch_082")
         parser.add_argument("--new-merchant", metavar="NAME", help="create the merchant first, with this name")
-        parser.add_argument("--note", default="", help=f"where the {self.called} is used, shown in the list")
+        parser.add_argument("--note", default="", help="a note for the list, such as the name of the sending system")
         parser.add_argument(
-            "--expires-in-days",
-            type=int,
-            metavar="DAYS",
-            help=f"how long the {self.called} is valid (default: it does not expire)",
+            "--expires-in-days", type=int, metavar="DAYS", help="days until expiry (default: no expiry)"
         )
 
     def create(self, *, merchant: Merchant, now: datetime, expires_at: datetime | None, **options: Any) -> str | None:
@@ -57,5 +51,5 @@ class Command(BaseCommand):
         except (credentials.TooManyKeysError, ValueError) as error:
             raise CommandError(str(error)) from None
         if text is not None:
-            self.stderr.write(self.shown)
+            self.stderr.write(self.copy_prompt)
             self.stdout.write(text)

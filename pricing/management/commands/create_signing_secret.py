@@ -12,8 +12,7 @@ from pricing.models import Merchant, SigningSecret
 
 class Command(create_feed_key.Command):
     help = "Create a secret with which a merchant signs requests, and show it once."
-    called = "secret"
-    shown = "Copy this secret now. It is not shown again:"
+    copy_prompt = "Copy this secret now. It is not shown again:"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         super().add_arguments(parser)

@@ -52,6 +52,9 @@ class Command(BaseCommand):
             self.stdout.write("Nothing was changed.")
             return
         services.follow(source=source, now=timezone.now(), currency=currency or "")
+        self._import(source)
+
+    def _import(self, source: PriceSource) -> None:
         source.refresh_from_db()
         if source.file_id is not None:
             importer.run(file_id=source.file_id, now=timezone.now())
@@ -59,8 +62,10 @@ class Command(BaseCommand):
             assert source.file is not None
             for line in report.as_lines(source.file):
                 self.stdout.write(line)
-        what = "these exchange rates" if source.kind == PriceSource.Kind.RATES else "this shop"
-        self.stdout.write(f"You now follow {what}. We check once a day.")
+        if source.kind == PriceSource.Kind.RATES:
+            self.stdout.write("You now follow these exchange rates. We check once a day.")
+        else:
+            self.stdout.write("You now follow this shop. We check once a day.")
 
 
 def _check(source: PriceSource) -> None:

@@ -14,6 +14,7 @@ from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 from tqdm import tqdm
 
+from pricing import labels
 from pricing.catalogues import diff, files, importer, report, row_source, staging
 from pricing.catalogues.importer import Prefetcher
 from pricing.catalogues.readers.options import Format
@@ -22,15 +23,6 @@ from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 
 Progress = Callable[[CatalogueFile], None]
 Result = tuple[dict[str, Any], list[str], bool]  # the report as JSON and as lines, and whether the file was refused
-PREVIEW_LABELS = {
-    "read": "rows read",
-    "new": "new listings",
-    "described_anew": "listings with a new description",
-    "asked_anew": "listings with a new price",
-    "same": "unchanged listings",
-    "unread": "unreadable rows",
-    "absent": "listings missing from this file",
-}
 
 
 class Command(BaseCommand):
@@ -117,7 +109,7 @@ def _import(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
             file.delete()
         raise
     file.refresh_from_db()
-    lines = ["An interrupted import of this file was continued."] if interrupted else []
+    lines = [labels.IMPORT_RESUMED] if interrupted else []
     return report.as_json(file), lines + report.as_lines(file), file.status == CatalogueFile.Status.REFUSED
 
 
@@ -148,7 +140,7 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         "unread": leased.unread,
         "absent": absent,
     }
-    lines = ["This was a dry run. Nothing was imported."]
-    lines += [f"{count:>9,} {PREVIEW_LABELS[name]}" for name, count in counts.items() if count or name == "read"]
+    lines = [labels.DRY_RUN]
+    lines += [f"{count:>9,} {labels.DRY_RUN_COUNTS[name]}" for name, count in counts.items() if count or name == "read"]
     notes = report.notes(leased)
     return {"dry_run": True, **counts, "notes": notes}, lines + notes, False

@@ -11,12 +11,13 @@ from django.core.management.base import BaseCommand, CommandError
 from django.urls import reverse
 from django.utils import timezone
 
+from jobs.labels import count_of
 from pricing.catalogues import wine_tables
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.models import Wine
 
-MOST_WINES = 10  # the most wine URLs to print
-MOST_PROBLEMS = 20  # the most problems to print
+MAX_PRINTED_WINES = 10
+MAX_PRINTED_PROBLEMS = 20
 
 
 class Command(BaseCommand):
@@ -28,7 +29,7 @@ class Command(BaseCommand):
 
     def handle(self, *, file: Path | None, starter: bool, **_: Any) -> None:
         if starter == (file is not None):
-            raise CommandError("Name one file, or use --starter.")
+            raise CommandError("Specify either a file or --starter.")
         try:
             if file == Path("-"):
                 result = wine_tables.add_table(BytesIO(sys.stdin.buffer.read()), now=timezone.now())
@@ -39,11 +40,11 @@ class Command(BaseCommand):
             raise CommandError(f"Could not read {file}: {error.strerror}.") from None
         except UnreadableCatalogueError as error:
             raise CommandError(str(error)) from None
-        if len(result.wine_ids) <= MOST_WINES:
+        if len(result.wine_ids) <= MAX_PRINTED_WINES:
             for wine in Wine.objects.filter(pk__in=result.wine_ids).order_by("name", "vintage"):
                 self.stdout.write(f"{settings.SITE_URL}{reverse('wine', args=[wine.pk])}  {wine.full_name}")
-        self.stdout.write(f"Added {result.added:,} wines. {result.known:,} were there already.")
-        for problem in result.problems[:MOST_PROBLEMS]:
+        self.stdout.write(f"Added {count_of(result.added, 'wine')}. Already in the catalogue: {result.known:,}.")
+        for problem in result.problems[:MAX_PRINTED_PROBLEMS]:
             self.stdout.write(problem)
-        if len(result.problems) > MOST_PROBLEMS:
-            self.stdout.write(f"… and {len(result.problems) - MOST_PROBLEMS:,} more rows with problems.")
+        if len(result.problems) > MAX_PRINTED_PROBLEMS:
+            self.stdout.write(f"Problems not shown: {len(result.problems) - MAX_PRINTED_PROBLEMS:,}.")

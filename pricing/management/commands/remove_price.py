@@ -23,8 +23,9 @@ class Command(BaseCommand):
                 prices = price_history.remove_prices(wine_id=wine, event_ids=event, now=timezone.now())
         except price_history.NotRemovedError as error:
             raise CommandError(str(error)) from error
+        text = (
+            "Restored ${price} at {merchant}, {time} UTC" if restore else "Removed ${price} at {merchant}, {time} UTC"
+        )
         for price in prices:
-            done = "Restored" if restore else "Removed"
-            self.stdout.write(
-                f"{done} ${price.price_usd} at {price.merchant_id}, {price.observed_at:%Y-%m-%d %H:%M} UTC"
-            )
+            time = f"{price.observed_at:%Y-%m-%d %H:%M}"
+            self.stdout.write(text.format(price=price.price_usd, merchant=price.merchant_id, time=time))

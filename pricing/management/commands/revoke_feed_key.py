@@ -11,19 +11,19 @@ from pricing.models import FeedKey, SigningSecret
 
 
 class Command(BaseCommand):
-    """`named` is the word for the credential's prefix."""
-
     help = "Revoke the feed key with this prefix (the eight characters after wck_)."
     model: type[FeedKey | SigningSecret] = FeedKey
-    called, named = "feed key", "prefix"
+    metavar = "PREFIX"
+    not_found = "There is no feed key with the prefix {prefix}."
+    already_revoked = "This key is already revoked."
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("prefix", metavar=self.named.upper())
+        parser.add_argument("prefix", metavar=self.metavar)
 
     def handle(self, *args: Any, **options: Any) -> None:
         found = self.model._default_manager.filter(prefix=options["prefix"]).first()
         if found is None:
-            raise CommandError(f"There is no {self.called} with the {self.named} {options['prefix']}.")
+            raise CommandError(self.not_found.format(prefix=options["prefix"]))
         if not credentials.revoke(found, now=timezone.now()):
-            raise CommandError(f"This {self.called.split()[-1]} is already revoked.")
+            raise CommandError(self.already_revoked)
         self.stdout.write(f"Revoked {found.prefix} of {found.merchant_id}.")

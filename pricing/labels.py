@@ -1,0 +1,171 @@
+"""Holds the texts of import reports, listings, followed shops and their admin pages. Pure.
+
+An error that is raised in only one place has its sentence there.
+"""
+
+# --- Import reports ---------------------------------------------------------------------------------------------
+
+# Beside the number of rows in a table. The descriptions of the API use them too.
+ROW_COUNTS = {
+    "changed": "with a new price, now online",
+    "unchanged": "with the same price as before",
+    "stale": "older than a price that we already have (added to the history)",
+    "held": "with an unusual price or a currency without an exchange rate (we check these first)",
+    "unmatched": "not matched to a wine yet (we check these)",
+    "kept": "without a price, sold out, or not a wine that we list",
+    "rejected": "not readable",
+}
+# By the keys of `import_catalogue --dry-run --json`.
+DRY_RUN_COUNTS = {
+    "read": "rows read",
+    "new": "new listings",
+    "described_anew": "listings with a new description",
+    "asked_anew": "listings with a new price",
+    "same": "unchanged listings",
+    "unread": "unreadable rows",
+    "absent": "listings missing from this file",
+}
+DRY_RUN = "This was a dry run. Nothing was imported."
+IMPORT_RESUMED = "Resumed an interrupted import of this file."
+IMPORT_REPLACED = "The import was interrupted, and file {file} was imported instead."
+FILE_SHRUNKEN = (
+    "The file has far fewer rows than the last one. Its prices were imported, but no offers were marked as out of"
+    " stock. If the file is complete, contact us."
+)
+FILE_LATE = "A newer file had already been imported. These prices were only added to the history."
+FILE_BROKEN = "The file is damaged. The rows before the error were imported, and no offers were marked as out of stock."
+CURRENCY_MISSING = "Prices without a currency: {count:,}."
+CURRENCY_ASSUMED = "Prices without a currency: {count:,}, read as {currency}."
+ABSENT_KEPT = "Listings missing from this file: {absent:,}. Their prices stay online."
+ABSENT_WITHDRAWN = "Listings missing from this file: {absent:,}. Offers marked as out of stock: {withdrawn:,}."
+ABSENT_UNCERTAIN = (
+    "Listings missing from this file: {absent:,}. Unreadable rows ({nameless:,}) may be among them, so no offers were"
+    " marked as out of stock."
+)
+# The field and the reason of an unmatched row, by the codes that the SQL in catalogues/diff.py returns.
+UNMATCHED_REASONS = {
+    "pack": ("size", "This is a pack of several bottles. We only compare prices of single bottles."),
+    "vintage": ("vintage", "The vintage is missing. Add the year, or NV for wines without a vintage."),
+    "size": ("size", "The bottle size is missing. Add it, for example 75cl."),
+    "name": ("title", "We are not sure which wine this is. Our team will check it."),
+}
+FORMULA_ERROR = "{cell} is a spreadsheet error. Correct the formula."
+PRICE_TOO_HIGH = "Prices in {currency} can be at most {limit:,}."
+NAME_TOO_LONG = "The name has more than {limit} characters."
+ZIP_UNSUPPORTED = "Zip archives are not supported. Unzip the file, or compress it with gzip instead."
+
+FILE_UPLOADED = "{name} was uploaded. The import starts as soon as a worker is free."
+FILE_SIZE_ACCEPTED = "The normal number of rows for files of {merchant} is now {rows:,}."
+FILE_SIZE_NOT_ACCEPTED = "{name} was not imported completely, so its size cannot be accepted."
+
+# --- Listings ---------------------------------------------------------------------------------------------------
+
+# Why we do not list a product.
+ONLY_SINGLE_BOTTLES = "We only list single bottles."
+NOT_A_WINE = "This is not a wine."
+WINE_RETIRED = "We no longer list this wine."
+# Why a listing needs a review.
+MAYBE_NOT_A_WINE = "This may not be a wine."
+MAYBE_KNOWN_WINE = "This may be {wine}."
+EXTRA_WORDS = "The name has extra words."
+PRODUCER_MISSING = "The producer is missing."
+COLOUR_MISSING = "The color is missing."
+VINTAGE_MISSING = "The vintage is missing."
+SIZE_MISSING = "The bottle size is missing."
+ADDING_WINES_OFF = "Not matched, because adding this merchant’s wines is turned off."
+# Why a listing cannot be the chosen wine.
+UNKNOWN_WINE_ID = "There is no listed wine with this ID."
+PACK_MISMATCH = "This listing is a pack of {pack} bottles. We only compare prices of single bottles."
+SIZE_MISMATCH = "The listing is a {listing} ml bottle, but the wine is {wine} ml."
+VINTAGE_MISMATCH = "The listing’s vintage is {listing}, but the wine’s is {wine}."
+
+MATCHED = "{listing} is now matched to {wine}."
+SET_ASIDE = "{listing} was set aside."
+ALREADY_REVIEWED = "{listing} is already matched or set aside."
+
+# --- Prices -----------------------------------------------------------------------------------------------------
+
+# After an operator has matched a listing or released a held price, by PriceVerdict.
+PRICE_VERDICTS = {
+    "applied": "The price is now online.",
+    "returned": "The wine is back in stock at its previous price.",
+    "withdrawn": "The wine is now marked as out of stock.",
+    "unchanged": "The price has not changed.",
+    "stale": "We have a newer price, so this one was only added to the history.",
+    "held": "The price is unusual, so it is held for review.",
+    "no rate": "The price is held until we have an exchange rate for its currency.",
+    "not offered": "The merchant does not sell this wine.",
+}
+# By KeptReason.
+KEPT_REASONS = {
+    "unmatched": "The price was not published, because it may be for another wine.",
+    "set aside": "The price was not published, because the listing is set aside.",
+    "no price": "The listing has no price to publish.",
+    "out of stock": "The price was not published, because the wine is out of stock.",
+    "no currency": "The price was not published, because its currency is unknown.",
+    "gone": "The price was not published, because the merchant no longer sells this product.",
+    "retired": "The price was not published, because we no longer list this wine.",
+}
+HELD_RELEASED = "Released {price}."
+HELD_REJECTED = "Rejected {price}."
+HELD_ALREADY_REVIEWED = "These prices were already released or rejected."
+HELD_WINE_RETIRED = "{price}: this wine is no longer listed. Reject the price."
+HELD_NO_RATE = "{price}: there is no exchange rate for {currency}. Load one with `manage.py load_rates`."
+
+# --- Feed keys and signing secrets ------------------------------------------------------------------------------
+
+REVOKED = "{credential} of {merchant} was revoked."
+ALREADY_REVOKED = "{credential} of {merchant} was already revoked."
+
+# --- Followed shops and product pages ---------------------------------------------------------------------------
+
+FOLLOWED, NOT_FOLLOWED, STOPPED = "Followed", "Not followed yet", "Stopped"
+NOW_FOLLOWING = "You now follow {source}. Its prices appear within minutes."
+NO_LONGER_FOLLOWING = "You no longer follow {source}. Its offers are marked as out of stock."
+CHECK_QUEUED = "We’ll check the shop as soon as possible. Reload this page to see the result."
+LIST_SIZE_ACCEPTED = "The normal number of products is now {count:,}."
+
+# Beside a number in the table of a preview.
+PREVIEW_COUNTS = {
+    "products": "products, of which {wines:,} are wine",
+    "prices": "with a price",
+    "prices_in": "with a price in {currencies}",
+    "sold_out": "out of stock",
+    "known": "already in your catalogue",
+    "new": "to be added to your catalogue",
+    "unclear": "unclear, for you to review later",
+    "rejected": "unreadable: {reason}",
+}
+RATES_MISSING = (
+    "We have no exchange rates for {currencies}, so these prices are not shown yet. Follow the rates of the European"
+    " Central Bank as well."
+)
+
+# Why a check failed, or why we stopped checking.
+LIST_SHRUNKEN = (
+    "The list has far fewer products than before. Prices were updated, but no offers were marked as out of stock. If"
+    " the shop really sells fewer products, accept the new size."
+)
+SHOP_SENDS_LISTS = "The shop sends its own price lists now, so we no longer follow it."
+SHOP_SENDS_PRICES = "We get all prices from this shop now."
+BLOCKED_BY_ROBOTS = "The site’s robots.txt has not allowed us to read it for days, so we no longer follow it."
+INTERNAL_ERROR = "Something went wrong on our side. We will try again."
+SOURCE_FAILING = "{address} has had no complete price list for {duration}. {reason}"
+NOT_CHECKED = "The shop was not checked, or its list was not imported. See the dead letters."
+NO_PRODUCT = "We couldn’t find a product on this page. Paste the address of a single bottle’s page."
+SEVERAL_PRODUCTS = "This page lists several products. Paste the address of a single bottle’s page."
+NO_PRICE = "This page shows no price. The shop may show prices only to customers who have signed in."
+
+HTTP_ERRORS = {
+    401: "The site requires a password (HTTP {status}).",
+    403: "The site denied us access (HTTP {status}).",
+    404: "The page was not found (HTTP {status}).",
+    410: "The page no longer exists (HTTP {status}).",
+    429: "The site is busy (HTTP {status}).",
+}
+HTTP_SERVER_ERROR = "The site is unavailable (HTTP {status})."
+HTTP_OTHER_ERROR = "The site sent an unexpected response (HTTP {status})."
+
+
+def describe_http_error(status: int) -> str:
+    return HTTP_ERRORS.get(status, HTTP_SERVER_ERROR if status >= 500 else HTTP_OTHER_ERROR).format(status=status)
