@@ -1,4 +1,4 @@
-"""The admin pages of wines, prices and merchants. Django imports this package to register them."""
+"""Registers the admin pages of wines, prices and merchants."""
 
 from pricing.admin import catalogues, feeds, listings, sources, wines
 

@@ -1,4 +1,4 @@
-"""The admin pages of catalogue files, to upload them and read their reports, and of their settings."""
+"""Lets operators upload catalogue files, read their reports and edit each merchant's file settings."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
     list_select_related = ("merchant",)
     search_fields = ("=id", "name", "=sha256")
     actions = ("accept_size",)
-    shown = ("merchant", "name", "status", "error", "as_of", "received_at", "finished_at", "bytes", "sha256")
+    detail_fields = ("merchant", "name", "status", "error", "as_of", "received_at", "finished_at", "bytes", "sha256")
 
     @admin.display(description="rejected")
     def refused(self, file: CatalogueFile) -> int:
@@ -72,11 +72,11 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
     def has_add_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("pricing.add_cataloguefile")
 
-    def has_settle_permission(self, request: HttpRequest) -> bool:
+    def has_review_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("pricing.change_cataloguesettings")
 
     def get_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
-        return ("merchant", "upload", "as_of") if obj is None else self.shown
+        return ("merchant", "upload", "as_of") if obj is None else self.detail_fields
 
     def save_model(self, request: HttpRequest, obj: CatalogueFile, form: Any, change: bool) -> None:
         now = timezone.now()
@@ -113,7 +113,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
             }
         return super().change_view(request, object_id, form_url, context)
 
-    @admin.action(description="Accept the number of rows as normal", permissions=["settle"])
+    @admin.action(description="Accept the number of rows as normal", permissions=["review"])
     def accept_size(self, request: HttpRequest, queryset: QuerySet[CatalogueFile]) -> None:
         for file in queryset.order_by("pk"):
             with transaction.atomic():  # the change and its log entry
@@ -123,11 +123,7 @@ class CatalogueFileAdmin(ReadOnlyAdmin):
             if accepted:
                 self.message_user(request, labels.FILE_SIZE_ACCEPTED.format(merchant=file.merchant_id, rows=file.rows))
             else:
-                self.message_user(
-                    request,
-                    labels.FILE_SIZE_NOT_ACCEPTED.format(name=file.name),
-                    messages.WARNING,
-                )
+                self.message_user(request, labels.FILE_SIZE_NOT_ACCEPTED.format(name=file.name), messages.WARNING)
 
 
 class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]

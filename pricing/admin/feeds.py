@@ -1,4 +1,4 @@
-"""The admin pages of feed keys and signing secrets, and of the requests that merchants sent.
+"""Lets operators create and revoke feed keys and signing secrets, and view the requests that merchants sent.
 
 A new key or secret is shown once, in the response to the form that created it. No cookie, session or log has it.
 """
@@ -22,7 +22,7 @@ from pricing.models import FeedKey, IgnoredWebhook, RawBody, SigningSecret
 
 
 class CredentialForm(forms.ModelForm):  # type: ignore[type-arg]
-    """The checks of both forms. The admin saves in the same transaction, which keeps the lock of `check_key_limit`."""
+    """Checks limit and expiry. The admin saves in the same transaction, which keeps the lock of `check_key_limit`."""
 
     def clean(self) -> dict[str, Any]:
         cleaned = super().clean() or {}
@@ -131,7 +131,7 @@ class SigningSecretAdmin(CredentialAdmin):
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         given = form.cleaned_data["secret"] or None
-        kept, text = credentials.create_secret(
+        secret, text = credentials.create_secret(
             merchant=obj.merchant,
             kind=obj.kind,
             note=obj.note,
@@ -139,7 +139,7 @@ class SigningSecretAdmin(CredentialAdmin):
             expires_at=obj.expires_at,
             text=given,
         )
-        obj.pk, obj.prefix = kept.pk, kept.prefix
+        obj.pk, obj.prefix = secret.pk, secret.prefix
         if given is None:
             obj.shown_once = text
 

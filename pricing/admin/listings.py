@@ -1,4 +1,4 @@
-"""The admin page of listings, where a person chooses the wine of an unmatched listing or sets it aside."""
+"""Lets operators choose the wine of an unmatched listing, or set the listing aside."""
 
 from __future__ import annotations
 
@@ -88,8 +88,8 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return [path("unclear/", view, name="pricing_listing_unclear"), *super().get_urls()]
 
     def unclear_view(self, request: HttpRequest) -> HttpResponse:
-        """Shows unclear listings in groups. One click on a wine decides about a whole group."""
-        if not self.has_settle_permission(request):
+        """Shows unclear listings in groups. One click on a wine matches the whole group."""
+        if not self.has_review_permission(request):
             raise PermissionDenied
         if request.method == "POST":
             self._decide(request)
@@ -127,7 +127,7 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     def has_delete_permission(self, request: HttpRequest, obj: Any = None) -> bool:
         return False
 
-    def has_settle_permission(self, request: HttpRequest) -> bool:
+    def has_review_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("pricing.change_listing")
 
     def get_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
@@ -151,11 +151,11 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return super().log_change(request, obj, message) if getattr(obj, "is_matched", True) else None
 
     def response_change(self, request: HttpRequest, obj: Any) -> HttpResponse:
-        """`save_model` has shown the result, so Django's own message would be a second one, or a wrong one."""
+        """Redirects without Django's success message, since `save_model` has already shown the real result."""
         is_done = obj.is_matched and "_continue" not in request.POST
         return self.response_post_save_change(request, obj) if is_done else redirect(request.get_full_path())
 
-    @admin.action(description="Set aside (we do not list these products)", permissions=["settle"])
+    @admin.action(description="Set aside (we do not list these products)", permissions=["review"])
     def set_aside(self, request: HttpRequest, queryset: QuerySet[Listing]) -> None:
         for listing in queryset:
             with transaction.atomic():  # the change and its log entry

@@ -1,4 +1,4 @@
-"""The admin pages of followed shops: enter an address, look at the preview, and follow the shop."""
+"""Lets operators enter a shop's address, preview its price list, and follow it."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ REFRESH_SECONDS = 2
 
 
 class SourceForm(forms.ModelForm):  # type: ignore[type-arg]
-    """Adds a shop by its address. One that is there already is read again."""
+    """Adds a shop by its address. An existing one is checked again."""
 
     class Meta:
         model = PriceSource
@@ -41,7 +41,7 @@ class SourceForm(forms.ModelForm):  # type: ignore[type-arg]
 
 
 class FollowForm(forms.Form):
-    name = forms.CharField(max_length=services.LONGEST_NAME)
+    name = forms.CharField(max_length=services.MAX_NAME_LENGTH)
     currency = forms.CharField(max_length=3, validators=[validate_currency])
 
 
@@ -74,7 +74,10 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     list_filter = (KindFilter,)
     list_select_related = ("merchant",)
     search_fields = ("address", "merchant__name")
-    shown = ("address", "merchant", "kind", "url", "state", "checked_at", "next_check", "succeeded_at", "error", "file")
+    detail_fields = (
+        *("address", "merchant", "kind", "url", "state"),
+        *("checked_at", "next_check", "succeeded_at", "error", "file"),
+    )
 
     @admin.display(description="state")
     def state(self, source: PriceSource) -> str:
@@ -99,10 +102,10 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return False
 
     def get_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
-        return ("address",) if obj is None else self.shown
+        return ("address",) if obj is None else self.detail_fields
 
     def get_readonly_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
-        return () if obj is None else self.shown
+        return () if obj is None else self.detail_fields
 
     def save_model(self, request: HttpRequest, obj: PriceSource, form: Any, change: bool) -> None:
         source = services.add_source(address=obj.address)
@@ -149,7 +152,7 @@ class SourceAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return super().change_view(request, object_id, form_url, {**(extra_context or {}), **context})
 
     def _act(self, request: HttpRequest, source: PriceSource) -> HttpResponse:
-        """Does what the pressed button says."""
+        """Runs the action of the clicked button."""
         match request.POST.get("act"):
             case "follow":
                 self._follow(request, source)

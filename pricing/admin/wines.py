@@ -1,4 +1,4 @@
-"""The admin pages of merchants, wines and prices. Prices are read-only, but held ones can be released or rejected."""
+"""Lets operators edit merchants and wines, view prices, and release or reject held prices."""
 
 from __future__ import annotations
 
@@ -133,17 +133,17 @@ class HeldPriceAdmin(ReadOnlyAdmin):
     list_select_related = ("wine", "merchant")
     actions = ("release", "reject")
 
-    def has_settle_permission(self, request: HttpRequest) -> bool:
+    def has_review_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("pricing.change_heldprice")
 
     def _selected(self, request: HttpRequest, queryset: QuerySet[HeldPrice]) -> list[HeldPrice]:
-        """Returns the selected prices. Says so if somebody else has settled them all meanwhile."""
+        """Returns the selected prices. Warns if another operator has already reviewed them all."""
         selected = list(queryset)
         if not selected:
             self.message_user(request, labels.HELD_ALREADY_REVIEWED, messages.WARNING)
         return selected
 
-    @admin.action(description="Release (the price is right)", permissions=["settle"])
+    @admin.action(description="Release (the price is right)", permissions=["review"])
     def release(self, request: HttpRequest, queryset: QuerySet[HeldPrice]) -> None:
         for held in self._selected(request, queryset):
             try:
@@ -161,7 +161,7 @@ class HeldPriceAdmin(ReadOnlyAdmin):
                 result = labels.PRICE_VERDICTS[outcome.verdict]
                 self.message_user(request, f"{labels.HELD_RELEASED.format(price=held)} {result}")
 
-    @admin.action(description="Reject (the price is wrong)", permissions=["settle"])
+    @admin.action(description="Reject (the price is wrong)", permissions=["review"])
     def reject(self, request: HttpRequest, queryset: QuerySet[HeldPrice]) -> None:
         for held in self._selected(request, queryset):
             with transaction.atomic():

@@ -153,8 +153,9 @@ def compare(table: str, *, merchant_id: str, reading: int, as_of: datetime, afte
     ]
 
 
-def preview(table: str, *, merchant_id: str, reading: int) -> tuple[int, int, int, int]:
+def preview(table: str, *, merchant_id: str, reading: int) -> dict[str, int]:
     """Counts the rows that are new, have other details, have another price, and are unchanged. Confirms nothing."""
     statement = sql.SQL(PREVIEW).format(table=sql.Identifier(table))  # type: ignore[arg-type]
-    [(new, details, price, unchanged)] = fetch_tuples(statement, {"merchant": merchant_id, "reading": reading})
-    return new, details, price, unchanged
+    [counts] = fetch_tuples(statement, {"merchant": merchant_id, "reading": reading})
+    # These keys are the JSON output of `import_catalogue --dry-run`.
+    return dict(zip(("new", "described_anew", "asked_anew", "same"), counts, strict=True))

@@ -16,7 +16,7 @@ from uuid import uuid4
 import structlog
 from django.conf import settings
 from django.db import transaction
-from django.db.models import Q
+from django.db.models import F, Q
 from django.db.models.functions import Now
 
 from jobs.errors import LeaseLostError
@@ -30,8 +30,7 @@ from pricing import labels
 from pricing.catalogues import staging
 from pricing.events import REFRESH_CATALOGUE
 from pricing.listings import unclear
-from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant
-from pricing.sources import results
+from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
@@ -223,11 +222,22 @@ def release(file: CatalogueFile) -> None:
 
 
 def _refuse(file: CatalogueFile, reason: str, now: datetime) -> None:
-    file.status, file.error, file.finished_at = Status.REFUSED, reason, now
-    file.save(update_fields=["status", "error", "finished_at"])
-    results.record_import(file, now=now)
-    staging.drop(file.stage)
+    file.error = reason
+    finish(file, Status.REFUSED, now=now)
     log.info("catalogue.refused", file=file.pk, reason=reason)
+
+
+def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
+    """Saves the result of an import, also with the followed shop that the file came from. Call it in a transaction."""
+    file.status, file.finished_at = status, now
+    file.save(update_fields=["status", "error", "finished_at"])
+    if (source_id := (file.settings or {}).get("source")) is not None:
+        source = PriceSource.objects.filter(pk=source_id)
+        if status == Status.DONE and not (file.shrunken or file.broken):
+            source.update(succeeded_at=now, failures=0, error="")
+        else:
+            source.update(failures=F("failures") + 1, error=file.error or labels.LIST_SHRUNKEN)
+    staging.drop(file.stage)
 
 
 # --- Deleting old files -----------------------------------------------------------------------------------------

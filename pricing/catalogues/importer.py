@@ -36,8 +36,8 @@ from pricing.catalogues.row_source import RowInterpreter, interpret
 from pricing.listings import services as listings_services
 from pricing.listings.matching import ListedPrice, ListingDetails
 from pricing.listings.services import KeptReason, ListingResult
+from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
-from pricing.sources import results
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
@@ -74,7 +74,7 @@ def run(*, file_id: int, now: datetime, seconds: float | None = None, progress: 
                 return True
     except LeaseLostError:
         log.warning("catalogue.lease_lost", file=file_id)
-        return False  # the new holder of the lease continues
+        return False  # the worker that now has the lease continues
     except row_source.FileRefusedError as refusal:
         files.refuse(file, str(refusal), now=now)
     except BaseException:  # release the lease now, so that a retry need not wait until it expires
@@ -263,12 +263,12 @@ def _apply_chunk(
     now: datetime,
 ) -> None:
     """Records the chunk, and counts all rows up to `until` that no earlier chunk has counted."""
-    settled = [row for row in changed if row.state is not RowState.DIFFERS and file.cursor < row.n <= until]
-    counts = Counter(row.state.value for row in settled)
+    skipped = [row for row in changed if row.state is not RowState.DIFFERS and file.cursor < row.n <= until]
+    counts = Counter(row.state.value for row in skipped)
     problems = Problems(file.problems)
     with transaction.atomic():
         files.renew(file)
-        problems.add("taken", _unmatched_problems(file, settled))
+        problems.add("taken", _unmatched_problems(file, skipped))
         if chunk:
             counts += _record(file, chunk, interpreter, problems, now)
         counts["unchanged"] += until - file.cursor - counts.total()
@@ -278,11 +278,11 @@ def _apply_chunk(
         file.save(update_fields=["cursor", "problems", *COUNTS])
 
 
-def _unmatched_problems(file: CatalogueFile, settled: Sequence[ChangedRow]) -> list[Problem]:
+def _unmatched_problems(file: CatalogueFile, skipped: Sequence[ChangedRow]) -> list[Problem]:
     """Returns why unchanged rows are still unmatched, with one example row for each reason."""
-    counts = Counter(row.reason for row in settled if row.state is RowState.UNMATCHED)
-    first = {row.reason: row.n for row in reversed(settled) if row.reason in counts}
-    examples = dict(staging.read_rows(file.stage, list(first.values()))) if first else {}
+    counts = Counter(row.reason for row in skipped if row.state is RowState.UNMATCHED)
+    first = {row.reason: row.n for row in reversed(skipped) if row.reason in counts}
+    examples = staging.read_rows(file.stage, list(first.values())) if first else {}
     return [unmatched_problem(reason, examples[first[reason]], count) for reason, count in counts.items()]
 
 
@@ -290,7 +290,7 @@ def _record(
     file: CatalogueFile, chunk: Sequence[ChangedRow], interpreter: RowInterpreter, problems: Problems, now: datetime
 ) -> Counter[str]:
     """Interprets the rows, records their prices, and counts the results."""
-    rows = dict(staging.read_rows(file.stage, [row.n for row in chunk]))
+    rows = staging.read_rows(file.stage, [row.n for row in chunk])
     unchanged = {rows[row.n].source_id: row.digests.details for row in chunk if row.same_details}
     known_details = listings_services.find_unchanged(file.merchant_id, unchanged)
     prices: list[ListedPrice] = []
@@ -342,7 +342,7 @@ def _count_name(result: ListingResult) -> str:
 
 
 def _is_complete(file: CatalogueFile) -> bool:
-    """Tells whether a listing that is missing from the file is really gone."""
+    """Returns whether a listing that is missing from the file is really gone."""
     return not (file.shrunken or file.broken or file.late)
 
 
@@ -361,7 +361,7 @@ def _find_absent(file: CatalogueFile) -> None:
 
 
 def _process_absent(file: CatalogueFile, now: datetime) -> None:
-    """Reports the next absent listings, and withdraws them if the merchant's settings say so.
+    """Reports the next absent listings, and withdraws them if the merchant's settings require it.
 
     If the file has rows without a readable ID, any absent listing may be one of them, so they are only reported. A
     listing of a shop that we follow has to be absent twice: its pages may change while we read them.
@@ -369,7 +369,7 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
     assert file.settings is not None
     policy = file.settings["absent"]
     source_ids = staging.read_absent(file.stage, after=file.absent_done, limit=settings.CATALOGUE_CHUNK)
-    after_all_rows = file.as_of + timedelta(microseconds=file.rows + 1)  # see wine_offers.row_time
+    after_all_rows = row_time(file.as_of, file.rows + 1)
     with transaction.atomic():
         files.renew(file)
         if not file.nameless:
@@ -397,10 +397,7 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         files.renew(file)
         if _is_complete(file):
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
-        file.status, file.finished_at = Status.DONE, now
-        file.save(update_fields=["status", "finished_at"])
-        results.record_import(file, now=now)
-        staging.drop(file.stage)
+        files.finish(file, Status.DONE, now=now)
     log.info("catalogue.done", file=file.pk, **{name: getattr(file, name) for name in ("rows", *COUNTS, "absent")})
 
 

@@ -168,7 +168,7 @@ def rejection_problem(row: RejectedRow, raw: RawRow) -> Problem:
 
 
 def unmatched_problem(reason: str, raw: RawRow, count: int = 1) -> Problem:
-    """`reason` is a key of labels.UNMATCHED_REASONS, or the text of the listing's `unclear`."""
+    """Describes an unmatched row. `reason` is a key of labels.UNMATCHED_REASONS, or the listing's `unclear`."""
     unclear = _UNCLEAR_FIELD.fullmatch(reason)
     field, text = labels.UNMATCHED_REASONS.get(reason) or (unclear.groups() if unclear else ("", reason))
     return Problem(RejectedRow(raw.line, field, text, raw.source_id), count, getattr(raw, field) if field else "")

@@ -51,6 +51,10 @@ class FileRefusedError(Exception):
     """Nothing of the file is imported. The message says why and what to do."""
 
 
+def file_limits() -> FileLimits:
+    return FileLimits(settings.CATALOGUE_MAX_TEXT_BYTES, settings.CATALOGUE_MAX_INFLATION, settings.CATALOGUE_MAX_ROWS)
+
+
 def file_settings(stored: CatalogueSettings) -> FileSettings:
     """Converts a merchant's settings for the readers. Raises ValueError, which starts with the name of the field."""
     merchant = stored.merchant
@@ -82,7 +86,7 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
 
 
 def _has_open_end(merchant_id: str) -> bool:
-    """Tells whether the merchant's files end without a line break, so that a missing one does not mean a cut-off file.
+    """Returns whether the merchant's files normally end without a line break, which otherwise suggests truncation.
 
     The first file may end either way, since there is none to compare it with.
     """
@@ -111,11 +115,7 @@ class CatalogueReader:
 
     def batches(self, size: int) -> Iterator[list[NumberedRow]]:
         """Yields the rows with their numbers, in batches of about `size`. Raises FileRefusedError."""
-        limits = FileLimits(
-            text_bytes=settings.CATALOGUE_MAX_TEXT_BYTES,
-            inflation=settings.CATALOGUE_MAX_INFLATION,
-            rows=settings.CATALOGUE_MAX_ROWS,
-        )
+        limits = file_limits()
         batch: list[NumberedRow] = []
         try:
             catalogue = open_catalogue(
@@ -172,8 +172,8 @@ EXCERPT_SEARCH = 50_000_000  # bytes that are searched for a product
 
 
 def read_excerpt(file: CatalogueFile, *, source_id: str = "") -> str:
-    """Returns the beginning of a stored file for people, or the part from a product on. Returns "" if it is deleted."""
-    limits = FileLimits(EXCERPT_SEARCH, settings.CATALOGUE_MAX_INFLATION, rows=settings.CATALOGUE_MAX_ROWS)
+    """Returns an excerpt of a stored file, from its start or from a product. Returns "" if the file was deleted."""
+    limits = replace(file_limits(), text_bytes=EXCERPT_SEARCH)
     product = re.compile(rf"(?<!\w){re.escape(source_id.rpartition('/')[2])}(?!\w)")
     try:
         text = open_text(open_file(file), encoding=file.charset, limits=limits, is_table=lambda head: True)
@@ -217,7 +217,7 @@ _WINE_ID = re.compile(r"wn_[A-Za-z0-9_]{1,37}", re.ASCII)
 
 
 def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: datetime) -> ListedPrice | RejectedRow:
-    """`now` is the time of the file's prices."""
+    """Converts a row to a listing with its price, or rejects it. `now` is the time of the file's prices."""
     if failed := next((field for field in FORMULA_FIELDS if is_formula_error(getattr(raw, field))), None):
         reason = labels.FORMULA_ERROR.format(cell=getattr(raw, failed)[:20])
         return RejectedRow(raw.line, failed, reason, raw.source_id)

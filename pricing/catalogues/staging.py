@@ -2,6 +2,7 @@
 
 A table belongs to one lease, whose token is in its name, so a worker that lost its lease cannot write into its
 successor's table. After a crash of the server the table is missing or empty; it is then filled again from the file.
+Workers cannot create or drop tables, so they call the SQL functions `pricing_stage_*`, which have their owner's rights.
 """
 
 from __future__ import annotations
@@ -43,6 +44,7 @@ FROM (
 WHERE s.source_id = l.stripped AND NOT EXISTS (SELECT FROM {table} t WHERE t.source_id = l.source_id)
   AND NOT EXISTS (SELECT FROM pricing_listing o WHERE o.merchant_id = %(merchant)s AND o.source_id = l.stripped)
 """
+LIST_TABLES = "SELECT relname FROM pg_class WHERE relkind = 'r' AND starts_with(relname, %s)"
 # A row with its number in the file, from 1. None: unreadable, but its listing is in the file and therefore not absent.
 NumberedRow = tuple[int | None, RawRow]
 
@@ -52,11 +54,10 @@ def table_name(file: CatalogueFile) -> str:
 
 
 def create(table: str) -> None:
-    _call("SELECT pricing_stage_create(%s, %s)", table, list(RawRow._fields[1:]))
+    execute("SELECT pricing_stage_create(%s, %s)", [table, list(RawRow._fields[1:])])
 
 
 def copy_rows(table: str, rows: Sequence[NumberedRow]) -> None:
-    """Appends rows."""
     text = io.StringIO()
     csv.writer(text).writerows([(n, *row) for n, row in rows])
     with connection.cursor() as cursor, cursor.copy(_sql(COPY, table)) as target:
@@ -65,7 +66,7 @@ def copy_rows(table: str, rows: Sequence[NumberedRow]) -> None:
 
 def finish(table: str) -> int:
     """Adds the indexes after the last row. Returns how many prices have no currency."""
-    _call("SELECT pricing_stage_finish(%s)", table)
+    execute("SELECT pricing_stage_finish(%s)", [table])
     return int(fetch_value(_sql(COUNT_WITHOUT_CURRENCY, table)))
 
 
@@ -96,29 +97,19 @@ def read_absent(table: str, *, after: int, limit: int) -> list[str]:
     return [source_id for (source_id,) in fetch_tuples(_sql(statement, table), [-after, -after - limit])]
 
 
-def read_rows(table: str, numbers: Sequence[int]) -> list[tuple[int, RawRow]]:
-    """Returns the rows with these numbers, in order."""
-    return [
-        (n, RawRow(*values))
-        for n, *values in fetch_tuples(
-            _sql("SELECT * FROM {table} WHERE n = ANY(%s) ORDER BY n", table), [list(numbers)]
-        )
-    ]
+def read_rows(table: str, numbers: Sequence[int]) -> dict[int, RawRow]:
+    rows = fetch_tuples(_sql("SELECT * FROM {table} WHERE n = ANY(%s) ORDER BY n", table), [list(numbers)])
+    return {n: RawRow(*values) for n, *values in rows}
 
 
 def drop(table: str) -> None:
     if table:
-        _call("SELECT pricing_stage_drop(%s)", table)
+        execute("SELECT pricing_stage_drop(%s)", [table])
 
 
 def drop_unused() -> None:
     """Drops tables that a crash left behind."""
-    found = {
-        table
-        for (table,) in fetch_tuples(
-            "SELECT relname FROM pg_class WHERE relkind = 'r' AND starts_with(relname, %s)", [PREFIX]
-        )
-    }
+    found = {table for (table,) in fetch_tuples(LIST_TABLES, [PREFIX])}
     used = CatalogueFile.objects.filter(status__in=CatalogueFile.RUNNING).values_list("stage", flat=True)
     for table in sorted(found - set(used)):
         drop(table)
@@ -126,8 +117,3 @@ def drop_unused() -> None:
 
 def _sql(statement: str, table: str) -> sql.Composed:
     return sql.SQL(statement).format(table=sql.Identifier(table))  # type: ignore[arg-type]
-
-
-def _call(function: str, *parameters: str | list[str]) -> None:
-    """Calls a function that runs with its owner's rights: workers may not create tables."""
-    execute(function, parameters)

@@ -42,7 +42,7 @@ TableRow = Mapping[ColumnKind, str]
 
 @dataclass
 class TableResult:
-    """`wine_ids` has the added and the known wines. `problems` names the rows that were not added."""
+    """The result of an import. `wine_ids` has added and existing wines; `problems` lists the skipped rows."""
 
     added: int = 0
     known: int = 0
@@ -56,7 +56,7 @@ def add_starter_wines(*, now: datetime) -> TableResult:
 
 
 def add_table(stream: BinaryIO, *, now: datetime) -> TableResult:
-    """Adds the wines that are not there yet. Raises UnreadableCatalogueError."""
+    """Adds the wines that do not exist yet. Raises UnreadableCatalogueError."""
     result = TableResult()
     rows = read_table(stream)
     while chunk := list(islice(rows, ROWS_AT_ONCE)):
@@ -68,8 +68,8 @@ def add_table(stream: BinaryIO, *, now: datetime) -> TableResult:
 def _add_rows(rows: list[tuple[int, TableRow]], result: TableResult, now: datetime) -> None:
     listed = [(line, row, _read(row, year)) for line, row in rows for year in _split_years(row)]
     similar_wines.lock()
-    nobody = Merchant(unsaid_size_ml=BOTTLE_ML)
-    found = similar_wines.identify_listings([(details, nobody) for _, _, details in listed])
+    placeholder = Merchant(unsaid_size_ml=BOTTLE_ML)
+    found = similar_wines.identify_listings([(details, placeholder) for _, _, details in listed])
     new: dict[str, NewWine] = {}
     for (line, row, details), finding in zip(listed, found, strict=True):
         if finding.wine_id:

@@ -9,6 +9,7 @@ from urllib.parse import SplitResult, urljoin
 
 from django.conf import settings
 from django.utils.encoding import iri_to_uri
+from protego import Protego
 
 from jobs.email.provider_errors import parse_retry_after
 from jobs.errors import NotInTransactionError
@@ -16,19 +17,20 @@ from jobs.lib import safe_http, tracing
 from jobs.lib.database import in_transaction
 from jobs.lib.safe_http import DownloadResponse
 from pricing import labels
-from pricing.fetching import robots
-from pricing.fetching.hosts import HostTurn, host_key, take_turn
+from pricing.fetching.hosts import HostLease, find_robots, host_key, lease_host, save_robots
 
 MAX_REDIRECTS = 3
 REDIRECTS = {301, 302, 303, 307, 308}
 NOT_MODIFIED, TOO_MANY_REQUESTS = 304, 429
-LONGEST_HEADER = 200
+MAX_HEADER_LENGTH = 200
+MAX_ROBOTS_BYTES = 500_000  # the minimum that crawlers must read
+MAX_CRAWL_DELAY = 30.0  # seconds between two requests that a host can ask for
 
 
 class FetchError(Exception):
-    """The URL could not be downloaded. The message says why.
+    """The URL could not be downloaded. The message gives the reason.
 
-    `status` is that of the answer, if there was one. `retry_after`: seconds that the host asked us to wait.
+    `status` is the HTTP status, or 0 without a response. `retry_after`: seconds that the host asked us to wait.
     """
 
     def __init__(self, reason: str, *, status: int = 0, retry_after: float = 0.0) -> None:
@@ -46,9 +48,9 @@ class DisallowedError(FetchError):
 
 @dataclass(frozen=True, slots=True)
 class Download:
-    """`etag` and `last_modified` are for the next request for the same URL. If nothing changed, there is no body.
+    """A response, without a body if nothing has changed.
 
-    `url` is the address after all redirects.
+    `etag` and `last_modified` are for the next request for the same URL. `url` is the address after all redirects.
     """
 
     body: bytes | None
@@ -66,12 +68,12 @@ def fetch(
     etag: str = "",
     last_modified: str = "",
     obeys_robots: bool = False,
-    goes_first: bool = False,
+    priority: bool = False,
 ) -> Download:
     """Downloads a URL and follows its redirects, all within FETCH_TIMEOUT.
 
-    With `obeys_robots`, robots.txt must allow it, since the merchant did not send us the URL. With `goes_first` it does
-    not wait in line behind pictures. Call it outside a transaction, since it takes seconds. Raises FetchError, or
+    With `obeys_robots`, robots.txt must allow it, since the merchant did not send us the URL. With `priority`, it skips
+    ahead of waiting picture downloads. Call it outside a transaction, since it takes seconds. Raises FetchError, or
     HostBusyError if other requests to the host come first.
     """
     if in_transaction():
@@ -84,22 +86,22 @@ def fetch(
         **{name: value for name, value in conditions.items() if value},
     }
     seconds, delay = settings.FETCH_TIMEOUT.total_seconds(), 0.0
-    turn: HostTurn | None = None
+    lease: HostLease | None = None
     try:
         for _ in range(MAX_REDIRECTS + 1):
             url = iri_to_uri(url)
-            delay = _check_robots(url, goes_first=goes_first) if obeys_robots else 0.0
-            turn = _turn_for(url, turn, goes_first=goes_first)
+            delay = _check_robots(url, priority=priority) if obeys_robots else 0.0
+            lease = _lease_for(url, lease, priority=priority)
             began_at = time.monotonic()
-            response = _request(turn, url, headers, most_bytes, seconds=max(seconds, 0.1))
+            response = _request(lease, url, headers, most_bytes, seconds=max(seconds, 0.1))
             seconds -= time.monotonic() - began_at
             location = response.headers.get("Location")
             if response.status not in REDIRECTS or not location:
                 return _read(response, url)
             url = _join(url, location)
     finally:
-        if turn is not None:
-            turn.end(retry_after=delay)
+        if lease is not None:
+            lease.release(retry_after=delay)
     raise FetchError(f"There were more than {MAX_REDIRECTS} redirects.")
 
 
@@ -110,29 +112,31 @@ def _join(url: str, location: str) -> str:
         raise FetchError("The server redirects to an invalid address.") from error
 
 
-def _check_robots(url: str, *, goes_first: bool) -> float:
-    """Returns the pause in seconds that the host's robots.txt asks for. Raises FetchError if it forbids the URL.
-
-    A host without the file allows everything. One that cannot show it allows nothing for now (RFC 9309, 2.3.1).
-    """
+def _check_robots(url: str, *, priority: bool) -> float:
+    """Returns the host's crawl delay in seconds. Raises FetchError if its robots.txt forbids the URL."""
     host = host_key(_read_url(url))
-    rules = robots.find_rules(host)
-    if rules is None:
-        try:
-            robots_url = urljoin(url, "/robots.txt")
-            found = fetch(robots_url, accept="text/plain", most_bytes=robots.MOST_BYTES, goes_first=goes_first)
-            text = (found.body or b"").decode(errors="replace")
-        except FetchError as error:
-            if not error.status:  # The site cannot be reached at all.
-                raise
-            if not 400 <= error.status < 500 or error.status == TOO_MANY_REQUESTS:
-                reason = f"The site’s robots.txt could not be read. {error}"
-                raise FetchError(reason, status=error.status, retry_after=error.retry_after) from error
-            text = ""
-        rules = robots.save_rules(host, text)
-    if not rules.allow(url):
+    text = find_robots(host)
+    if text is None:
+        text = _download_robots(urljoin(url, "/robots.txt"), priority=priority)
+        save_robots(host, text)
+    rules, our_name = Protego.parse(text), settings.FETCH_USER_AGENT.partition("/")[0]
+    if not rules.can_fetch(url, our_name):
         raise DisallowedError
-    return rules.delay
+    return min(rules.crawl_delay(our_name) or 0.0, MAX_CRAWL_DELAY)
+
+
+def _download_robots(url: str, *, priority: bool) -> str:
+    """Downloads a robots.txt. A missing one allows everything; an unavailable one raises (RFC 9309, 2.3.1)."""
+    try:
+        download = fetch(url, accept="text/plain", most_bytes=MAX_ROBOTS_BYTES, priority=priority)
+    except FetchError as error:
+        if not error.status:  # The site cannot be reached at all.
+            raise
+        if 400 <= error.status < 500 and error.status != TOO_MANY_REQUESTS:
+            return ""
+        reason = f"The site’s robots.txt could not be read. {error}"
+        raise FetchError(reason, status=error.status, retry_after=error.retry_after) from error
+    return (download.body or b"").decode(errors="replace").replace("\0", "")
 
 
 def _read_url(url: str) -> SplitResult:
@@ -142,29 +146,31 @@ def _read_url(url: str) -> SplitResult:
         raise FetchError(str(error)) from error
 
 
-def _turn_for(url: str, turn: HostTurn | None, *, goes_first: bool) -> HostTurn:
-    """Keeps the turn after a redirect on the same host, so that nobody comes in between, and takes one at any other."""
+def _lease_for(url: str, lease: HostLease | None, *, priority: bool) -> HostLease:
+    """Leases the URL's host. A redirect on the same host keeps its lease, so that no other request comes in between."""
     parts = _read_url(url)
-    if turn is not None and turn.host == host_key(parts):
+    if lease is not None and lease.host == host_key(parts):
         time.sleep(settings.FETCH_PAUSE.total_seconds())
-        return turn
-    if turn is not None:
-        turn.end()
-    return take_turn(parts, goes_first=goes_first)
+        return lease
+    if lease is not None:
+        lease.release()
+    return lease_host(parts, priority=priority)
 
 
-def _request(turn: HostTurn, url: str, headers: dict[str, str], most_bytes: int, *, seconds: float) -> DownloadResponse:
-    """Sends one request. If the host fails, ends its turn with a longer pause."""
+def _request(
+    lease: HostLease, url: str, headers: dict[str, str], most_bytes: int, *, seconds: float
+) -> DownloadResponse:
+    """Sends one request. If the host fails, releases its lease with a longer pause."""
     try:
         with tracing.outside("GET", **{"http.request.method": "GET"}):
             response = safe_http.get(url, headers, seconds=seconds, most_bytes=most_bytes)
     except safe_http.TooLongError as error:
         raise FetchError(str(error)) from error
     except (safe_http.RefusedAddressError, safe_http.NoAnswerError) as error:
-        turn.end(failed=True)
+        lease.release(failed=True)
         raise FetchError(str(error)) from error
     if response.status >= 500 or response.status == TOO_MANY_REQUESTS:
-        turn.end(failed=True, retry_after=parse_retry_after(response.headers))
+        lease.release(failed=True, retry_after=parse_retry_after(response.headers))
     return response
 
 
@@ -180,6 +186,6 @@ def _read(response: DownloadResponse, url: str) -> Download:
 
 
 def _header(response: DownloadResponse, name: str) -> str:
-    """Returns a header that we can store and send back, or "" if it is missing or odd."""
+    """Returns a header that we can store and send back, or "" if it is missing or invalid."""
     value = response.headers.get(name, "")
-    return value if value.isascii() and value.isprintable() and len(value) <= LONGEST_HEADER else ""
+    return value if value.isascii() and value.isprintable() and len(value) <= MAX_HEADER_LENGTH else ""

@@ -1,7 +1,7 @@
-"""Gives each request its turn at a host: one at a time over all workers, with a pause before the next.
+"""Leases each host to one request at a time across all workers, with a pause in between, and caches its robots.txt.
 
-The table has a row for each host. A turn is taken with one statement and ends with another, and no transaction is open
-during the request. If a worker dies, its turn ends by itself after settings.FETCH_TURN_LIMIT.
+The table has a row for each host. One statement acquires a lease and another releases it, so no transaction is open
+during the request. If a worker dies, its lease expires after settings.FETCH_TURN_LIMIT.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from django.conf import settings
 from jobs.lib import safe_http
 from jobs.lib.database import execute, fetch_tuples
 
-# We have the turn if the row's `free_at` is the end of our turn. If another request is running or the host is paused,
+# The lease is ours if `free_at` has the value that we wrote. If another request is running or the host is paused,
 # we reserve the next free start time, so that waiting requests retry one by one. An interval of 0 reserves nothing.
-TAKE = """
+ACQUIRE = """
 INSERT INTO pricing_fetchhost AS h (host, free_at, next_start_at, failures)
 VALUES (%(host)s, now() + %(limit)s, now() + %(interval)s, 0)
 ON CONFLICT (host) DO UPDATE SET
@@ -29,18 +29,18 @@ ON CONFLICT (host) DO UPDATE SET
                          ELSE greatest(h.next_start_at, now()) + %(interval)s END
 RETURNING free_at, free_at = now() + %(limit)s, failures, next_start_at - %(interval)s - now(), free_at - now()
 """
-END = """
+RELEASE = """
 UPDATE pricing_fetchhost
 SET free_at = now() + %(pause)s, next_start_at = greatest(next_start_at, now() + %(pause)s), failures = %(failures)s
 WHERE host = %(host)s AND free_at = %(free_at)s
 """
 PAUSE_AND_REQUEST = 1.5  # the gap between the start times of waiting requests, in pauses
-SHORTEST_WAIT = 0.05  # seconds between polls of a busy host
+POLL_SECONDS = 0.05  # seconds between polls of a busy host
 NO_INTERVAL = timedelta(0)
 
 
 class HostBusyError(Exception):
-    """The host has a pause, or too many requests wait for it. Try again after `wait`."""
+    """The host is paused, or too many requests wait for it. Try again after `wait`."""
 
     def __init__(self, host: str, wait: timedelta) -> None:
         super().__init__(f"{host} is busy")
@@ -48,41 +48,41 @@ class HostBusyError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class HostTurn:
-    """`free_at` has random microseconds and so identifies the turn. `failures`: the host's last ones in a row."""
+class HostLease:
+    """A lease, identified by the random microseconds of `free_at`. `failures` counts consecutive failed requests."""
 
     host: str
     free_at: datetime
     failures: int
 
-    def end(self, *, failed: bool = False, retry_after: float = 0.0) -> None:
+    def release(self, *, failed: bool = False, retry_after: float = 0.0) -> None:
         """Lets the next request begin after a pause, which doubles with each failure. Only the first call counts."""
         failures = self.failures + 1 if failed else 0
         pause = max(pause_after(failures), timedelta(seconds=retry_after))
-        execute(END, {"host": self.host, "free_at": self.free_at, "pause": pause, "failures": failures})
+        execute(RELEASE, {"host": self.host, "free_at": self.free_at, "pause": pause, "failures": failures})
 
 
-def take_turn(url: SplitResult, *, goes_first: bool = False) -> HostTurn:
-    """Returns our turn at the URL's host. Waits up to FETCH_PATIENCE for it. Raises HostBusyError.
+def lease_host(url: SplitResult, *, priority: bool = False) -> HostLease:
+    """Leases the URL's host. Waits up to FETCH_PATIENCE for it. Raises HostBusyError.
 
-    With `goes_first`, waits up to FETCH_FIRST_PATIENCE and takes the next free turn, before those who wait in line.
+    With `priority`, waits up to FETCH_FIRST_PATIENCE and skips ahead of other waiting requests.
     """
-    patience = settings.FETCH_FIRST_PATIENCE if goes_first else settings.FETCH_PATIENCE
-    host, ends_at = host_key(url), time.monotonic() + patience.total_seconds()
+    max_wait = settings.FETCH_FIRST_PATIENCE if priority else settings.FETCH_PATIENCE
+    host, deadline = host_key(url), time.monotonic() + max_wait.total_seconds()
     parameters: dict[str, Any] = {
         "host": host,
         "limit": settings.FETCH_TURN_LIMIT + timedelta(microseconds=random.randrange(1_000_000)),  # noqa: S311
-        "interval": NO_INTERVAL if goes_first else settings.FETCH_PAUSE * PAUSE_AND_REQUEST,
+        "interval": NO_INTERVAL if priority else settings.FETCH_PAUSE * PAUSE_AND_REQUEST,
     }
     while True:
-        ((free_at, is_ours, failures, wait, busy_for),) = fetch_tuples(TAKE, parameters)
+        ((free_at, is_ours, failures, wait, busy_for),) = fetch_tuples(ACQUIRE, parameters)
         if is_ours:
-            return HostTurn(host, free_at, failures)
-        if goes_first:
+            return HostLease(host, free_at, failures)
+        if priority:
             wait = busy_for
-        if time.monotonic() + wait.total_seconds() > ends_at:
+        if time.monotonic() + wait.total_seconds() > deadline:
             raise HostBusyError(host, wait)
-        time.sleep(SHORTEST_WAIT if goes_first else max(wait.total_seconds(), SHORTEST_WAIT))
+        time.sleep(POLL_SECONDS if priority else max(wait.total_seconds(), POLL_SECONDS))
 
 
 def host_key(url: SplitResult) -> str:
@@ -92,6 +92,26 @@ def host_key(url: SplitResult) -> str:
 
 
 def pause_after(failures: int) -> timedelta:
-    """Returns the pause after so many failures in a row: FETCH_PAUSE, and twice as much each time."""
+    """Returns the pause before the next request: FETCH_PAUSE, doubled for each consecutive failure."""
     longest = settings.FETCH_LONGEST_PAUSE
     return longest if failures > 30 else min(settings.FETCH_PAUSE * 2**failures, longest)
+
+
+# --- robots.txt, cached for a day (RFC 9309) --------------------------------------------------------------------
+
+FIND_ROBOTS = "SELECT robots FROM pricing_fetchhost WHERE host = %s AND robots_at > now() - interval '1 day'"
+SAVE_ROBOTS = """
+INSERT INTO pricing_fetchhost (host, free_at, next_start_at, failures, robots, robots_at)
+VALUES (%(host)s, now(), now(), 0, %(robots)s, now())
+ON CONFLICT (host) DO UPDATE SET robots = excluded.robots, robots_at = excluded.robots_at
+"""
+
+
+def find_robots(host: str) -> str | None:
+    """Returns the host's cached robots.txt, or None if it has to be downloaded."""
+    rows = fetch_tuples(FIND_ROBOTS, [host])
+    return rows[0][0] if rows else None
+
+
+def save_robots(host: str, text: str) -> None:
+    execute(SAVE_ROBOTS, {"host": host, "robots": text})

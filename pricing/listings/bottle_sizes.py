@@ -57,7 +57,7 @@ class Packing:
 
 
 class UnclearSizeError(Exception):
-    """The size is missing or ambiguous. The message says why."""
+    """The size is missing or ambiguous. The message gives the reason."""
 
 
 def read_packing(text: str) -> Packing:

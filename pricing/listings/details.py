@@ -132,7 +132,7 @@ LWIN_NON_VINTAGE = 1000
 
 
 class InvalidCodeError(Exception):
-    """The text is not a valid code. The message says why."""
+    """The text is not a valid code. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -61,9 +61,9 @@ class MatchedBy(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ListingDetails:
-    """What a merchant says that a listing is. Unknown values are None or "".
+    """The merchant's description of a listing. Unknown values are None or "".
 
-    `unclear` says what could not be read with certainty. Such a listing is never matched automatically.
+    `unclear` describes what could not be read with certainty. Such a listing is never matched automatically.
     """
 
     title: str
@@ -75,7 +75,7 @@ class ListingDetails:
     wine_id: str = ""
     unclear: str = ""
     producer: str = ""
-    category: str = ""  # what the merchant says about its kind and origin: “Red wine, France”
+    category: str = ""  # its kind and origin in the merchant's words: “Red wine, France”
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ class ListedPrice:
     tax: str = ""  # see constants.TAXES
     url: str = ""  # of the product's page, as the merchant writes it: possibly relative to the website
     image_url: str = ""
-    quantity: int | None = None  # bottles in stock, if the merchant says so
+    quantity: int | None = None  # bottles in stock, if known
 
 
 class WineCandidate(Protocol):
@@ -205,7 +205,7 @@ def find_mismatch(listed: ListingDetails, wine: WineCandidate) -> str | None:
 
 
 def is_still_same_wine(listed: ListingDetails, before: ListingDetails, wine: WineCandidate) -> bool:
-    """Tells whether a matched listing can still be its wine after its details have changed.
+    """Returns whether a matched listing can still be its wine after its details have changed.
 
     Nothing may contradict the wine, and the title must still have the wine's name, or no new words.
     """
@@ -251,16 +251,16 @@ class Candidates:
                 self.by_name.setdefault(name, []).append(wine)
 
 
-def match(listed: ListingDetails, candidates: Candidates, *, unsaid_size_ml: int | None) -> Match | None:
+def match(listed: ListingDetails, candidates: Candidates, *, default_size_ml: int | None) -> Match | None:
     """Returns the wine that the listing is, if that is certain.
 
-    `candidates` must have every wine that the listing's ID, codes or name could mean. `unsaid_size_ml` is the
+    `candidates` must have every wine that the listing's ID, codes or name could mean. `default_size_ml` is the
     merchant's default size for listings without one.
     """
     if listed.unclear:
         return None
-    if listed.packing is None and unsaid_size_ml:
-        listed = replace(listed, packing=Packing(1, unsaid_size_ml))
+    if listed.packing is None and default_size_ml:
+        listed = replace(listed, packing=Packing(1, default_size_ml))
     if listed.wine_id:
         return _single_match(candidates.by_id.get(listed.wine_id, ()), listed, MatchedBy.WINE_ID)
     found = None
@@ -277,7 +277,7 @@ def match(listed: ListingDetails, candidates: Candidates, *, unsaid_size_ml: int
 
 
 def _with_known_vintage(wines: Iterable[WineCandidate], listed: ListingDetails) -> Iterable[WineCandidate]:
-    """Merchants reuse both codes for every vintage, so a listing without a vintage can only be a wine without one."""
+    """Keeps only non-vintage wines if the listing has no vintage, since merchants reuse codes across vintages."""
     return [wine for wine in wines if listed.vintage or wine.vintage is None]
 
 

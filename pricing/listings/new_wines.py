@@ -1,6 +1,6 @@
-"""Decides which wine a shop's listing is, also if its name is written differently, and describes a new wine. Pure.
+"""Decides which wine a shop's listing is, even if its name is written differently, and describes a new wine. Pure.
 
-A wine is new only if its producer, name, vintage, size and colour are certain. Else a person decides.
+A wine is new only if its producer, name, vintage, size and colour are certain. Otherwise the listing needs a review.
 """
 
 from __future__ import annotations
@@ -64,15 +64,15 @@ class NewWine:
 
 @dataclass(frozen=True, slots=True)
 class IdentifiedWine:
-    """What a listing is: a known wine, a new one without an ID, or `unlisted`, which says why it is none of ours.
+    """The wine of a listing: a known one, a new one without an ID, or none, with the reason in `unlisted`.
 
-    With a `doubt`, a person decides: it is one of the `similar` wines, by ID, or `wine` is added.
+    With a `review_reason`, a person decides: it is one of the `similar` wines, by ID, or `wine` is added.
     """
 
     wine_id: str = ""
     wine: NewWine | None = None
     unlisted: str = ""
-    doubt: str = ""
+    review_reason: str = ""
     is_wine: bool = True
     similar: Mapping[str, NewWine] = field(default_factory=dict)
 
@@ -96,17 +96,17 @@ def _is_rare(word: str) -> bool:
 
 
 def identify(
-    listed: ListingDetails, families: Iterable[WineFamily], *, shop: str, unsaid_size_ml: int | None
+    listed: ListingDetails, families: Iterable[WineFamily], *, shop: str, default_size_ml: int | None
 ) -> IdentifiedWine:
-    """`families` are those that share words with the listing. `shop` is the merchant's name."""
+    """Finds a listing's wine among the `families` that share words with it. `shop` is the merchant's name."""
     if not _is_producer(listed.producer, shop):
         listed = replace(listed, producer="")
     if listed.packing and listed.packing.pack > 1:
         return IdentifiedWine(unlisted=labels.ONLY_SINGLE_BOTTLES)
     words = set(f"{listed.name} {comparable(listed.category)}".split())
-    size_ml = listed.packing.size_ml if listed.packing else unsaid_size_ml
+    size_ml = listed.packing.size_ml if listed.packing else default_size_ml
     draft, name = _describe(listed, words, families, size_ml=size_ml or BOTTLE_ML)
-    if words & THINGS or (words & DRINKS_AND_FOOD and not _is_wine_like_food(listed, name)):
+    if words & NON_FOOD or (words & DRINKS_AND_FOOD and not _is_wine_like_food(listed, name)):
         return IdentifiedWine(unlisted=labels.NOT_A_WINE, is_wine=False)
     same, similar = _compare(listed, name, families)
     family = same[0] if len(same) == 1 else None
@@ -114,12 +114,14 @@ def identify(
         draft = _copy_family(draft, family)
     is_wine = bool(same or listed.vintage or name.grapes or draft.region or draft.colour or words & WINE_WORDS)
     choices = [] if family else [*same, *similar]
-    doubt = _FIELD.sub("", listed.unclear) or (labels.MAYBE_KNOWN_WINE.format(wine=choices[0].name) if choices else "")
-    doubt = doubt or _find_missing(listed, draft, family, is_wine=is_wine, has_size=size_ml is not None)
-    if doubt or not family:
+    review_reason = _FIELD.sub("", listed.unclear) or (
+        labels.MAYBE_KNOWN_WINE.format(wine=choices[0].name) if choices else ""
+    )
+    review_reason = review_reason or _find_missing(listed, draft, family, is_wine=is_wine, has_size=size_ml is not None)
+    if review_reason or not family:
         copies = [(each, _copy_family(draft, each)) for each in choices]
         found = {each.wines.get((copy.vintage, copy.size_ml)) or copy.id: copy for each, copy in copies}
-        return IdentifiedWine(wine=draft, doubt=doubt, is_wine=is_wine, similar=found)
+        return IdentifiedWine(wine=draft, review_reason=review_reason, is_wine=is_wine, similar=found)
     known = family.wines.get((draft.vintage, draft.size_ml))
     if known == "":
         return IdentifiedWine(unlisted=labels.WINE_RETIRED)
@@ -177,7 +179,7 @@ def _compare(
             packing=name.packing,
         )
         likeness = compare(known, name)
-        is_other_kind = bool(listed.vintage) and family.has_years != bool(vintage)  # Krug 2008 is no Grande Cuvée.
+        is_other_kind = bool(listed.vintage) and family.has_years != bool(vintage)  # Krug 2008 is not a Grande Cuvée.
         # Shops also name the importer.
         is_by_other = listed.producer and likeness is Likeness.DIFFERENT
         if (likeness is Likeness.SAME and is_other_kind) or (
@@ -202,7 +204,7 @@ def _read_family(name: str, producer: str, region: str, colour: str) -> WineName
 def _describe(
     listed: ListingDetails, words: set[str], families: Iterable[WineFamily], *, size_ml: int
 ) -> tuple[NewWine, WineName]:
-    """Returns what the listing says about its wine, as far as it is known, and its name for comparison."""
+    """Returns a draft of the listing's wine, which may be incomplete, and its parsed name."""
     title = strip_title(listed.title)
     name = read_wine(listed.name, producer=listed.producer, vintage=listed.vintage or NON_VINTAGE, size_ml=size_ml)
     origin = find_origin(f"{listed.name} {comparable(listed.category)}")
@@ -235,7 +237,7 @@ def strip_title(title: str) -> str:
 
 
 def _is_producer(name: str, shop: str) -> bool:
-    """Shop systems write the shop's own name, or an importer's, where others have the producer."""
+    """Returns False for the shop's own name or an importer's, which shop systems often put in the producer field."""
     words = set(comparable(name).split())
     return bool(words) and not words & TRADERS and words != set(comparable(shop).split())
 
@@ -243,12 +245,12 @@ def _is_producer(name: str, shop: str) -> bool:
 def find_producer(title: str, known: Iterable[str]) -> str:
     """Finds the producer in a title: a known one, an estate, or the words before the name of a place or grape."""
     words = set(comparable(title).split())
-    if there := [each for each in known if each and words.issuperset(comparable(each).split())]:
-        return max(there, key=len)
+    if in_title := [each for each in known if each and words.issuperset(comparable(each).split())]:
+        return max(in_title, key=len)
     parts = title.split()
     estate = next((at for at, part in enumerate(parts) if comparable(part) in ESTATES), None)
     first = start = estate or 0
-    if estate is not None:  # “Château de Margaux” is no place
+    if estate is not None:  # “Château de Margaux” is not a place
         start += 1
         while start < len(parts) and comparable(parts[start]) in PARTICLES:
             start += 1
@@ -269,7 +271,7 @@ def find_producer(title: str, known: Iterable[str]) -> str:
 def _names_kind(name_parts: Sequence[str], place_parts: Sequence[str]) -> bool:
     """Returns whether the words name a place, grape, colour or tier, or begin the name of a wine."""
     words = comparable(" ".join(place_parts)).split()
-    return bool(WINE_NAMES.intersection(words) or _kinds(read_wine(" ".join(name_parts)))) or (
+    return bool(WINE_NAMES.intersection(words) or _has_kind(read_wine(" ".join(name_parts)))) or (
         find_place(words) is not None
     )
 
@@ -278,16 +280,16 @@ def _is_kind(parts: Sequence[str]) -> bool:
     """Returns whether the words are only the name of a place, grape, colour or tier."""
     words = comparable(" ".join(parts)).split()
     name = read_wine(" ".join(words))
-    return bool(_kinds(name) and not name.words) or find_place(words) == 0
+    return bool(_has_kind(name) and not name.words) or find_place(words) == 0
 
 
-def _kinds(name: WineName) -> bool:
-    return bool(name.places or name.grapes or name.tiers or name.crus or name.says_colour)
+def _has_kind(name: WineName) -> bool:
+    return bool(name.places or name.grapes or name.tiers or name.crus or name.has_explicit_colour)
 
 
 def _find_colour(name: WineName, words: set[str], category: str, origin: Origin) -> str:
     for colour, known in SPECIAL_COLOURS.items():
-        if words & known or (origin.colour == colour and not name.says_colour):
+        if words & known or (origin.colour == colour and not name.has_explicit_colour):
             return colour
     return name.colour or read_wine(category).colour or origin.colour
 
@@ -299,7 +301,7 @@ def _words(text: str) -> frozenset[str]:
     return frozenset(text.split())
 
 
-MAX_PRODUCER = 3  # words that are no particles: “Domaine Leroy Musigny” has more than the producer
+MAX_PRODUCER = 3  # words, without particles: “Domaine Leroy Musigny” has more than the producer
 ESTATES = _words("chateau domaine bodega bodegas tenuta castello weingut dominio quinta fattoria podere schloss")
 PARTICLES = _words("de du des d la le les l di del della dei da do dos das von vom zu the et")
 TRADERS = _words("ltd limited gmbh ag sarl srl inc llc imports importers import distribution trading merchants")
@@ -321,13 +323,13 @@ eiswein icewine passito sweet beerenauslese trockenbeerenauslese aszu botrytis d
 sparkling champagne champagner cremant sekt schaumwein spumante frizzante prosecco cava mousseux brut petnat
 """),
 }
-# What shops add to the name of a wine.
+# Promotional words that shops add to the name of a wine.
 ADDITIONS = _words("""
 gift geschenk cadeau box geschenkbox coffret holzkiste verpackung left only last remaining limited aktion angebot
 new neu nouveau nuovo nuevo
 """)
-# Things are never wine. Drinks may be part of a wine's name: a Cabernet from a whisky barrel.
-THINGS = _words("""
+# Accessories and services are never wine. Drinks may be part of a wine's name: a Cabernet from a whisky barrel.
+NON_FOOD = _words("""
 glass glasses glas glaser verre verres decanter decanters dekanter carafe karaffe corkscrew korkenzieher
 tirebouchon opener cooler weinkuhler stopper voucher vouchers gutschein gutscheine card book buch livre poster
 tote bag shirt apron ticket tickets tasting weinprobe degustation verkostung workshop seminar membership

@@ -14,7 +14,7 @@ from pricing.listings.details import comparable
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """A part that is unknown is "". `colour` is one of Wine.Colour: that of most wines from there."""
+    """A place, with the Wine.Colour of most of its wines. Unknown parts are ""."""
 
     country: str
     region: str = ""
@@ -25,9 +25,9 @@ NOWHERE = Origin("")
 
 
 def find_origin(words: str) -> Origin:
-    """Returns the smallest place that the words name. They are as `comparable()` writes them.
+    """Returns the smallest place that the words name. Normalize them with `comparable()` first.
 
-    Of several, the first one counts. Places in another country than the named one do not.
+    Among equals, the first one wins. If a country is named, places in other countries are ignored.
     """
     found = [origin for _, origin in _find_places(words.split())]
     countries = {origin.country for origin in found if not origin.region}

@@ -1,6 +1,6 @@
 """Records the prices of merchants' listings for the wines that the listings are matched to.
 
-A price is recorded only while nothing that the listing says contradicts its wine. The price of an unmatched listing is
+A price is recorded only while nothing in the listing contradicts its wine. The price of an unmatched listing is
 kept and recorded when a person matches it. That match lasts until the listing's details contradict it. When the last
 listing of a wine loses its price, the merchant's offer is withdrawn.
 """
@@ -59,7 +59,7 @@ class ListingResult:
 
 
 class MismatchError(Exception):
-    """The listing cannot be that wine. The message says why."""
+    """The listing cannot be that wine. The message gives the reason."""
 
 
 def record_prices(
@@ -93,10 +93,10 @@ def record_prices(
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
         match_listings(merchant, listings.values())
         _keep_renamed_matches(listings.values(), before)
-        if merchant.adds_wines and (unsettled := similar_wines.unsettled(listings.values())):
+        if merchant.adds_wines and (unmatched := similar_wines.find_unmatched(listings.values())):
             similar_wines.lock()
-            match_listings(merchant, unsettled)  # another import may have added their wines while we waited
-            similar_wines.settle(merchant, unsettled, now)
+            match_listings(merchant, unmatched)  # another import may have added their wines while we waited
+            similar_wines.match_or_add(merchant, unmatched, now)
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
         wines = _lock_listed_wines(listings.values(), before)
@@ -107,7 +107,7 @@ def record_prices(
         all_row_numbers = _row_numbers(listings, prices, digests or {})
         row_numbers = [all_row_numbers.get(new.source_id) for new in to_record]
         # A wine with a price in the file keeps its offer, whichever other listings end.
-        priced = {seen.wine_id for seen, n in zip(observations, row_numbers, strict=True) if n is not None}
+        priced = {observed.wine_id for observed, n in zip(observations, row_numbers, strict=True) if n is not None}
         ended = [
             each for each in _find_ended(changed, before, kept, all_row_numbers, now) if each.wine_id not in priced
         ]
@@ -266,7 +266,7 @@ def _lock_listings(
 
 
 def _lock_removed(merchant: Merchant, removed: str) -> None:
-    """Keeps others from adding such listings, which do not exist yet and so cannot be locked."""
+    """Takes an advisory lock on a source ID or prefix, since listings that do not exist yet have no row to lock."""
     fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended(%s, 0))", [f"listings {merchant.pk} {removed}"])
 
 

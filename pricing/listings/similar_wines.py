@@ -1,6 +1,6 @@
 """Matches listings whose names are written differently, and adds the wines that our catalogue lacks.
 
-Here the wines are found and stored; new_wines.py decides.
+This module loads and stores the wines. The rules are in new_wines.py.
 """
 
 from __future__ import annotations
@@ -38,18 +38,18 @@ ORDER BY l.n, w.shared DESC, w.name, w.producer
 """
 
 
-def unsettled(listings: Iterable[Listing]) -> list[Listing]:
+def find_unmatched(listings: Iterable[Listing]) -> list[Listing]:
     return [each for each in listings if not (each.wine_id or each.set_aside_at or each.said_wine_id)]
 
 
-def settle(merchant: Merchant, listings: Iterable[Listing], now: datetime) -> None:
+def match_or_add(merchant: Merchant, listings: Iterable[Listing], now: datetime) -> None:
     """Matches the listings of a merchant that `adds_wines`, if their wines are certain, and adds the new wines.
 
     Sets products aside that are not wine. The caller holds the `lock`, and saves the listings.
     """
-    waiting = unsettled(listings)
-    findings = identify_listings([(listing_details(each), merchant) for each in waiting])
-    certain = [(listing, found) for listing, found in zip(waiting, findings, strict=True) if not found.doubt]
+    unmatched = find_unmatched(listings)
+    findings = identify_listings([(listing_details(each), merchant) for each in unmatched])
+    certain = [(listing, found) for listing, found in zip(unmatched, findings, strict=True) if not found.review_reason]
     add_wines((found.wine for _, found in certain if found.wine and not found.wine_id), now)
     wine_ids = {found.wine_id or found.wine.id for _, found in certain if found.wine}
     wines = Wine.objects.defer("names", "words").in_bulk(wine_ids)
@@ -66,7 +66,7 @@ def lock() -> None:
 
 
 def add_wines(new: Iterable[NewWine], now: datetime) -> list[Wine]:
-    """Adds the wines that are not there yet, and returns them. Call it in a transaction."""
+    """Adds the wines that do not exist yet, and returns them. Call it in a transaction."""
     wanted = {each.id: each for each in new}
     known = set(Wine.objects.filter(pk__any_of=wanted).values_list("pk", flat=True))
     added = [Wine(id=wine_id, **asdict(each)) for wine_id, each in wanted.items() if wine_id not in known]
@@ -75,12 +75,16 @@ def add_wines(new: Iterable[NewWine], now: datetime) -> list[Wine]:
     return added
 
 
+def identify_listing(listing: Listing) -> IdentifiedWine:
+    return next(identify_listings([(listing_details(listing), listing.merchant)]))
+
+
 def identify_listings(listings: Sequence[tuple[ListingDetails, Merchant]]) -> Iterator[IdentifiedWine]:
-    """Yields what each listing is. A new wine counts as known for the following ones: 1 query."""
+    """Yields the wine of each listing. A new wine counts as known for the following ones: 1 query."""
     families = _FamilyIndex([each for each, _ in listings])
     for n, (each, merchant) in enumerate(listings):
-        found = identify(each, families.near(n), shop=merchant.name, unsaid_size_ml=merchant.unsaid_size_ml)
-        if found.wine and not found.wine_id and not found.doubt:
+        found = identify(each, families.near(n), shop=merchant.name, default_size_ml=merchant.unsaid_size_ml)
+        if found.wine and not found.wine_id and not found.review_reason:
             families.add(found.wine)
         yield found
 

@@ -23,22 +23,13 @@ from pricing.models import Listing, Merchant, Wine
 from pricing.models.fields import Shared
 
 DETAIL_COLUMNS = (
-    "title",
-    "name",
-    "vintage",
-    "non_vintage",
-    "pack",
-    "size_ml",
-    "gtin",
-    "lwin",
-    "said_wine_id",
-    "unclear",
-    "producer",
-    "category",
+    *("title", "name", "vintage", "non_vintage", "pack", "size_ml"),
+    *("gtin", "lwin", "said_wine_id", "unclear", "producer", "category"),
 )
 PRICE_COLUMNS = ("wine_id", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
 LINK_COLUMNS = ("url", "image_url")
+# `said_wine_id` is the wine ID that the merchant sent. `file_said` and `file_asked` store the listing's RowDigests.
 COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *LINK_COLUMNS),
     *("matched_by", "set_aside_at", "in_file", "missing_since", "file_said", "file_asked"),
@@ -127,7 +118,7 @@ def match_listings(merchant: Merchant, listings: Iterable[Listing]) -> None:
     wines = find_wines([listed for _, listed in unmatched])
     candidates = matching.Candidates(wines.values())
     for listing, listed in unmatched:
-        found = matching.match(listed, candidates, unsaid_size_ml=merchant.unsaid_size_ml)
+        found = matching.match(listed, candidates, default_size_ml=merchant.unsaid_size_ml)
         if found:
             listing.wine, listing.matched_by = wines[found.wine_id], found.by.value
 

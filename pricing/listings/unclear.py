@@ -1,4 +1,4 @@
-"""Groups the listings that a person has to decide about: the same product of several shops is decided once."""
+"""Groups the listings that need a review, so that a product that several shops sell is reviewed once."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from pricing.listings.new_wines import IdentifiedWine
 from pricing.listings.state import listing_details
 from pricing.models import Listing, Wine
 
-GROUPS_AT_ONCE = 50
-NEWEST = 20_000  # listings that are grouped
+MAX_GROUPS = 50
+MAX_LISTINGS = 20_000  # only the newest listings are grouped
 DELETED_AT_ONCE = 1_000
 FIND_GROUPS = """
 SELECT max(id) AS listing_id, count(DISTINCT merchant_id) AS shops
@@ -24,7 +24,7 @@ FROM (
     SELECT id, merchant_id, name, vintage, non_vintage, size_ml FROM pricing_listing
     WHERE wine_id IS NULL AND set_aside_at IS NULL AND said_wine_id = '' AND coalesce(pack, 1) = 1
     ORDER BY created_at DESC LIMIT %s
-) waiting
+) unmatched
 GROUP BY name, vintage, non_vintage, size_ml
 ORDER BY shops DESC, listing_id DESC LIMIT %s
 """
@@ -41,12 +41,12 @@ class UnclearGroup:
 
 
 def find_groups() -> list[UnclearGroup]:
-    """Returns the groups that most shops have first: 3 queries."""
-    rows = fetch_all(FIND_GROUPS, [NEWEST, GROUPS_AT_ONCE])
+    """Returns the groups, those with the most shops first: 3 queries."""
+    rows = fetch_all(FIND_GROUPS, [MAX_LISTINGS, MAX_GROUPS])
     listings = Listing.objects.select_related("merchant").in_bulk([row.listing_id for row in rows])
-    there = [(listings[row.listing_id], row.shops) for row in rows if row.listing_id in listings]
-    found = similar_wines.identify_listings([(listing_details(listing), listing.merchant) for listing, _ in there])
-    return [UnclearGroup(listing, shops, each) for (listing, shops), each in zip(there, found, strict=True)]
+    groups = [(listings[row.listing_id], row.shops) for row in rows if row.listing_id in listings]
+    found = similar_wines.identify_listings([(listing_details(listing), listing.merchant) for listing, _ in groups])
+    return [UnclearGroup(listing, shops, each) for (listing, shops), each in zip(groups, found, strict=True)]
 
 
 def decide(*, listing: Listing, choice: str, by: str, now: datetime, for_all: bool = True) -> Wine | None:
@@ -54,11 +54,11 @@ def decide(*, listing: Listing, choice: str, by: str, now: datetime, for_all: bo
 
     `choice` is the ID of a similar wine, a colour of a new one, or NO_WINE. Raises services.MismatchError.
     """
-    waiting = _group_of(listing) if for_all else Listing.objects.filter(pk=listing.pk)
+    unmatched = _group_of(listing) if for_all else Listing.objects.filter(pk=listing.pk)
     if choice == NO_WINE:
-        waiting.update(set_aside_at=now)
+        unmatched.update(set_aside_at=now)
         return None
-    listing_ids = list(waiting.values_list("pk", flat=True))
+    listing_ids = list(unmatched.values_list("pk", flat=True))
     wine = _find_chosen(listing, choice, now)
     for listing_id in listing_ids:
         services.match(listing_id=listing_id, wine_id=wine.pk, by=by, now=now)
@@ -66,7 +66,7 @@ def decide(*, listing: Listing, choice: str, by: str, now: datetime, for_all: bo
 
 
 def delete_old(now: datetime) -> int:
-    """Deletes some of the listings that nobody decided about before their shops stopped offering them."""
+    """Deletes a chunk of old, unreviewed listings that their shops no longer sell."""
     before = now - settings.UNCLEAR_LISTING_RETENTION
     old = Listing.objects.filter(
         wine=None, set_aside_at=None, created_at__lt=before, price=None, occurred_at__lt=before
@@ -80,15 +80,15 @@ def delete_old(now: datetime) -> int:
 
 def _group_of(listing: Listing) -> QuerySet[Listing]:
     same = {name: getattr(listing, name) for name in ("name", "vintage", "non_vintage", "size_ml")}
-    waiting = Listing.objects.filter(**same, wine=None, set_aside_at=None, said_wine_id="")
-    return waiting.exclude(pack__gt=1)
+    unmatched = Listing.objects.filter(**same, wine=None, set_aside_at=None, said_wine_id="")
+    return unmatched.exclude(pack__gt=1)
 
 
 def _find_chosen(listing: Listing, choice: str, now: datetime) -> Wine:
     """Returns the chosen wine, and adds it if it is new."""
     with transaction.atomic():
         similar_wines.lock()
-        [found] = similar_wines.identify_listings([(listing_details(listing), listing.merchant)])
+        found = similar_wines.identify_listing(listing)
         wine = found.choices.get(choice)
         if wine is None and found.wine and choice in Wine.Colour.values:
             name = found.wine.name

@@ -50,7 +50,7 @@ class WineName:
     tiers: frozenset[str]  # reserva or gran reserva
     crus: frozenset[str]  # premier or grand cru
     colour: str  # one of Wine.Colour, or "" if it is unknown
-    says_colour: bool  # in the name
+    has_explicit_colour: bool  # in the name
     owners: frozenset[str]  # words after “de”: Lynch in “Echo de Lynch-Bages”
     vintage: Vintage | None
     packing: Packing | None
@@ -58,7 +58,7 @@ class WineName:
 
     @property
     def own_words(self) -> frozenset[str]:
-        """Returns the words that tell the wine from others of its producer, or else its producer's name."""
+        """Returns the words that distinguish the wine from others of its producer, or else its producer's name."""
         words = frozenset(self.words)
         return words - self.producer or words or self.producer
 
@@ -97,7 +97,7 @@ def read_wine(
         tiers=frozenset(found["tier"]),
         crus=frozenset(found["cru"]),
         colour=next(iter(found["colour"]), colour or implied),
-        says_colour=bool(found["colour"]),
+        has_explicit_colour=bool(found["colour"]),
         owners=frozenset(found["owner"]),
         vintage=vintage or title.vintage,
         packing=Packing(1, size_ml) if size_ml else title.packing,
@@ -147,7 +147,7 @@ def _sort_words(name: str, producer: frozenset[str], region: frozenset[str]) -> 
                 after_estate, in_estate = True, not found["estate"]
             follows_word = False
             continue
-        is_name = after_estate or producer.issuperset(phrase)  # “Château Margaux” is no place
+        is_name = after_estate or producer.issuperset(phrase)  # “Château Margaux” is not a place
         if kind == "word" and (is_name or phrase[0] not in region):
             named = value.split()
         elif kind != "word" and is_name:
@@ -179,7 +179,7 @@ def _find_phrase(words: list[str], at: int) -> tuple[int, str, str]:
 
 
 def compare(one: WineName, other: WineName) -> Likeness:
-    """Tells whether two names mean the same wine in the same vintage and size. Their order does not matter."""
+    """Returns whether two names mean the same wine in the same vintage and size. Their order does not matter."""
     if _contradict(one, other):
         return Likeness.DIFFERENT
     missing, extra, similar = _drop_similar(_unexplained(one, other), _unexplained(other, one))
@@ -217,7 +217,7 @@ def _contradict(one: WineName, other: WineName) -> bool:
 
 
 def _have_other_packings(one: Packing | None, other: Packing | None) -> bool:
-    """A name without a size does not mean a case or a magnum. It may mean a half bottle of a sweet wine."""
+    """Returns whether sizes conflict. A missing size is never a case or magnum, but may be a half bottle."""
     if one and other:
         return one != other
     packing = one or other or BOTTLE
@@ -233,14 +233,14 @@ def _explain(places: frozenset[str], region: frozenset[str]) -> bool:
 
 
 def _have_other_colours(one: WineName, other: WineName) -> bool:
-    """A name without a color means the red wine, or the white sparkling one."""
+    """Returns whether colours conflict. A name without one means the red wine, or the white sparkling one."""
     if one.colour in _STILL and other.colour in _STILL:
         return one.colour != other.colour
-    return one.says_colour and (one.colour == "rose" or (one.colour == "white" and not other.colour))
+    return one.has_explicit_colour and (one.colour == "rose" or (one.colour == "white" and not other.colour))
 
 
 def _unexplained(one: WineName, other: WineName) -> frozenset[str]:
-    """Returns the words that tell the first wine from others, and that the second one lacks."""
+    """Returns the words that distinguish the first wine from others, and that the second one lacks."""
     known = other.all_words
     words = one.own_words - known
     if words:
@@ -252,7 +252,7 @@ def _unexplained(one: WineName, other: WineName) -> frozenset[str]:
 
 
 def _have_other_owners(one: WineName, other: WineName) -> bool:
-    """Tells whether one side names the owner of the estate: “Don Melchor” by Concha y Toro, or by Viña Don Melchor."""
+    """Returns whether one side names the estate's owner: “Don Melchor” by Concha y Toro, or by Viña Don Melchor."""
     is_estate = any(wine.words and wine.producer.issuperset(wine.words) for wine in (one, other))
     return is_estate and one.own_words == other.own_words
 
@@ -270,7 +270,7 @@ def _drop_similar(missing: frozenset[str], extra: frozenset[str]) -> tuple[froze
 
 
 def _are_minor(words: frozenset[str], longer: WineName, shorter: WineName) -> bool:
-    """Tells whether people often leave these words out. German vineyards may have their village in front."""
+    """Returns whether people often leave these words out. German vineyards may have their village in front."""
     if not longer.own_words - words - shorter.producer and longer.vintage != NON_VINTAGE:
         return False  # only the producer is the same
     german = "riesling" in longer.grapes
@@ -278,9 +278,9 @@ def _are_minor(words: frozenset[str], longer: WineName, shorter: WineName) -> bo
 
 
 def _may_be_producer(words: frozenset[str], longer: WineName, shorter: WineName) -> bool:
-    """Tells whether the words that only the longer name has are its producer: Antinori in “Antinori Tignanello”.
+    """Returns whether the words that only the longer name has are its producer: Antinori in “Antinori Tignanello”.
 
-    They stand in front. In “Echo de Lynch-Bages” they are a second wine.
+    The producer comes first. But in “Echo de Lynch-Bages”, the first word names a second wine.
     """
     if shorter.producer:
         return False
@@ -299,7 +299,7 @@ def _have_doubts(one: WineName, other: WineName) -> bool:
 
 
 def _is_plain(one: WineName, other: WineName) -> bool:
-    """Tells whether the names have only a producer, and a place or a grape: “Chablis” by William Fèvre."""
+    """Returns whether the names have only a producer, and a place or a grape: “Chablis” by William Fèvre."""
     producer = one.producer | other.producer
     has_kind = bool(one.places | other.places | one.grapes | other.grapes)
     return bool(producer) and has_kind and producer.issuperset(one.own_words | other.own_words)
@@ -412,7 +412,7 @@ bruno luciano paolo roberto alvaro miguel
 _ORDINAL = (
     r"(?:premier|first|deuxieme|second|troisieme|third|quatrieme|fourth|cinquieme|fifth|[1-5](?:er?|eme|st|nd|rd|th)?)"
 )
-# The year of a classification is no vintage, and a gift box holds one bottle.
+# The year of a classification is not a vintage, and a gift box holds one bottle.
 _ASIDE = re.compile(
     r"\b(?:(?:en|de|in|of) )?(?:1855|gift ?box|geschenk(?:box|verpackung)|coffret|estuche|astuccio)\b", re.IGNORECASE
 )
@@ -430,7 +430,7 @@ _ALIASES = {
     "olivier leflaive": "olivierleflaive",
 }
 _ALIAS = re.compile(rf"\b(?:{'|'.join(_ALIASES)})\b")
-# Each phrase stands for itself, or for the words behind it.
+# A phrase with a colon is replaced by the words after the colon.
 _WORDS = """
 vieille vigne: vv; vieilles vignes: vv; old vines: vv; old vine: vv; alte reben: vv; vinas viejas: vv
 grosses gewachs: gg; trockenbeerenauslese: tba; beerenauslese: ba; ice wine: eiswein; icewine: eiswein

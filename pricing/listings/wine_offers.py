@@ -40,36 +40,41 @@ def order_observations(
 
     A row number of None leaves an observation as it is: it does not come from a file, or is older than its listing.
     """
-    times = [seen.occurred_at for seen, n in zip(observations, row_numbers, strict=True) if n is not None]
+    times = [observed.occurred_at for observed, n in zip(observations, row_numbers, strict=True) if n is not None]
     if not times:
         return list(observations)
-    wine_ids = {seen.wine_id for seen in observations}
+    wine_ids = {observed.wine_id for observed in observations}
     lowest = _lowest_in_file(merchant, wine_ids)
     newer = Offer.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, seen_at__gt=min(times))
     offers_seen_at = dict(newer.values_list("wine_id", "seen_at"))
     return [
-        seen if n is None else _order_observation(seen, n, lowest.get(seen.wine_id), offers_seen_at.get(seen.wine_id))
-        for seen, n in zip(observations, row_numbers, strict=True)
+        observed
+        if n is None
+        else _order_observation(observed, n, lowest.get(observed.wine_id), offers_seen_at.get(observed.wine_id))
+        for observed, n in zip(observations, row_numbers, strict=True)
     ]
 
 
 def _order_observation(
-    seen: PriceObservation, n: int, lowest: _LowestPrice | None, offer_seen_at: datetime | None
+    observed: PriceObservation, n: int, lowest: _LowestPrice | None, offer_seen_at: datetime | None
 ) -> PriceObservation:
-    """`offer_seen_at` is set only if the wine's offer changed after the time of the file, perhaps by an earlier row."""
-    at = row_time(seen.occurred_at, n)
+    """Returns the observation to record for row `n`.
+
+    `offer_seen_at` is set only if the wine's offer changed after the time of the file, perhaps by an earlier row.
+    """
+    at = row_time(observed.occurred_at, n)
     if lowest is not None and lowest.listings > 1:
-        return replace(lowest.observation, occurred_at=at, tax=seen.tax)
-    return replace(seen, occurred_at=at) if offer_seen_at is not None and offer_seen_at < at else seen
+        return replace(lowest.observation, occurred_at=at, tax=observed.tax)
+    return replace(observed, occurred_at=at) if offer_seen_at is not None and offer_seen_at < at else observed
 
 
 def _lowest_in_file(merchant: Merchant, wine_ids: Collection[str]) -> dict[str, _LowestPrice]:
     """Returns the lowest price for each wine among the listings in the merchant's files."""
     in_file = _with_price(merchant, wine_ids).filter(in_file=True, file_asked__isnull=False, occurred_at__isnull=False)
     observations = _observations(in_file)
-    counts = Counter(seen.wine_id for seen in observations)
+    counts = Counter(observed.wine_id for observed in observations)
     cheapest = exchange_rates.cheapest_by_wine(observations)
-    return {wine_id: _LowestPrice(seen, counts[wine_id]) for wine_id, seen in cheapest.items()}
+    return {wine_id: _LowestPrice(observed, counts[wine_id]) for wine_id, observed in cheapest.items()}
 
 
 # --- Listings that end ------------------------------------------------------------------------------------------
@@ -133,7 +138,7 @@ def _with_price(merchant: Merchant, wine_ids: Collection[str]) -> QuerySet[Listi
 
 
 def _observations(listings: QuerySet[Listing], now: datetime | None = None) -> list[PriceObservation]:
-    """`now` is the time of listings without one."""
+    """Converts listings to price observations. `now` is the time of listings without one."""
     columns = ("wine_id", "price", "currency", "occurred_at", "counted_at", "quantity", "url", "image_url")
     rows = listings.order_by("source_id").values_list(*columns)
     return [

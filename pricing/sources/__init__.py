@@ -1,4 +1,4 @@
-"""Follows shops: reads the price lists that they publish anyway, and has them imported like the files of merchants.
+"""Follows shops: reads the price lists that they publish anyway, and imports them like merchants' files.
 
 `add_source()` and `follow()` (services.py) are for operators; `queue_due_sources` publishes a command for each check.
 """

@@ -1,4 +1,4 @@
-"""Checks a source: downloads its price list and has it imported, or saves why that was not possible.
+"""Checks a source: downloads its price list and queues its import, or saves why that was not possible.
 
 Used by the worker and by `manage.py follow_shop`. No transaction is open during a download. A repeated check does no
 harm.
@@ -6,8 +6,8 @@ harm.
 
 from __future__ import annotations
 
+import gzip
 import hashlib
-import random
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -19,6 +19,7 @@ from django.utils import timezone
 from pricing import exchange_rates, labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.files import FileTooLargeError
+from pricing.catalogues.readers.text_stream import GZIP
 from pricing.catalogues.row_source import FileRefusedError
 from pricing.exchange_rates import RatesError
 from pricing.fetching.client import FetchError
@@ -40,7 +41,7 @@ IMPORT_WAIT = timedelta(seconds=30)
 
 
 def check_source(source_id: int) -> timedelta | None:
-    """Returns how long to wait if other requests to the host come first, else None."""
+    """Checks a source. Returns the delay before a retry if its host is busy, else None."""
     source = PriceSource.objects.select_related("merchant", "file").filter(pk=source_id).first()
     if source is None:
         return None
@@ -52,7 +53,7 @@ def check_source(source_id: int) -> timedelta | None:
     try:
         is_stored = CataloguePiece.objects.filter(file=source.file_id).exists()
         found = read_price_list(source, is_stored=is_stored) if source.kind else find_price_list(source.address)
-        _use(source, found, timezone.now())
+        _apply_list(source, found, timezone.now())
     except HostBusyError as busy:
         return busy.wait
     except FetchError as error:
@@ -62,7 +63,7 @@ def check_source(source_id: int) -> timedelta | None:
     return None
 
 
-def _use(source: PriceSource, found: PriceList, now: datetime) -> None:
+def _apply_list(source: PriceSource, found: PriceList, now: datetime) -> None:
     changes: dict[str, Any] = {
         "etag": found.etag,
         "last_modified": found.last_modified,
@@ -75,26 +76,26 @@ def _use(source: PriceSource, found: PriceList, now: datetime) -> None:
             changes["merchant"] = source.merchant = services.find_merchant(found)
         source.kind, source.format = found.kind, found.format
     if source.kind == Kind.RATES:
-        _load_rates(source, found.data, now)
+        _load_rates(found.data, now)
         changes |= {"succeeded_at": now, "failures": 0, "error": ""}
     else:
         changes["file"] = file = _store(source, found, now)
         if source.followed_at is None:
             changes |= {"preview": summarize(file), "error": ""}
-    changes |= {"checked_at": now, "due_at": now + source.every * random.uniform(0.9, 1.1)}  # noqa: S311
+    changes |= {"checked_at": now, "due_at": services.next_check_at(source, now)}
     PriceSource.objects.filter(pk=source.pk).update(**changes)
     log.info("source.checked", source=source.pk, kind=source.kind, is_same=found.data is None)
 
 
 def _store(source: PriceSource, found: PriceList, now: datetime) -> CatalogueFile:
-    """Stores the list as a catalogue file, and has it imported if the source is followed."""
+    """Stores the list as a catalogue file, and queues its import if the source is followed."""
     last = source.file
     is_same = last is not None and (found.data is None or hashlib.sha256(found.data).hexdigest() == last.sha256)
     if last is not None and is_same:
         is_preview = last.status == CatalogueFile.Status.UPLOADED and not last.queued
         if last.status not in CatalogueFile.FINISHED and not (is_preview and source.followed_at):
             if source.followed_at and now - last.received_at > settings.CATALOGUE_ORDER_PATIENCE:
-                services.send_import(last)  # the last command may be a dead letter that was discarded
+                services.queue_import(last)  # the last command may be a dead letter that was discarded
             return last
         last.settings = _file_settings(source, last.charset)  # the merchant's currency may have been corrected
         if again := files.import_again(last, as_of=now, now=now):
@@ -115,7 +116,7 @@ def _store(source: PriceSource, found: PriceList, now: datetime) -> CatalogueFil
     file.settings = file_settings
     file.save(update_fields=["settings"])
     if source.followed_at:
-        services.send_import(file)
+        services.queue_import(file)
     return file
 
 
@@ -129,9 +130,10 @@ def _file_settings(source: PriceSource, charset: str) -> dict[str, Any]:
     return {**snapshot, "absent": CatalogueSettings.Absent.WITHDRAW, "take_broken": False, "source": source.pk}
 
 
-def _load_rates(source: PriceSource, data: bytes | None, now: datetime) -> None:
+def _load_rates(data: bytes | None, now: datetime) -> None:
     if data is not None:
-        published = exchange_rates.read_ecb_file(services.unpack(data), today=now.date())
+        content = gzip.decompress(data) if data.startswith(GZIP) else data
+        published = exchange_rates.read_ecb_file(content, today=now.date())
         exchange_rates.save_rates(published, source="ECB")
     release_held_prices.release_convertible(now=now)
 

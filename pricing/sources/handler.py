@@ -30,7 +30,7 @@ from pricing.sources.services import check_command, discard, save_failure
 
 Kind = PriceSource.Kind
 ALARM = "source-failing"
-TAKE_DUE = """
+CLAIM_DUE = """
 UPDATE pricing_pricesource SET due_at = now() + %(give_up_after)s WHERE id IN (
     SELECT id FROM pricing_pricesource WHERE followed_at IS NOT NULL AND stopped_at IS NULL AND due_at <= now()
     ORDER BY due_at LIMIT %(most)s FOR UPDATE SKIP LOCKED)
@@ -57,7 +57,7 @@ def perform(source_id: int) -> timedelta | None:
         return read_page(source_id) if is_page else check_source(source_id)
     except Exception:
         with suppress(DatabaseError, PriceSource.DoesNotExist):
-            save_failure(PriceSource.objects.get(pk=source_id), labels.INTERNAL_ERROR, is_our_fault=True)
+            save_failure(PriceSource.objects.get(pk=source_id), labels.INTERNAL_ERROR, is_internal_error=True)
         raise
     finally:
         connection.close()
@@ -74,13 +74,13 @@ def queue_due_sources(run: Run) -> None:
     """Publishes a command for each source that is due, and deletes old previews. A scheduled job."""
     with run.fenced():
         parameters = {"give_up_after": settings.SOURCE_CHECK_PATIENCE, "most": settings.SOURCES_PER_RUN}
-        due = [PriceSource(pk=source_id, kind=kind) for source_id, kind in fetch_tuples(TAKE_DUE, parameters)]
+        due = [PriceSource(pk=source_id, kind=kind) for source_id, kind in fetch_tuples(CLAIM_DUE, parameters)]
         publish([check_command(source) for source in due])
-    for forgotten in PriceSource.objects.filter(
+    for expired in PriceSource.objects.filter(
         followed_at=None, created_at__lt=database.now() - settings.SOURCE_PREVIEW_RETENTION
     ):
         with run.fenced():
-            discard(source=forgotten)
+            discard(source=expired)
     run.progress(len(due))
 
 

@@ -1,13 +1,12 @@
 """Follows the page of a single bottle: reads it when a user adds it, and then once a day.
 
-A page's price passes through the same intake as a webhook of the shop: what it says is stored, and can be read again.
+A page's price passes through the same intake as a webhook of the shop: its data is stored and can be reparsed.
 """
 
 from __future__ import annotations
 
 import gzip
 import json
-import random
 import re
 from collections.abc import Mapping
 from dataclasses import asdict
@@ -39,11 +38,12 @@ from pricing.models import Listing, Merchant, PriceSource, Wine
 from pricing.offers.rules import PriceObservation
 from pricing.selectors import cheapest_offers
 from pricing.sources import services
+from pricing.sources.price_lists import website_of
 from pricing.sources.product_pages import PageProduct, UnreadablePageError, read_product
 from pricing.sources.services import SourceRefusedError
 
 log = structlog.get_logger(__name__)
-MOST_BYTES = 5_000_000
+MAX_BYTES = 5_000_000
 _COLLECTION = re.compile(r"/collections/[^/]+(?=/products/)")  # Shopify's pages also have addresses without it
 VARIANT = "variant="  # Shopify's parameter for another size
 NO_LONGER_SOLD = "no longer on the shop's site"
@@ -53,7 +53,7 @@ NO_LONGER_SOLD = "no longer on the shop's site"
 
 
 def add_page(*, address: str, now: datetime) -> PriceSource:
-    """Returns the source of a page, and has the page read unless we know its wine. Raises SourceRefusedError."""
+    """Returns the source of a page, and queues its download unless we know its wine. Raises SourceRefusedError."""
     address = services.read_address(address)
     with transaction.atomic():
         source, _ = PriceSource.objects.get_or_create(address=address, defaults={"kind": PriceSource.Kind.PAGE})
@@ -123,7 +123,7 @@ def read_page(source_id: int) -> timedelta | None:
     if source is None:
         return None
     now = timezone.now()
-    if source.merchant and not _takes_page_prices(source.merchant):
+    if source.merchant and not _accepts_page_prices(source.merchant):
         source.stopped_at = now
         PriceSource.objects.filter(pk=source.pk).update(stopped_at=now, error=labels.SHOP_SENDS_PRICES)
     if source.stopped_at:
@@ -133,10 +133,10 @@ def read_page(source_id: int) -> timedelta | None:
         page = fetch(
             source.address,
             accept="text/html",
-            most_bytes=MOST_BYTES,
+            most_bytes=MAX_BYTES,
             etag=source.etag,
             obeys_robots=True,
-            goes_first=True,
+            priority=True,
         )
         if page.body is not None:
             source.etag, source.cached_pages = page.etag, gzip.compress(_decode(page).encode(errors="replace"))
@@ -162,7 +162,7 @@ def _decode(page: Download) -> str:
 
 
 def _record(source: PriceSource, url: str, product: PageProduct, now: datetime) -> None:
-    """Stores what the page says, and records its price. Raises SourceRefusedError or FeedError."""
+    """Stores the page's product, and records its price. Raises SourceRefusedError or FeedError."""
     if (host := services.host_of(url)) != services.host_of(source.address):
         raise SourceRefusedError(f"This address leads to {host}. Paste the address of the bottle’s page there.")
     with transaction.atomic():
@@ -179,7 +179,7 @@ def _record(source: PriceSource, url: str, product: PageProduct, now: datetime) 
         if found.unlisted or not found.is_wine:
             raise SourceRefusedError(found.unlisted or "This does not look like a wine.")
         if source.succeeded_at is None and found.wine_id:
-            _refuse_odd_price(found.wine_id, price)
+            _reject_outlier(found.wine_id, price)
         intake.record_update(merchant, update, raw_requests.save_body(request)(), now)
         changes: dict[str, Any] = {"merchant": merchant, "checked_at": now, "failures": 0, "error": ""}
         changes |= {"forbidden_since": None, "etag": source.etag}
@@ -189,34 +189,33 @@ def _record(source: PriceSource, url: str, product: PageProduct, now: datetime) 
             # A user asked for this bottle, so it is added even if its producer or vintage is unknown.
             unclear.decide(listing=listing, choice=found.wine.colour, by="page", now=now, for_all=False)
             listing.refresh_from_db()
-        PriceSource.objects.filter(pk=source.pk).update(**changes, **_followed(source, listing.wine, now))
+        PriceSource.objects.filter(pk=source.pk).update(**changes, **_follow_columns(source, listing.wine, now))
     log.info("page.read", source=source.pk, wine=listing.wine_id)
 
 
 def _lock(source: PriceSource) -> None:
-    """Locks the source first, so that a user who adds the page now either waits for its wine or is seen waiting."""
+    """Locks the source first, so that a user who adds the page now either waits for its wine or is found waiting."""
     PriceSource.objects.select_for_update(of=("self",)).get(pk=source.pk)
 
 
-def _followed(source: PriceSource, wine: Wine | None, now: datetime) -> dict[str, Any]:
+def _follow_columns(source: PriceSource, wine: Wine | None, now: datetime) -> dict[str, Any]:
     """Returns the columns of a source whose wine is known, so that it is read every day."""
     if wine is None:
         return {}
-    due_at = now + source.every * random.uniform(0.9, 1.1)  # noqa: S311
+    due_at = services.next_check_at(source, now)
     return {"wine": wine, "followed_at": source.followed_at or now, "succeeded_at": now, "due_at": due_at}
 
 
 def _find_merchant(url: str, currency: str) -> Merchant:
     """Returns the page's merchant, or creates one named after its host. Raises SourceRefusedError."""
-    website = "{0.scheme}://{0.netloc}".format(urlsplit(url))
     for merchant in services.merchants_at(url):
-        if not _takes_page_prices(merchant):
+        if not _accepts_page_prices(merchant):
             raise SourceRefusedError(f"We already get prices from {merchant}, but this bottle is not among them.")
         return merchant
-    return services.create_merchant(website=website, name="", currency=currency)
+    return services.create_merchant(website=website_of(url), name="", currency=currency)
 
 
-def _takes_page_prices(merchant: Merchant) -> bool:
+def _accepts_page_prices(merchant: Merchant) -> bool:
     """Returns whether pages may set a merchant's prices. Any user can add a page.
 
     They may if we found the merchant on the web ourselves, and neither follow the whole shop nor get prices from it.
@@ -228,12 +227,12 @@ def _takes_page_prices(merchant: Merchant) -> bool:
     return any(each.exists() for each in found) and not any(each.exists() for each in others)
 
 
-def _refuse_odd_price(wine_id: str, price: ListedPrice) -> None:
+def _reject_outlier(wine_id: str, price: ListedPrice) -> None:
     """Refuses a page whose price is far from all others, since any user can add one. Raises SourceRefusedError."""
     if price.price is None:
         return
-    seen = PriceObservation.of(wine_id, price.price, price.currency, price.occurred_at)
-    [converted] = exchange_rates.convert_to_usd([seen])
+    observed = PriceObservation.of(wine_id, price.price, price.currency, price.occurred_at)
+    [converted] = exchange_rates.convert_to_usd([observed])
     offers = cheapest_offers([wine_id])
     factor = settings.PAGE_PRICE_FACTOR
     if converted.price_usd is None or not offers:
@@ -277,7 +276,7 @@ def find_choice(source: PriceSource) -> WineChoice | None:
     listing = find_listing(source)
     if listing is None or listing.wine_id:
         return None
-    [found] = similar_wines.identify_listings([(listing_details(listing), listing.merchant)])
+    found = similar_wines.identify_listing(listing)
     return WineChoice(listing.title, found.choices, None if found.wine_id else found.wine, found.unlisted)
 
 
@@ -288,14 +287,14 @@ def choose_wine(source: PriceSource, choice: str, *, by: str, now: datetime) -> 
     listing = find_listing(source)
     if listing is None or listing.wine_id:
         return
-    [found] = similar_wines.identify_listings([(listing_details(listing), listing.merchant)])
+    found = similar_wines.identify_listing(listing)
     if choice not in {*found.choices, *Wine.Colour.values}:
         raise SourceRefusedError("Choose one of these wines.")
     if choice in found.choices:
         price = ListedPrice(listing.source_id, listing_details(listing), listing.price, listing.currency, now)
-        _refuse_odd_price(choice, price)
+        _reject_outlier(choice, price)
     try:
         wine = unclear.decide(listing=listing, choice=choice, by=by, now=now, for_all=False)
     except MismatchError as error:
         raise SourceRefusedError(str(error)) from error
-    PriceSource.objects.filter(pk=source.pk).update(**_followed(source, wine, now))
+    PriceSource.objects.filter(pk=source.pk).update(**_follow_columns(source, wine, now))

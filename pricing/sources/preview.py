@@ -34,7 +34,7 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
     prices = [each for each in read if not isinstance(each, RejectedRow)]
     rejected = Counter(each.reason for each in read if isinstance(each, RejectedRow))
     found = _identify(file, prices)
-    # What an operator has to check comes first.
+    # Products that need a review come first.
     shown = sorted(prices, key=lambda price: found[price.source_id].rank)
     return {
         "products": reader.rows + reader.unread,
@@ -44,7 +44,7 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
         "sold_out": sum(not each.in_stock for each in prices),
         "known": sum(each.is_known for each in found.values()),
         "new": len({each.wine_id for each in found.values() if not each.is_known} - {""}),
-        "unclear": sum(bool(each.doubt) for each in found.values()),
+        "unclear": sum(bool(each.review_reason) for each in found.values()),
         "rejected": dict(rejected.most_common(3)),
         "examples": [
             {
@@ -68,48 +68,48 @@ def _interpret(row: RawRow, interpreter: RowInterpreter, now: datetime) -> Liste
     return assumed if isinstance(assumed, RejectedRow) else replace(assumed, currency="")
 
 
-class _Previewed(NamedTuple):
-    """What a product is. It has no `wine_id` if a person has to decide or if it is none of our wines."""
+class _PreviewProduct(NamedTuple):
+    """A product in a preview. It has no `wine_id` if it needs a review or if we do not list it."""
 
     wine_id: str = ""
     name: str = ""
     is_known: bool = False
     is_wine: bool = True
-    doubt: str = ""
+    review_reason: str = ""
     note: str = ""
 
     @property
     def rank(self) -> tuple[bool, ...]:
         """Sorts unclear wines before new ones, then known ones and other things."""
-        return not self.is_wine, self.is_known, not self.doubt
+        return not self.is_wine, self.is_known, not self.review_reason
 
 
-def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _Previewed]:
-    """Returns what each product is, by its own ID."""
-    found: dict[str, _Previewed] = {}
+def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _PreviewProduct]:
+    """Identifies the products, by source ID."""
+    found: dict[str, _PreviewProduct] = {}
     for start in range(0, len(prices), ROWS_AT_ONCE):
         chunk = prices[start : start + ROWS_AT_ONCE]
         wines = state.find_wines([each.listed for each in chunk])
         candidates = matching.Candidates(wines.values())
         for each in chunk:
-            if match := matching.match(each.listed, candidates, unsaid_size_ml=file.merchant.unsaid_size_ml):
-                found[each.source_id] = _Previewed(match.wine_id, _name(wines[match.wine_id]), is_known=True)
+            if match := matching.match(each.listed, candidates, default_size_ml=file.merchant.unsaid_size_ml):
+                found[each.source_id] = _PreviewProduct(match.wine_id, _name(wines[match.wine_id]), is_known=True)
         others = [each for each in chunk if each.source_id not in found]
         new = set()
         findings = similar_wines.identify_listings([(each.listed, file.merchant) for each in others])
         for each, finding in zip(others, findings, strict=True):
-            doubt, packing = finding.doubt, each.listed.packing
+            review_reason, packing = finding.review_reason, each.listed.packing
             if not (file.merchant.adds_wines or (packing and packing.pack > 1)):  # then a person decides
-                doubt = doubt or finding.unlisted or labels.ADDING_WINES_OFF
-            if finding.wine and not doubt:
+                review_reason = review_reason or finding.unlisted or labels.ADDING_WINES_OFF
+            if finding.wine and not review_reason:
                 wine_id = finding.wine_id or finding.wine.id
                 new |= {wine_id} if not finding.wine_id else set()
                 is_known = wine_id not in new
                 name = _name(finding.wine) if is_known else f"New: {_name(finding.wine)}"
-                found[each.source_id] = _Previewed(wine_id, name, is_known=is_known)
+                found[each.source_id] = _PreviewProduct(wine_id, name, is_known=is_known)
             else:
-                note = doubt or finding.unlisted
-                found[each.source_id] = _Previewed(is_wine=finding.is_wine, doubt=doubt, note=note)
+                note = review_reason or finding.unlisted
+                found[each.source_id] = _PreviewProduct(is_wine=finding.is_wine, review_reason=review_reason, note=note)
     return found
 
 

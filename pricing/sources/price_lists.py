@@ -22,20 +22,22 @@ from django.utils import timezone
 
 from pricing import exchange_rates
 from pricing.catalogues.readers.open_catalogue import is_web_page, open_catalogue
-from pricing.catalogues.readers.options import FileLimits, FileSettings, Format
+from pricing.catalogues.readers.options import FileSettings, Format
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
+from pricing.catalogues.readers.text_stream import GZIP
+from pricing.catalogues.readers.workbook import ZIP
+from pricing.catalogues.row_source import file_limits
 from pricing.fetching.client import Download, FetchError, fetch
 from pricing.models import PriceSource
 
 Kind = PriceSource.Kind
 HEAD_BYTES = 1 << 16  # enough to recognise a web page
-MOST_PAGES = 500
+MAX_PAGES = 500
 SHOPIFY_PAGE, WOOCOMMERCE_PAGE = 250, 100  # the most products that a page can have
-PACKED = (b"\x1f\x8b", b"PK\x03\x04")  # gzip, and Excel's workbooks
 
 
 class NoPriceListError(Exception):
-    """There is no price list at the address, or not the expected one. The message tells an operator why."""
+    """There is no price list at the address, or not the expected one. The message gives the reason."""
 
 
 class CutOffError(NoPriceListError):
@@ -109,13 +111,13 @@ def find_price_list(address: str) -> PriceList:
     head = (page.body or b"")[:HEAD_BYTES].decode(errors="replace")
     if not is_web_page(head) and head.lstrip()[:1] not in ("{", "["):
         return _read_feed(page, address)
-    website = "{0.scheme}://{0.netloc}".format(urlsplit(page.url))
+    website = website_of(page.url)
     found = _find_shopify(page.url, website, head) or _find_woocommerce(page.url, website, head)
     if found is None:
         raise NoPriceListError(
             "There is no price list here. Enter the address of a Shopify or WooCommerce shop, or of a product feed."
         )
-    return replace(found, website=website, name=found.name or read_site_name(head) or _host_name(website))
+    return replace(found, website=website, name=found.name or _read_site_name(head) or _host_name(website))
 
 
 def read_price_list(source: PriceSource, *, is_stored: bool) -> PriceList:
@@ -136,7 +138,7 @@ def read_price_list(source: PriceSource, *, is_stored: bool) -> PriceList:
 
 def _download(url: str, **conditions: str) -> Download:
     most_bytes = settings.SOURCE_MAX_BYTES
-    return fetch(url, accept="*/*", most_bytes=most_bytes, obeys_robots=True, goes_first=True, **conditions)
+    return fetch(url, accept="*/*", most_bytes=most_bytes, obeys_robots=True, priority=True, **conditions)
 
 
 # --- Feeds ------------------------------------------------------------------------------------------------------
@@ -150,22 +152,20 @@ def _read_feed(page: Download, address: str) -> PriceList:
         pass
     else:
         return _to_price_list(page, Kind.RATES, address, "")
-    limits = FileLimits(
-        settings.CATALOGUE_MAX_TEXT_BYTES, settings.CATALOGUE_MAX_INFLATION, rows=settings.CATALOGUE_MAX_ROWS
-    )
+    limits = file_limits()
     name = urlsplit(address).path.rpartition("/")[2]
     try:
         found = open_catalogue(io.BytesIO(body), name=name, settings=FileSettings(), limits=limits, now=timezone.now())
     except UnreadableCatalogueError as error:
         raise NoPriceListError(str(error)) from error
-    website = "{0.scheme}://{0.netloc}".format(urlsplit(page.url))
+    website = website_of(page.url)
     listed = _to_price_list(page, Kind.FEED, address, found.format)
     return replace(listed, website=website, name=_host_name(website))
 
 
 def _to_price_list(page: Download, kind: str, url: str, file_format: str) -> PriceList:
     body = page.body or b""
-    data = body if body.startswith(PACKED) else gzip.compress(body, mtime=0)
+    data = body if body.startswith((GZIP, ZIP)) else gzip.compress(body, mtime=0)
     charset = page.headers.get_content_charset("")
     return PriceList(kind, url, file_format, data, page.etag, page.last_modified, charset)
 
@@ -207,7 +207,7 @@ def _read_shopify(url: str, cache: PageCache) -> PriceList:
 
 def _shopify_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
     count = 0
-    for number in range(1, MOST_PAGES + 1):
+    for number in range(1, MAX_PAGES + 1):
         try:
             page = cache.read(f"{url}?limit={SHOPIFY_PAGE}&page={number}", _parse_shopify_page)
         except FetchError as error:
@@ -274,13 +274,13 @@ def _woocommerce_products(url: str, cache: PageCache) -> Iterator[Mapping[str, A
 
 
 def _woocommerce_pages(url: str, query: str, cache: PageCache) -> Iterator[dict[str, Any]]:
-    for number in range(1, MOST_PAGES + 1):
+    for number in range(1, MAX_PAGES + 1):
         address = f"{url}?per_page={WOOCOMMERCE_PAGE}&page={number}&orderby=id&order=asc{query}"
         page = cache.read(address, partial(_parse_woocommerce_page, number))
         yield from page.products
         if page.is_last:
             return
-    raise CutOffError(MOST_PAGES * WOOCOMMERCE_PAGE)
+    raise CutOffError(MAX_PAGES * WOOCOMMERCE_PAGE)
 
 
 def _parse_woocommerce_page(number: int, download: Download) -> ListPage:
@@ -344,10 +344,14 @@ def _pack(products: Iterator[Mapping[str, Any]]) -> bytes:
 _SITE_NAME = re.compile(r"""<meta[^>]+property=["']og:site_name["'][^>]+content=["']([^"']{1,100})""", re.IGNORECASE)
 
 
-def read_site_name(page: str) -> str:
+def _read_site_name(page: str) -> str:
     """Returns the name that a page gives its site, or ""."""
     found = _SITE_NAME.search(page)
     return html.unescape(found[1]).strip() if found else ""
+
+
+def website_of(url: str) -> str:
+    return "{0.scheme}://{0.netloc}".format(urlsplit(url))
 
 
 def _host_name(website: str) -> str:

@@ -17,10 +17,10 @@ from urllib.parse import parse_qsl, urljoin, urlsplit
 from pricing import labels
 from pricing.listings.matching import strip_html
 
-LONGEST_PAGE = 2_000_000  # characters
-LONGEST_TEXT = 500
-MOST_PRODUCTS = 500
-DEEPEST, DEEPEST_ELEMENT = 12, 300  # nested objects and elements
+MAX_PAGE_LENGTH = 2_000_000  # characters
+MAX_TEXT_LENGTH = 500
+MAX_PRODUCTS = 500
+MAX_OBJECT_DEPTH, MAX_ELEMENT_DEPTH = 12, 300
 PRODUCTS = frozenset({"product", "productgroup", "productmodel", "individualproduct"})
 OUT_OF_STOCK = frozenset({"outofstock", "soldout", "discontinued", "out of stock", "oos"})
 
@@ -45,7 +45,7 @@ class PageProduct:
 
 def read_product(page: str, *, url: str) -> PageProduct:
     """Returns the product that a page is about. Raises UnreadablePageError."""
-    page = page[:LONGEST_PAGE]
+    page = page[:MAX_PAGE_LENGTH]
     problem = UnreadablePageError(labels.NO_PRODUCT)
     for find in (_find_json_ld, _find_microdata, _find_open_graph):
         products = [each for each in find(page) if _text(each.get("name"))]
@@ -102,7 +102,7 @@ def _to_product(node: Node, url: str) -> PageProduct:
     images = (_first_link(each.get("image")) for each in both)
     gtins = (_text(each.get(name)) for each in both for name in ("gtin13", "gtin", "gtin14", "gtin12", "gtin8"))
     return PageProduct(
-        name=strip_html(name)[:LONGEST_TEXT],
+        name=strip_html(name)[:MAX_TEXT_LENGTH],
         price=price,
         currency=currency.upper(),
         in_stock=in_stock,
@@ -184,10 +184,10 @@ def _find_json_ld(page: str) -> Iterator[Node]:
 
 def _find_products(value: Any, depth: int = 0) -> Iterator[Node]:
     """Yields the products in a document, except those within products, such as similar ones."""
-    if depth > DEEPEST:
+    if depth > MAX_OBJECT_DEPTH:
         return
     if isinstance(value, list):
-        for each in value[:MOST_PRODUCTS]:
+        for each in value[:MAX_PRODUCTS]:
             yield from _find_products(each, depth + 1)
     elif isinstance(value, dict):
         types = {_text(each).rpartition("/")[2].lower() for each in _list(value.get("@type"))}
@@ -244,7 +244,7 @@ class _ItemParser(HTMLParser):
                 element.texts = []
             else:
                 self._set(element.property_names, value or "")
-        if tag not in _VOID and len(self._open) < DEEPEST_ELEMENT:
+        if tag not in _VOID and len(self._open) < MAX_ELEMENT_DEPTH:
             self._open.append(element)
 
     def handle_endtag(self, tag: str) -> None:

@@ -1,12 +1,10 @@
-"""What operators do with followed shops. A shop is read for a preview first, and imported once it is followed."""
+"""Adds, follows, stops and discards sources. A shop is previewed first, and imported once it is followed."""
 
 from __future__ import annotations
 
-import gzip
 import random
 import re
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 import structlog
@@ -27,15 +25,12 @@ from pricing.feeds.shops import product_page
 from pricing.fetching.client import DisallowedError, FetchError
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
-
-if TYPE_CHECKING:
-    from pricing.sources.price_lists import PriceList
+from pricing.sources.price_lists import PriceList
 
 log = structlog.get_logger(__name__)
-LONGEST_NAME, LONGEST_ADDRESS = 120, 1_000
-GZIP = b"\x1f\x8b"
+MAX_NAME_LENGTH, MAX_ADDRESS_LENGTH = 120, 1_000
 GONE = (404, 410)
-# Parameters that say where a visitor comes from, and not what the page shows.
+# Tracking parameters, which do not change the page.
 _TRACKING = re.compile(
     r"utm_\w+|[a-z]*clk?id|gclsrc|[gw]braid|srsltid|igshi?d?|mc_[ce]id|_hs(?:enc|mi)|_g[al]"
     r"|_(?:pos|sid|ss|psq|fid)|pr_(?:prod_strat|rec_p?id|ref_pid|seq)",  # Shopify's
@@ -44,13 +39,13 @@ _TRACKING = re.compile(
 
 
 class SourceRefusedError(Exception):
-    """The address cannot be followed. The message tells the operator why."""
+    """The address cannot be followed. The message gives the reason."""
 
 
 def read_address(text: str) -> str:
     """Returns an address as it is stored, without tracking parameters. Raises SourceRefusedError.
 
-    People leave out https://.
+    Adds https:// if it is missing.
     """
     if "://" not in text and "." not in text:
         raise SourceRefusedError("This is not a web address. Enter one like https://shop.example.")
@@ -61,8 +56,8 @@ def read_address(text: str) -> str:
         raise SourceRefusedError(str(error)) from error
     query = "&".join(without_tracking(parts.query))
     address = parts._replace(path="" if parts.path == "/" else parts.path, query=query, fragment="").geturl()
-    if len(address) > LONGEST_ADDRESS:
-        raise SourceRefusedError(f"The address has more than {LONGEST_ADDRESS:,} characters.")
+    if len(address) > MAX_ADDRESS_LENGTH:
+        raise SourceRefusedError(f"The address has more than {MAX_ADDRESS_LENGTH:,} characters.")
     return address
 
 
@@ -72,9 +67,14 @@ def without_tracking(query: str) -> list[str]:
 
 
 def check_command(source: PriceSource) -> NewMessage:
-    """Pages have their own command, since users wait for them, and a shop takes up to half an hour."""
+    """Returns the command for a check. Pages have their own, since users wait and a shop can take half an hour."""
     command = READ_PAGE if source.kind == PriceSource.Kind.PAGE else CHECK_SOURCE
     return NewMessage(command, str(source.pk), {"source_id": source.pk})
+
+
+def next_check_at(source: PriceSource, now: datetime) -> datetime:
+    """Returns when a source is due after a success. Jitter spreads the checks of sources that were added together."""
+    return now + source.every * random.uniform(0.9, 1.1)  # noqa: S311
 
 
 def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
@@ -85,18 +85,18 @@ def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
 
 
 def save_failure(
-    source: PriceSource, reason: str, error: FetchError | None = None, *, is_our_fault: bool = False
+    source: PriceSource, reason: str, error: FetchError | None = None, *, is_internal_error: bool = False
 ) -> None:
     """Saves why a source could not be read and when to try again, or stops following it.
 
     We stop after robots.txt has forbidden us for ROBOTS_PATIENCE, without another result in between. Pages also end if
-    they are gone, or fail for long. Nothing ends if it `is_our_fault`.
+    they are gone, or fail for long. An internal error never stops a source.
     """
     now = timezone.now()
     since: datetime | None = None
-    is_over = (
+    should_stop = (
         source.kind == PriceSource.Kind.PAGE
-        and not is_our_fault
+        and not is_internal_error
         and (
             (error is not None and error.status in GONE and source.failures > 0)
             or (source.succeeded_at is not None and source.succeeded_at < now - settings.PAGE_PATIENCE)
@@ -105,7 +105,7 @@ def save_failure(
     if isinstance(error, DisallowedError):
         since = source.forbidden_since or now
         if source.followed_at and since <= now - settings.ROBOTS_PATIENCE:
-            is_over, reason = True, labels.BLOCKED_BY_ROBOTS
+            should_stop, reason = True, labels.BLOCKED_BY_ROBOTS
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk).update(
             checked_at=now,
@@ -114,7 +114,7 @@ def save_failure(
             forbidden_since=since,
             error=reason,
         )
-        if is_over:
+        if should_stop:
             stop(source=source, now=now, reason=reason)
     log.info("source.failed", source=source.pk, failures=source.failures + 1, reason=reason)
 
@@ -131,13 +131,13 @@ def add_source(*, address: str) -> PriceSource:
 
 
 def check_now(*, source: PriceSource) -> None:
-    """Lets a worker check a source as soon as possible."""
+    """Queues an immediate check of a source."""
     with transaction.atomic():
         publish([check_command(source)])
 
 
 def follow(*, source: PriceSource, now: datetime, name: str = "", currency: str = "") -> None:
-    """Follows a shop whose preview was confirmed, or one that was stopped, and has its list imported.
+    """Follows a shop whose preview was confirmed, or one that was stopped, and queues the import of its list.
 
     `name` and `currency` replace those that the shop gave. Raises SourceRefusedError.
     """
@@ -151,7 +151,7 @@ def follow(*, source: PriceSource, now: datetime, name: str = "", currency: str 
             raise SourceRefusedError("We haven’t found a price list at this address yet.")
         file, merchant = locked.file, locked.merchant
         if merchant is not None:
-            _describe_merchant(merchant, name, currency)
+            _update_merchant(merchant, name, currency)
         PriceSource.objects.filter(pk=source.pk).update(
             followed_at=now, stopped_at=None, preview=None, failures=0, error="", succeeded_at=None
         )
@@ -161,10 +161,10 @@ def follow(*, source: PriceSource, now: datetime, name: str = "", currency: str 
         if currency and file.settings:
             file.settings["file"]["currency"] = currency
             file.save(update_fields=["settings"])
-        send_import(file)
+        queue_import(file)
 
 
-def _describe_merchant(merchant: Merchant, name: str, currency: str) -> None:
+def _update_merchant(merchant: Merchant, name: str, currency: str) -> None:
     if name and Merchant.objects.filter(name=name).exclude(pk=merchant.pk).exists():
         raise SourceRefusedError("Another shop already has this name.")
     merchant.name, merchant.currency = name or merchant.name, currency or merchant.currency
@@ -180,7 +180,7 @@ def stop(*, source: PriceSource, now: datetime, reason: str = "") -> None:
 
 
 def is_importing(source: PriceSource, now: datetime) -> bool:
-    """Returns whether the last list of a source is still being imported, unless that was given up."""
+    """Returns whether the last list of a source is still being imported, and has not timed out."""
     file = source.file
     return (
         file is not None
@@ -215,8 +215,7 @@ def discard(*, source: PriceSource) -> None:
             execute("DELETE FROM pricing_merchant WHERE id = %s", [merchant.pk])
 
 
-def send_import(file: CatalogueFile) -> None:
-    """Lets a worker import a stored file."""
+def queue_import(file: CatalogueFile) -> None:
     with transaction.atomic():
         CatalogueFile.objects.filter(pk=file.pk).update(queued=True)
         publish([files.import_command(file)])
@@ -240,7 +239,7 @@ def find_merchant(found: PriceList) -> Merchant:
 
 def create_merchant(*, website: str, name: str, currency: str) -> Merchant:
     """Creates the merchant of a shop that was found on the web."""
-    name, host = " ".join(name.split())[:LONGEST_NAME], host_of(website)
+    name, host = " ".join(name.split())[:MAX_NAME_LENGTH], host_of(website)
     if not name or Merchant.objects.filter(name=name).exists():
         name = host
     return Merchant.objects.create(
@@ -274,7 +273,3 @@ def _merchant_id(host: str) -> str:
     taken = set(Merchant.objects.filter(pk__startswith=wanted).values_list("pk", flat=True))
     free = (wanted, *(f"{wanted}_{number}" for number in range(2, len(taken) + 2)))
     return next(each for each in free if each not in taken)
-
-
-def unpack(data: bytes) -> bytes:
-    return gzip.decompress(data) if data.startswith(GZIP) else data

@@ -20,10 +20,15 @@ ROW = RawRow(7, "A-1", "Ch. Montrose", size="75cl", vintage="2016", lwin="101236
 
 
 def test_a_row_becomes_a_listing_with_a_price():
-    ask = interpret(ROW, EUR, COMMA, NOW)
-    assert isinstance(ask, ListedPrice)
-    assert (ask.source_id, ask.price, ask.currency, ask.occurred_at) == ("A-1", Decimal("1154.00"), "EUR", NOW)
-    listed = ask.listed
+    listed = interpret(ROW, EUR, COMMA, NOW)
+    assert isinstance(listed, ListedPrice)
+    assert (listed.source_id, listed.price, listed.currency, listed.occurred_at) == (
+        "A-1",
+        Decimal("1154.00"),
+        "EUR",
+        NOW,
+    )
+    listed = listed.listed
     assert (listed.name, listed.vintage, listed.packing, listed.lwin) == (
         "chateau montrose",
         Vintage(2016),
@@ -33,28 +38,28 @@ def test_a_row_becomes_a_listing_with_a_price():
 
 
 def test_a_case_is_read_as_a_pack():
-    ask = interpret(ROW._replace(size="6 x 75cl"), EUR, COMMA, NOW)
-    assert ask.listed.packing == Packing(6, 750)
+    listed = interpret(ROW._replace(size="6 x 75cl"), EUR, COMMA, NOW)
+    assert listed.listed.packing == Packing(6, 750)
 
 
-@pytest.mark.parametrize(("said", "packing"), [("", Packing(1, 750)), ("150cl", Packing(1, 1500)), ("rouge", None)])
-def test_the_default_size_is_used_for_rows_without_one(said, packing):
-    ask = interpret(ROW._replace(size=said), FileSettings(currency="EUR", unsaid_size_ml=750), COMMA, NOW)
-    assert ask.listed.packing == packing
+@pytest.mark.parametrize(("cell", "packing"), [("", Packing(1, 750)), ("150cl", Packing(1, 1500)), ("rouge", None)])
+def test_the_default_size_is_used_for_rows_without_one(cell, packing):
+    listed = interpret(ROW._replace(size=cell), FileSettings(currency="EUR", unsaid_size_ml=750), COMMA, NOW)
+    assert listed.listed.packing == packing
 
 
 @pytest.mark.parametrize("price", ["", "0,00", "POA"])
 def test_a_row_without_a_price_is_accepted(price):
-    ask = interpret(ROW._replace(price=price), EUR, COMMA, NOW)
-    assert isinstance(ask, ListedPrice)
-    assert (ask.price, ask.in_stock) == (None, True)
+    listed = interpret(ROW._replace(price=price), EUR, COMMA, NOW)
+    assert isinstance(listed, ListedPrice)
+    assert (listed.price, listed.in_stock) == (None, True)
 
 
-@pytest.mark.parametrize(("said", "in_stock"), [("", True), ("auf Lager", True), ("ausverkauft", False), ("0", False)])
-def test_the_availability_column_is_read(said, in_stock):
-    ask = interpret(ROW._replace(availability=said), EUR, COMMA, NOW)
-    assert isinstance(ask, ListedPrice)
-    assert ask.in_stock is in_stock
+@pytest.mark.parametrize(("cell", "in_stock"), [("", True), ("auf Lager", True), ("ausverkauft", False), ("0", False)])
+def test_the_availability_column_is_read(cell, in_stock):
+    listed = interpret(ROW._replace(availability=cell), EUR, COMMA, NOW)
+    assert isinstance(listed, ListedPrice)
+    assert listed.in_stock is in_stock
 
 
 @pytest.mark.parametrize(
@@ -64,9 +69,9 @@ def test_the_availability_column_is_read(said, in_stock):
         ({"price": "-5"}, "price"),
         ({"price": "15,00 USD", "currency": "EUR"}, "currency"),
         ({"currency": "Taler"}, "currency"),
-        ({"availability": "ask us"}, "availability"),
+        ({"availability": "listed us"}, "availability"),
         ({"wine_id": "4417"}, "wine_id"),
-        # What is wrong is said also of what is sold out: it will be back.
+        # What is wrong is cell also of what is sold out: it will be back.
         ({"price": "twelve", "availability": "0"}, "price"),
     ],
 )
@@ -82,8 +87,8 @@ def test_a_price_without_any_currency_is_rejected():
 
 
 def test_an_unclear_title_is_not_an_error():
-    ask = interpret(ROW._replace(title="6 bottles or a case 2015 2016", size="", vintage=""), EUR, COMMA, NOW)
-    assert ask.listed.unclear
+    listed = interpret(ROW._replace(title="6 bottles or a case 2015 2016", size="", vintage=""), EUR, COMMA, NOW)
+    assert listed.listed.unclear
 
 
 @pytest.mark.parametrize(
@@ -108,7 +113,7 @@ def test_availability_is_read_in_three_languages_and_as_a_number(text, sold):
     assert is_available(text) is sold
 
 
-@pytest.mark.parametrize("text", ["ask", "2-3 days", "maybe", "12 of 13"])
+@pytest.mark.parametrize("text", ["listed", "2-3 days", "maybe", "12 of 13"])
 def test_an_unknown_availability_is_refused(text):
     with pytest.raises(UnclearAvailabilityError):
         is_available(text)

@@ -57,7 +57,7 @@ def test_any_cell_text_is_staged_unchanged() -> None:
     staging.create(table)
     try:
         staging.copy_rows(table, [*rows, (None, RawRow(99, "unread", ""))])
-        assert staging.read_rows(table, range(100)) == rows
+        assert list(staging.read_rows(table, range(100)).items()) == rows
         assert staging.count_rows(table) == len(rows)
     finally:
         staging.drop(table)

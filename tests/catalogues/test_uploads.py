@@ -273,10 +273,10 @@ def run(*arguments, **options):
 def test_the_command_imports_a_file_and_prints_a_report(merchant, stock):
     shelf(2)
     stock.write_bytes(csv(row(1), row(2, "a lot")))
-    said = run("mch_082", stock)
-    assert "2 rows read" in said
-    assert "1 with a new price, now online" in said
-    assert "1 not readable" in said
+    output = run("mch_082", stock)
+    assert "2 rows read" in output
+    assert "1 with a new price, now online" in output
+    assert "1 not readable" in output
     assert prices() == {"wn_1": "20.00"}
 
 
@@ -386,9 +386,9 @@ def test_the_command_continues_an_interrupted_import(merchant, stock, settings):
     ahead.close()
     CatalogueFile.objects.update(leased_until=at(-1))
     stock.write_bytes(data)
-    said = run("mch_082", stock)
-    assert "Resumed an interrupted import of this file" in said
-    assert "6 with a new price" in said
+    output = run("mch_082", stock)
+    assert "Resumed an interrupted import of this file" in output
+    assert "6 with a new price" in output
     assert len(published()) == 6
 
 

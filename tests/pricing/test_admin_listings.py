@@ -4,8 +4,11 @@ import pytest
 from django.contrib.admin.models import LogEntry
 from django.urls import reverse
 
+from pricing import labels
 from pricing.listings import services
+from pricing.listings.services import KeptReason
 from pricing.models import Listing, Offer, Wine
+from pricing.offers.rules import PriceVerdict
 from tests import cast
 from tests.pricing.observed import published
 from tests.pricing.test_admin import act, changelist, staff
@@ -124,3 +127,8 @@ def test_codes_of_wines_may_be_written_with_spaces(client, wine):
     client.post(address, {**facts, "gtin": "4 006381 333931", "lwin": "LWIN10123612016"})
     changed = Wine.objects.get()
     assert (changed.gtin, changed.lwin) == ("04006381333931", "1012361")
+
+
+def test_every_result_of_a_price_has_a_sentence():
+    assert set(labels.PRICE_VERDICTS) == set(PriceVerdict)
+    assert set(labels.KEPT_REASONS) == set(KeptReason)

@@ -122,7 +122,7 @@ def test_an_older_price_of_a_matched_listing_goes_into_the_history(merchant, win
         ("wn_4418", VAGUE, "no listed wine"),
         ("wn_4417", "Montrose rouge 2016 6x75cl", "pack of 6"),
         ("wn_4417", "Montrose rouge 2016 Magnum", "1500 ml"),
-        ("wn_4417", "Montrose rouge 2015 75cl", "vintage 2015"),
+        ("wn_4417", "Montrose rouge 2015 75cl", "vintage is 2015"),
     ],
 )
 def test_a_person_cannot_match_a_contradictory_wine(merchant, wine, wine_id, title, why):

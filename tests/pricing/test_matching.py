@@ -31,8 +31,8 @@ def wine(wine_id="wn_4417", **facts):
     return Wine(id=wine_id, **{**montrose, **facts})
 
 
-def found(title, *wines, unsaid=None, **fields):
-    return match(read_listing(title, **fields), Candidates(wines or [wine()]), unsaid_size_ml=unsaid)
+def found(title, *wines, default_size=None, **fields):
+    return match(read_listing(title, **fields), Candidates(wines or [wine()]), default_size_ml=default_size)
 
 
 @pytest.mark.parametrize(
@@ -116,9 +116,9 @@ def test_an_lwin_needs_a_vintage_and_a_size():
 
 
 def test_the_merchants_default_size_is_used():
-    assert found("Ch. Montrose 2016", unsaid=750) == Match("wn_4417", MatchedBy.NAME)
-    assert found("Ch. Montrose 2016", unsaid=1500) is None
-    assert found("Ch. Montrose 2016 Magnum", unsaid=750) is None
+    assert found("Ch. Montrose 2016", default_size=750) == Match("wn_4417", MatchedBy.NAME)
+    assert found("Ch. Montrose 2016", default_size=1500) is None
+    assert found("Ch. Montrose 2016 Magnum", default_size=750) is None
 
 
 def test_two_possible_wines_are_no_match():

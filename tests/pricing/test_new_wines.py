@@ -20,8 +20,8 @@ FAMILIES = [
 ]
 
 
-def find(title: str, *, size_ml: int | None = 750, **said: str) -> IdentifiedWine:
-    return identify(read_listing(title, **said), FAMILIES, shop="Corner Cellars", unsaid_size_ml=size_ml)
+def find(title: str, *, size_ml: int | None = 750, **fields: str) -> IdentifiedWine:
+    return identify(read_listing(title, **fields), FAMILIES, shop="Corner Cellars", default_size_ml=size_ml)
 
 
 @pytest.mark.parametrize(
@@ -33,13 +33,13 @@ def find(title: str, *, size_ml: int | None = 750, **said: str) -> IdentifiedWin
     ],
 )
 def test_a_known_wine_is_found_by_another_name(title: str, wine_id: str) -> None:
-    assert (find(title).wine_id, find(title).doubt) == (wine_id, "")
+    assert (find(title).wine_id, find(title).review_reason) == (wine_id, "")
 
 
 def test_a_new_vintage_or_size_has_the_facts_of_the_others() -> None:
     found = find("CHATEAU MONTROSE 2018 Magnum")
     assert found.wine is not None
-    assert (found.wine_id, found.doubt) == ("", "")
+    assert (found.wine_id, found.review_reason) == ("", "")
     assert (found.wine.full_name, found.wine.producer, found.wine.size_ml) == (
         "Ch. Montrose 2018",
         "Château Montrose",
@@ -48,7 +48,7 @@ def test_a_new_vintage_or_size_has_the_facts_of_the_others() -> None:
 
 
 @pytest.mark.parametrize(
-    ("title", "said", "facts"),
+    ("title", "fields", "facts"),
     [
         (
             "William Fèvre Chablis 1er Cru Vaillons 2021 75cl",
@@ -79,16 +79,16 @@ def test_a_new_vintage_or_size_has_the_facts_of_the_others() -> None:
         ),
     ],
 )
-def test_a_clear_listing_is_a_new_wine(title: str, said: dict[str, str], facts: tuple[object, ...]) -> None:
-    found = find(title, **said)
-    assert found.doubt == ""
+def test_a_clear_listing_is_a_new_wine(title: str, fields: dict[str, str], facts: tuple[object, ...]) -> None:
+    found = find(title, **fields)
+    assert found.review_reason == ""
     wine = found.wine
     assert wine is not None
     assert (wine.name, wine.producer, wine.vintage, wine.colour, wine.country, wine.region) == facts
 
 
 @pytest.mark.parametrize(
-    ("title", "said", "doubt"),
+    ("title", "fields", "review_reason"),
     [
         ("Cristal 2015", {"category": "Champagne"}, "The producer is missing."),
         ("Tignanello 2019", {"producer": "Antinori"}, "The color is missing."),
@@ -101,17 +101,17 @@ def test_a_clear_listing_is_a_new_wine(title: str, said: dict[str, str], facts: 
         ("Château Talbot 2016 Geschenk", {"category": "Bordeaux"}, "The name has extra words."),
     ],
 )
-def test_an_unclear_listing_says_why(title: str, said: dict[str, str], doubt: str) -> None:
-    found = find(title, **said)
-    assert (found.doubt, found.wine_id) == (doubt, "")
+def test_an_unclear_listing_says_why(title: str, fields: dict[str, str], review_reason: str) -> None:
+    found = find(title, **fields)
+    assert (found.review_reason, found.wine_id) == (review_reason, "")
 
 
 def test_a_listing_without_a_size_is_unclear_unless_the_merchant_has_a_usual_one() -> None:
-    assert find("Château Montrose 2016", size_ml=None).doubt == "The bottle size is missing."
+    assert find("Château Montrose 2016", size_ml=None).review_reason == "The bottle size is missing."
 
 
 @pytest.mark.parametrize(
-    ("title", "said"),
+    ("title", "fields"),
     [
         ("Riedel Burgundy Glass", {}),
         ("Talisker 10 Single Malt Whisky", {}),
@@ -120,8 +120,8 @@ def test_a_listing_without_a_size_is_unclear_unless_the_merchant_has_a_usual_one
         ("Château Montrose 2012", {}),  # we no longer list it
     ],
 )
-def test_what_we_do_not_list_is_told_apart(title: str, said: dict[str, str]) -> None:
-    assert find(title, **said).unlisted
+def test_products_that_we_do_not_list_are_recognized(title: str, fields: dict[str, str]) -> None:
+    assert find(title, **fields).unlisted
 
 
 def test_wines_from_a_barrel_of_spirits_are_wine() -> None:

@@ -231,7 +231,7 @@ def test_a_list_that_is_cut_off_changes_nothing_and_says_so(
 ) -> None:
     """Shopify refuses to show more than 25,000 products."""
     shelf(5)
-    monkeypatch.setattr(price_lists, "MOST_PAGES", 9 if script else 3)
+    monkeypatch.setattr(price_lists, "MAX_PAGES", 9 if script else 3)
     shop = open_shop(system, 4)
     source = follow(shop)
     shop.bottles = cuvees(10, "18.00")[2:]
@@ -346,7 +346,7 @@ def test_a_shop_that_moved_is_followed_at_its_new_address(open_shop: OpenShop) -
     check(source)
     assert prices() == {}
     services.discard(source=preview(f"{shop.address}/collections/red"))
-    assert pages._takes_page_prices(Merchant.objects.get()), "people may add its bottles"
+    assert pages._accepts_page_prices(Merchant.objects.get()), "people may add its bottles"
     moved = preview(f"{shop.address}/collections/red")
     assert moved.merchant == source.merchant
     CatalogueFile.objects.update(as_of=timezone.now() - timedelta(days=2))  # so the shop is read again
@@ -383,7 +383,7 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
     assert raw is not None
     assert "Cuvée 1 2019" in raw.text
     [condition] = find_failing_sources(timezone.now() + timedelta(days=4))
-    assert "see the dead letters" in condition.summary
+    assert "See the dead letters" in condition.summary
     dead_letters.redrive(
         selection=Selection(ids=(letter.pk,)),
         kind=LetterDecision.REDRIVE,

@@ -117,7 +117,7 @@ def test_one_click_decides_about_the_same_product_of_all_shops(client: Client, o
     follow(open_with(open_shop, UNCLEAR, name="The Vault"))
     staff(client, "view_listing", "change_listing", "add_wine")
     [group] = unclear.find_groups()
-    assert (group.shops, group.found.doubt) == (2, "The producer is missing.")
+    assert (group.shops, group.found.review_reason) == (2, "The producer is missing.")
     case = Listing.objects.get(pk=group.listing.pk)
     case.pk, case.source_id, case.pack = None, "case", 6
     case.save()

@@ -36,6 +36,7 @@ from pricing.catalogues.readers.rows import (
     MAX_ID_LENGTH,
     RawRow,
     RejectedRow,
+    Rows,
     UnreadableCatalogueError,
     add_measure,
     derive_id,
@@ -65,7 +66,7 @@ def read(
     *,
     fixed: Sequence[str] = (),
     builder: type[RowBuilder] | None = None,
-) -> Iterator[RawRow | RejectedRow]:
+) -> Rows:
     """Reads a file. `names` are the format's column names, `fixed` their order in a file without a header."""
     header = find_header(text.head, settings, names, fixed)
     columns = map_columns(header.names, settings, names)
@@ -132,7 +133,7 @@ def has_header(head: str, settings: FileSettings, names: ColumnNames) -> bool:
 def _header_error(
     lines: Sequence[str], delimiters: Sequence[str], settings: FileSettings, names: ColumnNames
 ) -> UnreadableCatalogueError:
-    """Says what is missing in the line that is most likely the header."""
+    """Returns the error for the line that is most likely the header."""
     known = {name for usual in names.values() for name in usual} | PRICE_NAMES
 
     def likeliness(candidate: tuple[int, list[str]]) -> tuple[int, int, int]:
@@ -191,7 +192,7 @@ class RowBuilder:
         self.check_last_cell = not settings.open_end and self.last_field is not None
         self.previous_last_cell = ""
 
-    def build_all(self, reader: CsvReader) -> Iterator[RawRow | RejectedRow]:
+    def build_all(self, reader: CsvReader) -> Rows:
         before = reader.line_num
         while not self.text.ended:
             try:
@@ -249,7 +250,7 @@ class RowBuilder:
         return None
 
     def _is_complete_price(self, cell: str) -> bool:
-        """Tells whether the file's last cell is a price with two decimals, like the one above it."""
+        """Returns whether the file's last cell is a price with two decimals, like the one above it."""
         found, above = (re.search(r"[.,][0-9]{2}\D*$", each) for each in (cell, self.previous_last_cell))
         return self.last_field in (ColumnKind.PRICE, ColumnKind.SALE_PRICE) and found is not None and above is not None
 

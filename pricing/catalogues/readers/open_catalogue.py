@@ -7,7 +7,7 @@ rows before that point. Memory grows only with the IDs, by about twenty bytes ea
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from datetime import datetime
 from hashlib import blake2b
 from typing import BinaryIO, NamedTuple
@@ -16,11 +16,11 @@ from pricing.catalogues.readers import csv_rows, product_lists, shop_products
 from pricing.catalogues.readers.columns import COLUMN_NAMES, normalize_name
 from pricing.catalogues.readers.csv_rows import MAX_HEADER_LINE
 from pricing.catalogues.readers.options import JSON_FORMATS, FileLimits, FileSettings, Format
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnreadableCatalogueError
+from pricing.catalogues.readers.rows import RejectedRow, Rows, UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import Text, open_text
 from pricing.catalogues.readers.xml_rows import DOCUMENT_TYPE
 
-READERS: dict[Format, Callable[[Text, FileSettings, datetime], Iterator[RawRow | RejectedRow]]] = {
+READERS: dict[Format, Callable[[Text, FileSettings, datetime], Rows]] = {
     Format.DELIMITED: csv_rows.read,
     Format.GOOGLE_XML: product_lists.read_google,
     Format.GOOGLE_TEXT: csv_rows.read,  # Google's columns have the usual names
@@ -37,7 +37,7 @@ class Catalogue(NamedTuple):
     """An open file. Its rows can be read once."""
 
     format: Format
-    rows: Iterator[RawRow | RejectedRow]
+    rows: Rows
     text: Text
 
 
@@ -95,7 +95,7 @@ class IdSet:
         return True
 
 
-def _reject_duplicates(rows: Iterator[RawRow | RejectedRow], limits: FileLimits) -> Iterator[RawRow | RejectedRow]:
+def _reject_duplicates(rows: Rows, limits: FileLimits) -> Rows:
     seen = IdSet()
     for number, row in enumerate(rows, start=1):
         if number > limits.rows:
@@ -114,7 +114,7 @@ def _reject_duplicates(rows: Iterator[RawRow | RejectedRow], limits: FileLimits)
 # --- Detecting the format ---------------------------------------------------------------------------------------
 
 # Both patterns match a comment as a whole and never backtrack into it (possessive, atomic). Otherwise many comments
-# before something that is no root would take exponential time.
+# before something that is not a root would take exponential time.
 _WEB_PAGE = re.compile(
     r"\s*+(?:(?><!--.*?-->)\s*+)*+<(?:!doctype\s+html|html|head|body|script)\b", re.IGNORECASE | re.DOTALL
 )

@@ -1,4 +1,4 @@
-"""The settings for reading a merchant's catalogue files, and the limits. Pure."""
+"""Defines the settings for reading a merchant's catalogue files, and the limits. Pure."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reads the cells of a row that say what it costs and whether it can be bought. Pure.
+"""Reads the price, currency, sale dates and availability of a row. Pure.
 
 An empty, zero or “on request” price is None. Anything uncertain is refused, never guessed: negative prices, words, too
 many decimals, or a currency that contradicts the row's.
@@ -117,12 +117,12 @@ def read_price(text: str, style: NumberStyle, *, currency: str, unit: str = "cur
 
 
 def is_formula_error(text: str) -> bool:
-    """Tells whether a cell has the error of a spreadsheet formula: #DIV/0!, #N/A, #WERT!, ####."""
+    """Returns whether a cell has the error of a spreadsheet formula: #DIV/0!, #N/A, #WERT!, ####."""
     return bool(_ERROR.fullmatch(text.strip()))
 
 
 def is_no_price(text: str) -> bool:
-    """Tells whether a cell says that there is no price: it is empty, zero, or has words such as “on request”."""
+    """Returns whether a cell has no price: it is empty, zero, or has words such as “on request”."""
     if is_formula_error(text):
         return False
     if " ".join(fold(text).split()) in NO_PRICE_WORDS:
@@ -271,5 +271,5 @@ def add_quantity(availability: str, quantity: str) -> str:
 
 
 def is_hidden(text: str) -> bool:
-    """Reads a column that says whether the shop shows a product. An empty text means that it does."""
+    """Returns whether a “published” or “status” cell hides the product. An empty cell does not."""
     return text.strip().lower() in HIDDEN_WORDS or fold(text).strip() in UNAVAILABLE_WORDS

@@ -8,7 +8,7 @@ publishes its format only to its merchants; these fields are those that feed plu
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from datetime import datetime
 
 from pricing.catalogues.readers import csv_rows, xml_rows
@@ -21,13 +21,12 @@ from pricing.catalogues.readers.prices import (
     is_hidden,
     read_quantity,
 )
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, add_measure, add_pack, derive_id, validate
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, add_measure, add_pack, derive_id, validate
+from pricing.catalogues.readers.shop_products import ONLY_VARIANT
 from pricing.catalogues.readers.text_stream import Text
 from pricing.catalogues.readers.xml_rows import Product
 from pricing.listings.details import sort_options
 from pricing.search.text import fold
-
-Rows = Iterator[RawRow | RejectedRow]
 
 
 def _find_conflict(product: Product, source_id: str, fields: Mapping[str, str]) -> RejectedRow | None:
@@ -56,7 +55,7 @@ def read_google(text: Text, settings: FileSettings, now: datetime) -> Rows:
 
 
 def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRow:
-    """A price is for all bottles of `multipack`; `unit_pricing_measure` is the total volume."""
+    """Reads a product. Its price is for all bottles of `multipack`; `unit_pricing_measure` is the total volume."""
     get = product.texts.get
     title = get("g:title") or get("title") or ""
     pack, total = get("g:multipack", ""), get("g:unit-pricing-measure", "")
@@ -117,7 +116,7 @@ def read_wine_searcher_text(text: Text, settings: FileSettings, now: datetime) -
 
 
 def read_wine_searcher_xml(text: Text, settings: FileSettings, now: datetime) -> Rows:
-    """A price is for the whole `unit-size`, such as `6 x 75cl`, and has no currency."""
+    """Yields the products. A price is for the whole `unit-size`, such as `6 x 75cl`, and has no currency."""
     wanted = [path for paths in _WINE_SEARCHER_PATHS.values() for path in paths]
     for product in xml_rows.read_products(text, elements=("row", "wine", "item", "product"), wanted=wanted):
         texts = product.texts
@@ -143,7 +142,7 @@ _VIVINO_PATHS = ("bottles@size", *_FIELDS, *(f"{place}{name}" for place in _PLAC
 
 
 def read_vivino(text: Text, settings: FileSettings, now: datetime) -> Rows:
-    """A price is for all bottles of the quantity, and has no currency."""
+    """Yields a row for each product. Its price is for all bottles of the quantity, and has no currency."""
     for product in xml_rows.read_products(text, elements=("product",), wanted=_VIVINO_PATHS):
         get = product.texts.get
         extras = {name: next((found for place in _PLACES if (found := get(place + name))), "") for name in _EXTRAS}
@@ -195,7 +194,6 @@ _SHOPIFY_COLUMNS = {
     "variant_image": ("variant image", "variant image url"),
 }
 _PRODUCT_FIELDS = ("title", "published", "status", "image", "vendor", "type")
-_NO_OPTION = "Default Title"  # the option of a product with a single variant
 _OVERSELLING_POLICIES = frozenset({"continue", "true"})
 
 
@@ -203,7 +201,7 @@ def is_shopify_header(names: set[str]) -> bool:
     return bool({"handle", "url handle"} & names) and "option1 value" in names
 
 
-def read_shopify(text: Text, settings: FileSettings, now: datetime) -> Iterator[RawRow | RejectedRow]:
+def read_shopify(text: Text, settings: FileSettings, now: datetime) -> Rows:
     return csv_rows.read(text, settings, now, SHOPIFY_NAMES, builder=_VariantBuilder)
 
 
@@ -228,7 +226,9 @@ class _VariantBuilder(csv_rows.RowBuilder):
         row |= {name: self.product.get(name, "") for name in _PRODUCT_FIELDS}
         if not row["price"]:
             return None  # another picture of the product
-        options = [row[name] for name in ("option1", "option2", "option3") if row.get(name, "") not in ("", _NO_OPTION)]
+        options = [
+            row[name] for name in ("option1", "option2", "option3") if row.get(name, "") not in ("", ONLY_VARIANT)
+        ]
         size, vintage, rest = sort_options(options)
         return validate(
             RawRow(

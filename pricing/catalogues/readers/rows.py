@@ -1,4 +1,4 @@
-"""The rows that the readers of catalogue files return, and the errors that they raise. Pure.
+"""Defines the rows that the readers of catalogue files return, and the errors that they raise. Pure.
 
 Rows have the file's own texts, decoded and trimmed. Nothing is interpreted here, so that a million unchanged rows cost
 no more than reading them.
@@ -7,7 +7,7 @@ no more than reading them.
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from hashlib import blake2b
 from typing import NamedTuple
 
@@ -78,6 +78,9 @@ class RejectedRow(NamedTuple):
     field: str
     reason: str
     source_id: str = ""
+
+
+Rows = Iterator[RawRow | RejectedRow]
 
 
 def validate(raw: RawRow) -> RawRow | RejectedRow:

@@ -1,4 +1,4 @@
-"""Reads the products that Shopify's `products.json` and WooCommerce's Store API show to everybody. Pure.
+"""Reads the public product lists of Shopify (`products.json`) and WooCommerce (Store API). Pure.
 
 Each line of a file is a JSON document: a product, or a page with several. pricing/sources/ writes such files. The IDs
 are those that both systems send in webhooks, so a shop that is followed can start to send them.
@@ -16,12 +16,11 @@ from typing import Any
 from pricing.catalogues.readers.columns import COLUMN_NAMES, SIDE_FIELDS, normalize_name
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.prices import NOT_PUBLISHED
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnreadableCatalogueError, validate
+from pricing.catalogues.readers.rows import RawRow, Rows, UnreadableCatalogueError, validate
 from pricing.catalogues.readers.text_stream import Text
 from pricing.listings.details import sort_options
 from pricing.listings.matching import strip_html
 
-Rows = Iterator[RawRow | RejectedRow]
 ONLY_VARIANT = "Default Title"  # Shopify's name for the single variant of a product without variants
 IN_STOCK, SOLD_OUT = "in stock", "out of stock"
 MAX_MINOR_UNIT = 4
@@ -39,7 +38,7 @@ def read_shopify(text: Text, settings: FileSettings, now: datetime) -> Rows:
         for variant in _list(product, "variants"):
             named = (_text(variant, name) for name in ("option1", "option2", "option3"))
             size, vintage, rest = sort_options(option for option in named if option not in ("", ONLY_VARIANT))
-            yield _validate(
+            row = RawRow(
                 line,
                 source_id=f"shopify/{_text(product, 'id')}/{_text(variant, 'id')}",
                 title=" ".join([title, *rest]) if title else "",
@@ -53,6 +52,7 @@ def read_shopify(text: Text, settings: FileSettings, now: datetime) -> Rows:
                 producer=strip_html(_text(product, "vendor")),
                 category=category,
             )
+            yield validate(row)
 
 
 def read_woocommerce(text: Text, settings: FileSettings, now: datetime) -> Rows:
@@ -69,7 +69,7 @@ def read_woocommerce(text: Text, settings: FileSettings, now: datetime) -> Rows:
         is_sold = product.get("is_purchasable", True)
         kinds = (strip_html(_text(each, "name")) for name in ("categories", "tags") for each in _list(product, name))
         has_stock = product.get("is_in_stock", True) or product.get("is_on_backorder", False)
-        yield _validate(
+        row = RawRow(
             line,
             source_id=f"woocommerce/{_text(product, 'id')}",
             title=" ".join([title, *(option for option in rest if option.lower() not in title.lower())]),
@@ -84,10 +84,7 @@ def read_woocommerce(text: Text, settings: FileSettings, now: datetime) -> Rows:
             producer=strip_html(_text(_first(product, "brands"), "name")) or own.get(ColumnKind.PRODUCER, ""),
             category=", ".join([*kinds, *(own[kind] for kind in SIDE_FIELDS if kind in own)]),
         )
-
-
-def _validate(line: int, **fields: str) -> RawRow | RejectedRow:
-    return validate(RawRow(line, **fields))
+        yield validate(row)
 
 
 def _read_products(text: Text) -> Iterator[tuple[int, Mapping[str, Any]]]:
@@ -107,7 +104,7 @@ def _read_products(text: Text) -> Iterator[tuple[int, Mapping[str, Any]]]:
 
 
 def _attributes(product: Mapping[str, Any]) -> dict[ColumnKind, str]:
-    """Returns the product's own attributes that say what a column of a price list would. Each has one term."""
+    """Returns the product's attributes that have a single term and the name of a known column."""
     found = {}
     for attribute in _list(product, "attributes"):
         terms, name = _list(attribute, "terms"), normalize_name(_text(attribute, "name"))
@@ -124,16 +121,16 @@ def _read_minor_units(prices: Any) -> str:
     return f"{Decimal(digits).scaleb(-min(int(unit), MAX_MINOR_UNIT)):f}"
 
 
-def _text(holder: Any, name: str) -> str:
+def _text(node: Any, name: str) -> str:
     """Returns a text or number of a JSON object, or "" if it has none."""
-    value = holder.get(name) if isinstance(holder, dict) else None
+    value = node.get(name) if isinstance(node, dict) else None
     return value.replace("\0", "").strip() if isinstance(value, str) else ""
 
 
-def _list(holder: Any, name: str) -> list[Mapping[str, Any]]:
-    value = holder.get(name) if isinstance(holder, dict) else None
+def _list(node: Any, name: str) -> list[Mapping[str, Any]]:
+    value = node.get(name) if isinstance(node, dict) else None
     return [each for each in value if isinstance(each, dict)] if isinstance(value, list) else []
 
 
-def _first(holder: Any, name: str) -> Any:
-    return next(iter(_list(holder, name)), None)
+def _first(node: Any, name: str) -> Any:
+    return next(iter(_list(node, name)), None)

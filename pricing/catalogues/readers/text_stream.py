@@ -121,7 +121,7 @@ GZIP_WINDOW = 31  # makes zlib expect a gzip header and checksum
 RATIO_FROM = 10_000_000  # unpacked bytes before the ratio counts: a short file may repeat itself
 # Other kinds of files, by their first bytes.
 UNSUPPORTED = {
-    b"PK\x03\x04": labels.ZIP_UNSUPPORTED,
+    ZIP: labels.ZIP_UNSUPPORTED,
     b"\xd0\xcf\x11\xe0": "This workbook is in an old Excel format or has a password. Save it as .xlsx or CSV.",
     b"%PDF": "PDF files are not supported. Send a CSV file or an Excel workbook.",
     b"BZh": "bzip2 is not supported. Compress the file with gzip, or send it uncompressed.",

@@ -122,7 +122,7 @@ def _load(file: Any, *, formulas: bool = False) -> Any:
 
 
 def _sheet_to_csv(sheet: Any, formulas: Any, decimal_sign: str, delimiter: str) -> Iterator[str]:
-    """`formulas` is the same sheet with formulas, if it has any: a formula that was never computed has no value."""
+    """Yields a sheet as CSV. `formulas` is the same sheet with its formulas, to find those that were never computed."""
     out = io.StringIO()
     writer = csv.writer(out, delimiter=delimiter, lineterminator="\n")
     sheet.reset_dimensions()  # some programs write wrong dimensions

@@ -1,4 +1,4 @@
-"""`manage.py create_feed_key mch_… [--note TEXT] [--expires-in-days N]`: creates a merchant's feed key."""
+"""Creates a merchant's feed key."""
 
 from argparse import ArgumentParser
 from datetime import datetime, timedelta

@@ -1,4 +1,4 @@
-"""`manage.py create_signing_secret mch_… [--for shopify|woocommerce] [--given] [--note TEXT] [--expires-in-days N]`."""
+"""Creates a merchant's signing secret, or saves the one that its shop system created."""
 
 import sys
 from argparse import ArgumentParser
@@ -27,10 +27,10 @@ class Command(create_feed_key.Command):
 
     def create(self, *, merchant: Merchant, now: datetime, expires_at: datetime | None, **options: Any) -> str | None:
         given = sys.stdin.readline().strip() if options["given"] else None
-        kept, text = credentials.create_secret(
+        secret, text = credentials.create_secret(
             merchant=merchant, note=options["note"], now=now, expires_at=expires_at, text=given, kind=options["kind"]
         )
         if given is None:
             return text
-        self.stdout.write(f"The secret was saved under the name {kept.prefix}.")
+        self.stdout.write(f"The secret was saved under the name {secret.prefix}.")
         return None

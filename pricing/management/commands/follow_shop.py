@@ -1,4 +1,4 @@
-"""`manage.py follow_shop URL` reads a shop's price list, shows a preview and, once confirmed, follows the shop."""
+"""Reads a shop's price list, shows a preview and, once confirmed, follows the shop."""
 
 import sys
 import time

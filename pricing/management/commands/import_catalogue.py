@@ -1,9 +1,8 @@
-"""`manage.py import_catalogue MERCHANT FILE` imports a catalogue file now, in the same steps as a worker."""
+"""Imports a catalogue file now, in the same steps as a worker."""
 
 import json
 import sys
 from argparse import ArgumentParser
-from collections.abc import Callable
 from datetime import datetime
 from functools import partial
 from pathlib import Path
@@ -16,12 +15,11 @@ from tqdm import tqdm
 
 from pricing import labels
 from pricing.catalogues import diff, files, importer, report, row_source, staging
-from pricing.catalogues.importer import Prefetcher
+from pricing.catalogues.importer import Prefetcher, Progress
 from pricing.catalogues.readers.options import Format
 from pricing.events import parse_time
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 
-Progress = Callable[[CatalogueFile], None]
 Result = tuple[dict[str, Any], list[str], bool]  # the report as JSON and as lines, and whether the file was refused
 
 
@@ -121,9 +119,7 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         assert leased is not None  # it is new
         importer.step(leased, prefetcher, now=now, progress=progress)
         assert leased.reading is not None  # set by the first step
-        new, described_anew, asked_anew, same = diff.preview(
-            leased.stage, merchant_id=leased.merchant_id, reading=leased.reading
-        )
+        changes = diff.preview(leased.stage, merchant_id=leased.merchant_id, reading=leased.reading)
         absent = staging.add_absent(leased.stage, leased.merchant_id, after=0)
     except row_source.FileRefusedError as refusal:
         return {"error": str(refusal)}, [str(refusal)], True
@@ -131,15 +127,7 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         prefetcher.close()
         staging.drop(CatalogueFile.objects.values_list("stage", flat=True).get(pk=file.pk))
         file.delete()
-    counts = {
-        "read": leased.seen,
-        "new": new,
-        "described_anew": described_anew,
-        "asked_anew": asked_anew,
-        "same": same,
-        "unread": leased.unread,
-        "absent": absent,
-    }
+    counts = {"read": leased.seen, **changes, "unread": leased.unread, "absent": absent}
     lines = [labels.DRY_RUN]
     lines += [f"{count:>9,} {labels.DRY_RUN_COUNTS[name]}" for name, count in counts.items() if count or name == "read"]
     notes = report.notes(leased)

@@ -1,4 +1,4 @@
-"""`manage.py import_wines FILE|-` adds the wines of a table to the catalogue."""
+"""Adds the wines of a table to the catalogue."""
 
 import sys
 from argparse import ArgumentParser

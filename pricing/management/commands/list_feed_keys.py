@@ -1,4 +1,4 @@
-"""`manage.py list_feed_keys` lists the feed keys, without their secrets."""
+"""Lists the feed keys, without their secrets."""
 
 from typing import Any
 

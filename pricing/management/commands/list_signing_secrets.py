@@ -1,4 +1,4 @@
-"""`manage.py list_signing_secrets` lists the signing secrets, without the secrets themselves."""
+"""Lists the signing secrets, without the secrets themselves."""
 
 from pricing.management.commands import list_feed_keys
 from pricing.models import SigningSecret

@@ -1,4 +1,4 @@
-"""`manage.py load_rates FILE|-` loads the ECB's exchange rates and releases the prices that waited for them."""
+"""Loads the ECB's exchange rates and releases the prices that waited for them."""
 
 import sys
 from argparse import ArgumentParser

@@ -1,4 +1,4 @@
-"""`manage.py revoke_feed_key PREFIX` revokes a feed key at once."""
+"""Revokes a feed key at once."""
 
 from argparse import ArgumentParser
 from typing import Any

@@ -1,4 +1,4 @@
-"""`manage.py revoke_signing_secret NAME` revokes a signing secret at once."""
+"""Revokes a signing secret at once."""
 
 from pricing.management.commands import revoke_feed_key
 from pricing.models import SigningSecret
