@@ -1,4 +1,4 @@
-"""Texts that operators read in several places: counts, metrics and the state of subscriptions.
+"""Provides texts for operators: counts, metrics, the state of subscriptions, and advice about dead letters.
 
 Pure; imports no Django.
 """
@@ -74,3 +74,55 @@ def format_seconds(value: float | None) -> str:
 
 def format_rate(per_minute: float) -> str:
     return f"{per_minute:,.0f}" if per_minute >= 10 or per_minute == 0 else f"{per_minute:.1f}"
+
+
+# --- The result of a dry run ------------------------------------------------------------------------------------
+
+NONE_UNDECIDED = "None of these needs a decision."
+WOULD_PASS = "{passing:,} of {total:,} would pass now."
+WOULD_FAIL = "{failing:,} would fail again."
+WOULD_FAIL_WITH_REASONS = "{failing:,} would fail again: {reasons}."
+SUPERSEDED = "{count:,} superseded: newer data has been processed since."
+ALREADY_PROCESSED = "{count:,} already processed: they will be skipped."
+OLDER_THAN_LEDGER = "{count:,} too old to tell whether they were processed before: they may be processed a second time."
+FOR_NEWER_CODE = "{count:,} for newer code than this: they are sent unchecked and wait for workers that know them."
+ALSO_FAILED = (
+    "The same messages also failed in {subscriptions}. Select them too, for example by {origin} and time, or decide"
+    " about them afterwards."
+)
+
+# --- The result of an action on dead letters --------------------------------------------------------------------
+
+NOTHING_CHANGED = "Nothing was changed: no dead letters match, or they already have a decision."
+REDRIVE_STARTED = "Redrive {redrive} has started with {total}."
+REDRIVE_STARTED_PARTLY = (
+    "Redrive {redrive} has started. It sends {sent:,} of {total} and leaves out {left_out:,}: {reasons}."
+)
+
+# --- What `manage.py dead_letters` recommends -------------------------------------------------------------------
+
+# {selected} names dead letters: “This dead letter”, “3 dead letters from mch_082”.
+
+NEEDS_DECISION = "{selected} needs a decision."
+NEED_DECISION = "{selected} need a decision."
+NEED_FIX = "{selected} would fail again: {reasons}. Deploy a fix first."
+CANNOT_BE_REPAIRED = "{selected} can't be repaired: {reasons}."
+ALL_CAN_PASS = "{selected} can be processed by the current code."
+SOME_CAN_PASS = (
+    "{passing:,} of {selected} can be processed by the current code. {failing:,} would fail again: {reasons}."
+)
+TOO_MANY_TO_CHECK = (
+    "Some of {selected} can be processed by the current code. `--dry-run` shows how many, and why the others would"
+    " fail again."
+)
+HOW_TO_LIST = "To see them, run {command}."
+HOW_TO_RUN = {
+    ("redrive", "one"): "To redrive it, run:",
+    ("redrive", "all"): "To redrive them, run:",
+    ("redrive", "rest"): "To redrive the rest, run:",
+    ("readapt", "one"): "To re-adapt and redrive it, run:",
+    ("readapt", "all"): "To re-adapt and redrive them, run:",
+    ("readapt", "rest"): "To re-adapt and redrive the rest, run:",
+    ("discard", "one"): "To discard it, run:",
+    ("discard", "all"): "To discard them, run:",
+}

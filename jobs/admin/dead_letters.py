@@ -20,7 +20,6 @@ from django.template.response import TemplateResponse
 from django.urls import path, reverse
 from django.utils.http import urlencode
 
-from jobs import labels
 from jobs.admin.base import ReadOnlyAdmin
 from jobs.admin.charts import sparkline
 from jobs.dead_letters import dry_run, selectors, services, store
@@ -28,6 +27,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS, Action, ActionRefusedError, ActionResult
 from jobs.hooks import load_dead_letter_hooks
 from jobs.lib import database
+from jobs.lib.time_format import span_in_words
 from jobs.models import Subscription
 from jobs.models.dead_letters import AuditEntry, DeadLetter, LetterDecision, Redrive, RedriveOutcome
 
@@ -234,7 +234,7 @@ class DeadLetterAdmin(DeadLetterPages):
             may_see_raw=details.raw is not None and request.user.has_perm(details.raw.permission),
             group_query=urlencode({"fingerprint": letter.fingerprint}),
             siblings_query=urlencode({**details.siblings.as_query(), "decision": "open"}),
-            siblings_all=labels.count_of(details.siblings_all, "dead letter"),
+            window=span_in_words(settings.DEAD_LETTER_WINDOW),
         )
 
     def decide_view(self, request: HttpRequest, name: str) -> HttpResponse:

@@ -14,6 +14,7 @@ from typing import Any
 
 from django.conf import settings
 
+from jobs import labels
 from jobs.dead_letters import store
 from jobs.dead_letters.filters import Selection, normalize_reason
 from jobs.errors import PermanentError
@@ -82,14 +83,17 @@ class DryRun:
     @property
     def totals(self) -> str:
         if not self.total:
-            return "None of these needs a decision."
-        text = f"{self.would_pass:,} of {self.total:,} would pass now."
-        return f"{text} {self.would_fail:,} would fail again." if self.would_fail else text
+            return labels.NONE_UNDECIDED
+        text = labels.WOULD_PASS.format(passing=self.would_pass, total=self.total)
+        return f"{text} {labels.WOULD_FAIL.format(failing=self.would_fail)}" if self.would_fail else text
 
     @property
     def summary(self) -> str:
         """The totals with the most frequent reasons."""
-        return f"{self.totals[:-1]}: {self.why}." if self.reasons else self.totals
+        if not self.reasons:
+            return self.totals
+        text = labels.WOULD_PASS.format(passing=self.would_pass, total=self.total)
+        return f"{text} {labels.WOULD_FAIL_WITH_REASONS.format(failing=self.would_fail, reasons=self.why)}"
 
     @property
     def why(self) -> str:
@@ -103,18 +107,15 @@ class DryRun:
     def notes(self) -> list[str]:
         """What else to know before a redrive, in sentences."""
         notes = (
-            (self.superseded, "superseded: newer data has been processed since"),
-            (self.in_ledger, "already processed: they will be skipped"),
-            (self.old, "too old to tell whether they were processed before: they may be processed a second time"),
-            (self.unknown, "for newer code than this: they are sent unchecked and wait for workers that know them"),
+            (self.superseded, labels.SUPERSEDED),
+            (self.in_ledger, labels.ALREADY_PROCESSED),
+            (self.old, labels.OLDER_THAN_LEDGER),
+            (self.unknown, labels.FOR_NEWER_CODE),
         )
-        sentences = [f"{count:,} {words}." for count, words in notes if count]
+        sentences = [text.format(count=count) for count, text in notes if count]
         if self.other_subscriptions:
             names, origin = ", ".join(self.other_subscriptions), load_dead_letter_hooks().origin_word
-            sentences += [
-                f"The same messages also failed in {names}.",
-                f"Select them too, for example by {origin} and time, or decide about them afterwards.",
-            ]
+            sentences.append(labels.ALSO_FAILED.format(subscriptions=names, origin=origin))
         return sentences
 
     def add(self, letter: DeadLetterMessage, check: MessageCheck) -> None:

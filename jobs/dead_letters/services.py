@@ -20,6 +20,7 @@ import structlog
 from django.conf import settings
 from django.db import transaction
 
+from jobs import labels
 from jobs.dead_letters import dry_run, store
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.redrive import command
@@ -254,8 +255,8 @@ UNDECIDED = ("", LetterDecision.QUARANTINE)
 class Action:
     """An action, its permission and its service.
 
-    effect      what it does with letters, for a dry run; `done`: what it did with them
-    exception   why it can leave letters unchanged
+    effect      the sentence for a dry run; `done`: the one for the result
+    unchanged   the sentence about letters that it left unchanged
     parameters  what the service needs besides a reason
     redrives    the kind of redrive that it starts, which is preceded by a dry run
     applies_to  the decisions that a letter may have; "" is none yet
@@ -268,7 +269,7 @@ class Action:
     run: Callable[..., ActionResult]
     effect: str = ""
     done: str = ""
-    exception: str = ""
+    unchanged: str = ""
     parameters: tuple[str, ...] = ()
     redrives: LetterDecision | None = None
     applies_to: tuple[str, ...] = UNDECIDED
@@ -279,15 +280,15 @@ class Action:
         return self.applies_to == UNDECIDED
 
     def describe_effect(self, letters: int, **parameters: Any) -> str:
-        """Returns “discard 9 dead letters”."""
+        """Returns “This would discard 9 dead letters.”"""
         return _fill(self.effect, letters, parameters)
 
     def describe_result(self, letters: int, *, left_out: int = 0, **parameters: Any) -> str:
         """Returns “9 dead letters discarded.”, and why others were left unchanged."""
         if not letters and not left_out:
-            return "Nothing was changed: no dead letters match, or somebody has already decided about them."
+            return labels.NOTHING_CHANGED
         text = _fill(self.done, letters, parameters)
-        return f"{text} {left_out:,} left unchanged: {self.exception}." if left_out else text
+        return f"{text} {self.unchanged.format(count=left_out)}" if left_out else text
 
 
 def _fill(text: str, letters: int, parameters: Mapping[str, Any]) -> str:
@@ -298,11 +299,14 @@ def _fill(text: str, letters: int, parameters: Mapping[str, Any]) -> str:
 def describe_redrive(result: ActionResult) -> str:
     """Says that a redrive has started, with how many letters, and which ones it leaves out."""
     assert result.redrive and result.check
-    started, total = f"Redrive {result.redrive.pk} has started", count_of(len(result.ids), "dead letter")
-    if not (left_out := result.check.would_fail):
-        return f"{started} with {total}."
-    sent = max(len(result.ids) - left_out, 0)
-    return f"{started}. It sends {sent:,} of {total} and leaves out {left_out:,}: {result.check.why}."
+    left_out = result.check.would_fail
+    return (labels.REDRIVE_STARTED_PARTLY if left_out else labels.REDRIVE_STARTED).format(
+        redrive=result.redrive.pk,
+        total=count_of(len(result.ids), "dead letter"),
+        sent=max(len(result.ids) - left_out, 0),
+        left_out=left_out,
+        reasons=result.check.why if left_out else "",
+    )
 
 
 _REDRIVE_PARAMETERS = ("told", "rate_per_second", "stop_share")
@@ -333,7 +337,7 @@ ACTIONS = {
             "Mark them so they are never processed. They stay listed until they are deleted.",
             permission="discard",
             run=discard,
-            effect="discard {letters}",
+            effect="This would discard {letters}.",
             done="{letters} discarded.",
         ),
         Action(
@@ -342,9 +346,9 @@ ACTIONS = {
             "Discard only those for which newer data has been processed since.",
             permission="discard",
             run=discard_superseded,
-            effect="discard {letters} for which newer data has been processed since",
+            effect="This would discard {letters} for which newer data has been processed since.",
             done="{letters} discarded as superseded.",
-            exception="no newer data has been processed since",
+            unchanged="{count:,} left unchanged: no newer data has been processed since.",
         ),
         Action(
             "quarantine",
@@ -352,7 +356,7 @@ ACTIONS = {
             "Postpone the decision until a date that you choose. Until then they raise no alarm.",
             permission="quarantine",
             run=quarantine,
-            effect="postpone the decision about {letters} until {wake_at}",
+            effect="This would postpone the decision about {letters} until {wake_at}.",
             done="{letters} quarantined until {wake_at}.",
             parameters=("wake_at",),
         ),
@@ -362,7 +366,7 @@ ACTIONS = {
             "Choose who decides.",
             permission="assign",
             run=assign,
-            effect="assign {letters} to {to}",
+            effect="This would assign {letters} to {to}.",
             done="{letters} assigned to {to}.",
             parameters=("to",),
         ),
@@ -372,7 +376,7 @@ ACTIONS = {
             "Add a comment to their audit log.",
             permission="comment",
             run=comment,
-            effect="add a comment to the audit log of {letters}",
+            effect="This would add a comment to the audit log of {letters}.",
             done="Comment added to {letters}.",
             applies_to=("", *LetterDecision.values),
         ),
@@ -382,9 +386,9 @@ ACTIONS = {
             "Undo a discard or a quarantine, so that they need a decision again.",
             permission="discard",
             run=reopen,
-            effect="reopen {letters}",
+            effect="This would reopen {letters}.",
             done="{letters} reopened.",
-            exception="they are neither discarded nor quarantined",
+            unchanged="{count:,} left unchanged: they are neither discarded nor quarantined.",
             applies_to=(LetterDecision.DISCARD, LetterDecision.SUPERSEDED, LetterDecision.QUARANTINE),
         ),
     )

@@ -127,13 +127,13 @@ QUEUE_ALARMS = {
         symptom_of=(*_QUEUE_CAUSES, "queue-late", "queue-behind"),
     ),
     "message-cycling": Alarm(
-        "A message fails again and again: {subject}",
+        "A message keeps failing: {subject}",
         WARN,
         "poison-message",
         opens_after="ALARM_OPENS_AFTER",
         symptom_of=(*_QUEUE_CAUSES, "queue-late", "queue-behind"),
     ),
-    "arrivals-stopped": Alarm("No messages arrive for {subject}", WARN, "queue-behind#3-nothing-arrives"),
+    "arrivals-stopped": Alarm("No messages are arriving for {subject}", WARN, "queue-behind#3-nothing-arrives"),
     "subscription-suspended": Alarm(
         "{subject} is still paused", WARN, "queue-behind", symptom_of=("queue-late", "queue-behind")
     ),
@@ -176,7 +176,7 @@ DATABASE_ALARMS = {
         opens_after="ALARM_OPENS_AFTER",
     ),
     "horizon-held": Alarm("An old snapshot blocks VACUUM", WARN, "xmin-horizon"),
-    "dead-rows": Alarm("VACUUM does not keep up with {subject}", WARN, "xmin-horizon", symptom_of=("horizon-held",)),
+    "dead-rows": Alarm("VACUUM cannot keep up with {subject}", WARN, "xmin-horizon", symptom_of=("horizon-held",)),
     "notify-queue-filling": Alarm("The notification queue is filling up", WARN, "xmin-horizon"),
 }
 # Causes come before their symptoms.

@@ -8,17 +8,20 @@ again a minute later if that failed. After a crash it may arrive twice, under th
 
 from __future__ import annotations
 
+import re
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from datetime import datetime, timedelta
 from email.utils import parseaddr
 from textwrap import indent
+from typing import Any
 
 import structlog
 from django.conf import settings
 from django.core.mail import EmailMessage
 from django.db.models import Q
 from django.db.models.functions import Now
+from django.template.loader import render_to_string
 
 from jobs.admin.base import change_url
 from jobs.incidents import runbooks, selectors
@@ -140,12 +143,15 @@ def compose_email(incident: Incident, turn: str = Notice.Turn.OPENED) -> EmailMe
     """
     domain = parseaddr(settings.MAIL_FROM)[1].rpartition("@")[2] or "localhost"
     is_closed, is_page = turn == Notice.Turn.CLOSED, incident.severity == Incident.Severity.PAGE
-    parts = _closed_text(incident) if is_closed else _open_text(incident)
+    template, context = ("closed", _closed_context(incident)) if is_closed else ("open", _open_context(incident))
+    body = render_to_string(
+        f"jobs/incident_{template}.txt", {"incident": incident, "site_url": settings.SITE_URL, **context}
+    )
     first = f"<{_reference(incident, Notice.Turn.OPENED)}@{domain}>"
     thread = {} if turn == Notice.Turn.OPENED else {"In-Reply-To": first, "References": first}
     return EmailMessage(
         subject=" ".join(f"{PREFIXES.get(Notice.Turn(turn), '')}{incident}".split()),
-        body="\n\n".join(part for part in parts if part) + "\n",
+        body=re.sub(r"\n{3,}", "\n\n", body).strip() + "\n",  # template tags leave empty lines
         from_email=settings.MAIL_FROM,
         to=list(settings.ALARM_MAIL_TO),
         headers={
@@ -165,60 +171,40 @@ def _reference(incident: Incident, turn: str) -> str:
     return f"incident-{incident.pk}" + ("" if turn == Notice.Turn.OPENED else f"-{turn}")
 
 
-def _open_text(incident: Incident) -> Iterator[str]:
-    resolved = selectors.find_resolved(incident) if incident.pk else None
-    if resolved:
-        yield f"{_who_resolved(resolved)}, but the problem is still there."
-    yield incident.summary
-    symptoms = incident.details.splitlines()
-    if incident.pk:
-        symptoms += [
-            f"{selectors.name_symptom(each, of=incident)}: {each.summary}"
-            for each in selectors.list_symptoms(incident)
-            if not each.closed_at
-        ]
-    if symptoms:
-        yield "Symptoms:\n" + "\n".join(f"- {symptom}" for symptom in symptoms)
-    if incident.pk:
-        yield "\n".join(f"Start in the admin: {settings.SITE_URL}{path}" for path in runbooks.related_pages(incident))
-    if commands := runbooks.first_commands(incident.alarm):
-        yield f"{'Or' if incident.pk else 'Start'} in a terminal:\n{indent(commands, '    ')}"
-    if incident.pk is None:
-        yield "The site needs the database to show the runbook, so here it is:"
-        yield runbooks.runbook_text(incident.alarm)
-        return
-    yield (
-        f"Runbook: {settings.SITE_URL}{runbooks.runbook_url(incident.alarm)}\n"
-        f"Acknowledge: {settings.SITE_URL}{change_url(Incident, incident.pk)}\n"
-        f"Or in a terminal:\n    {settings.MANAGE_COMMAND} incidents acknowledge {incident.pk} --by NAME"
-    )
-    is_page = incident.severity == Incident.Severity.PAGE
-    yield (
-        f"This needs action {'now' if is_page else 'today'}. It began at {utc(incident.since)}. You'll get another"
-        f" email {span_in_words(settings.INCIDENT_CLOSES_AFTER)} after the problem ends."
-    )
-    if is_page:
-        yield f"If nobody acknowledges it, you'll get a reminder in {span_in_words(settings.INCIDENT_REMINDER_AFTER)}."
+def _open_context(incident: Incident) -> dict[str, Any]:
+    symptoms, commands = incident.details.splitlines(), indent(runbooks.first_commands(incident.alarm), "    ")
+    if incident.pk is None:  # the database is unavailable
+        return {"symptoms": symptoms, "commands": commands, "runbook": runbooks.runbook_text(incident.alarm)}
+    symptoms += [
+        f"{selectors.name_symptom(each, of=incident)}: {each.summary}"
+        for each in selectors.list_symptoms(incident)
+        if not each.closed_at
+    ]
+    resolved = selectors.find_resolved(incident)
+    return {
+        **(_resolved_context(resolved) if resolved else {}),
+        "symptoms": symptoms,
+        "commands": commands,
+        "related_pages": runbooks.related_pages(incident),
+        "runbook_url": runbooks.runbook_url(incident.alarm),
+        "manage": settings.MANAGE_COMMAND,
+        "since": utc(incident.since),
+        "closes_after": span_in_words(settings.INCIDENT_CLOSES_AFTER),
+        "reminder_after": span_in_words(settings.INCIDENT_REMINDER_AFTER),
+    }
 
 
-def _closed_text(incident: Incident) -> Iterator[str]:
-    assert incident.closed_at
+def _closed_context(incident: Incident) -> dict[str, Any]:
+    context = {"still_open": selectors.still_open(incident)}
     if incident.resolved_by:
-        yield f"{_who_resolved(incident)}. It will reopen if the problem comes back."
-    else:
-        ended_at = selectors.ended_at(incident)
-        yield f"The problem ended at {utc(ended_at)}. It lasted for {span(ended_at - incident.since)}."
-    yield f"It was: {incident.summary}"
-    if others := selectors.still_open(incident):
-        yield "Still open:\n" + "\n".join(f"- {other}: {other.summary}" for other in others)
-    else:
-        yield "No other incidents are open."
-    yield f"Incident: {settings.SITE_URL}{change_url(Incident, incident.pk)}"
+        return {**context, **_resolved_context(incident)}
+    ended_at = selectors.ended_at(incident)
+    return {**context, "ended_at": utc(ended_at), "duration": span(ended_at - incident.since)}
 
 
-def _who_resolved(incident: Incident) -> str:
+def _resolved_context(incident: Incident) -> dict[str, str]:
     assert incident.closed_at
-    return f"{selectors.person(incident.resolved_by)} resolved this at {utc(incident.closed_at)}"
+    return {"resolved_by": selectors.person(incident.resolved_by), "resolved_at": utc(incident.closed_at)}
 
 
 # --- The webhook ------------------------------------------------------------------------------------------------

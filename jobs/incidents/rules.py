@@ -72,8 +72,10 @@ def _check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator
     silent_since = job.ran_at or job.first_seen_at
     if now - silent_since > job.heartbeat:
         age = span(now - silent_since)
-        last = f"last completed {age} ago, at {utc(job.ran_at)}" if job.ran_at else f"has not completed once in {age}"
-        summary = f"The job {last}. The limit is {span(job.heartbeat)}."
+        if job.ran_at:
+            summary = f"The job last completed {age} ago, at {utc(job.ran_at)}. The limit is {span(job.heartbeat)}."
+        else:
+            summary = f"The job has not completed once in {age}. The limit is {span(job.heartbeat)}."
         if job.paused_at:
             summary += f" It has been paused since {utc(job.paused_at)}."
         yield condition("job-overdue", job.name, summary)
@@ -209,9 +211,11 @@ def _check_undecided(
     if count == 1:
         summary = f"1 dead letter has needed a decision for {span(age)}."
     else:
-        is_more = any(letters.count > MAX_COUNTED_DEAD_LETTERS for letters in waiting)
-        number = f"More than {MAX_COUNTED_DEAD_LETTERS:,}" if is_more else f"{count:,}"
-        summary = f"{number} dead letters need a decision. The oldest has been waiting for {span(age)}."
+        if any(each.count > MAX_COUNTED_DEAD_LETTERS for each in waiting):
+            summary = f"More than {MAX_COUNTED_DEAD_LETTERS:,} dead letters need a decision."
+        else:
+            summary = f"{count:,} dead letters need a decision."
+        summary += f" The oldest has been waiting for {span(age)}."
     subscriptions: dict[str, list[str]] = {}
     for letters in waiting:
         if letters.error:
@@ -285,12 +289,14 @@ def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettin
     warn_after = promise * settings.ALARM_WARN_SHARE
     if worst.waiting < warn_after:
         return
-    if subscription.depth == 1:
-        summary = f"1 message has waited for {span(worst.waiting)}. The limit is {span(promise)}."
+    depth, wait = subscription.depth, span(worst.waiting)
+    if depth == 1:
+        summary = f"1 message has waited for {wait}."
+    elif len(subscription.partitions) > 1:
+        summary = f"{depth:,} messages are waiting, the oldest in partition {worst.part} for {wait}."
     else:
-        where = f" in partition {worst.part}" if len(subscription.partitions) > 1 else ""
-        summary = f"{subscription.depth:,} messages are waiting, the oldest{where} for {span(worst.waiting)}."
-        summary += f" The limit is {span(promise)}."
+        summary = f"{depth:,} messages are waiting, the oldest for {wait}."
+    summary += f" The limit is {span(promise)}."
     if subscription.paused_at:
         summary = f"The subscription has been paused since {utc(subscription.paused_at)}. {summary}"
     yield condition("queue-behind", subscription.name, summary)
@@ -313,21 +319,24 @@ def _check_trends(subscription: SubscriptionMetrics, settings: LazySettings) -> 
     ]
     if growing and not subscription.paused_at:
         worst = max(growing, key=lambda partition: (partition.drain_time, partition.depth))
-        where = f" in partition {worst.part}" if len(subscription.partitions) > 1 else ""
-        outlook = (
-            "and the queue is not getting shorter"
-            if worst.drain_time == GROWING
-            else f"which takes {span(worst.drain_time)} at the current rate"
-        )
-        summary = (
-            f"{worst.depth:,} messages are waiting{where}, {outlook}. Per minute,"
-            f" {worst.arrivals_per_minute:,.0f} arrive and {worst.completions_per_minute:,.0f} are processed."
-        )
-        yield condition("queue-growing", subscription.name, summary)
+        if len(subscription.partitions) > 1:
+            backlog = f"{worst.depth:,} messages are waiting in partition {worst.part}."
+        else:
+            backlog = f"{worst.depth:,} messages are waiting."
+        if worst.drain_time == GROWING:
+            outlook = "The queue is not getting shorter."
+        else:
+            outlook = f"Processing them takes {span(worst.drain_time)} at the current rate."
+        arriving, completing = worst.arrivals_per_minute, worst.completions_per_minute
+        rates = f"Per minute, {arriving:,.0f} arrive and {completing:,.0f} are processed."
+        yield condition("queue-growing", subscription.name, f"{backlog} {outlook} {rates}")
     for partition in subscription.partitions:
         if partition.is_cycling and partition.waiting >= subscription.promise * settings.ALARM_WARN_SHARE:
-            what = "1 message fails" if partition.depth == 1 else f"{partition.depth:,} messages fail"
-            summary = f"{what} again and again. The oldest was published {span(partition.age)} ago."
+            age = span(partition.age)
+            if partition.depth == 1:
+                summary = f"1 message keeps failing. It was published {age} ago."
+            else:
+                summary = f"{partition.depth:,} messages keep failing. The oldest was published {age} ago."
             yield condition("message-cycling", _partition_name(subscription, partition), summary)
 
 

@@ -12,7 +12,6 @@ from django.db.models import F, Max, Q, QuerySet
 from jobs.dead_letters import store as dead_letters_store
 from jobs.incidents.alarms import CHECK_ALARMS
 from jobs.incidents.runbooks import all_alarms, select_dead_letters
-from jobs.labels import count_of
 from jobs.lib.time_format import utc
 from jobs.models import Incident, Process
 
@@ -60,8 +59,13 @@ def current_state(incident: Incident, *, now: datetime, checked_at: datetime | N
     if not incident.closed_at and incident.alarm in UNDECIDED_ALARMS:
         most = settings.DECISION_MOST
         if undecided := _count_undecided(incident, now=now, limit=most + 1):
-            number = count_of(undecided, "dead letter") if undecided <= most else f"More than {most:,} dead letters"
-            return CurrentState(f"{number} {'needs' if undecided == 1 else 'need'} a decision now.", is_over=False)
+            if undecided == 1:
+                text = "1 dead letter needs a decision now."
+            elif undecided > most:
+                text = f"More than {most:,} dead letters need a decision now."
+            else:
+                text = f"{undecided:,} dead letters need a decision now."
+            return CurrentState(text, is_over=False)
         together = incident.symptoms.filter(alarm=incident.alarm)
         if any(_count_undecided(each, now=now, limit=1) for each in together):
             return CurrentState(f"Decided for {incident.subject}, but not for the others below.", is_over=False)
@@ -75,9 +79,11 @@ def current_state(incident: Incident, *, now: datetime, checked_at: datetime | N
         return CurrentState(f"Resolved at {utc(ended_at(incident))}.", is_over=True)
     # The monitor closes it when it next checks after this time.
     closes_at = incident.last_true_at + settings.INCIDENT_CLOSES_AFTER + settings.WATCHMAN_INTERVAL
-    when = f"at {utc(closes_at)}" if closes_at > now else "at the next check"
-    text = f"The problem ended at {utc(ended_at(incident))}. Nothing to do: the incident closes automatically {when}."
-    return CurrentState(text, is_over=True)
+    if closes_at > now:
+        text = f"Nothing to do: the incident closes automatically at {utc(closes_at)}."
+    else:
+        text = "Nothing to do: the incident closes automatically at the next check."
+    return CurrentState(f"The problem ended at {utc(ended_at(incident))}. {text}", is_over=True)
 
 
 def _is_true(incident: Incident, checked_at: datetime | None) -> bool:

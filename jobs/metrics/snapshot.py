@@ -85,8 +85,10 @@ class MetricsSnapshot:
         minutes = self.age // timedelta(minutes=1)
         if not minutes:
             return ""
-        reason = ", because the queue could not be counted since then" if self.is_stale else ""
-        return f"These figures are {span(timedelta(minutes=minutes))} old{reason}."
+        age = span(timedelta(minutes=minutes))
+        if self.is_stale:
+            return f"These metrics are {age} old, because the queue could not be counted since then."
+        return f"These metrics are {age} old."
 
     def subscription(self, name: str) -> SubscriptionMetrics:
         (found,) = (s for s in self.subscriptions if s.name == name)

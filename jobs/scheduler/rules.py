@@ -110,9 +110,10 @@ def plan_slots(
 def _why_missed(newest: datetime, catch_up: CatchUp, *, is_on_time: bool) -> str:
     if catch_up.most == 0:
         return "no scheduler was running; this job does not catch up"
+    if catch_up.kind == "latest" and is_on_time:
+        return f"no scheduler was running; the run of {newest:%Y-%m-%d %H:%M} UTC replaces it"
     if catch_up.kind == "latest":
-        verb = "replaces" if is_on_time else "catches up for"
-        return f"no scheduler was running; the run of {newest:%Y-%m-%d %H:%M} UTC {verb} it"
+        return f"no scheduler was running; the run of {newest:%Y-%m-%d %H:%M} UTC catches up for it"
     return f"no scheduler was running; only the last {catch_up.most} runs are caught up"
 
 

@@ -10,6 +10,7 @@ from typing import Any, NoReturn
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
+from jobs import labels
 from jobs.dead_letters import dry_run, selectors, services, store
 from jobs.dead_letters.filters import Selection, parse_time
 from jobs.dead_letters.services import ACTIONS, Action, UselessRedriveError
@@ -194,30 +195,29 @@ def _command(words: str) -> str:
 def _recommend(selection: Selection, count: int) -> str:
     """Returns the command that helps undecided dead letters now, or why none does."""
     advice = services.advise(selection)
-    letters = "This dead letter" if selection.ids else count_of(count, "dead letter")
-    letters += f" from {selection.origin}" if selection.origin else ""
+    selected = "This dead letter" if selection.ids else count_of(count, "dead letter")
+    selected += f" from {selection.origin}" if selection.origin else ""
     if advice.recommended is None:
-        reason = (
-            f" would fail again: {advice.problem}. Deploy a fix first."
-            if advice.problem
-            else f" need{'s' if count == 1 else ''} a decision."
-        )
-        return f"{letters}{reason}" + (
-            "" if selection.ids else f" To see them, run {_command(f'list {_filters(selection)}')}."
-        )
-    them, wait = "it" if count == 1 else "them", ""
-    if kind := advice.recommended.redrives:
-        text, wait = f"{letters} can be processed by the current code.", " --wait"
-        if count > MAX_CHECKED:
-            text = f"Some of {text} `--dry-run` shows how many, and why the others would fail again."
-        elif failing := (check := dry_run.check_selection(selection, kind=kind, now=database.now())).would_fail:
-            text = f"{check.would_pass:,} of {text} {failing:,} would fail again: {check.why}."
-            them = "the rest"
-    else:
-        text = f"{letters} can't be repaired: {advice.problem}. {advice.loss}".rstrip()
+        undecided = labels.NEEDS_DECISION if count == 1 else labels.NEED_DECISION
+        text = (labels.NEED_FIX if advice.problem else undecided).format(selected=selected, reasons=advice.problem)
+        how = labels.HOW_TO_LIST.format(command=_command(f"list {_filters(selection)}"))
+        return text if selection.ids else f"{text} {how}"
+    name, kind = advice.recommended.name, advice.recommended.redrives
+    scope = "one" if count == 1 else "all"
+    if kind is None:
+        text = f"{labels.CANNOT_BE_REPAIRED.format(selected=selected, reasons=advice.problem)} {advice.loss}".rstrip()
         selection = selection if selection.ids or selection.redrive else store.exclude_newer(selection)
-    command = f"dead_letters {advice.recommended.name} {_filters(selection)} --by NAME --note REASON{wait}"
-    return f"{text} To {advice.recommended.label.lower()} {them}, run:\n    {settings.MANAGE_COMMAND} {command}"
+    elif count > MAX_CHECKED:
+        text = labels.TOO_MANY_TO_CHECK.format(selected=selected)
+    elif (check := dry_run.check_selection(selection, kind=kind, now=database.now())).would_fail:
+        text = labels.SOME_CAN_PASS.format(
+            selected=selected, passing=check.would_pass, failing=check.would_fail, reasons=check.why
+        )
+        scope = "rest"
+    else:
+        text = labels.ALL_CAN_PASS.format(selected=selected)
+    command = f"dead_letters {name} {_filters(selection)} --by NAME --note REASON{' --wait' if kind else ''}"
+    return f"{text} {labels.HOW_TO_RUN[name, scope]}\n    {settings.MANAGE_COMMAND} {command}"
 
 
 def _filters(selection: Selection) -> str:
@@ -278,7 +278,7 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
         facts = {"action": action.name, "letters": count}
         if not count:
             return facts, "This would change nothing: no dead letters match that need this action."
-        return facts, f"This would {action.describe_effect(count, **parameters)}. Nothing was changed."
+        return facts, f"{action.describe_effect(count, **parameters)} Nothing was changed."
     result = dry_run.check_selection(selection, kind=action.redrives, now=now)
     facts = {
         "kind": result.kind,

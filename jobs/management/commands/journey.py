@@ -80,7 +80,7 @@ def _format_history(history: EventHistory) -> Iterator[str]:
             published = _format_time(follow_up.published_at)
             yield f"  {follow_up.event_id} {follow_up.type}, key {follow_up.key}, {published}"
             yield from _format_timelines(follow_up.timelines, "  ")
-    yield from ("", "What this history cannot show")
+    yield from ("", "Limits of this history")
     yield from (f"  {line}" for line in history.not_kept)
 
 

@@ -12,7 +12,7 @@ log = structlog.get_logger(__name__)
 class Command(BaseCommand):
     help = (
         "Run the monitor until it is stopped. It checks jobs, processes, queue and database, and reports incidents. Run"
-        " it on another host than the scheduler."
+        " it on a different host from the scheduler."
     )
 
     stealth_options = ("heartbeat",)  # from the supervisor of `serve`

@@ -22,7 +22,7 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         actions = parser.add_subparsers(dest="action", title="actions", metavar="ACTION")
-        for action, text in [("pause", "stop processing its messages"), ("resume", "continue processing")]:
+        for action, text in [("pause", "stop processing a subscription"), ("resume", "continue processing")]:
             actions.add_parser(action, help=text).add_argument("name")
         retry = actions.add_parser("retry", help="close a circuit breaker and send waiting messages now")
         retry.add_argument("breaker", help="the name of the circuit breaker, for example mail")
@@ -33,7 +33,9 @@ class Command(BaseCommand):
             "--concurrency", type=_whole, metavar="N", help="batches or external calls at a time, per worker"
         )
         limit.add_argument("--rate-per-second", type=_number, metavar="N", help="messages per second, for all workers")
-        remove = actions.add_parser("remove", help="remove one that the code no longer declares, with its queue")
+        remove = actions.add_parser(
+            "remove", help="remove a subscription that the code no longer declares, with its queue"
+        )
         remove.add_argument("name")
         partitions = actions.add_parser(
             "repartition", help="change the number of partitions; the order of messages is kept"
@@ -74,10 +76,10 @@ class Command(BaseCommand):
                 self.stdout.write(f"Removed {options['name']} with {count_of(removed, 'waiting message')}.")
             case "repartition":
                 moved = maintenance.repartition(name=options["name"], partitions=options["partitions"])
-                self.stdout.write(f"{moved:,} waiting messages were moved.")
+                self.stdout.write(f"Moved {count_of(moved, 'waiting message')}.")
             case "replay":
                 queued = maintenance.replay(name=options["name"], since=options["since"], progress=self._progress)
-                self.stdout.write(f"{queued:,} messages were queued.")
+                self.stdout.write(f"Queued {count_of(queued, 'message')}.")
 
     def _show(self) -> None:
         gauges = {gauge.name: gauge for gauge in read_subscriptions(database.now())}

@@ -337,7 +337,7 @@ def test_an_action_says_which_letters_it_left_unchanged_and_why(staff: Staff) ->
     page = decide(client, "reopen", origin="mch_082").content.decode()
     assert "1 dead letter reopened. 1 left unchanged: they are neither discarded nor quarantined." in page
     page = decide(client, "discard", origin="mch_007").content.decode()
-    assert "Nothing was changed: no dead letters match, or somebody has already decided about them." in page
+    assert "Nothing was changed: no dead letters match, or they already have a decision." in page
 
 
 def test_a_redrive_that_could_help_no_letter_is_not_offered_but_what_helps_is(staff: Staff) -> None:
@@ -402,10 +402,10 @@ def test_to_discard_is_recommended_only_for_what_a_redrive_has_left_over(staff: 
         redrive=run, outcome="refused", note="the original request is not stored"
     )
     [(address, label)] = MAIN.findall(text(client, f"/admin/jobs/redrive/{run.pk}/change/"))
-    assert label == "Show it"
+    assert label == "Show dead letter"
     page = text(client, address.replace("&amp;", "&"))
     assert [label for _, label in MAIN.findall(page)] == ["Discard"]
-    assert "These can't be repaired: the original request is not stored." in page
+    assert "These dead letters can't be repaired: the original request is not stored." in page
 
 
 def test_a_letter_that_nothing_can_repair_says_so_before_the_redrive_but_only_after_the_fix(
@@ -435,7 +435,7 @@ def test_the_advice_names_each_reason_with_its_count(staff: Staff) -> None:
     broken_letter(4, origin="mch_007")
     page = text(staff("discard"), f"{LIST}?origin=mch_082")
     assert (
-        "These can't be repaired: 2 because the original request is not stored, and 1 because the original request "
+        "These dead letters can't be repaired: 2 because the original request is not stored, and 1 because the original request "
         "has been deleted."
     ) in page
 
@@ -474,7 +474,7 @@ def test_all_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
     [(address, label)] = MAIN.findall(text(client, GROUPS))
     assert (address, label) == (f"{LIST}?origin=mch_082&amp;decision=open", "Show 3 dead letters from mch_082")
     page = text(client, f"/admin/jobs/deadletter/{one.pk}/change/")
-    assert "3 dead letters from mch_082 within 20 minutes, 1 of them in this subscription" in page
+    assert "3 dead letters from mch_082 within 20 minutes.</strong>\nThis subscription has 1 of them." in page
     [(address, label)] = MAIN.findall(page)
     assert label == "Show all of them"
     assert len(re.findall(r'name="letter"', text(client, address.replace("&amp;", "&")))) == 0, "nothing helps them now"
@@ -483,7 +483,10 @@ def test_all_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
         decision="redrive", decided_at=timezone.now(), decided_by="1", note="n", waits_from=None
     )
     page = text(client, f"/admin/jobs/deadletter/{one.pk}/change/")
-    assert "2 of 3 dead letters from mch_082 within 20 minutes need a decision, 1 of them" in page, "a redrive runs"
+    assert (
+        "2 of 3 dead letters from mch_082 within 20 minutes need a decision.</strong>\nThis subscription has 1 of them"
+        in page
+    ), "a redrive runs"
 
 
 def test_other_subscriptions_in_which_the_same_messages_failed_are_named(staff: Staff) -> None:

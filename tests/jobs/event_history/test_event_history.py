@@ -320,7 +320,7 @@ def test_the_command_prints_text_or_json(send: Publish) -> None:
     drain(["strict"])
     text, facts = run(event_id), json.loads(run(event_id, "--json"))
     assert "strict: acknowledged. Processed." in text
-    assert "What this history cannot show" in text
+    assert "Limits of this history" in text
     assert {lane["subscription"]: lane["state"] for lane in facts["lanes"]} == {
         "strict": "acked",
         "second": "available",

@@ -112,9 +112,9 @@ def test_figures_that_cannot_be_renewed_are_shown_with_their_age_and_raise_no_al
     shown = StringIO()
     with pytest.raises(SystemExit):
         call_command("status", stdout=shown)
-    assert "These figures are 29 min old, because the queue could not be counted since then." in shown.getvalue()
+    assert "These metrics are 29 min old, because the queue could not be counted since then." in shown.getvalue()
     page = render_to_string("admin/jobs/operations/_part.html", operations._load_context())
-    assert "These figures are 29 min old, because the queue could not be counted since then." in page
+    assert "These metrics are 29 min old, because the queue could not be counted since then." in page
 
 
 def test_a_worker_that_cannot_write_its_counts_still_gives_a_sign_of_life(
