@@ -93,6 +93,15 @@ ALSO_FAILED = (
 
 # --- The result of an action on dead letters --------------------------------------------------------------------
 
+ACTIONS_DONE = {
+    "redrive": "redriven",
+    "readapt": "re-adapted",
+    "discard": "discarded",
+    "superseded": "discarded as superseded",
+    "quarantine": "quarantined",
+    "assign": "assigned",
+    "reopen": "reopened",
+}
 NOTHING_CHANGED = "Nothing was changed: no dead letters match, or they already have a decision."
 REDRIVE_STARTED = "Redrive {redrive} has started with {total}."
 REDRIVE_STARTED_PARTLY = (

@@ -16,11 +16,11 @@ from django.core.exceptions import PermissionDenied
 from django.db.models import QuerySet
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect
-from django.template.response import TemplateResponse
 from django.urls import path, reverse
 from django.utils.http import urlencode
 
-from jobs.admin.base import ReadOnlyAdmin
+from jobs import labels
+from jobs.admin.base import QueueAdmin, ReadOnlyAdmin
 from jobs.admin.charts import sparkline
 from jobs.dead_letters import dry_run, selectors, services, store
 from jobs.dead_letters.filters import Selection
@@ -131,20 +131,8 @@ class DecisionForm(forms.Form):
             self.add_error(None, str(error))
 
 
-class DeadLetterPages(ReadOnlyAdmin):
-    """Shared by the pages of dead letters and redrives."""
-
-    def check_view_permission(self, request: HttpRequest) -> None:
-        if not self.has_view_permission(request):
-            raise PermissionDenied
-
-    def render(self, request: HttpRequest, template: str, title: str, **context: Any) -> HttpResponse:
-        context = {**self.admin_site.each_context(request), "title": title, "opts": self.opts, **context}
-        return TemplateResponse(request, f"admin/jobs/{template}.html", context)
-
-
 @admin.register(DeadLetter)
-class DeadLetterAdmin(DeadLetterPages):
+class DeadLetterAdmin(QueueAdmin):
     def get_urls(self) -> list[Any]:
         wrap = self.admin_site.admin_view
         return [
@@ -227,7 +215,12 @@ class DeadLetterAdmin(DeadLetterPages):
             decided_by=names[letter.decided_by],
             assigned_to=names[letter.assigned_to],
             audit=[
-                (entry, selectors.describe_action(entry), names[entry.by], selectors.describe_letters(entry))
+                (
+                    entry,
+                    labels.ACTIONS_DONE.get(entry.action, entry.action),
+                    names[entry.by],
+                    selectors.describe_letters(entry),
+                )
                 for entry in details.audit
             ],
             traceback=load_dead_letter_hooks().mask(letter.traceback),
@@ -256,7 +249,7 @@ class DeadLetterAdmin(DeadLetterPages):
         if continued and not selection.after:
             previous = {"rate_per_second": continued.rate_per_second, "stop_share": continued.stop_share}
         form = DecisionForm(action, request.POST if "confirm" in request.POST else None, previous=previous)
-        if form.is_bound and form.is_valid():
+        if form.is_valid():
             try:
                 result = action.run(selection=selection, by=str(request.user.pk), now=now, **form.cleaned_data)
             except ActionRefusedError as error:
@@ -346,7 +339,7 @@ def _show_result(request: HttpRequest, action: Action, result: ActionResult, for
 
 
 @admin.register(Redrive)
-class RedriveAdmin(DeadLetterPages):
+class RedriveAdmin(QueueAdmin):
     list_display = ("id", "kind", "state", "selection", "progress", "by_name", "created_at")
     ordering = ("-id",)
 
@@ -396,7 +389,7 @@ class RedriveAdmin(DeadLetterPages):
 
     @admin.display(description="by")
     def by_name(self, run: Redrive) -> str:
-        return selectors.usernames([run.by])[run.by]
+        return selectors.username(run.by)
 
 
 @admin.register(AuditEntry)
@@ -408,7 +401,7 @@ class AuditEntryAdmin(ReadOnlyAdmin):
 
     @admin.display(description="by")
     def by_name(self, entry: AuditEntry) -> str:
-        return selectors.usernames([entry.by])[entry.by]
+        return selectors.username(entry.by)
 
     def get_queryset(self, request: HttpRequest) -> QuerySet[AuditEntry]:
         return selectors.add_redrive_counts(super().get_queryset(request))

@@ -8,22 +8,20 @@ from typing import Any
 from django.conf import settings
 from django.contrib import admin
 from django.contrib.admin.utils import quote, unquote
-from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
-from django.template.response import TemplateResponse
 
-from jobs.admin.base import ReadOnlyAdmin
+from jobs.admin.base import QueueAdmin
 from jobs.event_history import selectors
 from jobs.hooks import load_event_history_hooks
 from jobs.models import Journey
 
 
 @admin.register(Journey)
-class EventHistoryAdmin(ReadOnlyAdmin):
+class EventHistoryAdmin(QueueAdmin):
     def changelist_view(self, request: HttpRequest, extra_context: dict[str, Any] | None = None) -> HttpResponse:
         """Lists the events that match a search, or shows the only one."""
-        self._check_permission(request)
+        self.check_view_permission(request)
         text, error = request.GET.get("q", "").strip(), ""
         found = []
         try:
@@ -37,7 +35,7 @@ class EventHistoryAdmin(ReadOnlyAdmin):
     def change_view(
         self, request: HttpRequest, object_id: str, form_url: str = "", extra_context: dict[str, Any] | None = None
     ) -> HttpResponse:
-        self._check_permission(request)
+        self.check_view_permission(request)
         event_id = unquote(object_id)
         history = None
         if len(event_id) <= selectors.MAX_SEARCH_LENGTH and "\x00" not in event_id:
@@ -46,20 +44,11 @@ class EventHistoryAdmin(ReadOnlyAdmin):
             return self._render(request, "find", "Event history", status=404, text=event_id)
         return self._render(request, "history", f"History of {event_id}", history=history)
 
-    def _check_permission(self, request: HttpRequest) -> None:
-        if not self.has_view_permission(request):
-            raise PermissionDenied
-
     def _render(
         self, request: HttpRequest, template: str, title: str, *, status: int = 200, **context: Any
     ) -> HttpResponse:
-        context = {
-            **self.admin_site.each_context(request),
-            "title": title,
-            "opts": self.opts,
-            "message_days": settings.MESSAGE_RETENTION.days,
-            "search_hint": load_event_history_hooks().search_hint,
-            "may_see_letters": request.user.has_perm("jobs.view_deadletter"),
-            **context,
-        }
-        return TemplateResponse(request, f"admin/jobs/event_history/{template}.html", context, status=status)
+        context["message_days"] = settings.MESSAGE_RETENTION.days
+        context["search_hint"] = load_event_history_hooks().search_hint
+        response = self.render(request, f"event_history/{template}", title, **context)
+        response.status_code = status
+        return response

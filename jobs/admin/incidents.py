@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import timedelta
 from functools import partial
 from typing import Any, ClassVar
 
@@ -14,14 +13,15 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseNotAllowed
 from django.shortcuts import get_object_or_404, redirect
-from django.template.response import TemplateResponse
 from django.urls import path
 
-from jobs.admin.base import ReadOnlyAdmin
+from jobs.admin.base import QueueAdmin, ReadOnlyAdmin
+from jobs.dead_letters.selectors import username
 from jobs.incidents import runbooks, selectors
 from jobs.incidents import store as incidents_store
 from jobs.lib import database
 from jobs.lib.time_format import span, span_in_words, utc
+from jobs.metrics.calculations import time_since
 from jobs.models import Breaker, Incident
 from jobs.worker import circuit_breaker
 
@@ -45,7 +45,7 @@ class IncidentStateFilter(admin.SimpleListFilter):
 
 
 @admin.register(Incident)
-class IncidentAdmin(ReadOnlyAdmin):
+class IncidentAdmin(QueueAdmin):
     list_display = ("__str__", "state", "severity", "last_seen", "seen_since")
     list_filter = (IncidentStateFilter, "severity", "alarm")
     search_fields = ("title", "subject")
@@ -78,8 +78,13 @@ class IncidentAdmin(ReadOnlyAdmin):
     def get_urls(self) -> list[Any]:
         wrap = self.admin_site.admin_view
         return [
-            path("<int:pk>/acknowledge/", wrap(self.acknowledge_view), name="jobs_incident_acknowledge"),
-            path("<int:pk>/resolve/", wrap(self.resolve_view), name="jobs_incident_resolve"),
+            path(
+                "<int:pk>/acknowledge/",
+                wrap(self.action_view),
+                {"act": self._acknowledge},
+                name="jobs_incident_acknowledge",
+            ),
+            path("<int:pk>/resolve/", wrap(self.action_view), {"act": self._resolve}, name="jobs_incident_resolve"),
             *super().get_urls(),
         ]
 
@@ -87,19 +92,15 @@ class IncidentAdmin(ReadOnlyAdmin):
         self, request: HttpRequest, object_id: str, form_url: str = "", extra_context: dict[str, Any] | None = None
     ) -> HttpResponse:
         """Shows an incident with its symptoms, what to do first, and who did what."""
-        if not self.has_view_permission(request):
-            raise PermissionDenied
+        self.check_view_permission(request)
         incident = self.get_object(request, object_id)
         if incident is None:
             raise Http404
         now = database.now()
         current_state = partial(selectors.current_state, now=now, checked_at=selectors.last_checked_at())
         context = {
-            **self.admin_site.each_context(request),
-            "title": str(incident),
             "current": current_state(incident),
-            "age": span(max(now - incident.since, timedelta(0))),
-            "opts": self.opts,
+            "age": span(time_since(incident.since, now)),
             "incident": incident,
             "details": incident.details.splitlines(),
             "symptoms": [
@@ -107,8 +108,8 @@ class IncidentAdmin(ReadOnlyAdmin):
                 for each in selectors.list_symptoms(incident)
             ],
             "resolved_before": selectors.find_resolved(incident),
-            "acknowledged_by": selectors.person(incident.acknowledged_by),
-            "resolved_by": selectors.person(incident.resolved_by),
+            "acknowledged_by": username(incident.acknowledged_by),
+            "resolved_by": username(incident.resolved_by),
             "commands": runbooks.first_commands(incident.alarm),
             "runbook": runbooks.runbook_url(incident.alarm),
             "next_page": runbooks.next_page(incident),
@@ -116,15 +117,9 @@ class IncidentAdmin(ReadOnlyAdmin):
             "related_pages": runbooks.related_pages(incident),
             "can_operate": self.has_operate_permission(request) and incident.state in {"open", "acknowledged"},
         }
-        return TemplateResponse(request, "admin/jobs/incident/detail.html", context)
+        return self.render(request, "incident/detail", str(incident), **context)
 
-    def acknowledge_view(self, request: HttpRequest, pk: int) -> HttpResponse:
-        return self._act(request, pk, self._acknowledge)
-
-    def resolve_view(self, request: HttpRequest, pk: int) -> HttpResponse:
-        return self._act(request, pk, self._resolve)
-
-    def _act(self, request: HttpRequest, pk: int, act: Callable[[HttpRequest, Incident], None]) -> HttpResponse:
+    def action_view(self, request: HttpRequest, pk: int, act: Callable[[HttpRequest, Incident], None]) -> HttpResponse:
         if request.method != "POST":
             return HttpResponseNotAllowed(["POST"])
         if not self.has_operate_permission(request):

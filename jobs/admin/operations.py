@@ -8,22 +8,19 @@ from __future__ import annotations
 
 import hashlib
 from collections import defaultdict
-from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
 from django.conf import settings
 from django.contrib import admin
-from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.template.loader import render_to_string
-from django.template.response import TemplateResponse
 from django.urls import path
 
 from jobs import labels
-from jobs.admin.base import ReadOnlyAdmin
+from jobs.admin.base import QueueAdmin
 from jobs.admin.charts import QueueChart, draw_queue_chart
 from jobs.incidents import runbook_pages
 from jobs.incidents.alarms import BREAKER_ALARMS, Condition
@@ -32,7 +29,7 @@ from jobs.incidents.runbooks import next_page, runbook_url
 from jobs.incidents.selectors import CurrentState, current_state, last_checked_at, list_symptoms, name_symptom
 from jobs.lib import database
 from jobs.lib.time_format import span
-from jobs.metrics.calculations import HistoryPoint, PartitionMetrics, SubscriptionMetrics
+from jobs.metrics.calculations import HistoryPoint, PartitionMetrics, SubscriptionMetrics, time_since
 from jobs.metrics.snapshot import JobHeartbeat, MetricsSnapshot, read_history, read_metrics
 from jobs.models import Incident, Process, Subscription
 
@@ -40,7 +37,7 @@ THRESHOLDS = {"warn_share": settings.ALARM_WARN_SHARE, "page_share": settings.AL
 
 
 @admin.register(Subscription)
-class SubscriptionAdmin(ReadOnlyAdmin):
+class SubscriptionAdmin(QueueAdmin):
     """`manage.py subscriptions` changes subscriptions."""
 
     def get_urls(self) -> list[Any]:
@@ -58,7 +55,7 @@ class SubscriptionAdmin(ReadOnlyAdmin):
 
     def operations_view(self, request: HttpRequest) -> HttpResponse:
         part, etag = self._render_part(request)
-        return self._render_page(request, "page", "Operations", part=part, etag=etag)
+        return self.render(request, "operations/page", "Operations", part=part, etag=etag)
 
     def part_view(self, request: HttpRequest) -> HttpResponse:
         """Returns the changing part of the page, or 304 if the browser has it already."""
@@ -69,7 +66,7 @@ class SubscriptionAdmin(ReadOnlyAdmin):
         return response
 
     def runbooks_view(self, request: HttpRequest) -> HttpResponse:
-        return self._render_page(request, "runbook", "Runbooks", titles=runbook_pages.list_titles())
+        return self.render(request, "operations/runbook", "Runbooks", titles=runbook_pages.list_titles())
 
     def runbook_view(self, request: HttpRequest, name: str) -> HttpResponse:
         """Shows a runbook of the running version to all staff."""
@@ -77,18 +74,13 @@ class SubscriptionAdmin(ReadOnlyAdmin):
             runbook = runbook_pages.render(name)
         except OSError:
             raise Http404 from None
-        return self._render_page(request, "runbook", runbook.title, runbook=runbook)
+        return self.render(request, "operations/runbook", runbook.title, runbook=runbook)
 
     def _render_part(self, request: HttpRequest) -> tuple[str, str]:
         """Returns the changing part and its ETag."""
-        if not self.has_view_permission(request):
-            raise PermissionDenied
+        self.check_view_permission(request)
         part = render_to_string("admin/jobs/operations/_part.html", _load_context())
         return part, f'"{hashlib.sha256(part.encode()).hexdigest()[:24]}"'
-
-    def _render_page(self, request: HttpRequest, template: str, title: str, **context: Any) -> HttpResponse:
-        context = {**self.admin_site.each_context(request), "title": title, "opts": self.opts, **context}
-        return TemplateResponse(request, f"admin/jobs/operations/{template}.html", context)
 
 
 @dataclass(frozen=True)
@@ -133,16 +125,7 @@ def _load_context() -> dict[str, Any]:
     points = defaultdict(list)
     for point in read_history(since):
         points[point.subscription].append(point)
-    rows = [
-        _build_row(
-            metrics,
-            points[metrics.partitions[0].sample.subscription_id],
-            since,
-            snapshot.counted_at,
-            is_served=snapshot.is_served(metrics.name),
-        )
-        for metrics in snapshot.subscriptions
-    ]
+    rows = [_build_row(metrics, snapshot, points, since) for metrics in snapshot.subscriptions]
     rows.sort(key=lambda row: (-row.state.level, -row.metrics.worst_partition.waiting, row.metrics.name))
     return {
         "snapshot": snapshot,
@@ -169,7 +152,7 @@ def _list_incidents(snapshot: MetricsSnapshot) -> list[IncidentItem]:
 
 def _build_incident(incident: Incident, now: datetime, checked_at: datetime | None) -> IncidentItem:
     symptoms = [name_symptom(each, of=incident) for each in list_symptoms(incident) if not each.closed_at]
-    age = span(max(now - incident.since, timedelta(0)))
+    age = span(time_since(incident.since, now))
     current = current_state(incident, now=now, checked_at=checked_at)
     return IncidentItem(incident, current, age, symptoms, next_page(incident), runbook_url(incident.alarm))
 
@@ -192,18 +175,14 @@ def _list_dead_workers(snapshot: MetricsSnapshot) -> list[Process]:
 
 
 def _build_row(
-    metrics: SubscriptionMetrics,
-    points: Sequence[HistoryPoint],
-    since: datetime,
-    until: datetime,
-    *,
-    is_served: bool,
+    metrics: SubscriptionMetrics, snapshot: MetricsSnapshot, history: dict[int, list[HistoryPoint]], since: datetime
 ) -> SubscriptionRow:
+    points = history.get(metrics.partitions[0].sample.subscription_id, [])
     return SubscriptionRow(
         metrics,
-        labels.subscription_state(metrics, **THRESHOLDS, is_served=is_served),
+        labels.subscription_state(metrics, **THRESHOLDS, is_served=snapshot.is_served(metrics.name)),
         [_build_cell(metrics, partition) for partition in metrics.partitions],
-        draw_queue_chart(points, since=since, until=until, promise=metrics.promise),
+        draw_queue_chart(points, since=since, until=snapshot.counted_at, promise=metrics.promise),
         _list_facts(metrics),
         _list_more_facts(metrics),
     )

@@ -36,7 +36,6 @@ class LetterDetails:
     is_old         the ledger may have forgotten whether the message was applied
     """
 
-    letter: DeadLetter
     body: str
     attributes: str
     fields: list[FieldDifference]
@@ -62,7 +61,6 @@ def load_details(letter: DeadLetter, *, now: datetime) -> LetterDetails:
     near = siblings(letter.origin, letter.dead_lettered_at, settings.DEAD_LETTER_WINDOW) if letter.origin else None
     count_all, count_open, count_here = store.count_siblings(near, letter.subscription_name) if near else (0, 0, 0)
     return LetterDetails(
-        letter=letter,
         body=body,
         attributes=hooks.mask(_format_json(letter.attributes)),
         fields=_mask_fields(compare_with_schema(schema, message.body), body),
@@ -92,22 +90,6 @@ def _mask_fields(fields: Iterable[FieldDifference], masked_body: str) -> list[Fi
         return []
     values = body if isinstance(body, dict) else {}
     return [replace(f, found=format_value(values[f.name])) if f.name in values else f for f in fields]
-
-
-ACTIONS_DONE = {
-    "redrive": "redriven",
-    "readapt": "re-adapted",
-    "discard": "discarded",
-    "superseded": "discarded as superseded",
-    "quarantine": "quarantined",
-    "assign": "assigned",
-    "reopen": "reopened",
-}
-
-
-def describe_action(entry: AuditEntry) -> str:
-    """Returns “re-adapted”, to be followed by who did it."""
-    return ACTIONS_DONE.get(entry.action, entry.action)
 
 
 def add_redrive_counts(entries: QuerySet[AuditEntry]) -> QuerySet[AuditEntry]:
@@ -143,6 +125,13 @@ def find_largest_problem(groups: Sequence[Any]) -> tuple[Selection, int] | None:
 
 def usernames(ids: Sequence[str]) -> dict[str, str]:
     """Returns the name of each person who acted: staff are recorded by user id, users of the command by name."""
-    user_ids = {int(text) for text in ids if text.isdigit() and len(text) < 18}
-    users = {str(user.pk): user.get_username() for user in get_user_model().objects.filter(pk__in=user_ids)}
-    return {text: users.get(text, text) for text in ids}
+    user_ids = {int(text) for text in ids if text.isdecimal() and len(text) < 18}
+    model = get_user_model()
+    # Workers may read only a few columns of this table.
+    rows = model.objects.filter(pk__in=user_ids).values_list("pk", model.USERNAME_FIELD)
+    names = {str(pk): name for pk, name in rows}
+    return {text: names.get(text) or text for text in ids}
+
+
+def username(by: str) -> str:
+    return usernames([by])[by]

@@ -18,7 +18,7 @@ from django.db.models.functions import Now
 
 from jobs.dead_letters.filters import Selection
 from jobs.hooks import DeadLetterMessage
-from jobs.lib.database import execute, fetch_all, fetch_value
+from jobs.lib.database import execute, fetch_all, fetch_tuples, fetch_value
 from jobs.messages import dumps
 from jobs.models.dead_letters import DeadLetter, LetterDecision, RedriveOutcome
 
@@ -181,8 +181,7 @@ def count_letters(
     if decisions is not None:
         where, parameters["decisions"] = f"{where} AND decision = ANY(%(decisions)s)", list(decisions)
     sql = f"SELECT count(*) FROM (SELECT FROM jobs_deadletter WHERE {where} LIMIT %(limit)s) counted"
-    [row] = fetch_all(sql, {**parameters, "limit": limit})
-    return int(row.count)
+    return int(fetch_value(sql, {**parameters, "limit": limit}))
 
 
 COUNT_SIBLINGS = """
@@ -231,8 +230,7 @@ def last_decided_at(selection: Selection) -> datetime | None:
 
 def last_id() -> int:
     """Returns the id of the newest letter, or 0."""
-    [row] = fetch_all("SELECT coalesce(max(id), 0) AS id FROM jobs_deadletter", [])
-    return int(row.id)
+    return int(fetch_value("SELECT coalesce(max(id), 0) FROM jobs_deadletter"))
 
 
 MESSAGE_COLUMNS = """
@@ -267,8 +265,7 @@ def count_published_before(selection: Selection, time: datetime) -> int:
     """Counts the undecided letters of a selection whose messages were published before a time."""
     where, parameters = _where(selection, undecided=True)
     sql = f"SELECT count(*) FROM jobs_deadletter WHERE {where} AND published_at < %(time)s"
-    [row] = fetch_all(sql, {**parameters, "time": time})
-    return int(row.count)
+    return int(fetch_value(sql, {**parameters, "time": time}))
 
 
 def count_processed(messages: Sequence[DeadLetterMessage]) -> int:
@@ -360,17 +357,8 @@ def decide(
     redrive: int | None = None,
 ) -> None:
     """Records a decision. `waits_from` is when quarantined letters need another one."""
-    execute(
-        DECIDE,
-        {
-            "decision": decision.value,
-            "by": by,
-            "note": note,
-            "waits_from": waits_from,
-            "redrive": redrive,
-            "ids": list(ids),
-        },
-    )
+    values = {"decision": decision.value, "by": by, "note": note, "waits_from": waits_from, "redrive": redrive}
+    execute(DECIDE, {**values, "ids": list(ids)})
 
 
 REOPEN = """
@@ -392,8 +380,7 @@ def assign(ids: Sequence[int], to: str) -> None:
 def oldest_time(selection: Selection) -> datetime | None:
     """Returns when the oldest undecided letter of a selection was dead-lettered."""
     where, parameters = _where(selection, undecided=True)
-    [row] = fetch_all(f"SELECT min(dead_lettered_at) AS time FROM jobs_deadletter WHERE {where}", parameters)
-    time: datetime | None = row.time
+    time: datetime | None = fetch_value(f"SELECT min(dead_lettered_at) FROM jobs_deadletter WHERE {where}", parameters)
     return time
 
 
@@ -498,7 +485,7 @@ GROUP BY l.fingerprint ORDER BY 2 DESC, 3 LIMIT 5
 def failures_again(redrive: int) -> list[tuple[str, int, int, str]]:
     """Returns the most frequent errors of messages that failed again: the first error, how many, the first new letter
     and the fingerprint."""
-    return [tuple(row) for row in fetch_all(FAILED_AGAIN, [redrive])]
+    return fetch_tuples(FAILED_AGAIN, [redrive])
 
 
 # --- Alarms and metrics -----------------------------------------------------------------------------------------

@@ -24,6 +24,7 @@ from django.db.models.functions import Now
 from django.template.loader import render_to_string
 
 from jobs.admin.base import change_url
+from jobs.dead_letters.selectors import username
 from jobs.incidents import runbooks, selectors
 from jobs.lib.database import in_transaction, time_limited
 from jobs.lib.http_deadline import post
@@ -204,7 +205,7 @@ def _closed_context(incident: Incident) -> dict[str, Any]:
 
 def _resolved_context(incident: Incident) -> dict[str, str]:
     assert incident.closed_at
-    return {"resolved_by": selectors.person(incident.resolved_by), "resolved_at": utc(incident.closed_at)}
+    return {"resolved_by": username(incident.resolved_by), "resolved_at": utc(incident.closed_at)}
 
 
 # --- The webhook ------------------------------------------------------------------------------------------------

@@ -6,7 +6,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from django.conf import settings
-from django.contrib.auth import get_user_model
 from django.db.models import F, Max, Q, QuerySet
 
 from jobs.dead_letters import store as dead_letters_store
@@ -125,12 +124,3 @@ def find_resolved(incident: Incident, *, before: datetime | None = None) -> Inci
     same = Incident.objects.filter(alarm=incident.alarm, subject=incident.subject).exclude(resolved_by="")
     recent = same.filter(closed_at__gte=until - settings.INCIDENT_CLOSES_AFTER, closed_at__lte=until)
     return recent.order_by("-closed_at").first()
-
-
-def person(by: str) -> str:
-    """Returns the name of who acted: staff are recorded by user id, users of the commands by name."""
-    if not by.isdecimal():
-        return by
-    users = get_user_model()
-    # Workers may read only a few columns of this table.
-    return users.objects.filter(pk=by).values_list(users.USERNAME_FIELD, flat=True).first() or by

@@ -37,7 +37,7 @@ def record(
 ) -> None:
     """Updates the incidents of the `checked` alarms. Does nothing while another process does it."""
     with transaction.atomic():
-        if not _try_lock():
+        if not fetch_value("SELECT pg_try_advisory_xact_lock(%s)", [EVALUATION_LOCK]):
             return
         evaluation = _Evaluation(conditions, now, opens_after, closes_after)
         evaluation.update(set(checked))
@@ -47,10 +47,6 @@ def record(
         else:
             report = log.error if incident.severity == Severity.PAGE else log.warning
             report("incident.opened", alarm=incident.alarm, subject=incident.subject, summary=incident.summary)
-
-
-def _try_lock() -> bool:
-    return bool(fetch_value("SELECT pg_try_advisory_xact_lock(%s)", [EVALUATION_LOCK]))
 
 
 class _Evaluation:
@@ -237,8 +233,7 @@ def resolve(*, incident_id: int, by: str) -> bool:
 
 
 def _lock_open(incident_id: int) -> Incident | None:
-    can_change = Incident.objects.filter(pk=incident_id, opened_at__isnull=False, closed_at=None, cause=None)
-    return can_change.select_for_update().first()
+    return selectors.open_incidents().filter(pk=incident_id).select_for_update().first()
 
 
 def _write_audit(incident: Incident, action: str, by: str) -> None:

@@ -76,8 +76,6 @@ class HistoryPoint(NamedTuple):
     minute: datetime
     depth: int | None
     due_seconds: float | None
-    arrived: int
-    acked: int
 
 
 def estimate_drain_time(depth: int, *, arriving: float, completing: float) -> timedelta:

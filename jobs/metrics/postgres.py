@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from django.conf import settings
-from django.db import connection
+
+from jobs.lib.database import fetch_tuples
 
 # What keeps VACUUM from removing dead rows: a session with an old snapshot or an open write, a prepared transaction, or
 # a replication slot, whose age is known in transactions only.
@@ -90,25 +91,15 @@ class Server:
 
 
 def read_server() -> Server:
-    with connection.cursor() as cursor:
-        cursor.execute(HORIZON)
-        row = cursor.fetchone()
-        horizon = _holder(*row) if row else None
-        cursor.execute(TABLES, [settings.HOT_TABLES])
-        tables = [TableStatistics(*row) for row in cursor.fetchall()]
-        cursor.execute(SERVER)
-        notify_queue, connections, max_connections, idle, is_standby = cursor.fetchone()
-        replicas = []
-        if not is_standby:
-            cursor.execute(REPLICAS)
-            replicas = [ReplicaLag(name, float(lag), int(size)) for name, lag, size in cursor.fetchall()]
+    horizon = None
+    if rows := fetch_tuples(HORIZON):
+        [(kind, pid, name, state, held, xids, query)] = rows
+        horizon = Holder(kind, pid, name, state, held, xids or 0, mask_values(query or ""))
+    tables = [TableStatistics(*row) for row in fetch_tuples(TABLES, [settings.HOT_TABLES])]
+    [(notify_queue, connections, max_connections, idle, is_standby)] = fetch_tuples(SERVER)
+    lags = [] if is_standby else fetch_tuples(REPLICAS)
+    replicas = [ReplicaLag(name, float(seconds), int(size)) for name, seconds, size in lags]
     return Server(horizon, tables, float(notify_queue), connections, max_connections, idle, replicas)
-
-
-def _holder(
-    kind: str, pid: int | None, name: str, state: str, held: timedelta | None, xids: int | None, query: str | None
-) -> Holder:
-    return Holder(kind, pid, name, state, held, xids or 0, mask_values(query or ""))
 
 
 _TEXT = re.compile(r"(?:E|U&|B|X)?'(?:[^']|'')*'|\$([A-Za-z_]*)\$.*?\$\1\$", re.DOTALL | re.IGNORECASE)

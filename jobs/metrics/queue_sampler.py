@@ -10,13 +10,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any
 
 from django.conf import settings
-from django.db import OperationalError, connection
+from django.db import OperationalError
 
 from jobs.lib import database
-from jobs.models import PartitionCount
+from jobs.models import PartitionCount, Sampler
 from jobs.queue.batches import IN_FLIGHT
 
 # Counts every partition, the empty ones too. `due` is when the longest-waiting delivery became ready: when it was
@@ -109,13 +108,13 @@ ON CONFLICT (kind, minute, subscription_id, name) DO UPDATE SET count = o.count 
 MAX_CATCH_UP = timedelta(minutes=10)
 
 
-def limit_waits(cursor: Any) -> None:
+def limit_waits() -> None:
     """Makes the server end this transaction soon after its client is cut off, since all workers write the same rows.
 
     Whoever needs these rows waits a little longer than that, and not for ever: a waiting worker gives no heartbeat.
     """
     idle: timedelta = settings.GAUGE_SILENT_LIMIT
-    cursor.execute(
+    database.execute(
         "SELECT set_config('idle_in_transaction_session_timeout', %s, true), set_config('lock_timeout', %s, true)",
         [f"{idle.total_seconds()}s", f"{1.2 * idle.total_seconds()}s"],
     )
@@ -129,57 +128,50 @@ def sample_queue() -> bool:
     """
     began = time.perf_counter()
     _count_if_due("count arrivals", _count_arrivals)
-    return _count_if_due("count deliveries", lambda cursor: _count_deliveries(cursor, began))
+    return _count_if_due("count deliveries", lambda: _count_deliveries(began))
 
 
-def _count_if_due(name: str, count: Callable[[Any], None]) -> bool:
+def _count_if_due(name: str, count: Callable[[], None]) -> bool:
     """Runs one part in a transaction of its own. Returns whether it was due and succeeded."""
     counted = False
 
     def run() -> None:
         nonlocal counted
-        with connection.cursor() as cursor:
-            limit_waits(cursor)
-            if counted := _is_due(cursor):
-                count(cursor)
+        limit_waits()
+        if counted := _is_due():
+            count()
 
     return database.finishes_in_time(name, run, limit=settings.COUNT_TIME_LIMIT) and counted
 
 
-def _is_due(cursor: Any) -> bool:
+def _is_due() -> bool:
     """Returns False while another process counts, and soon after a slow count."""
-    cursor.execute("SELECT pg_try_advisory_xact_lock(%s)", [SAMPLER_LOCK])
-    if not cursor.fetchone()[0]:
+    if not database.fetch_value("SELECT pg_try_advisory_xact_lock(%s)", [SAMPLER_LOCK]):
         return False
-    cursor.execute(
-        "SELECT clock_timestamp() - counted_at < took / %s::float8 FROM jobs_sampler", [settings.CENSUS_SHARE]
-    )
-    return bool(cursor.fetchone() != (True,))
+    too_soon = "SELECT 1 FROM jobs_sampler WHERE clock_timestamp() - counted_at < took / %s::float8"
+    return not database.fetch_tuples(too_soon, [settings.CENSUS_SHARE])
 
 
-def _count_deliveries(cursor: Any, began: float) -> None:
-    cursor.execute("DELETE FROM jobs_census")
-    cursor.execute(SAVE_SAMPLE, {"promise": settings.ALERT_PROMISE.total_seconds()})
-    cursor.execute("SELECT clock_timestamp()")
-    (at,) = cursor.fetchone()
-    cursor.execute(ADD_DEPTHS, {"at": at})
-    cursor.execute(SAVE_TIME, {"at": at, "took": timedelta(seconds=time.perf_counter() - began), "usual": USUAL_TIME})
+def _count_deliveries(began: float) -> None:
+    database.execute("DELETE FROM jobs_census")
+    database.execute(SAVE_SAMPLE, {"promise": settings.ALERT_PROMISE.total_seconds()})
+    at = database.now()
+    database.execute(ADD_DEPTHS, {"at": at})
+    database.execute(SAVE_TIME, {"at": at, "took": timedelta(seconds=time.perf_counter() - began), "usual": USUAL_TIME})
 
 
-def _count_arrivals(cursor: Any) -> None:
+def _count_arrivals() -> None:
     """Adds what was published since the last time. The first call adds nothing and saves where the next one begins."""
-    cursor.execute("SELECT arrivals_until FROM jobs_sampler")
-    last = cursor.fetchone()
-    cursor.execute(COUNTABLE_UNTIL, [settings.GAUGE_LATE_COMMIT.total_seconds()])
-    now, until = cursor.fetchone()
+    last = Sampler.objects.first()
+    [(now, until)] = database.fetch_tuples(COUNTABLE_UNTIL, [settings.GAUGE_LATE_COMMIT.total_seconds()])
     if last is None:
-        cursor.execute(
+        database.execute(
             "INSERT INTO jobs_sampler (id, counted_at, took, arrivals_until) VALUES (1, %s, '0', %s)", [now, until]
         )
         return
-    since, until = max(last[0], now - MAX_CATCH_UP), max(last[0], until)
-    cursor.execute(COUNT_ARRIVALS, {"since": since, "until": until})
-    cursor.execute("UPDATE jobs_sampler SET arrivals_until = %s", [until])
+    since, until = max(last.arrivals_until, now - MAX_CATCH_UP), max(last.arrivals_until, until)
+    database.execute(COUNT_ARRIVALS, {"since": since, "until": until})
+    database.execute("UPDATE jobs_sampler SET arrivals_until = %s", [until])
 
 
 @dataclass(frozen=True)
@@ -194,27 +186,24 @@ class QueueCount:
 
 def read_partitions() -> QueueCount:
     """Returns the monitor's last count. If that is old, counts now, or returns the old count if that takes too long."""
-    with connection.cursor() as cursor:
-        cursor.execute("SELECT counted_at, took, clock_timestamp() FROM jobs_sampler")
-        last = cursor.fetchone()
-    is_stale = not last or last[2] - last[0] > _max_age(last[1])
+    rows = database.fetch_all("SELECT counted_at, took, clock_timestamp() - counted_at AS age FROM jobs_sampler")
+    is_stale = not rows or rows[0].age > _max_age(rows[0].took)
     if is_stale:
         try:
             with database.time_limited(settings.MONITORING_TIME_LIMIT):
                 return QueueCount(*count_partitions(), is_sampled=False)
         except OperationalError as error:
-            if not last or not database.ran_out_of_time(error):
+            if not rows or not database.ran_out_of_time(error):
                 raise
-    return QueueCount(last[0], list(PartitionCount.objects.order_by("subscription_id", "part")), True, is_stale)
+    partitions = list(PartitionCount.objects.order_by("subscription_id", "part"))
+    return QueueCount(rows[0].counted_at, partitions, is_sampled=True, is_stale=is_stale)
 
 
 def count_partitions() -> tuple[datetime, list[PartitionCount]]:
     """Counts now, whatever it costs, and saves nothing."""
-    with connection.cursor() as cursor:
-        cursor.execute("SELECT clock_timestamp()")
-        (now,) = cursor.fetchone()
-        cursor.execute(COUNT + " ORDER BY 1, 2", {"promise": settings.ALERT_PROMISE.total_seconds()})
-        return now, [PartitionCount(*row) for row in cursor.fetchall()]
+    now = database.now()
+    rows = database.fetch_tuples(COUNT + " ORDER BY 1, 2", {"promise": settings.ALERT_PROMISE.total_seconds()})
+    return now, [PartitionCount(*row) for row in rows]
 
 
 def _max_age(took: timedelta) -> timedelta:

@@ -17,7 +17,7 @@ import structlog
 from django.conf import settings
 from django.db import Error, connection, transaction
 
-from jobs.lib.database import Recovery
+from jobs.lib.database import Recovery, execute
 from jobs.lib.processes import process_name
 from jobs.messages import dumps
 from jobs.metrics.counters import Counts, worker_counters
@@ -77,13 +77,13 @@ def add_counts(counts: Counts) -> None:
         storable({"kind": kind, "subscription": subscription, "name": name, "count": count})
         for (kind, subscription, name), count in counts.occurrences.items()
     ]
-    with transaction.atomic(), connection.cursor() as cursor:
-        limit_waits(cursor)
-        cursor.execute("SET LOCAL synchronous_commit = off")
+    with transaction.atomic():
+        limit_waits()
+        execute("SET LOCAL synchronous_commit = off")
         if messages:
-            cursor.execute(ADD_MESSAGE_COUNTS, [dumps(messages)])
+            execute(ADD_MESSAGE_COUNTS, [dumps(messages)])
         if occurrences:
-            cursor.execute(ADD_OCCURRENCES, [dumps(occurrences)])
+            execute(ADD_OCCURRENCES, [dumps(occurrences)])
 
 
 class MetricsReporter(threading.Thread):

@@ -175,7 +175,7 @@ def _promise(name: str) -> timedelta:
 
 def _provider(name: str) -> str:
     route = load_routes().get(name)
-    return (isinstance(route.handler, External) and route.handler.breaker) or "" if route else ""
+    return (route.handler.breaker or "") if route and isinstance(route.handler, External) else ""
 
 
 def _jobs() -> list[JobHeartbeat]:
@@ -241,8 +241,8 @@ def read_history(since: datetime) -> list[HistoryPoint]:
     return [
         HistoryPoint(*row)
         for row in fetch_tuples(
-            "SELECT subscription_id, minute, sum(depth)::bigint, max(due_seconds), sum(arrived)::bigint,"
-            " sum(acked)::bigint FROM jobs_minute WHERE minute >= %s GROUP BY 1, 2 ORDER BY 1, 2",
+            "SELECT subscription_id, minute, sum(depth)::bigint, max(due_seconds)"
+            " FROM jobs_minute WHERE minute >= %s GROUP BY 1, 2 ORDER BY 1, 2",
             [since],
         )
     ]

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from django.db import transaction
 
-from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.messages import dumps
 from jobs.queue.settle import storable
 from jobs.scheduler.rules import PlannedSlot, SlotOutcome
@@ -175,12 +175,12 @@ def due_jobs(jobs: Iterable[str]) -> list[str]:
 
 
 def seconds_until_next_run(jobs: Iterable[str]) -> float | None:
-    ((seconds,),) = fetch_tuples(
+    seconds: float | None = fetch_value(
         "SELECT extract(epoch FROM min(due_at) - clock_timestamp())::float8 FROM jobs_run"
         " WHERE outcome = 'waiting' AND job = ANY(%s) AND due_at > clock_timestamp()",
         [list(jobs)],
     )
-    return seconds  # type: ignore[no-any-return]
+    return seconds
 
 
 # A statement of its own, so that the snapshot of the next one shows what the previous owner did with the run.
@@ -380,14 +380,12 @@ RETURNING extract(epoch FROM beat_at)::float8
 
 def register_process(kind: str, owner: str) -> int:
     """Returns a number that no other process has, and that none had for millions of processes."""
-    ((number,),) = fetch_tuples(REGISTER_PROCESS, [kind, owner])
-    return int(number)
+    return int(fetch_value(REGISTER_PROCESS, [kind, owner]))
 
 
 def record_heartbeat(kind: str, owner: str, facts: Mapping[str, Any] | None = None, number: int | None = None) -> float:
     """Returns the database's time in seconds since 1970."""
-    ((time,),) = fetch_tuples(RECORD_HEARTBEAT, [kind, owner, dumps(facts or {}), number])
-    return float(time)
+    return float(fetch_value(RECORD_HEARTBEAT, [kind, owner, dumps(facts or {}), number]))
 
 
 def unregister_process(kind: str, owner: str) -> None:

@@ -1,8 +1,66 @@
+"""Generates the alert rules for Prometheus, docs/monitoring/alerts.yml, from the list of alarms.
+
+Prometheus asks the monitor what is wrong instead of deciding again. So both say the same at the same time, with one
+alert for each cause. Only what the monitor cannot say of itself has rules of its own. After a change of the alarms:
+`manage.py prometheus_rules > docs/monitoring/alerts.yml`
+"""
+
+from __future__ import annotations
+
 from typing import Any
 
+from django.conf import settings
 from django.core.management.base import BaseCommand
 
-from jobs.incidents.prometheus_rules import render
+from jobs.incidents.alarms import DATABASE_AWAY
+from jobs.incidents.runbooks import all_alarms
+
+HEADER = """\
+# Generated from the list of alarms by `manage.py prometheus_rules`. Do not edit it.
+#
+# Alert rules over /metrics for sites that use Prometheus. Most of them repeat the open incidents of the monitor
+# (`manage.py run_watchman`): one alert for each cause, after the same time. The first group notices when the site or
+# the monitor itself is down. Every web host exports the same metrics, so each expression takes one value, whatever the
+# number of hosts.
+groups:
+"""
+OUTSIDE = """\
+  - name: winecellar-outside
+    rules:
+      - alert: WinecellarAway
+        expr: 'up{{job="winecellar"}} == 0'
+        for: 2m
+        labels: {{severity: page}}
+        annotations:
+          summary: '/metrics does not answer. The web server or the database is down.'
+          runbook: docs/runbooks/postgres-failover.md
+      - alert: WatchmanSilent
+        expr: '{silent}'
+        for: {opens_after:.0f}s
+        labels: {{severity: page}}
+        annotations:
+          summary: 'No monitor is running. Prometheus repeats what it found last.'
+          runbook: docs/runbooks/scheduler-dead.md
+
+  - name: winecellar-incidents
+    rules:
+"""
+# A process that is silent for longer is no longer exported. Without labels, both parts are one alert.
+SILENT = (
+    'min(jobs_process_last_sign_seconds{{kind="watchman"}}) > {limit:.0f}'
+    ' or max(absent(jobs_process_last_sign_seconds{{kind="watchman"}}))'
+)
+RULE = """\
+      - alert: {name}
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{{alarm="{alarm}"}})'
+        labels: {{severity: {severity}}}
+        annotations:
+          summary: '{{{{ $labels.title }}}}'
+          runbook: docs/runbooks/{runbook}.md
+"""
+RELEASED_NAMES = {"subscription-suspended": "SubscriptionPaused"}
+# WatchmanSilent notices the first. No metrics are exported during the second: that is WinecellarAway.
+OUTSIDE_ALARMS = {"watchman-silent", DATABASE_AWAY}
 
 
 class Command(BaseCommand):
@@ -10,3 +68,20 @@ class Command(BaseCommand):
 
     def handle(self, **_: Any) -> None:
         self.stdout.write(render(), ending="")
+
+
+def render() -> str:
+    """Returns the file's text with the delays of the current settings."""
+    opens_after = settings.PROCESS_SILENT_AFTER.total_seconds()
+    outside = OUTSIDE.format(silent=SILENT.format(limit=opens_after / 3), opens_after=opens_after)
+    rules = [
+        RULE.format(
+            name=RELEASED_NAMES.get(name, name.title().replace("-", "")),
+            alarm=name,
+            severity=alarm.severity,
+            runbook=alarm.runbook.partition("#")[0],
+        )
+        for name, alarm in all_alarms().items()
+        if name not in OUTSIDE_ALARMS
+    ]
+    return HEADER + outside + "".join(rules)
