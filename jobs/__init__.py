@@ -1,4 +1,4 @@
-"""Queue, outbox, scheduler and dead letters on Postgres, as a Django app."""
+"""Provides the queue, outbox, scheduler and dead letters on Postgres, as a Django app."""
 
 from jobs.lib import moved_modules
 

@@ -30,8 +30,7 @@ class JobsConfig(AppConfig):
 
 
 def sync_after_migrate(**_: Any) -> None:
-    """Makes the tables of subscriptions and scheduled jobs follow the code after each migrate, as Django does for
-    permissions."""
+    """Syncs subscriptions and scheduled jobs with the code after each migrate, as Django does for permissions."""
     from jobs.queue import maintenance
     from jobs.scheduler import store
     from jobs.scheduler.job import load_schedule

@@ -46,7 +46,7 @@ class DeadLetterMessage:
 
     @cached_property
     def message(self) -> Message:
-        """The message as its handler would receive it."""
+        """Returns the message as its handler would receive it."""
         return Message(0, self.message_id or 0, self.event_id, self.type, self.key, self.body_text, None, "", 1)
 
     @property

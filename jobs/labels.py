@@ -19,7 +19,7 @@ def count_of(number: int, noun: str) -> str:
 
 
 class HealthLevel(IntEnum):
-    """The values are also the exit codes of `manage.py status`."""
+    """How urgent a state is. The values are also the exit codes of `manage.py status`."""
 
     FINE = 0
     WARN = 1

@@ -68,7 +68,7 @@ def maintain_message_partitions(run: Run) -> None:
 
 
 def _retry_while_locked(run: Run, action: Callable[[], Result]) -> Result:
-    """Waits for others that use the message log, such as pg_dump."""
+    """Retries an action while another session, such as pg_dump, locks the message log."""
     for attempts_left in reversed(range(LOCK_ATTEMPTS)):
         try:
             with run.fenced():
@@ -98,7 +98,7 @@ def purge_metrics(run: Run) -> None:
 
 
 def evaluate_alarms(run: Run) -> None:
-    """Runs all health checks, so that somebody notices when the monitor itself is down."""
+    """Runs all health checks, so that an outage of the monitor itself is detected."""
     if not monitor.evaluate(database.now()):
         raise RuntimeError("a health check failed with an error. The log has the traceback")
     notifications.send_pending(database.now())

@@ -1,4 +1,4 @@
-"""The admin pages of the queue. Django imports this package, and each module registers its pages."""
+"""Registers the admin pages of the queue when Django imports this package."""
 
 from jobs.admin import dead_letters, event_history, incidents, operations, schedule
 

@@ -1,4 +1,4 @@
-"""What the admin pages of all apps share."""
+"""Provides the base classes and helpers for the admin pages of all apps."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""Dead letters in the admin: the groups, the list, one letter, the confirmation page of each action, and redrives.
+"""Shows dead letters and redrives in the admin, with a confirmation page for each action.
 
 No page counts all rows, and each reads a limited number of them.
 """
@@ -116,7 +116,7 @@ class DecisionForm(forms.Form):
     to = forms.CharField(label="Assign to", max_length=200)
 
     def __init__(self, action: Action, data: Any = None, *, previous: dict[str, Any] | None = None) -> None:
-        """`previous`: what was typed for the previous batch, or the settings of the redrive that this one continues."""
+        """Prefills the form from `previous`: the input for the last batch, or the settings of a stopped redrive."""
         defaults = {"rate_per_second": settings.REDRIVE_RATE, "stop_share": settings.REDRIVE_STOP_SHARE}
         super().__init__(data, initial={**defaults, **(previous or {})}, use_required_attribute=False)
         for name in set(self.fields) - {"note", *action.parameters}:
@@ -182,7 +182,7 @@ class DeadLetterAdmin(QueueAdmin):
         next_page = urlencode({**request.GET.dict(), "before": page.next_page}) if page and page.next_page else ""
         return self.render(
             request,
-            "letters",
+            "list",
             "List of dead letters",
             form=form,
             selection=selection,
@@ -206,7 +206,7 @@ class DeadLetterAdmin(QueueAdmin):
         names = selectors.usernames([letter.decided_by, letter.assigned_to, *(entry.by for entry in details.audit)])
         return self.render(
             request,
-            "letter",
+            "detail",
             f"Dead letter {letter.pk}",
             details=details,
             letter=letter,
@@ -317,7 +317,7 @@ def _parse_selection(request: HttpRequest) -> Selection:
 
 
 def _show_result(request: HttpRequest, action: Action, result: ActionResult, form: DecisionForm) -> HttpResponse:
-    """Says what was done, and leads to the next batch, the redrive or the letters."""
+    """Reports the result, and redirects to the next batch, the redrive or the letters."""
     if result.redrive:
         text = services.describe_redrive(result)
     else:
@@ -394,7 +394,7 @@ class RedriveAdmin(QueueAdmin):
 
 @admin.register(AuditEntry)
 class AuditEntryAdmin(ReadOnlyAdmin):
-    list_display = ("at", "action", "by_name", "letters", "selection", "note")
+    list_display = ("at", "action", "by_name", "dead_letters", "selection", "note")
     list_filter = ("action",)
     ordering = ("-id",)
     fields = ("at", "action", "by_name", "selection", "letter_ids", "note", "details")

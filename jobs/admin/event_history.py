@@ -1,5 +1,7 @@
-"""Event histories in the admin: the search, and the page of one event. To link here, use
-`admin:jobs_journey_changelist` with `?q=`."""
+"""Shows the event search and the history of one event in the admin.
+
+To link here, use `admin:jobs_journey_changelist` with `?q=`.
+"""
 
 from __future__ import annotations
 

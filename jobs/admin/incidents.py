@@ -1,4 +1,4 @@
-"""Incidents and circuit breakers in the admin."""
+"""Shows incidents and circuit breakers in the admin."""
 
 from __future__ import annotations
 

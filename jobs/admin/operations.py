@@ -1,4 +1,4 @@
-"""The operations page: open incidents, workers, the subscriptions with their partitions, schedule and database.
+"""Shows the operations page: open incidents, workers, the subscriptions with their partitions, schedule and database.
 
 A script reloads the changing part of the page every few seconds; without scripts the whole page reloads. Its figures
 are those of the last count, so that the part is the same, byte for byte, until the next one.
@@ -38,7 +38,7 @@ THRESHOLDS = {"warn_share": settings.ALARM_WARN_SHARE, "page_share": settings.AL
 
 @admin.register(Subscription)
 class SubscriptionAdmin(QueueAdmin):
-    """`manage.py subscriptions` changes subscriptions."""
+    """Shows the operations page and the runbooks. To change a subscription, use `manage.py subscriptions`."""
 
     def get_urls(self) -> list[Any]:
         wrap = self.admin_site.admin_view
@@ -96,7 +96,7 @@ class PartitionCell:
 
 @dataclass(frozen=True)
 class SubscriptionRow:
-    """A subscription. `more` has the facts that are folded while all is well."""
+    """A subscription. `more` has the facts that are collapsed while it is healthy."""
 
     metrics: SubscriptionMetrics
     state: labels.SubscriptionState

@@ -1,4 +1,4 @@
-"""Scheduled jobs and their runs in the admin. People can pause, resume and run jobs; the rest is read-only."""
+"""Shows scheduled jobs and their runs in the admin, with actions to pause, resume and run a job."""
 
 from __future__ import annotations
 

@@ -77,7 +77,7 @@ class DryRun:
 
     @property
     def sorted_reasons(self) -> list[FailureReason]:
-        """The reasons, the most frequent first."""
+        """Returns the reasons, the most frequent first."""
         return sorted(self.reasons.values(), key=lambda reason: -reason.count)
 
     @property
@@ -89,7 +89,7 @@ class DryRun:
 
     @property
     def summary(self) -> str:
-        """The totals with the most frequent reasons."""
+        """Returns the totals with the most frequent reasons."""
         if not self.reasons:
             return self.totals
         text = labels.WOULD_PASS.format(passing=self.would_pass, total=self.total)
@@ -97,7 +97,7 @@ class DryRun:
 
     @property
     def why(self) -> str:
-        """The most frequent reasons: “6 because there is no price, and 3 because the request has been deleted”."""
+        """Lists the most frequent reasons: “6 because there is no price, and 3 because the request was deleted”."""
         first, others = self.sorted_reasons[:5], self.sorted_reasons[5:]
         if others:
             first.append(FailureReason("of other errors", sum(reason.count for reason in others), 0))
@@ -105,7 +105,7 @@ class DryRun:
 
     @property
     def notes(self) -> list[str]:
-        """What else to know before a redrive, in sentences."""
+        """Returns the warnings to show before a redrive."""
         notes = (
             (self.superseded, labels.SUPERSEDED),
             (self.in_ledger, labels.ALREADY_PROCESSED),
@@ -176,7 +176,7 @@ def describe_failures(letters: Sequence[DeadLetterMessage], checks: Sequence[Mes
     result = DryRun(kind="")
     for letter, check in zip(letters, checks, strict=True):
         result.add(letter, check)
-    # There may be more letters than FIRST_CHECKED, which nobody has counted by reason.
+    # There may be more letters than FIRST_CHECKED, and those were not counted.
     return _join_reasons(result.sorted_reasons, has_counts=len(letters) < FIRST_CHECKED)
 
 

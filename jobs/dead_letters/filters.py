@@ -44,7 +44,7 @@ class Selection:
 
     @property
     def is_everything(self) -> bool:
-        """Whether no filter narrows it, which is too broad for a decision."""
+        """Returns whether no filter narrows it, which is too broad for a decision."""
         return replace(self, up_to=None, after=None, decision="") == Selection()
 
     def as_query(self) -> dict[str, str]:

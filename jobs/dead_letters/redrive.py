@@ -40,7 +40,7 @@ class Send:
 
 @dataclass(frozen=True)
 class Wait:
-    """For the outcome of sent letters, or for the next second."""
+    """Waits for the outcome of sent letters, or for the next second."""
 
 
 @dataclass(frozen=True)

@@ -23,7 +23,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
 
 @dataclass(frozen=True)
 class FieldDifference:
-    """What the schema wants of a field, what the body has, and what is wrong, or ""."""
+    """A field's expected value, its actual value and its error, or "". The names are keys of the JSON output."""
 
     name: str
     wanted: str

@@ -1,4 +1,4 @@
-"""Decisions about dead letters, for the admin and `manage.py dead_letters`.
+"""Applies decisions to dead letters, for the admin and `manage.py dead_letters`.
 
 Guarantee: a decision, its audit entry and the command that it publishes are one transaction. It locks the letters and
 skips those already decided, so two people, or two clicks, cannot decide about a letter twice.
@@ -150,7 +150,7 @@ def _check_wake_at(wake_at: datetime, selection: Selection, now: datetime) -> No
 
 
 def reopen(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
-    """Takes back a discard or a quarantine. Redriven letters stay redriven."""
+    """Undoes a discard or a quarantine. Redriven letters stay redriven."""
     with _action("reopen", selection, by, note, undecided=False) as result:
         result.keep(store.reopen(result.ids))
     return result
@@ -189,9 +189,8 @@ def redrive(
 ) -> ActionResult:
     """Starts to send letters to their subscriptions again, in the background.
 
-    `kind` is REDRIVE to send them as they are, or READAPT to make them anew from their raw bodies. Refuses letters that
-    would all fail again. Letters older than the ledger raise ConfirmationNeededError unless `told` says who knows that
-    they will be processed again.
+    `kind` is REDRIVE to send them as they are, or READAPT to rebuild them from their raw bodies. Refuses letters that
+    would all fail again. Letters older than the ledger raise ConfirmationNeededError unless `told` names who agreed to process them again.
     """
     rate = settings.REDRIVE_RATE if rate_per_second is None else rate_per_second
     share = settings.REDRIVE_STOP_SHARE if stop_share is None else stop_share
@@ -276,7 +275,7 @@ class Action:
 
     @property
     def is_decision(self) -> bool:
-        """Whether it is about undecided letters only."""
+        """Returns whether it applies to undecided letters only."""
         return self.applies_to == UNDECIDED
 
     def describe_effect(self, letters: int, **parameters: Any) -> str:
@@ -297,7 +296,7 @@ def _fill(text: str, letters: int, parameters: Mapping[str, Any]) -> str:
 
 
 def describe_redrive(result: ActionResult) -> str:
-    """Says that a redrive has started, with how many letters, and which ones it leaves out."""
+    """Describes a redrive that has just started: how many letters it sends, and which ones it leaves out."""
     assert result.redrive and result.check
     left_out = result.check.would_fail
     return (labels.REDRIVE_STARTED_PARTLY if left_out else labels.REDRIVE_STARTED).format(
@@ -414,7 +413,7 @@ class Advice:
 def advise(selection: Selection) -> Advice:
     """Checks the first undecided letters of a selection, at most FIRST_CHECKED.
 
-    Recommends to discard only letters that no change of our code can repair, and only after the fix.
+    Recommends discarding only letters that no change of our code can repair, and only after the fix.
     """
     letters = next(store.iterate_messages(selection, batch=dry_run.FIRST_CHECKED), [])
     kinds = (LetterDecision.REDRIVE, LetterDecision.READAPT)

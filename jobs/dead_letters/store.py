@@ -1,4 +1,4 @@
-"""All SQL about dead letters, one function for each statement: reading, deciding, redriving, auditing and alarms.
+"""Runs the SQL for dead letters: reading, deciding, redriving, auditing and alarms.
 
 Guarantee: every decision first locks its letters in id order and checks that they are still undecided. When two people
 decide at once, each letter gets one decision. Callers provide the transaction. Moving deliveries into this table and
@@ -185,7 +185,7 @@ def count_letters(
 
 
 COUNT_SIBLINGS = """
-SELECT count(*) AS letters, count(waits_from) AS undecided,
+SELECT count(*) AS total, count(waits_from) AS undecided,
        count(waits_from) FILTER (WHERE subscription_name = %(here)s) AS here
 FROM (SELECT waits_from, subscription_name FROM jobs_deadletter WHERE {where} LIMIT %(limit)s) sibling
 """
@@ -369,7 +369,7 @@ WHERE id = ANY(%s) AND decision IN ('discard', 'superseded', 'quarantine') RETUR
 
 
 def reopen(ids: Sequence[int]) -> list[int]:
-    """Takes back discards and quarantines, and returns the ids of these letters. Redriven letters stay as they are."""
+    """Undoes discards and quarantines, and returns the ids of these letters. Redriven letters stay as they are."""
     return sorted(row.id for row in fetch_all(REOPEN, [list(ids)]))
 
 
@@ -531,7 +531,7 @@ SELECT s.name, count(*) FILTER (WHERE age < interval '5 minutes') AS five_minute
 FROM subscription s CROSS JOIN LATERAL (
     SELECT %(now)s - d.waits_from AS age FROM jobs_deadletter d
     WHERE d.subscription_name = s.name AND d.waits_from <= %(now)s ORDER BY d.waits_from LIMIT 10000
-) letter WHERE s.name IS NOT NULL GROUP BY s.name
+) undecided WHERE s.name IS NOT NULL GROUP BY s.name
 """
 
 

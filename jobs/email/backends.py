@@ -1,4 +1,4 @@
-"""Django's and anymail's email backends with a deadline for each exchange and an idempotency key for each email.
+"""Adds a deadline for each exchange and an idempotency key for each email to Django's and anymail's backends.
 
 The key is the Message-ID, sent in the request's header where a provider accepts one. Where none is accepted, an answer
 that is lost after the provider had the whole email is an UnknownOutcomeError. The settings name these classes
@@ -54,7 +54,7 @@ class _HttpDeadline:
 
 
 class ResendBackend(_HttpDeadline, resend.EmailBackend):
-    """Resend keeps a key for a day and answers a repeated email like the first one.
+    """Sends through Resend, which keeps a key for a day and answers a repeated email like the first one.
 
     So a lost answer counts as an outage: the email can be sent again as often as necessary.
     """
@@ -70,7 +70,7 @@ class ResendBackend(_HttpDeadline, resend.EmailBackend):
 
 
 class PostmarkBackend(_HttpDeadline, postmark.EmailBackend):
-    """Postmark accepts no idempotency key."""
+    """Sends through Postmark, which accepts no idempotency key."""
 
     def build_message_payload(self, message: Any, defaults: Any) -> Any:
         payload = super().build_message_payload(message, defaults)
@@ -92,7 +92,7 @@ END_OF_EMAIL = b"\r\n.\r\n"
 
 
 class SmtpBackend(smtp.EmailBackend):
-    """One conversation per email, which ends at the deadline.
+    """Sends each email in its own SMTP session, which ends at the deadline.
 
     Only the answer to the finished email may take as long as RFC 5321 asks a client to wait (4.5.3.2.6). A client that
     gives up earlier sends an email again that a slow server has accepted.
@@ -135,7 +135,7 @@ class SmtpBackend(smtp.EmailBackend):
         return ConnectionWithDeadline
 
     def _wait_for_verdict(self, sock: socket.socket | None, seconds: float | None) -> None:
-        """Sets the time limit for the next answer. None: the verdict has arrived and the usual limit applies again."""
+        """Sets the time limit for the next answer. None restores the usual limit after the final reply."""
         self._awaits_verdict = seconds is not None
         self._deadline.extend(seconds or settings.MAIL_TIMEOUT.total_seconds())
         if sock is not None:

@@ -32,7 +32,7 @@ SENT, REFUSED = "sent", "refused"  # results of `deliver`
 def deliver(mail: EmailMessage) -> str:
     """Sends an email and returns SENT or REFUSED.
 
-    A permanently refused address is no failure that somebody must look at. The caller records it for its user.
+    A permanently refused address needs no operator. The caller records it for its user.
     """
     try:
         send_email(mail)
@@ -130,7 +130,7 @@ _thread = threading.local()
 
 
 def _open_connection() -> BaseEmailBackend:
-    """Returns the thread's connection. That to an HTTP provider stays open; a mail server is called for each email.
+    """Returns the thread's connection. HTTP connections stay open; SMTP connects for each email.
 
     Changed settings get a new connection, which tests rely on.
     """
@@ -145,7 +145,7 @@ def _open_connection() -> BaseEmailBackend:
 
 
 def _close_connection() -> None:
-    """Call it after a failure too, which may leave the connection in any state."""
+    """Closes the thread's connection. Also needed after a failure, which can leave it in any state."""
     connection = getattr(_thread, "connection", None)
     _thread.made_from = _thread.connection = None
     if connection is not None:

@@ -1,7 +1,7 @@
 """Loads the history of an event: what each subscription did with it, and what followed from it. Also finds events.
 
 Guarantee: a fixed number of queries, each limited, however large the log, the backlog or the number of follow-ups.
-The history says what it cannot know.
+The history lists its own limitations.
 """
 
 from __future__ import annotations

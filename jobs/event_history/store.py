@@ -1,4 +1,4 @@
-"""The SQL of event histories. Reads only, through an index or up to a limit from the settings.
+"""Runs the SQL for event histories. Reads only, through an index or up to a limit from the settings.
 
 Callers load queued deliveries before the ledger and the dead letters. A delivery that is settled in between then
 appears twice instead of not at all.
@@ -43,7 +43,7 @@ def load_trace(trace_id: str) -> list[LoggedEvent]:
 
 
 def _load_messages(condition: str, value: str, *, limit: int) -> list[LoggedEvent]:
-    """Sorts after reading: an ORDER BY could make Postgres choose another index."""
+    """Loads messages in id order. Sorts in Python, because an ORDER BY could make Postgres choose another index."""
     rows = fetch_all(
         "SELECT id AS message_id, event_id, type, key, published_at, body::text AS body, attributes::text AS attributes"
         f" FROM jobs_message WHERE {condition} LIMIT %(limit)s",
@@ -74,7 +74,7 @@ def search_attributes(names: Sequence[str], value: str) -> list[FoundEvent]:
     return [FoundEvent(row.event_id, f"{row.name} = {value}", row.published_at) for row in rows]
 
 
-# The key tells the partition of a message's delivery. No index finds the delivery in there, so the oldest deliveries of
+# The key determines a delivery's partition. No index finds the delivery in there, so the oldest deliveries of
 # the partition are read. The rows without a delivery_id are the messages in partitions that have more than these.
 QUEUED_DELIVERIES = f"""
 WITH open_batch AS MATERIALIZED ({IN_FLIGHT}),

@@ -31,7 +31,7 @@ class TimelineState(StrEnum):
 
     @property
     def label(self) -> str:
-        """The state on pages. The values are part of the JSON output and of the style sheet."""
+        """Returns the state's name on pages. The values are part of the JSON output and of the style sheet."""
         return _STATE_LABELS.get(self, self.value)
 
 
@@ -45,12 +45,12 @@ _STATE_LABELS = {
 
 @dataclass(frozen=True)
 class TimelineStep:
-    """One step. `letter` is the id of the dead letter that it is about."""
+    """One step of a timeline, and the dead letter that it is about, if any."""
 
     at: datetime | None
     state: TimelineState
     description: str
-    letter: int | None = None
+    dead_letter_id: int | None = None
 
 
 @dataclass(frozen=True)

@@ -23,7 +23,7 @@ class Condition:
     """Something that is wrong now. There is one incident per alarm and subject at a time.
 
     title       by default the alarm's
-    details     what people notice of it, one thing a line, for example how many messages wait
+    details     the visible effects, one per line, for example how many messages wait
     depends_on  subjects of other incidents that can explain this one, such as a provider
     since       when it began; by default when it was first seen
     """
@@ -47,7 +47,7 @@ class Alarm:
     opens_after  the setting that says how long the condition must hold
     symptom_of   the alarms that explain this one if they are about the same subject, or one that it depends on. While
                  such an incident is open, this one is listed there and notifies nobody
-    continues    the earlier stage of the same problem. Who acknowledged that one is not notified of this one
+    continues    the earlier stage of the same problem. If that one is acknowledged, this one sends no email
     """
 
     title: str

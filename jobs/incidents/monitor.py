@@ -1,4 +1,4 @@
-"""Runs every health check and records incidents: again and again in `manage.py run_watchman`, and in a scheduled job.
+"""Runs every health check and records incidents: continuously in `manage.py run_watchman`, and in a scheduled job.
 
 The monitor runs apart from what it checks, so it can report a dead scheduler. The scheduled job reports a dead monitor,
 and an outside monitor notices when both are dead.
@@ -266,7 +266,7 @@ def _check_dead_letters(now: datetime) -> Iterable[Condition]:
 def check_queue_metrics(metrics: MetricsSnapshot) -> Iterable[Condition]:
     """Checks the queue's metrics. Arrivals are checked only while a monitor counts them.
 
-    Raises StaleCountError if the queue could not be counted: nobody knows then what is over and what is not.
+    Raises StaleCountError if the queue could not be counted: outdated metrics cannot show which problems have ended.
     """
     if metrics.is_stale:
         raise StaleCountError(f"the queue was last counted {span(metrics.age)} ago")

@@ -45,7 +45,10 @@ class WebhookNotAcceptedError(Exception):
 
 
 def create_notices(incident: Incident, turn: Notice.Turn) -> None:
-    """Call it in the transaction that changes the incident. Channels that are set up later get later notices only."""
+    """Creates a notice for each configured channel. Call it in the transaction that changes the incident.
+
+    Channels that are set up later get later notices only.
+    """
     ways = [way for way in Notice.Way if _is_wanted(incident, turn, way)]
     Notice.objects.bulk_create(
         [Notice(incident=incident, turn=turn, way=way, at=Now()) for way in ways], ignore_conflicts=True
@@ -138,9 +141,9 @@ PREFIXES = {Notice.Turn.CLOSED: "Resolved: ", Notice.Turn.REMINDER: "Reminder: "
 
 
 def compose_email(incident: Incident, turn: str = Notice.Turn.OPENED) -> EmailMessage:
-    """The Message-ID depends on incident and turn only, so that a mailbox shows an email once that was sent twice.
+    """Builds the email about a change of an incident. All emails about an incident are one thread.
 
-    All emails about an incident are one thread.
+    The Message-ID depends only on incident and change, so a mailbox shows a repeated email once.
     """
     domain = parseaddr(settings.MAIL_FROM)[1].rpartition("@")[2] or "localhost"
     is_closed, is_page = turn == Notice.Turn.CLOSED, incident.severity == Incident.Severity.PAGE

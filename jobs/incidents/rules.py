@@ -46,7 +46,9 @@ WORKER_SILENT_AFTER = timedelta(seconds=5)  # workers send a heartbeat every sec
 
 @dataclass(frozen=True)
 class JobFacts:
-    """`ran_at`: when a run last completed. `last`: the latest run that has ended. `usual`: the median duration of the
+    """The state of a scheduled job.
+
+    `ran_at`: when a run last completed. `last`: the latest run that has ended. `usual`: the median duration of the
     `samples` runs before `last`. `unnoticed`: a slot long past that no scheduler has planned."""
 
     name: str
@@ -180,7 +182,7 @@ class WaitingDeadLetters:
 def check_dead_letters(
     waiting: Iterable[WaitingDeadLetters], now: datetime, settings: LazySettings
 ) -> Iterator[Condition]:
-    """Subscriptions that fail because of the same sender are one problem, with conditions about the sender."""
+    """Finds undecided and expiring dead letters. Failures of one sender in several subscriptions are one problem."""
     waiting = list(waiting)
     by_origin: dict[str, list[WaitingDeadLetters]] = {}
     for letters in waiting:
@@ -420,7 +422,7 @@ Problem = TypeVar("Problem", "Condition", "Incident")
 def find_cause(found: Condition, others: Iterable[Problem], alarms: Mapping[str, Alarm]) -> Problem | None:
     """Returns which of the other problems explains a condition, the first in the list of alarms if several do.
 
-    A warning never explains a page, which would not reach whoever is on call.
+    A warning never explains a page, which would not reach the person on call.
     """
     order = {name: position for position, name in enumerate(alarms)}
     causes = [other for other in others if _explains(other, found, alarms)]

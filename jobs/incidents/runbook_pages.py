@@ -24,7 +24,7 @@ _RUNBOOK_LINK = re.compile(r"(?P<name>[\w-]+)\.md(?P<anchor>#[\w-]+)?")
 
 @dataclass(frozen=True)
 class RunbookPage:
-    """`sections`: the anchor and the heading of each."""
+    """A rendered runbook. `sections`: the anchor and the heading of each."""
 
     title: str
     html: SafeString
@@ -44,7 +44,7 @@ def read(name: str) -> str:
 
 
 def render(name: str) -> RunbookPage:
-    """Raises OSError if there is no runbook of this name."""
+    """Renders a runbook as HTML. Raises OSError if it does not exist."""
     tokens = _parse(read(name))
     (title, *_), *sections = [(inline.content, heading) for heading, inline in _headings(tokens)]
     html = _MARKDOWN.renderer.render(tokens[3:], _MARKDOWN.options, {})  # without the title, which the page shows

@@ -119,7 +119,7 @@ def still_open(closed: Incident) -> list[Incident]:
 
 
 def find_resolved(incident: Incident, *, before: datetime | None = None) -> Incident | None:
-    """Returns the incident that somebody resolved shortly before this one began, although its condition still held."""
+    """Returns the incident that an operator resolved shortly before this one began, while its condition held."""
     until = before or incident.since
     same = Incident.objects.filter(alarm=incident.alarm, subject=incident.subject).exclude(resolved_by="")
     recent = same.filter(closed_at__gte=until - settings.INCIDENT_CLOSES_AFTER, closed_at__lte=until)

@@ -203,7 +203,7 @@ def add_outage(outage: Condition, *, now: datetime) -> None:
 
 
 def acknowledge(*, incident_id: int, by: str) -> bool:
-    """Returns False if the incident is not open, is acknowledged already, or is part of another one."""
+    """Acknowledges an incident. Returns False if it is not open, is already acknowledged, or is a symptom."""
     with transaction.atomic():
         incident = _lock_open(incident_id)
         if incident is None or incident.acknowledged_at:

@@ -62,7 +62,9 @@ class MessageCounts:
 
 
 class ArrivalHistory(NamedTuple):
-    """`longest_gap`: between two arrivals before the last one. `slots`: the number of time slots with an arrival."""
+    """How regularly messages arrived.
+
+    `longest_gap`: between two arrivals before the last one. `slots`: the number of time slots with an arrival."""
 
     last: datetime
     longest_gap: timedelta
@@ -89,7 +91,7 @@ def estimate_drain_time(depth: int, *, arriving: float, completing: float) -> ti
 
 
 def time_since(since: datetime | None, now: datetime) -> timedelta:
-    """Returns zero for None and for a time in the future."""
+    """Returns the elapsed time, or zero for None and for a time in the future."""
     return max(now - since, ZERO) if since else ZERO
 
 
@@ -117,7 +119,7 @@ class PartitionMetrics:
 
     @property
     def waiting(self) -> timedelta:
-        """Returns for how long a message has been ready to be handled. A delay that it asked for is no wait."""
+        """Returns for how long a message has been ready to be handled. A requested delay does not count."""
         return time_since(self.sample.due, self.now)
 
     @property
@@ -147,7 +149,9 @@ class PartitionMetrics:
 
 @dataclass(frozen=True)
 class SubscriptionMetrics:
-    """`promise`: the time within which a message should take effect. `latencies`: how many messages took how long from
+    """The metrics of a subscription.
+
+    `promise`: the time within which a message should take effect. `latencies`: how many messages took how long from
     publication to effect, by bucket. `dead_letters`: undecided ones by age (snapshot.DEAD_LETTER_AGES).
     `provider`: the circuit breaker of the service that its handler needs."""
 
@@ -192,7 +196,7 @@ class SubscriptionMetrics:
 
     @property
     def drain_time(self) -> timedelta:
-        """Returns the slowest partition's. The others cannot help it, since each key belongs to one partition."""
+        """Returns the drain time of the slowest partition. Others cannot help, since each key has one partition."""
         return max(partition.drain_time for partition in self.partitions)
 
     @property

@@ -27,7 +27,9 @@ APPLIED, ERROR, UNKNOWN = "applied", "error", "unknown_type"
 
 @dataclass
 class Counts:
-    """`occurrences`: by kind, subscription and name, such as (APPLIED, 3, "17") for a latency bucket or
+    """Counts that are not saved yet.
+
+    `occurrences`: by kind, subscription and name, such as (APPLIED, 3, "17") for a latency bucket or
     (ERROR, 3, "KeyError")."""
 
     messages: dict[Partition, MessageCounts] = field(default_factory=dict)
@@ -57,7 +59,7 @@ class WorkerCounters:
             self._counts.of(partition).received += count
 
     def count_applied(self, partition: Partition, messages: Sequence[Message]) -> None:
-        """Call it after the transaction has committed."""
+        """Counts acknowledged messages and their latencies. Call it after the transaction has committed."""
         latencies = self._latencies(messages)
         with self._lock:
             self._counts.of(partition).acked += len(messages)

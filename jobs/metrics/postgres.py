@@ -27,7 +27,7 @@ SELECT * FROM (
     SELECT 'replication slot', active_pid, slot_name, CASE WHEN active THEN 'active' ELSE 'inactive' END, NULL,
            greatest(age(xmin), age(catalog_xmin)), ''
     FROM pg_replication_slots WHERE xmin IS NOT NULL OR catalog_xmin IS NOT NULL
-) holder ORDER BY held DESC NULLS LAST, xids DESC LIMIT 1
+) blocker ORDER BY held DESC NULLS LAST, xids DESC LIMIT 1
 """
 TABLES = """
 SELECT relname, n_live_tup, n_dead_tup

@@ -111,7 +111,7 @@ MAX_CATCH_UP = timedelta(minutes=10)
 def limit_waits() -> None:
     """Makes the server end this transaction soon after its client is cut off, since all workers write the same rows.
 
-    Whoever needs these rows waits a little longer than that, and not for ever: a waiting worker gives no heartbeat.
+    The lock timeout is a little longer than that. It is needed because a waiting worker sends no heartbeat.
     """
     idle: timedelta = settings.GAUGE_SILENT_LIMIT
     database.execute(
@@ -176,7 +176,9 @@ def _count_arrivals() -> None:
 
 @dataclass(frozen=True)
 class QueueCount:
-    """`is_sampled`: a monitor counted it, otherwise it was counted just now. `is_stale`: older than it should be."""
+    """A count of all partitions.
+
+    `is_sampled`: a monitor counted it, otherwise it was counted just now. `is_stale`: older than it should be."""
 
     counted_at: datetime
     partitions: list[PartitionCount]

@@ -87,7 +87,9 @@ def add_counts(counts: Counts) -> None:
 
 
 class MetricsReporter(threading.Thread):
-    """`get_current_work` is called from this thread. `number`: the worker's, from `register_process`."""
+    """Reports until it is closed, and calls `get_current_work` for each report.
+
+    `number`: the worker's, from `register_process`."""
 
     def __init__(self, get_current_work: Callable[[], Mapping[str, Any]], number: int) -> None:
         super().__init__(name="reporter", daemon=True)

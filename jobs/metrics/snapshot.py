@@ -40,7 +40,9 @@ DEAD_LETTER_AGES = ("5min", "15min", "1d", "7d", "older")
 
 @dataclass(frozen=True)
 class JobHeartbeat:
-    """`ran_at`: when a run last completed. `limit`: how long the job may go without completing."""
+    """The health of a scheduled job.
+
+    `ran_at`: when a run last completed. `limit`: how long the job may go without completing."""
 
     job: str
     ran_at: datetime | None
@@ -71,7 +73,7 @@ class MetricsSnapshot:
 
     @property
     def workers(self) -> list[Process]:
-        """The workers that respond."""
+        """Returns the workers that respond."""
         silent_since = self.now - WORKER_SILENT_AFTER
         return [process for process in self.processes if process.kind == "worker" and process.beat_at >= silent_since]
 
@@ -163,7 +165,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
 
 
 def _rates_since(now: datetime) -> datetime:
-    """Rates cover whole minutes and the current one."""
+    """Returns the start of the period for rates: whole minutes, and the current one."""
     start: datetime = now - settings.GAUGE_RATE_OVER
     return start.replace(second=0, microsecond=0)
 

@@ -1,4 +1,4 @@
-"""The tables of the queue.
+"""Defines the tables of the queue.
 
 Code reads through these classes. Only the SQL in the `store.py` modules, `jobs/queue/` and `jobs/metrics/` writes.
 """

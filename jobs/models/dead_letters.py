@@ -1,4 +1,4 @@
-"""Dead letters, the decisions about them, and redrives."""
+"""Defines dead letters, the decisions about them, and redrives."""
 
 from __future__ import annotations
 
@@ -162,7 +162,7 @@ class DeadLetter(models.Model):
                 fields=["subscription_name", "dead_lettered_at"],
                 condition=Q(waits_from__isnull=False),
             ),
-            # A redrive's next portion, and its counts.
+            # A redrive's next batch, and its counts.
             models.Index(
                 name="jobs_deadletter_redrive",
                 fields=["redrive", "outcome", "id"],

@@ -1,4 +1,4 @@
-"""Incidents and the notifications about them. Only jobs/incidents/ writes them."""
+"""Defines incidents and the notifications about them. Only jobs/incidents/ writes them."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ class Incident(models.Model):
     suspected     the condition is true, but not for long enough; `opened_at` is null
     open          people were notified
     symptom       another incident explains it, which is its `cause`; nobody is notified of this one
-    acknowledged  somebody is working on it; it stays open until the condition ends
-    closed        the condition has been over for long enough, or somebody resolved the incident
+    acknowledged  an operator is working on it; it stays open until the condition ends
+    closed        the condition has been over for long enough, or an operator resolved the incident
     """
 
     class Severity(models.TextChoices):

@@ -1,4 +1,4 @@
-"""Recorded metrics. Only jobs/metrics/ writes them. The tables are small and kept for settings.GAUGE_RETENTION.
+"""Defines the small tables of metrics. Only jobs/metrics/ writes them. Rows are kept for settings.GAUGE_RETENTION.
 
 jobs_census       the state of each partition at the last count
 jobs_sampler      one row: the time and duration of the last count

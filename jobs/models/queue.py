@@ -1,4 +1,4 @@
-"""Subscriptions, the message log, deliveries and the ledger.
+"""Defines subscriptions, the message log, deliveries and the ledger.
 
 jobs_message         the log: append-only, with a partition for each month, so that retention drops whole tables
 jobs_delivery        one row for each message and subscription, deleted on ack; small and frequently updated

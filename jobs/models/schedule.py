@@ -1,4 +1,4 @@
-"""Scheduled jobs, their runs and locks, and the running processes. Only jobs/scheduler/store.py writes them."""
+"""Defines scheduled jobs, their runs and locks, and running processes. Only jobs/scheduler/store.py writes them."""
 
 from __future__ import annotations
 

@@ -72,7 +72,7 @@ class Run:
     """One attempt at one slot. Handlers use what is public here.
 
     Guarantee: what is written inside `fenced()` commits only while the run owns its job's lock. No chunk begins
-    after the lock is lost, the time limit has passed or the process was told to stop.
+    after the lock is lost, the time limit has passed or the process is stopping.
     """
 
     def __init__(self, job: Job, claimed: store.ClaimedRun, *, tell: ProgressCallback | None = None) -> None:

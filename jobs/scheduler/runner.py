@@ -111,7 +111,7 @@ def _should_retry(job: Job, claimed: store.ClaimedRun) -> bool:
 
 
 def record_crash(job: Job, claimed: store.ClaimedRun, reason: str) -> None:
-    """Requeues the slot of a crashed attempt or ends it, unless somebody else has done so."""
+    """Requeues the slot of a crashed attempt or ends it, unless another process has done so."""
     record = store.requeue if _should_retry(job, claimed) else store.finish
     if record(claimed, SlotOutcome.CRASHED, error_class="RunCrash", reason=reason):
         log.error("run.crashed", job=job.name, slot=claimed.scheduled_for.isoformat(), reason=reason)
@@ -165,7 +165,7 @@ class LockRenewal:
             connection.close()
 
     def _renew(self) -> bool:
-        """Returns False if the database is unavailable. The next try follows soon, but the lock may expire."""
+        """Renews the lock. Returns False if the database is unavailable; the lock can expire before the next try."""
         try:
             self._run.lost = not store.renew_lock(self._run.claimed, ttl=self._job.lock_ttl)
         except Error as error:

@@ -58,7 +58,7 @@ class Scheduler:
         return 0.0 if has_more_slots else self._seconds_until_next_step(now)
 
     def _plan_slots(self, now: datetime) -> bool:
-        """Returns whether there were too many slots for one round."""
+        """Plans the due slots of all jobs. Returns whether there were too many for one round."""
         has_more = False
         for name, (expression, planned_until) in store.planned_until(self._jobs).items():
             newest = cron.latest_slot(expression, now)
@@ -197,5 +197,5 @@ def _execute(job: Job, claimed: store.ClaimedRun) -> int:
 
 
 def _max_lifetime(job: Job) -> timedelta:
-    """The run's own time limit starts later and ends it earlier, with a reason."""
+    """Returns when to kill a run's process. Normally the run's own time limit ends it earlier, with a reason."""
     return settings.WORKER_START_LIMIT + job.time_limit + 2 * settings.WORKER_GRACE

@@ -65,7 +65,7 @@ def sync_jobs(jobs: Collection[Job]) -> None:
 
 
 def set_paused(job: str, *, paused: bool) -> bool:
-    """Returns whether that changed anything."""
+    """Pauses or resumes a job. Returns whether that changed anything."""
     return bool(
         execute(
             "UPDATE jobs_job SET paused_at = CASE WHEN %(paused)s THEN clock_timestamp() END"
@@ -99,7 +99,7 @@ def planned_until(jobs: Iterable[str]) -> dict[str, tuple[str, datetime]]:
 
 @dataclass(frozen=True)
 class SlotPlanning:
-    """`running`: the slot that the job runs now."""
+    """A job that is locked for planning. `running`: the slot that the job runs now."""
 
     cron: str
     planned_until: datetime
@@ -280,7 +280,7 @@ def _milliseconds(time: timedelta) -> str:
 
 
 def renew_lock(claimed: ClaimedRun, *, ttl: timedelta) -> bool:
-    """Returns whether the lock was still ours."""
+    """Extends the lock. Returns whether it was still ours."""
     return bool(
         execute(
             "UPDATE jobs_lock SET expires_at = clock_timestamp() + %s * interval '1 second'"
@@ -291,7 +291,7 @@ def renew_lock(claimed: ClaimedRun, *, ttl: timedelta) -> bool:
 
 
 def save_progress(claimed: ClaimedRun, *, done: int, total: int | None, counts: Mapping[str, Any]) -> bool:
-    """Returns whether the run was still ours."""
+    """Saves the progress. Returns whether the run was still ours."""
     return bool(
         execute(
             "UPDATE jobs_run SET done = %s, total = %s, counts = %s::jsonb WHERE id = %s AND token = %s",
@@ -379,17 +379,17 @@ RETURNING extract(epoch FROM beat_at)::float8
 
 
 def register_process(kind: str, owner: str) -> int:
-    """Returns a number that no other process has, and that none had for millions of processes."""
+    """Registers a process and returns its unique number, which is reused only after millions of processes."""
     return int(fetch_value(REGISTER_PROCESS, [kind, owner]))
 
 
 def record_heartbeat(kind: str, owner: str, facts: Mapping[str, Any] | None = None, number: int | None = None) -> float:
-    """Returns the database's time in seconds since 1970."""
+    """Saves a heartbeat and returns the database's time in seconds since 1970."""
     return float(fetch_value(RECORD_HEARTBEAT, [kind, owner, dumps(facts or {}), number]))
 
 
 def unregister_process(kind: str, owner: str) -> None:
-    """Call it at an orderly end, so that no alarm opens."""
+    """Removes a process that shuts down cleanly, so that no alarm opens."""
     execute("DELETE FROM jobs_process WHERE kind = %s AND owner = %s", [kind, owner])
 
 

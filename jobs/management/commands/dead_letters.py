@@ -69,15 +69,15 @@ class Command(BaseCommand):
         commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND", title="commands")
         groups = commands.add_parser("groups", help="group dead letters by error, newest first")
         groups.add_argument("--all", action="store_true", help="include groups that need no decision")
-        letters = commands.add_parser("list", help="list dead letters, newest first")
-        letters.add_argument(
+        listing = commands.add_parser("list", help="list dead letters, newest first")
+        listing.add_argument(
             "--decision",
             default="open",
             help="open (default), any, or one decision: redrive, readapt, discard, superseded, quarantine",
         )
-        _add_filters(letters)
+        _add_filters(listing)
         commands.add_parser("show", help="show everything about one dead letter").add_argument(
-            "letter", type=int, metavar="NUMBER", help="the number of the dead letter"
+            "number", type=int, metavar="NUMBER", help="the number of the dead letter"
         )
         for action in ACTIONS.values():
             subparser = commands.add_parser(action.name, help=action.description, description=action.description)
@@ -117,7 +117,7 @@ class Command(BaseCommand):
                 case "list":
                     facts, text = _show_letters(options)
                 case "show":
-                    facts, text = _show_details(options["letter"], now)
+                    facts, text = _show_details(options["number"], now)
                 case "progress":
                     facts, text = self._follow(options["redrive"])
                 case "stop":
@@ -269,7 +269,7 @@ def _what_helps(action: Action, selection: Selection) -> str:
 
 
 def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[Any, str]:
-    """Says what an action would do."""
+    """Describes what an action would do."""
     selection, parameters = _select(options), _parameters(action, options)
     services.check(action, selection=selection, now=now, **parameters)
     if action.redrives is None:

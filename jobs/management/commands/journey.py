@@ -13,7 +13,13 @@ from jobs.event_history.timeline import SubscriptionTimeline
 from jobs.hooks import load_event_history_hooks
 
 # The names that fields have in the released JSON output.
-JSON_NAMES = {"message": "leg", "timelines": "lanes", "summary": "now", "description": "what"}
+JSON_NAMES = {
+    "dead_letter_id": "letter",
+    "message": "leg",
+    "timelines": "lanes",
+    "summary": "now",
+    "description": "what",
+}
 
 
 class Command(BaseCommand):

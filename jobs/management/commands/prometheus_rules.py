@@ -1,7 +1,7 @@
 """Generates the alert rules for Prometheus, docs/monitoring/alerts.yml, from the list of alarms.
 
-Prometheus asks the monitor what is wrong instead of deciding again. So both say the same at the same time, with one
-alert for each cause. Only what the monitor cannot say of itself has rules of its own. After a change of the alarms:
+The rules repeat the monitor's incidents, so both report the same problems at the same time, with one alert for each
+cause. Only outages of the monitor and the site have their own rules. After changing an alarm, run:
 `manage.py prometheus_rules > docs/monitoring/alerts.yml`
 """
 

@@ -1,6 +1,6 @@
 "use strict";
-// The operators' page follows by itself: asks for its changing part every five seconds, and puts it there when it has
-// changed. What was unfolded stays unfolded, and focus stays where it was. Without this script the page loads again.
+// Polls for the changing part of the operations page every five seconds, and replaces it when it has changed.
+// Keeps expanded sections and the focus. Without this script the whole page reloads.
 (() => {
   const SECONDS = 5;
   const part = document.getElementById("operations");
