@@ -34,7 +34,7 @@ def load_declaration(setting: str, attribute: str, default: Any) -> Any:
 class DeadLetterMessage:
     """The message of a dead letter. Without a `message_id` it was dead-lettered before it could be published."""
 
-    letter_id: int
+    id: int  # of the dead letter
     subscription: str
     message_id: int | None
     event_id: str
@@ -65,7 +65,7 @@ class RawSource:
 
 
 class ReadaptError(Exception):
-    """The raw body of this letter cannot be read again. The text says why.
+    """The raw body of this dead letter cannot be read again. The text says why.
 
     `is_final`: no change of our code can help, for example because the body is not stored.
     """
@@ -84,11 +84,11 @@ class DeadLetterHooks:
     schema       message type → its JSON Schema
     mask         text → the same text without secrets
     raw          message attributes → the raw body that the message was made from
-    readapt      letters → for each the message that the current adapter makes of its raw body, or the error
-    retake       processes the raw body of a letter that was never published, in the caller's transaction;
+    readapt      dead letters → for each the message that the current adapter makes of its raw body, or the error
+    retake       processes the raw body of a dead letter that was never published, in the caller's transaction;
                  raises ReadaptError
-    superseded   letters → ids of those for which newer data has been applied since
-    describe_loss  letters → what discarding them loses, in one sentence, or "" if that is unknown
+    superseded   dead letters → ids of those for which newer data has been applied since
+    describe_loss  dead letters → what discarding them loses, in one sentence, or "" if that is unknown
     """
 
     origin_word: str = "origin"
@@ -96,12 +96,12 @@ class DeadLetterHooks:
     schema: Callable[[str], dict[str, Any] | None] = lambda message_type: None
     mask: Callable[[str], str] = lambda text: text
     raw: Callable[[Mapping[str, str]], RawSource | None] = lambda attributes: None
-    readapt: Callable[[Sequence[DeadLetterMessage]], Sequence[NewMessage | ReadaptError]] = lambda letters: [
-        ReadaptError("this kind of message cannot be read again") for _ in letters
+    readapt: Callable[[Sequence[DeadLetterMessage]], Sequence[NewMessage | ReadaptError]] = lambda dead_letters: [
+        ReadaptError("this kind of message cannot be read again") for _ in dead_letters
     ]
-    retake: Callable[[DeadLetterMessage, datetime], None] = lambda letter, now: None
-    superseded: Callable[[Sequence[DeadLetterMessage]], set[int]] = lambda letters: set()
-    describe_loss: Callable[[Sequence[DeadLetterMessage]], str] = lambda letters: ""
+    retake: Callable[[DeadLetterMessage, datetime], None] = lambda dead_letter, now: None
+    superseded: Callable[[Sequence[DeadLetterMessage]], set[int]] = lambda dead_letters: set()
+    describe_loss: Callable[[Sequence[DeadLetterMessage]], str] = lambda dead_letters: ""
 
 
 @cache

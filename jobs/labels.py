@@ -79,7 +79,7 @@ def format_rate(per_minute: float) -> str:
 # --- The result of a dry run ------------------------------------------------------------------------------------
 
 NONE_UNDECIDED = "None of these needs a decision."
-WOULD_PASS = "{passing:,} of {total:,} would pass now."
+WOULD_SUCCEED = "{passing:,} of {total:,} would pass now."
 WOULD_FAIL = "{failing:,} would fail again."
 WOULD_FAIL_WITH_REASONS = "{failing:,} would fail again: {reasons}."
 SUPERSEDED = "{count:,} superseded: newer data has been processed since."
@@ -116,8 +116,8 @@ NEEDS_DECISION = "{selected} needs a decision."
 NEED_DECISION = "{selected} need a decision."
 NEED_FIX = "{selected} would fail again: {reasons}. Deploy a fix first."
 CANNOT_BE_REPAIRED = "{selected} can't be repaired: {reasons}."
-ALL_CAN_PASS = "{selected} can be processed by the current code."
-SOME_CAN_PASS = (
+ALL_CAN_SUCCEED = "{selected} can be processed by the current code."
+SOME_CAN_SUCCEED = (
     "{passing:,} of {selected} can be processed by the current code. {failing:,} would fail again: {reasons}."
 )
 TOO_MANY_TO_CHECK = (

@@ -91,18 +91,18 @@ def draw_durations(runs: Sequence[tuple[timedelta | None, str]]) -> SafeString |
         tooltips=[f"{description}: {span(duration)}" for duration, description in ended],
     )
     median_duration = timedelta(seconds=median(duration.total_seconds() for duration in durations))
-    words = f"Last {len(ended)} runs: median {span(median_duration)}, longest {span(longest)}."
+    summary = f"Last {len(ended)} runs: median {span(median_duration)}, longest {span(longest)}."
     svg = '<svg width="{}" height="60" role="img" aria-label="{}">{}</svg><p>{}</p>'
-    return format_html(svg, len(ended) * 10, words, bars, words)
+    return format_html(svg, len(ended) * 10, summary, bars, summary)
 
 
 def sparkline(hours: Sequence[int]) -> SafeString:
     """Draws a bar for each hour's count, oldest first."""
     highest = max(hours, default=0) or 1
     heights = [max(count / highest * 24, 1.0) if count else 0.4 for count in hours]
-    words = f"{sum(hours):,} in the last {len(hours)} hours, {hours[-1] if hours else 0:,} in the current hour"
+    summary = f"{sum(hours):,} in the last {len(hours)} hours, {hours[-1] if hours else 0:,} in the current hour"
     svg = '<svg class="dl-spark" width="{}" height="24" role="img" aria-label="{}"><title>{}</title>{}</svg>'
-    return format_html(svg, len(hours) * 5, words, words, _draw_bars(heights, chart_height=24, step=5))
+    return format_html(svg, len(hours) * 5, summary, summary, _draw_bars(heights, chart_height=24, step=5))
 
 
 def _draw_bars(heights: Sequence[float], *, chart_height: int, step: int, tooltips: Sequence[str] = ()) -> SafeString:

@@ -29,7 +29,7 @@ from jobs.hooks import load_dead_letter_hooks
 from jobs.lib import database
 from jobs.lib.time_format import span_in_words
 from jobs.models import Subscription
-from jobs.models.dead_letters import AuditEntry, DeadLetter, LetterDecision, Redrive, RedriveOutcome
+from jobs.models.dead_letters import AuditEntry, DeadLetter, DeadLetterDecision, Redrive, RedriveOutcome
 
 MAX_ID_DIGITS = 18
 SESSION_KEY = "dead letters, typed"  # what was typed for the previous batch of a large decision
@@ -40,7 +40,7 @@ AGES = (
     ("86400", "up to a day"),
     ("604800", "up to 7 days"),
 )
-DECISIONS = (("open", "needed"), ("", "any"), *LetterDecision.choices)
+DECISIONS = (("open", "needed"), ("", "any"), *DeadLetterDecision.choices)
 
 
 class DeadLetterFilterForm(forms.Form):
@@ -59,14 +59,14 @@ class DeadLetterFilterForm(forms.Form):
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        # A subscription that no longer exists can still have letters.
+        # A subscription that no longer exists can still have dead letters.
         names = {*Subscription.objects.values_list("name", flat=True), self.data.get("subscription", "")} - {""}
         field = self.fields["subscription"]
         assert isinstance(field, forms.ChoiceField)
         field.choices = [("", "any"), *((name, name) for name in sorted(names))]
 
     def selection(self, now: datetime) -> Selection:
-        """Returns the letters to show. Raises ValueError that names the field."""
+        """Returns the dead letters to show. Raises ValueError that names the field."""
         query = dict(self.cleaned_data)
         if within := query.pop("within"):
             query["since"] = query["since"] or (now - timedelta(seconds=int(within))).isoformat()
@@ -136,7 +136,7 @@ class DeadLetterAdmin(QueueAdmin):
     def get_urls(self) -> list[Any]:
         wrap = self.admin_site.admin_view
         return [
-            path("letters/", wrap(self.letters_view), name="jobs_deadletter_letters"),
+            path("letters/", wrap(self.list_view), name="jobs_deadletter_letters"),
             path("decide/<slug:name>/", wrap(self.decide_view), name="jobs_deadletter_decide"),
             *super().get_urls(),
         ]
@@ -146,7 +146,7 @@ class DeadLetterAdmin(QueueAdmin):
         return super().render(request, f"deadletter/{template}", title, **context)
 
     def changelist_view(self, request: HttpRequest, extra_context: dict[str, Any] | None = None) -> HttpResponse:
-        """Shows the groups of letters."""
+        """Shows the groups of dead letters."""
         self.check_view_permission(request)
         show_all = "all" in request.GET
         now = database.now()
@@ -163,8 +163,8 @@ class DeadLetterAdmin(QueueAdmin):
             redrives=Redrive.objects.filter(ended_at=None)[:20],
         )
 
-    def letters_view(self, request: HttpRequest) -> HttpResponse:
-        """Shows the list of letters."""
+    def list_view(self, request: HttpRequest) -> HttpResponse:
+        """Shows the list of dead letters."""
         self.check_view_permission(request)
         form = DeadLetterFilterForm(request.GET)
         selection, page = Selection(), None
@@ -175,9 +175,9 @@ class DeadLetterAdmin(QueueAdmin):
             except ValueError as error:
                 form.add_error(None, str(error))
         count = ""
-        if page and page.letters and selection.decision == "open":
+        if page and page.dead_letters and selection.decision == "open":
             most = settings.DECISION_MOST
-            found = store.count_letters(selection, limit=most + 1)
+            found = store.count_dead_letters(selection, limit=most + 1)
             count = f"{found:,}" if found <= most else f"more than {most:,}"
         next_page = urlencode({**request.GET.dict(), "before": page.next_page}) if page and page.next_page else ""
         return self.render(
@@ -192,46 +192,48 @@ class DeadLetterAdmin(QueueAdmin):
             scan_limit=settings.DEAD_LETTER_LOOK,
             query=urlencode(selection.as_query()),
             can_select_all=not selection.is_everything,
-            **_offer_actions(request, page.letters if page else []),
+            **_offer_actions(request, page.dead_letters if page else []),
         )
 
     def change_view(
         self, request: HttpRequest, object_id: str, form_url: str = "", extra_context: dict[str, Any] | None = None
     ) -> HttpResponse:
-        """Shows one letter."""
+        """Shows one dead letter."""
         self.check_view_permission(request)
-        letter = _find(DeadLetter, object_id)
+        dead_letter = _find(DeadLetter, object_id)
         now = database.now()
-        details = selectors.load_details(letter, now=now)
-        names = selectors.usernames([letter.decided_by, letter.assigned_to, *(entry.by for entry in details.audit)])
+        details = selectors.load_details(dead_letter, now=now)
+        names = selectors.usernames(
+            [dead_letter.decided_by, dead_letter.assigned_to, *(entry.by for entry in details.audit)]
+        )
         return self.render(
             request,
             "detail",
-            f"Dead letter {letter.pk}",
+            f"Dead letter {dead_letter.pk}",
             details=details,
-            letter=letter,
+            dead_letter=dead_letter,
             now=now,
-            **_offer_actions(request, [letter]),
-            decided_by=names[letter.decided_by],
-            assigned_to=names[letter.assigned_to],
+            **_offer_actions(request, [dead_letter]),
+            decided_by=names[dead_letter.decided_by],
+            assigned_to=names[dead_letter.assigned_to],
             audit=[
                 (
                     entry,
                     labels.ACTIONS_DONE.get(entry.action, entry.action),
                     names[entry.by],
-                    selectors.describe_letters(entry),
+                    selectors.describe_dead_letters(entry),
                 )
                 for entry in details.audit
             ],
-            traceback=load_dead_letter_hooks().mask(letter.traceback),
+            traceback=load_dead_letter_hooks().mask(dead_letter.traceback),
             may_see_raw=details.raw is not None and request.user.has_perm(details.raw.permission),
-            group_query=urlencode({"fingerprint": letter.fingerprint}),
+            group_query=urlencode({"fingerprint": dead_letter.fingerprint}),
             siblings_query=urlencode({**details.siblings.as_query(), "decision": "open"}),
             window=span_in_words(settings.DEAD_LETTER_WINDOW),
         )
 
     def decide_view(self, request: HttpRequest, name: str) -> HttpResponse:
-        """Asks for confirmation with the number of letters, then runs the action."""
+        """Asks for confirmation with the number of dead letters, then runs the action."""
         action = ACTIONS.get(name)
         if action is None:
             raise Http404
@@ -262,7 +264,7 @@ class DeadLetterAdmin(QueueAdmin):
         helpful = []
         if action.redrives and preview and preview.total and not preview.would_pass:
             helpful = services.alternatives(selection, kind=action.redrives)
-        count, limit = services.count_letters(action, selection), settings.DECISION_MOST
+        count, limit = services.count_dead_letters(action, selection), settings.DECISION_MOST
         return self.render(
             request,
             "decide",
@@ -287,13 +289,13 @@ def _allowed_actions(request: HttpRequest) -> list[Action]:
     return [action for action in ACTIONS.values() if request.user.has_perm(f"jobs.{action.permission}_deadletter")]
 
 
-def _offer_actions(request: HttpRequest, letters: Sequence[DeadLetter]) -> dict[str, Any]:
-    """Returns the allowed actions that would change one of these letters, the recommended one first."""
+def _offer_actions(request: HttpRequest, dead_letters: Sequence[DeadLetter]) -> dict[str, Any]:
+    """Returns the allowed actions that would change one of these dead letters, the recommended one first."""
     allowed = _allowed_actions(request)
-    if not allowed or not letters:
+    if not allowed or not dead_letters:
         return {"actions": []}
-    advice = services.advise(Selection(ids=tuple(letter.pk for letter in letters)))
-    decisions = {letter.decision for letter in letters}
+    advice = services.advise(Selection(ids=tuple(dead_letter.pk for dead_letter in dead_letters)))
+    decisions = {dead_letter.decision for dead_letter in dead_letters}
     offered = [each for each in allowed if each.name not in advice.useless and decisions & {*each.applies_to}]
     return {"actions": sorted(offered, key=lambda each: each != advice.recommended), "advice": advice}
 
@@ -307,7 +309,7 @@ def _find(model: Any, object_id: str) -> Any:
 
 
 def _parse_selection(request: HttpRequest) -> Selection:
-    """Reads ticked letters or filters. Leaves out letters that arrive later, so that the count shown stays true."""
+    """Reads the checked rows or the filters. Excludes later dead letters, so that the count shown stays true."""
     ticked = request.POST.getlist("letter")
     query = {"ids": ",".join(ticked)} if ticked else (request.POST if request.method == "POST" else request.GET).dict()
     selection = Selection.from_query({"up_to": str(store.last_id() or 1), **query})
@@ -317,7 +319,7 @@ def _parse_selection(request: HttpRequest) -> Selection:
 
 
 def _show_result(request: HttpRequest, action: Action, result: ActionResult, form: DecisionForm) -> HttpResponse:
-    """Reports the result, and redirects to the next batch, the redrive or the letters."""
+    """Reports the result, and redirects to the next batch, the redrive or the dead letters."""
     if result.redrive:
         text = services.describe_redrive(result)
     else:
@@ -325,7 +327,9 @@ def _show_result(request: HttpRequest, action: Action, result: ActionResult, for
     (messages.success if result.ids else messages.warning)(request, text)
     if result.rest:
         request.session[SESSION_KEY] = {name: form.data[name] for name in form.fields if name in form.data}
-        text = f"More dead letters match: {services.count_letters(action, result.rest):,}. Confirm again to continue."
+        text = (
+            f"More dead letters match: {services.count_dead_letters(action, result.rest):,}. Confirm again to continue."
+        )
         if result.redrive:
             text += f" If redrive {result.redrive.pk} is still running then, both together send twice as fast."
         messages.info(request, text)
@@ -354,7 +358,7 @@ class RedriveAdmin(QueueAdmin):
         self.check_view_permission(request)
         run = _find(Redrive, object_id)
         is_stoppable = run.state == Redrive.State.RUNNING and not run.stop_asked_by
-        undecided = 0 if run.state == Redrive.State.RUNNING else store.count_letters(Selection(redrive=run.pk))
+        undecided = 0 if run.state == Redrive.State.RUNNING else store.count_dead_letters(Selection(redrive=run.pk))
         can_continue = run.state == Redrive.State.STOPPED and undecided and self._may_redrive(request, run)
         return self.render(
             request,
@@ -407,5 +411,5 @@ class AuditEntryAdmin(ReadOnlyAdmin):
         return selectors.add_redrive_counts(super().get_queryset(request))
 
     @admin.display(description="dead letters")
-    def letters(self, entry: AuditEntry) -> str:
-        return selectors.describe_letters(entry)
+    def dead_letters(self, entry: AuditEntry) -> str:
+        return selectors.describe_dead_letters(entry)

@@ -1,6 +1,6 @@
 """Shows the operations page: open incidents, workers, the subscriptions with their partitions, schedule and database.
 
-A script reloads the changing part of the page every few seconds; without scripts the whole page reloads. Its figures
+A script reloads the changing part of the page every few seconds; without scripts the whole page reloads. Its metrics
 are those of the last count, so that the part is the same, byte for byte, until the next one.
 """
 
@@ -160,7 +160,7 @@ def _build_incident(incident: Incident, now: datetime, checked_at: datetime | No
 def _list_unavailable(snapshot: MetricsSnapshot) -> list[Condition]:
     """Returns the unavailable providers that have no incident yet."""
     known = {incident.subject for incident in snapshot.incidents if incident.alarm in BREAKER_ALARMS}
-    return [found for found in check_breakers(snapshot.away) if found.subject not in known]
+    return [found for found in check_breakers(snapshot.open_breakers) if found.subject not in known]
 
 
 def _list_dead_workers(snapshot: MetricsSnapshot) -> list[Process]:

@@ -46,7 +46,7 @@ class ScheduledJobAdmin(ReadOnlyAdmin):
     @admin.display(description="last run")
     def last_run(self, job: ScheduledJob) -> str:
         run = job.runs.exclude(outcome=JobRun.Outcome.WAITING).first()
-        return f"{utc(run.scheduled_for)}: {run.in_words}" if run else "none yet"
+        return f"{utc(run.scheduled_for)}: {run.outcome_label}" if run else "none yet"
 
     @admin.display(description="duration")
     def took(self, job: ScheduledJob) -> str:
@@ -67,7 +67,9 @@ class ScheduledJobAdmin(ReadOnlyAdmin):
     @admin.display(description="durations")
     def durations(self, job: ScheduledJob) -> SafeString | str:
         runs = job.runs.filter(outcome__in=JobRun.BEGUN, ended_at__isnull=False)[:MAX_RUNS]
-        return draw_durations([(run.duration, f"{utc(run.scheduled_for)}, {run.in_words}") for run in reversed(runs)])
+        return draw_durations(
+            [(run.duration, f"{utc(run.scheduled_for)}, {run.outcome_label}") for run in reversed(runs)]
+        )
 
     @admin.action(description="Pause", permissions=["operate"])
     def pause(self, request: HttpRequest, queryset: QuerySet[ScheduledJob]) -> None:
@@ -122,7 +124,7 @@ class JobRunAdmin(ReadOnlyAdmin):
 
     @admin.display(description="result", ordering="outcome")
     def result(self, run: JobRun) -> str:
-        return run.in_words + (f", attempt {run.attempt}" if run.attempt > 1 else "")
+        return run.outcome_label + (f", attempt {run.attempt}" if run.attempt > 1 else "")
 
     @admin.display(description="progress")
     def progress(self, run: JobRun) -> str:

@@ -21,17 +21,17 @@ from jobs.errors import PermanentError
 from jobs.hooks import DeadLetterMessage, ReadaptError, load_dead_letter_hooks
 from jobs.messages import Message, NewMessage, dumps
 from jobs.models import Subscription
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.subscriptions import load_routes
 
 CheckUnknown = Callable[[str, str], "MessageCheck"]
-FIRST_CHECKED = 200  # letters read at once to find one that would pass
+FIRST_CHECKED = 200  # dead letters read at once to find one that would pass
 NEVER_PUBLISHED = "the message could not be published; use “Re-adapt and redrive”"
 
 
 @dataclass(frozen=True)
 class MessageCheck:
-    """Why a letter would fail again, or "" if it would pass. `body` replaces its own one, unless None.
+    """Why a dead letter would fail again, or "" if it would pass. `body` replaces its own one, unless None.
 
     `is_unknown`: newer code knows its subscription or type, and we do not. It is sent unchecked, and waits in the queue
     for a worker that knows it. `is_final`: no change of our code can help.
@@ -45,7 +45,7 @@ class MessageCheck:
 
 @dataclass
 class FailureReason:
-    """One reason why letters would fail again, with the id of the first of them."""
+    """One reason why dead letters would fail again, with the id of the first of them."""
 
     words: str
     count: int
@@ -56,8 +56,8 @@ class FailureReason:
 class DryRun:
     """The result for a selection.
 
-    `old` counts letters that the ledger may have forgotten, `unknown` those that only newer code can check. The same
-    events are undecided letters of `other_subscriptions`, which were not selected.
+    `old` counts dead letters that the ledger may have forgotten, `unknown` those that only newer code can check. The
+    same events are undecided dead letters of `other_subscriptions`, which were not selected.
     """
 
     kind: str
@@ -84,7 +84,7 @@ class DryRun:
     def totals(self) -> str:
         if not self.total:
             return labels.NONE_UNDECIDED
-        text = labels.WOULD_PASS.format(passing=self.would_pass, total=self.total)
+        text = labels.WOULD_SUCCEED.format(passing=self.would_pass, total=self.total)
         return f"{text} {labels.WOULD_FAIL.format(failing=self.would_fail)}" if self.would_fail else text
 
     @property
@@ -92,7 +92,7 @@ class DryRun:
         """Returns the totals with the most frequent reasons."""
         if not self.reasons:
             return self.totals
-        text = labels.WOULD_PASS.format(passing=self.would_pass, total=self.total)
+        text = labels.WOULD_SUCCEED.format(passing=self.would_pass, total=self.total)
         return f"{text} {labels.WOULD_FAIL_WITH_REASONS.format(failing=self.would_fail, reasons=self.why)}"
 
     @property
@@ -118,12 +118,12 @@ class DryRun:
             sentences.append(labels.ALSO_FAILED.format(subscriptions=names, origin=origin))
         return sentences
 
-    def add(self, letter: DeadLetterMessage, check: MessageCheck) -> None:
+    def add(self, dead_letter: DeadLetterMessage, check: MessageCheck) -> None:
         self.total += 1
-        self.subscriptions[letter.subscription] += 1
+        self.subscriptions[dead_letter.subscription] += 1
         self.unknown += check.is_unknown
         if error := check.error:
-            reason = self.reasons.setdefault(normalize_reason(error), FailureReason(error, 0, letter.letter_id))
+            reason = self.reasons.setdefault(normalize_reason(error), FailureReason(error, 0, dead_letter.id))
             reason.count += 1
         else:
             self.would_pass += 1
@@ -134,50 +134,50 @@ def ledger_start(now: datetime) -> datetime:
     return now - settings.LEDGER_RETENTION
 
 
-def check_selection(selection: Selection, *, kind: LetterDecision, now: datetime) -> DryRun:
-    """Checks the undecided letters of a selection, at most DECISION_MOST of them."""
+def check_selection(selection: Selection, *, kind: DeadLetterDecision, now: datetime) -> DryRun:
+    """Checks the undecided dead letters of a selection, at most DECISION_MOST of them."""
     result = DryRun(kind.value)
     for batch in store.iterate_messages(selection):
-        letters = batch[: settings.DECISION_MOST - result.total]
-        for letter, check in zip(letters, check_messages(letters, kind=kind), strict=True):
-            result.add(letter, check)
-        result.in_ledger += store.count_processed(letters)
-        result.superseded += len(load_dead_letter_hooks().superseded(letters))
-        result.old += sum(letter.published_at < ledger_start(now) for letter in letters)
+        dead_letters = batch[: settings.DECISION_MOST - result.total]
+        for dead_letter, check in zip(dead_letters, check_messages(dead_letters, kind=kind), strict=True):
+            result.add(dead_letter, check)
+        result.in_ledger += store.count_processed(dead_letters)
+        result.superseded += len(load_dead_letter_hooks().superseded(dead_letters))
+        result.old += sum(dead_letter.published_at < ledger_start(now) for dead_letter in dead_letters)
         if result.total == settings.DECISION_MOST:
             break
     result.other_subscriptions = store.other_subscriptions(selection)
     return result
 
 
-def would_all_fail(selection: Selection, *, kind: LetterDecision) -> bool:
-    """Returns whether a redrive could not help any letter of a selection. Reads letters until one would pass."""
+def would_all_fail(selection: Selection, *, kind: DeadLetterDecision) -> bool:
+    """Returns whether a redrive could not help any dead letter of a selection. Reads until one would pass."""
     is_empty = True
-    for letters in store.iterate_messages(selection, batch=FIRST_CHECKED):
-        if not all(check.error for check in check_messages(letters, kind=kind)):
+    for dead_letters in store.iterate_messages(selection, batch=FIRST_CHECKED):
+        if not all(check.error for check in check_messages(dead_letters, kind=kind)):
             return False
         is_empty = False
     return not is_empty
 
 
-def find_failures(letters: Sequence[DeadLetterMessage], *, kind: LetterDecision) -> list[MessageCheck]:
-    """Returns why each letter would fail again, or nothing as soon as one would pass."""
+def find_failures(dead_letters: Sequence[DeadLetterMessage], *, kind: DeadLetterDecision) -> list[MessageCheck]:
+    """Returns why each dead letter would fail again, or nothing as soon as one would pass."""
     failures = []
-    for letter in letters:
-        [check] = check_messages([letter], kind=kind)
+    for dead_letter in dead_letters:
+        [check] = check_messages([dead_letter], kind=kind)
         if not check.error:
             return []
         failures.append(check)
     return failures
 
 
-def describe_failures(letters: Sequence[DeadLetterMessage], checks: Sequence[MessageCheck]) -> str:
-    """Returns the reasons why letters would fail again, like `DryRun.why`."""
+def describe_failures(dead_letters: Sequence[DeadLetterMessage], checks: Sequence[MessageCheck]) -> str:
+    """Returns the reasons why dead letters would fail again, like `DryRun.why`."""
     result = DryRun(kind="")
-    for letter, check in zip(letters, checks, strict=True):
-        result.add(letter, check)
-    # There may be more letters than FIRST_CHECKED, and those were not counted.
-    return _join_reasons(result.sorted_reasons, has_counts=len(letters) < FIRST_CHECKED)
+    for dead_letter, check in zip(dead_letters, checks, strict=True):
+        result.add(dead_letter, check)
+    # There may be more dead letters than FIRST_CHECKED, and those were not counted.
+    return _join_reasons(result.sorted_reasons, has_counts=len(dead_letters) < FIRST_CHECKED)
 
 
 def _join_reasons(reasons: Sequence[FailureReason], *, has_counts: bool = True) -> str:
@@ -188,36 +188,39 @@ def _join_reasons(reasons: Sequence[FailureReason], *, has_counts: bool = True) 
     return f"{', '.join(first)}, {'and' if has_counts else 'or'} {last}"
 
 
-def check_messages(letters: Sequence[DeadLetterMessage], *, kind: LetterDecision) -> list[MessageCheck]:
-    """Checks each letter as it would be redriven: with its own body, or with a re-adapted one."""
+def check_messages(dead_letters: Sequence[DeadLetterMessage], *, kind: DeadLetterDecision) -> list[MessageCheck]:
+    """Checks each dead letter as it would be redriven: with its own body, or with a re-adapted one."""
     check_unknown = cache(_check_unknown)  # one query for each subscription and type
-    if kind is LetterDecision.READAPT:
-        readapted = load_dead_letter_hooks().readapt(letters)
-        return [_check_readapted(letter, made, check_unknown) for letter, made in zip(letters, readapted, strict=True)]
+    if kind is DeadLetterDecision.READAPT:
+        readapted = load_dead_letter_hooks().readapt(dead_letters)
+        return [
+            _check_readapted(dead_letter, made, check_unknown)
+            for dead_letter, made in zip(dead_letters, readapted, strict=True)
+        ]
     return [
         MessageCheck(NEVER_PUBLISHED)
-        if letter.message_id is None
-        else _check_route(letter, letter.message, check_unknown)
-        for letter in letters
+        if dead_letter.message_id is None
+        else _check_route(dead_letter, dead_letter.message, check_unknown)
+        for dead_letter in dead_letters
     ]
 
 
 def _check_readapted(
-    letter: DeadLetterMessage, result: NewMessage | ReadaptError, check_unknown: CheckUnknown
+    dead_letter: DeadLetterMessage, result: NewMessage | ReadaptError, check_unknown: CheckUnknown
 ) -> MessageCheck:
     if isinstance(result, ReadaptError):
         return MessageCheck(str(result), is_final=result.is_final)
-    if letter.message_id is None:  # its raw body is processed again, which publishes other messages
+    if dead_letter.message_id is None:  # its raw body is processed again, which publishes other messages
         return MessageCheck()
-    message = letter.message._replace(body_text=dumps(result.body))
-    return replace(_check_route(letter, message, check_unknown), body=result.body)
+    message = dead_letter.message._replace(body_text=dumps(result.body))
+    return replace(_check_route(dead_letter, message, check_unknown), body=result.body)
 
 
-def _check_route(letter: DeadLetterMessage, message: Message, check_unknown: CheckUnknown) -> MessageCheck:
-    """Checks whether the letter's subscription would accept a message."""
-    route = load_routes().get(letter.subscription)
+def _check_route(dead_letter: DeadLetterMessage, message: Message, check_unknown: CheckUnknown) -> MessageCheck:
+    """Checks whether the dead letter's subscription would accept a message."""
+    route = load_routes().get(dead_letter.subscription)
     if route is None or message.type not in route.message_types:
-        return check_unknown(letter.subscription, message.type)
+        return check_unknown(dead_letter.subscription, message.type)
     try:
         if route.check is not None:
             route.check(message)

@@ -22,10 +22,10 @@ class Selection:
     """Dead letters that match every filter given.
 
     error         class of the error
-    decision      one of the decisions, or "open" for letters that need one
-    redrive       the redrive that they were last in; with "open", the letters that it did not send
+    decision      one of the decisions, or "open" for dead letters that need one
+    redrive       the redrive that they were last in; with "open", the dead letters that it did not send
     since, until  when they were dead-lettered
-    up_to         the last id, so that letters which arrive later are not included
+    up_to         the last id, so that dead letters which arrive later are not included
     after         the last id of the previous batch of a large decision
     """
 
@@ -91,7 +91,7 @@ class Selection:
 
 
 def siblings(origin: str, time: datetime, window: timedelta) -> Selection:
-    """Selects the letters from the same origin around the same time."""
+    """Selects the dead letters from the same origin around the same time."""
     return Selection(origin=origin, since=time - window / 2, until=time + window / 2)
 
 

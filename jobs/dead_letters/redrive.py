@@ -1,7 +1,7 @@
 """Runs redrives: sends dead letters back to their subscriptions at a limited rate, and stops if they fail again.
 
-Guarantee: a step is one transaction that holds the redrive's row lock. However often its command is delivered, a letter
-is sent once, and deliveries, outcomes and counts agree. The subscription `dead-letter-redrive` calls `prepare`,
+Guarantee: a step is one transaction that holds the redrive's row lock. However often its command is delivered, a dead
+letter is sent once, and deliveries, outcomes and counts agree. The subscription `dead-letter-redrive` calls `prepare`,
 `perform` and `record`, as for any External route.
 """
 
@@ -20,14 +20,14 @@ from jobs.dead_letters import dry_run, store
 from jobs.hooks import DeadLetterMessage, ReadaptError, load_dead_letter_hooks
 from jobs.lib import database
 from jobs.messages import Message, NewMessage
-from jobs.models.dead_letters import LetterDecision, Redrive, RedriveOutcome
+from jobs.models.dead_letters import DeadLetterDecision, Redrive, RedriveOutcome
 from jobs.outbox import publish
 from jobs.queue import ready, settle
 
 log = structlog.get_logger(__name__)
 RUN_REDRIVE = "run_redrive"  # the command that continues a redrive
 BATCH_INTERVAL = timedelta(seconds=1)
-POLL_INTERVAL = timedelta(milliseconds=500)  # while waiting for the outcome of sent letters
+POLL_INTERVAL = timedelta(milliseconds=500)  # while waiting for the outcome of sent dead letters
 
 
 # --- What to do next --------------------------------------------------------------------------------------------
@@ -40,7 +40,7 @@ class Send:
 
 @dataclass(frozen=True)
 class Wait:
-    """Waits for the outcome of sent letters, or for the next second."""
+    """Waits for the outcome of sent dead letters, or for the next second."""
 
 
 @dataclass(frozen=True)
@@ -50,17 +50,17 @@ class Stop:
 
 @dataclass(frozen=True)
 class Finish:
-    """All letters are sent and settled."""
+    """All dead letters are sent and settled."""
 
 
 def next_action(
     counts: Mapping[str, int], *, rate: int, stop_share: float, sample: int, stop_asked_by: str, may_send: bool
 ) -> Send | Wait | Stop | Finish:
-    """Decides how a redrive continues, from the number of letters by outcome.
+    """Decides how a redrive continues, from the number of dead letters by outcome.
 
     The first `sample` messages go alone, and the rest waits for their outcome. After that at most two seconds' worth
-    are in the queue, so that few have failed again when the redrive stops. Letters that were not sent do not count:
-    they say nothing about the others. `may_send`: the rate allows a batch now.
+    are in the queue, so that few have failed again when the redrive stops. Dead letters that were not sent do not
+    count: they say nothing about the others. `may_send`: the rate allows a batch now.
     """
     queued, sent, failed = counts.get("queued", 0), counts.get("sent", 0), counts.get("failed_again", 0)
     tried = counts.get("applied", 0) + counts.get("older", 0) + failed
@@ -122,7 +122,7 @@ def record(pairs: Sequence[tuple[Message, RedriveTurn | None]]) -> None:
 
 
 def step(redrive_id: int) -> RedriveTurn:
-    """Settles sent letters, then sends the next batch, waits, stops or finishes. Skips a redrive that is locked."""
+    """Settles sent dead letters, then sends the next batch, waits, stops or finishes. Skips a locked redrive."""
     with transaction.atomic():
         run = Redrive.objects.select_for_update(skip_locked=True).filter(pk=redrive_id).first()
         if run is None:
@@ -141,7 +141,7 @@ def step(redrive_id: int) -> RedriveTurn:
         )
         match action:
             case Send(count=count):
-                run.next_at = now + BATCH_INTERVAL * (_send(run, count) / count)  # skipped letters take no time
+                run.next_at = now + BATCH_INTERVAL * (_send(run, count) / count)  # skipped dead letters take no time
             case Stop(reason=reason):
                 run.stopped_because = reason
                 run.state = Redrive.State.STOPPED
@@ -158,40 +158,42 @@ def step(redrive_id: int) -> RedriveTurn:
 
 
 def _send(run: Redrive, count: int) -> int:
-    """Sends the next letters, except those that the current code would refuse or that the ledger has as applied.
+    """Sends the next dead letters, except those that the current code would refuse or that the ledger has as applied.
 
     Returns how many it sent.
     """
-    letters = store.lock_queued(run.pk, count)
-    checks = dry_run.check_messages(letters, kind=LetterDecision(run.kind))
-    superseded = load_dead_letter_hooks().superseded(letters)
+    dead_letters = store.lock_queued(run.pk, count)
+    checks = dry_run.check_messages(dead_letters, kind=DeadLetterDecision(run.kind))
+    superseded = load_dead_letter_hooks().superseded(dead_letters)
     errors: dict[int, str] = {}
-    became: dict[int, str] = {}
+    outcomes: dict[int, str] = {}
     bodies = {}
-    for letter, check in zip(letters, checks, strict=True):
-        if error := check.error or (_retake(letter) if letter.message_id is None else ""):
-            errors[letter.letter_id] = error
-        elif letter.message_id is None:
-            became[letter.letter_id] = RedriveOutcome.APPLIED.value
+    for dead_letter, check in zip(dead_letters, checks, strict=True):
+        if error := check.error or (_retake(dead_letter) if dead_letter.message_id is None else ""):
+            errors[dead_letter.id] = error
+        elif dead_letter.message_id is None:
+            outcomes[dead_letter.id] = RedriveOutcome.APPLIED.value
         else:
-            bodies[letter.letter_id] = check.body
-    if unknown := {letter.subscription for letter, check in zip(letters, checks, strict=True) if check.is_unknown}:
+            bodies[dead_letter.id] = check.body
+    if unknown := {
+        dead_letter.subscription for dead_letter, check in zip(dead_letters, checks, strict=True) if check.is_unknown
+    }:
         log.warning("redrive.unknown_to_this_worker", redrive=run.pk, subscriptions=sorted(unknown))
     sent, partitions = settle.redrive(bodies)
-    became |= {id_: (RedriveOutcome.SENT if id_ in sent else RedriveOutcome.SUPPRESSED).value for id_ in bodies}
-    store.save_outcomes(run.pk, became, superseded=superseded & bodies.keys())
+    outcomes |= {id_: (RedriveOutcome.SENT if id_ in sent else RedriveOutcome.SUPPRESSED).value for id_ in bodies}
+    store.save_outcomes(run.pk, outcomes, superseded=superseded & bodies.keys())
     if errors:
         store.refuse(errors)
     if partitions:
         transaction.on_commit(lambda: ready.notify_workers(partitions))
-    return sum(outcome != RedriveOutcome.SUPPRESSED for outcome in became.values())
+    return sum(outcome != RedriveOutcome.SUPPRESSED for outcome in outcomes.values())
 
 
-def _retake(letter: DeadLetterMessage) -> str:
-    """Processes the raw body of a letter that was never published. Returns why it cannot, or ""."""
+def _retake(dead_letter: DeadLetterMessage) -> str:
+    """Processes the raw body of a dead letter that was never published. Returns why it cannot, or ""."""
     try:
         with transaction.atomic():
-            load_dead_letter_hooks().retake(letter, database.now())
+            load_dead_letter_hooks().retake(dead_letter, database.now())
     except ReadaptError as error:
         return str(error)
     return ""

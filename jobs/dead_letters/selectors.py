@@ -28,10 +28,10 @@ SENT_OUTCOMES = (RedriveOutcome.SENT, RedriveOutcome.APPLIED, RedriveOutcome.OLD
 
 
 @dataclass(frozen=True)
-class LetterDetails:
+class DeadLetterReport:
     """A dead letter with its context, secrets masked.
 
-    siblings       the letters from the same origin around the same time
+    siblings       the dead letters from the same origin around the same time
     siblings_all   how many there are; `siblings_open`: undecided ones; `siblings_here`: those in the same subscription
     is_old         the ledger may have forgotten whether the message was applied
     """
@@ -52,29 +52,33 @@ class LetterDetails:
     removed_at: datetime
 
 
-def load_details(letter: DeadLetter, *, now: datetime) -> LetterDetails:
-    """Loads a letter's details without changing anything."""
+def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
+    """Loads a dead letter's details without changing anything."""
     hooks = load_dead_letter_hooks()
-    message = store.load_message(letter.pk)  # with all digits of its numbers, which JSONField reads as floats
+    message = store.load_message(dead_letter.pk)  # with all digits of its numbers, which JSONField reads as floats
     body = hooks.mask(_format_json(message.body))
-    schema = hooks.schema(letter.message_type)
-    near = siblings(letter.origin, letter.dead_lettered_at, settings.DEAD_LETTER_WINDOW) if letter.origin else None
-    count_all, count_open, count_here = store.count_siblings(near, letter.subscription_name) if near else (0, 0, 0)
-    return LetterDetails(
+    schema = hooks.schema(dead_letter.message_type)
+    near = (
+        siblings(dead_letter.origin, dead_letter.dead_lettered_at, settings.DEAD_LETTER_WINDOW)
+        if dead_letter.origin
+        else None
+    )
+    count_all, count_open, count_here = store.count_siblings(near, dead_letter.subscription_name) if near else (0, 0, 0)
+    return DeadLetterReport(
         body=body,
-        attributes=hooks.mask(_format_json(letter.attributes)),
+        attributes=hooks.mask(_format_json(dead_letter.attributes)),
         fields=_mask_fields(compare_with_schema(schema, message.body), body),
         has_schema=schema is not None,
-        raw=hooks.raw(letter.attributes),
-        timeline=store.load_timeline(letter.event_id),
-        audit=list(add_redrive_counts(AuditEntry.objects.filter(letter_ids__contains=[letter.pk]))[:100]),
-        siblings=near or Selection(ids=(letter.pk,)),
+        raw=hooks.raw(dead_letter.attributes),
+        timeline=store.load_timeline(dead_letter.event_id),
+        audit=list(add_redrive_counts(AuditEntry.objects.filter(letter_ids__contains=[dead_letter.pk]))[:100]),
+        siblings=near or Selection(ids=(dead_letter.pk,)),
         siblings_all=count_all,
         siblings_open=count_open,
         siblings_here=count_here,
-        is_superseded=letter.waits_from is not None and bool(hooks.superseded([message])),
-        is_old=letter.published_at < dry_run.ledger_start(now),
-        removed_at=letter.dead_lettered_at + settings.DEAD_LETTER_RETENTION,
+        is_superseded=dead_letter.waits_from is not None and bool(hooks.superseded([message])),
+        is_old=dead_letter.published_at < dry_run.ledger_start(now),
+        removed_at=dead_letter.dead_lettered_at + settings.DEAD_LETTER_RETENTION,
     )
 
 
@@ -93,12 +97,12 @@ def _mask_fields(fields: Iterable[FieldDifference], masked_body: str) -> list[Fi
 
 
 def add_redrive_counts(entries: QuerySet[AuditEntry]) -> QuerySet[AuditEntry]:
-    """Adds the outcomes of the redrive that each entry is about, for `describe_letters`."""
+    """Adds the outcomes of the redrive that each entry is about, for `describe_dead_letters`."""
     redrive = Cast(KeyTextTransform("redrive", OuterRef("details")), BigIntegerField())
     return entries.annotate(redrive_counts=Subquery(Redrive.objects.filter(pk=redrive).values("counts")[:1]))
 
 
-def describe_letters(entry: AuditEntry) -> str:
+def describe_dead_letters(entry: AuditEntry) -> str:
     """Returns “9 dead letters”, and for a redrive how many of them were sent."""
     if not entry.letter_ids:
         return "–"
@@ -109,7 +113,7 @@ def describe_letters(entry: AuditEntry) -> str:
 
 
 def find_largest_problem(groups: Sequence[Any]) -> tuple[Selection, int] | None:
-    """Returns the selection with the most undecided letters: those from one origin, or a group from several origins.
+    """Returns the selection with the most undecided dead letters: one origin, or one error from several origins.
 
     `groups`: from `store.load_groups`.
     """

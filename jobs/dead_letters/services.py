@@ -1,10 +1,10 @@
 """Applies decisions to dead letters, for the admin and `manage.py dead_letters`.
 
-Guarantee: a decision, its audit entry and the command that it publishes are one transaction. It locks the letters and
-skips those already decided, so two people, or two clicks, cannot decide about a letter twice.
+Guarantee: a decision, its audit entry and the command that it publishes are one transaction. It locks the dead letters
+and skips those already decided, so two people, or two clicks, cannot decide about a dead letter twice.
 
-One call handles at most DECISION_MOST letters; the result says what remains. Decided letters stay in the table until
-retention removes them. Callers check permissions.
+One call handles at most DECISION_MOST dead letters; the result says what remains. Decided dead letters stay in the
+table until retention removes them. Callers check permissions.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ from jobs.dead_letters.redrive import command
 from jobs.hooks import load_dead_letter_hooks
 from jobs.labels import count_of
 from jobs.lib.time_format import utc
-from jobs.models.dead_letters import LetterDecision, Redrive
+from jobs.models.dead_letters import DeadLetterDecision, Redrive
 from jobs.outbox import publish
 
 log = structlog.get_logger(__name__)
-NO_LETTER = -1
+NO_SUCH_ID = -1
 
 
 class ActionRefusedError(ValueError):
@@ -39,7 +39,7 @@ class ActionRefusedError(ValueError):
 
 
 class ConfirmationNeededError(ActionRefusedError):
-    """Letters older than the ledger would be processed again, which `told` must confirm."""
+    """Dead letters older than the ledger would be processed again, which `told` must confirm."""
 
     def __init__(self, count: int) -> None:
         super().__init__(
@@ -49,15 +49,15 @@ class ConfirmationNeededError(ActionRefusedError):
 
 
 class UselessRedriveError(ActionRefusedError):
-    """All letters would fail again. `alternatives` returns what helps instead."""
+    """All dead letters would fail again. `alternatives` returns what helps instead."""
 
 
 @dataclass
 class ActionResult:
-    """The letters that an action changed, and how many it left unchanged because it does not apply to them.
+    """The dead letters that an action changed, and how many it left unchanged because it does not apply to them.
 
-    `rest` selects the remaining letters if there were more than DECISION_MOST. Run the same action on it.
-    `check` says which letters a redrive leaves out, and why.
+    `rest` selects the remaining dead letters if there were more than DECISION_MOST. Run the same action on it.
+    `check` says which dead letters a redrive leaves out, and why.
     """
 
     ids: list[int]
@@ -67,7 +67,7 @@ class ActionResult:
     check: dry_run.DryRun | None = None
 
     def keep(self, ids: Collection[int]) -> None:
-        """Leaves out all letters but these."""
+        """Leaves out all dead letters but these."""
         self.left_out = len(self.ids) - len(ids)
         self.ids = sorted(ids)
 
@@ -76,11 +76,11 @@ class ActionResult:
 def _action(
     name: str, selection: Selection, by: str, note: str, *, undecided: bool = True, **details: Any
 ) -> Iterator[ActionResult]:
-    """Locks the first DECISION_MOST letters of a selection, lets a block change them, and writes the audit entry."""
+    """Locks the first DECISION_MOST dead letters of a selection, yields them for changes, and writes the audit entry."""
     _validate(selection, by, note)
     limit = settings.DECISION_MOST
     with transaction.atomic():
-        ids = store.lock_letters(selection, undecided=undecided, limit=limit + 1)
+        ids = store.lock_dead_letters(selection, undecided=undecided, limit=limit + 1)
         result = ActionResult(ids[:limit], rest=replace(selection, after=ids[limit - 1]) if len(ids) > limit else None)
         yield result
         if not result.ids:
@@ -90,7 +90,7 @@ def _action(
         store.write_audit(
             by=by, action=name, selection=selection.description, ids=result.ids, note=note, details=details
         )
-        log.info("dead_letters.decided", action=name, letters=len(result.ids))
+        log.info("dead_letters.decided", action=name, dead_letters=len(result.ids))
 
 
 def _validate(selection: Selection, by: str, note: str) -> None:
@@ -107,25 +107,25 @@ def _check_selection(selection: Selection) -> None:
 
 
 def _select(ids: list[int]) -> Selection:
-    """Selects exactly these letters. A selection without ids would be one of all letters."""
-    return Selection(ids=tuple(ids) or (NO_LETTER,))
+    """Selects exactly these dead letters. A selection without ids would be one of all dead letters."""
+    return Selection(ids=tuple(ids) or (NO_SUCH_ID,))
 
 
 def discard(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
-    """Marks letters as never to be processed."""
+    """Marks dead letters as never to be processed."""
     with _action("discard", selection, by, note) as result:
-        store.decide(result.ids, LetterDecision.DISCARD, by=by, note=note)
+        store.decide(result.ids, DeadLetterDecision.DISCARD, by=by, note=note)
     return result
 
 
 def discard_superseded(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
-    """Discards the letters for which newer data has been applied since."""
+    """Discards the dead letters for which newer data has been applied since."""
     with _action("superseded", selection, by, note) as result:
         superseded: set[int] = set()
-        for letters in store.iterate_messages(_select(result.ids)):
-            superseded |= load_dead_letter_hooks().superseded(letters)
+        for dead_letters in store.iterate_messages(_select(result.ids)):
+            superseded |= load_dead_letter_hooks().superseded(dead_letters)
         result.keep(superseded)
-        store.decide(result.ids, LetterDecision.SUPERSEDED, by=by, note=note)
+        store.decide(result.ids, DeadLetterDecision.SUPERSEDED, by=by, note=note)
     return result
 
 
@@ -133,7 +133,7 @@ def quarantine(*, selection: Selection, by: str, note: str, wake_at: datetime, n
     """Postpones the decision, and the alarms about it, until `wake_at`."""
     with _action("quarantine", selection, by, note, wake_at=wake_at.isoformat()) as result:
         _check_wake_at(wake_at, _select(result.ids), now)
-        store.decide(result.ids, LetterDecision.QUARANTINE, by=by, note=note, waits_from=wake_at)
+        store.decide(result.ids, DeadLetterDecision.QUARANTINE, by=by, note=note, waits_from=wake_at)
     return result
 
 
@@ -150,7 +150,7 @@ def _check_wake_at(wake_at: datetime, selection: Selection, now: datetime) -> No
 
 
 def reopen(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
-    """Undoes a discard or a quarantine. Redriven letters stay redriven."""
+    """Undoes a discard or a quarantine. Redriven dead letters stay redriven."""
     with _action("reopen", selection, by, note, undecided=False) as result:
         result.keep(store.reopen(result.ids))
     return result
@@ -170,7 +170,7 @@ def _check_assignee(to: str) -> None:
 
 
 def comment(*, selection: Selection, by: str, note: str, now: datetime) -> ActionResult:
-    """Adds a comment to the letters' audit log."""
+    """Adds a comment to the dead letters' audit log."""
     with _action("comment", selection, by, note, undecided=False) as result:
         pass
     return result
@@ -179,7 +179,7 @@ def comment(*, selection: Selection, by: str, note: str, now: datetime) -> Actio
 def redrive(
     *,
     selection: Selection,
-    kind: LetterDecision,
+    kind: DeadLetterDecision,
     by: str,
     note: str,
     now: datetime,
@@ -187,10 +187,11 @@ def redrive(
     rate_per_second: int | None = None,
     stop_share: float | None = None,
 ) -> ActionResult:
-    """Starts to send letters to their subscriptions again, in the background.
+    """Starts to send dead letters to their subscriptions again, in the background.
 
-    `kind` is REDRIVE to send them as they are, or READAPT to rebuild them from their raw bodies. Refuses letters that
-    would all fail again. Letters older than the ledger raise ConfirmationNeededError unless `told` names who agreed to process them again.
+    `kind` is REDRIVE to send them as they are, or READAPT to rebuild them from their raw bodies. Refuses dead letters
+    that would all fail again. Dead letters older than the ledger raise ConfirmationNeededError unless `told` names who
+    agreed to process them again.
     """
     rate = settings.REDRIVE_RATE if rate_per_second is None else rate_per_second
     share = settings.REDRIVE_STOP_SHARE if stop_share is None else stop_share
@@ -199,7 +200,7 @@ def redrive(
     if dry_run.would_all_fail(selection, kind=kind):
         raise UselessRedriveError(f"{dry_run.check_selection(selection, kind=kind, now=now).summary} Nothing was sent.")
     details: dict[str, Any] = {"told": told, "rate_per_second": rate, "stop_share": share}
-    check = dry_run.check_selection(selection, kind=kind, now=now)  # before the letters are locked
+    check = dry_run.check_selection(selection, kind=kind, now=now)  # before the dead letters are locked
     with _action(kind.value, selection, by, note, **details) as result:
         ids, result.check = result.ids, check
         if not ids:
@@ -217,7 +218,7 @@ def redrive(
         )
         store.decide(ids, kind, by=by, note=note, redrive=run.pk)
         publish([command(run.pk)])
-    log.info("redrive.started", redrive=run.pk, letters=len(ids), kind=kind.value)
+    log.info("redrive.started", redrive=run.pk, dead_letters=len(ids), kind=kind.value)
     return result
 
 
@@ -228,14 +229,16 @@ def _check_pace(rate_per_second: int, stop_share: float) -> None:
         raise ActionRefusedError("stop_share: choose a number from 0 to 1. 0.1 means 10%.")
 
 
-def alternatives(selection: Selection, *, kind: LetterDecision) -> list[Action]:
-    """Returns the actions that help letters which a redrive would not help."""
-    can_readapt = kind is LetterDecision.REDRIVE and not dry_run.would_all_fail(selection, kind=LetterDecision.READAPT)
+def alternatives(selection: Selection, *, kind: DeadLetterDecision) -> list[Action]:
+    """Returns the actions that help dead letters which a redrive would not help."""
+    can_readapt = kind is DeadLetterDecision.REDRIVE and not dry_run.would_all_fail(
+        selection, kind=DeadLetterDecision.READAPT
+    )
     return [ACTIONS[name] for name in (*(["readapt"] if can_readapt else []), "discard", "quarantine")]
 
 
 def stop(*, redrive_id: int, by: str, note: str, now: datetime) -> bool:
-    """Stops a redrive and returns whether it was running. Sent letters are finished, the others become undecided."""
+    """Stops a redrive and returns whether it was running. Sent messages finish; the others become undecided."""
     _validate(Selection(ids=(redrive_id,)), by, note)
     with transaction.atomic():
         running = Redrive.objects.filter(pk=redrive_id, state=Redrive.State.RUNNING, stop_asked_by="")
@@ -247,7 +250,7 @@ def stop(*, redrive_id: int, by: str, note: str, now: datetime) -> bool:
     return stopped
 
 
-UNDECIDED = ("", LetterDecision.QUARANTINE)
+UNDECIDED = ("", DeadLetterDecision.QUARANTINE)
 
 
 @dataclass(frozen=True)
@@ -255,10 +258,10 @@ class Action:
     """An action, its permission and its service.
 
     effect      the sentence for a dry run; `done`: the one for the result
-    unchanged   the sentence about letters that it left unchanged
+    unchanged   the sentence about dead letters that it left unchanged
     parameters  what the service needs besides a reason
     redrives    the kind of redrive that it starts, which is preceded by a dry run
-    applies_to  the decisions that a letter may have; "" is none yet
+    applies_to  the decisions that a dead letter may have; "" is none yet
     """
 
     name: str
@@ -270,33 +273,33 @@ class Action:
     done: str = ""
     unchanged: str = ""
     parameters: tuple[str, ...] = ()
-    redrives: LetterDecision | None = None
+    redrives: DeadLetterDecision | None = None
     applies_to: tuple[str, ...] = UNDECIDED
 
     @property
     def is_decision(self) -> bool:
-        """Returns whether it applies to undecided letters only."""
+        """Returns whether it applies to undecided dead letters only."""
         return self.applies_to == UNDECIDED
 
-    def describe_effect(self, letters: int, **parameters: Any) -> str:
+    def describe_effect(self, count: int, **parameters: Any) -> str:
         """Returns “This would discard 9 dead letters.”"""
-        return _fill(self.effect, letters, parameters)
+        return _fill(self.effect, count, parameters)
 
-    def describe_result(self, letters: int, *, left_out: int = 0, **parameters: Any) -> str:
+    def describe_result(self, count: int, *, left_out: int = 0, **parameters: Any) -> str:
         """Returns “9 dead letters discarded.”, and why others were left unchanged."""
-        if not letters and not left_out:
+        if not count and not left_out:
             return labels.NOTHING_CHANGED
-        text = _fill(self.done, letters, parameters)
+        text = _fill(self.done, count, parameters)
         return f"{text} {self.unchanged.format(count=left_out)}" if left_out else text
 
 
-def _fill(text: str, letters: int, parameters: Mapping[str, Any]) -> str:
+def _fill(text: str, count: int, parameters: Mapping[str, Any]) -> str:
     shown = {name: utc(value) if isinstance(value, datetime) else value for name, value in parameters.items()}
-    return text.format(letters=count_of(letters, "dead letter"), **shown)
+    return text.format(dead_letters=count_of(count, "dead letter"), **shown)
 
 
 def describe_redrive(result: ActionResult) -> str:
-    """Describes a redrive that has just started: how many letters it sends, and which ones it leaves out."""
+    """Describes a redrive that has just started: how many dead letters it sends, and which ones it leaves out."""
     assert result.redrive and result.check
     left_out = result.check.would_fail
     return (labels.REDRIVE_STARTED_PARTLY if left_out else labels.REDRIVE_STARTED).format(
@@ -317,18 +320,18 @@ ACTIONS = {
             "Redrive",
             "Send the messages to their subscriptions again, unchanged.",
             permission="redrive",
-            run=partial(redrive, kind=LetterDecision.REDRIVE),
+            run=partial(redrive, kind=DeadLetterDecision.REDRIVE),
             parameters=_REDRIVE_PARAMETERS,
-            redrives=LetterDecision.REDRIVE,
+            redrives=DeadLetterDecision.REDRIVE,
         ),
         Action(
             "readapt",
             "Re-adapt and redrive",
             "Reprocess the original requests with the current code.",
             permission="readapt",
-            run=partial(redrive, kind=LetterDecision.READAPT),
+            run=partial(redrive, kind=DeadLetterDecision.READAPT),
             parameters=_REDRIVE_PARAMETERS,
-            redrives=LetterDecision.READAPT,
+            redrives=DeadLetterDecision.READAPT,
         ),
         Action(
             "discard",
@@ -336,8 +339,8 @@ ACTIONS = {
             "Mark them so they are never processed. They stay listed until they are deleted.",
             permission="discard",
             run=discard,
-            effect="This would discard {letters}.",
-            done="{letters} discarded.",
+            effect="This would discard {dead_letters}.",
+            done="{dead_letters} discarded.",
         ),
         Action(
             "superseded",
@@ -345,8 +348,8 @@ ACTIONS = {
             "Discard only those for which newer data has been processed since.",
             permission="discard",
             run=discard_superseded,
-            effect="This would discard {letters} for which newer data has been processed since.",
-            done="{letters} discarded as superseded.",
+            effect="This would discard {dead_letters} for which newer data has been processed since.",
+            done="{dead_letters} discarded as superseded.",
             unchanged="{count:,} left unchanged: no newer data has been processed since.",
         ),
         Action(
@@ -355,8 +358,8 @@ ACTIONS = {
             "Postpone the decision until a date that you choose. Until then they raise no alarm.",
             permission="quarantine",
             run=quarantine,
-            effect="This would postpone the decision about {letters} until {wake_at}.",
-            done="{letters} quarantined until {wake_at}.",
+            effect="This would postpone the decision about {dead_letters} until {wake_at}.",
+            done="{dead_letters} quarantined until {wake_at}.",
             parameters=("wake_at",),
         ),
         Action(
@@ -365,8 +368,8 @@ ACTIONS = {
             "Choose who decides.",
             permission="assign",
             run=assign,
-            effect="This would assign {letters} to {to}.",
-            done="{letters} assigned to {to}.",
+            effect="This would assign {dead_letters} to {to}.",
+            done="{dead_letters} assigned to {to}.",
             parameters=("to",),
         ),
         Action(
@@ -375,9 +378,9 @@ ACTIONS = {
             "Add a comment to their audit log.",
             permission="comment",
             run=comment,
-            effect="This would add a comment to the audit log of {letters}.",
-            done="Comment added to {letters}.",
-            applies_to=("", *LetterDecision.values),
+            effect="This would add a comment to the audit log of {dead_letters}.",
+            done="Comment added to {dead_letters}.",
+            applies_to=("", *DeadLetterDecision.values),
         ),
         Action(
             "reopen",
@@ -385,10 +388,10 @@ ACTIONS = {
             "Undo a discard or a quarantine, so that they need a decision again.",
             permission="discard",
             run=reopen,
-            effect="This would reopen {letters}.",
-            done="{letters} reopened.",
+            effect="This would reopen {dead_letters}.",
+            done="{dead_letters} reopened.",
             unchanged="{count:,} left unchanged: they are neither discarded nor quarantined.",
-            applies_to=(LetterDecision.DISCARD, LetterDecision.SUPERSEDED, LetterDecision.QUARANTINE),
+            applies_to=(DeadLetterDecision.DISCARD, DeadLetterDecision.SUPERSEDED, DeadLetterDecision.QUARANTINE),
         ),
     )
 }
@@ -399,7 +402,7 @@ ACTIONS = {
 
 @dataclass(frozen=True)
 class Advice:
-    """What helps undecided letters now: the action to recommend, if any, and the names of those that help none of them.
+    """The action to recommend for undecided dead letters, if any, and the names of the actions that help none.
 
     `problem`: why all of them would fail again, or "" if a redrive helps. `loss`: what discarding them loses, if known.
     """
@@ -411,31 +414,33 @@ class Advice:
 
 
 def advise(selection: Selection) -> Advice:
-    """Checks the first undecided letters of a selection, at most FIRST_CHECKED.
+    """Checks the first undecided dead letters of a selection, at most FIRST_CHECKED.
 
-    Recommends discarding only letters that no change of our code can repair, and only after the fix.
+    Recommends discarding only dead letters that no change of our code can repair, and only after the fix.
     """
-    letters = next(store.iterate_messages(selection, batch=dry_run.FIRST_CHECKED), [])
-    kinds = (LetterDecision.REDRIVE, LetterDecision.READAPT)
-    failures = {kind.value: dry_run.find_failures(letters, kind=kind) for kind in kinds}
-    useless = {name for name, found in failures.items() if found or not letters}
-    if not letters or not load_dead_letter_hooks().superseded(letters):
+    dead_letters = next(store.iterate_messages(selection, batch=dry_run.FIRST_CHECKED), [])
+    kinds = (DeadLetterDecision.REDRIVE, DeadLetterDecision.READAPT)
+    failures = {kind.value: dry_run.find_failures(dead_letters, kind=kind) for kind in kinds}
+    useless = {name for name, found in failures.items() if found or not dead_letters}
+    if not dead_letters or not load_dead_letter_hooks().superseded(dead_letters):
         useless.add("superseded")
-    if not letters:
+    if not dead_letters:
         return Advice(None, frozenset(useless))
     if helpful := [name for name in failures if name not in useless]:
         return Advice(ACTIONS[helpful[0]], frozenset(useless))
-    last = failures[LetterDecision.READAPT.value]
-    is_lost = all(check.is_final for check in last) and _is_fix_deployed([letter.letter_id for letter in letters])
+    last = failures[DeadLetterDecision.READAPT.value]
+    is_lost = all(check.is_final for check in last) and _is_fix_deployed(
+        [dead_letter.id for dead_letter in dead_letters]
+    )
     if not is_lost:
-        problem = dry_run.describe_failures(letters, failures[LetterDecision.REDRIVE.value])
+        problem = dry_run.describe_failures(dead_letters, failures[DeadLetterDecision.REDRIVE.value])
         return Advice(None, frozenset(useless), problem)
-    loss = load_dead_letter_hooks().describe_loss(letters)
-    return Advice(ACTIONS["discard"], frozenset(useless), dry_run.describe_failures(letters, last), loss)
+    loss = load_dead_letter_hooks().describe_loss(dead_letters)
+    return Advice(ACTIONS["discard"], frozenset(useless), dry_run.describe_failures(dead_letters, last), loss)
 
 
 def _is_fix_deployed(ids: list[int]) -> bool:
-    """Returns whether a redrive has left out these letters, or could repair others with the same error now.
+    """Returns whether a redrive has left out these dead letters, or could repair others with the same error now.
 
     Before the fix, the cause may be the check that refused them. They would then pass without their original requests.
     """
@@ -443,8 +448,8 @@ def _is_fix_deployed(ids: list[int]) -> bool:
 
 
 def _can_repair_some(fingerprint: str) -> bool:
-    letters = next(store.iterate_messages(Selection(fingerprint=fingerprint), batch=dry_run.FIRST_CHECKED), [])
-    return bool(letters) and not dry_run.find_failures(letters, kind=LetterDecision.READAPT)
+    dead_letters = next(store.iterate_messages(Selection(fingerprint=fingerprint), batch=dry_run.FIRST_CHECKED), [])
+    return bool(dead_letters) and not dry_run.find_failures(dead_letters, kind=DeadLetterDecision.READAPT)
 
 
 # --- Dry runs ---------------------------------------------------------------------------------------------------
@@ -462,12 +467,12 @@ def check(action: Action, *, selection: Selection, now: datetime, **parameters: 
         _check_assignee(parameters["to"])
 
 
-def count_letters(action: Action, selection: Selection) -> int:
-    """Counts the letters of a selection that an action applies to."""
-    return store.count_letters(selection, decisions=None if action.is_decision else action.applies_to)
+def count_dead_letters(action: Action, selection: Selection) -> int:
+    """Counts the dead letters of a selection that an action applies to."""
+    return store.count_dead_letters(selection, decisions=None if action.is_decision else action.applies_to)
 
 
 def count_superseded(selection: Selection) -> int:
-    """Counts the undecided letters of a selection for which newer data has been applied since."""
+    """Counts the undecided dead letters of a selection for which newer data has been applied since."""
     superseded = load_dead_letter_hooks().superseded
-    return sum(len(superseded(letters)) for letters in store.iterate_messages(selection))
+    return sum(len(superseded(dead_letters)) for dead_letters in store.iterate_messages(selection))

@@ -1,8 +1,8 @@
 """Runs the SQL for dead letters: reading, deciding, redriving, auditing and alarms.
 
-Guarantee: every decision first locks its letters in id order and checks that they are still undecided. When two people
-decide at once, each letter gets one decision. Callers provide the transaction. Moving deliveries into this table and
-back into the queue is in jobs/queue/settle.py.
+Guarantee: every decision first locks its dead letters in id order and checks that they are still undecided. When two
+people decide at once, each dead letter gets one decision. Callers provide the transaction. Moving deliveries into this
+table and back into the queue is in jobs/queue/settle.py.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import execute, fetch_all, fetch_tuples, fetch_value
 from jobs.messages import dumps
-from jobs.models.dead_letters import DeadLetter, LetterDecision, RedriveOutcome
+from jobs.models.dead_letters import DeadLetter, DeadLetterDecision, RedriveOutcome
 
 UNDECIDED = "waits_from IS NOT NULL"
 CONDITIONS = {
@@ -78,14 +78,14 @@ UNION ALL
 
 
 @dataclass(frozen=True)
-class LetterPage:
+class DeadLetterPage:
     """A page of dead letters. `next_page` is the `before` of the next page, or None on the last one."""
 
-    letters: list[DeadLetter]
+    dead_letters: list[DeadLetter]
     next_page: str | None
 
 
-def load_page(selection: Selection, *, before: str = "") -> LetterPage:
+def load_page(selection: Selection, *, before: str = "") -> DeadLetterPage:
     """Returns a page of the list, newest first. Raises ValueError if `before` is not the `next_page` of a page."""
     before_time, before_id = _parse_position(before) if before else ("infinity", 0)
     indexed, others, parameters = _conditions(selection)
@@ -99,30 +99,34 @@ def load_page(selection: Selection, *, before: str = "") -> LetterPage:
     matches = [row for row in rows if row.matches]
     is_full = len(matches) == settings.DEAD_LETTER_PAGE
     last = matches[-1] if is_full else next((row for row in rows if not row.matches), None)
-    letters = DeadLetter.objects.defer("body", "attributes", "traceback", "failures").in_bulk(
+    dead_letters = DeadLetter.objects.defer("body", "attributes", "traceback", "failures").in_bulk(
         [row.id for row in matches]
     )
-    return LetterPage(
-        [letters[row.id] for row in matches if row.id in letters],
+    return DeadLetterPage(
+        [dead_letters[row.id] for row in matches if row.id in dead_letters],
         f"{last.dead_lettered_at.isoformat()},{last.id}" if last else None,
     )
 
 
-def latest_reasons(letters: Sequence[DeadLetter]) -> dict[int, str]:
-    """Returns for each letter why its message is still dead: the result of its last redrive, or else its own error."""
-    failed = [letter.event_id for letter in letters if letter.outcome == RedriveOutcome.FAILED_AGAIN]
+def latest_reasons(dead_letters: Sequence[DeadLetter]) -> dict[int, str]:
+    """Returns why each dead letter is still unprocessed: the result of its last redrive, or else its own error."""
+    failed = [
+        dead_letter.event_id for dead_letter in dead_letters if dead_letter.outcome == RedriveOutcome.FAILED_AGAIN
+    ]
     columns = ("event_id", "subscription_name", "generation", "reason")
     newer = {
         tuple(key): reason for *key, reason in DeadLetter.objects.filter(event_id__in=failed).values_list(*columns)
     }
     reasons = {}
-    for letter in letters:
-        reason = newer.get((letter.event_id, letter.subscription_name, letter.generation + 1), letter.reason)
-        if letter.outcome == RedriveOutcome.REFUSED:
-            reason = letter.note
-        elif letter.redrive_id and not letter.outcome:
-            reason = f"not sent before redrive {letter.redrive_id} stopped: {reason}"
-        reasons[letter.pk] = reason
+    for dead_letter in dead_letters:
+        reason = newer.get(
+            (dead_letter.event_id, dead_letter.subscription_name, dead_letter.generation + 1), dead_letter.reason
+        )
+        if dead_letter.outcome == RedriveOutcome.REFUSED:
+            reason = dead_letter.note
+        elif dead_letter.redrive_id and not dead_letter.outcome:
+            reason = f"not sent before redrive {dead_letter.redrive_id} stopped: {reason}"
+        reasons[dead_letter.pk] = reason
     return reasons
 
 
@@ -134,9 +138,9 @@ def _parse_position(text: str) -> tuple[datetime, int]:
     return parsed, int(id_)
 
 
-# Groups by fingerprint. `spark` counts the letters in each of the last 24 hours, oldest first.
-# Reads the hourly counts in jobs_deadletter_tally, where a million letters are a few thousand rows. Of the letters
-# themselves, only the first and the last one of each group are read.
+# Groups by fingerprint. `spark` counts the dead letters in each of the last 24 hours, oldest first.
+# Reads the hourly counts in jobs_deadletter_tally, where a million dead letters are a few thousand rows. From
+# jobs_deadletter it reads only the first and the last row of each group.
 GROUPS = """
 WITH grouped AS MATERIALIZED (
     SELECT fingerprint, sum(letters)::int AS count, sum(waiting)::int AS waiting
@@ -169,14 +173,14 @@ MAX_GROUPS = 50
 
 
 def load_groups(*, undecided: bool = True, now: datetime) -> list[Any]:
-    """Returns the groups with the most recent letters, at most MAX_GROUPS, as rows with the columns of GROUPS."""
+    """Returns the groups with the most recent dead letters, at most MAX_GROUPS, as rows with the columns of GROUPS."""
     return fetch_all(GROUPS, {"undecided": undecided, "limit": MAX_GROUPS, "now": now})
 
 
-def count_letters(
+def count_dead_letters(
     selection: Selection, *, undecided: bool = True, decisions: Sequence[str] | None = None, limit: int | None = None
 ) -> int:
-    """Counts the letters of a selection, up to `limit`: undecided ones, or those with one of `decisions`."""
+    """Counts the dead letters of a selection, up to `limit`: undecided ones, or those with one of `decisions`."""
     where, parameters = _where(selection, undecided=undecided and decisions is None)
     if decisions is not None:
         where, parameters["decisions"] = f"{where} AND decision = ANY(%(decisions)s)", list(decisions)
@@ -192,7 +196,7 @@ FROM (SELECT waits_from, subscription_name FROM jobs_deadletter WHERE {where} LI
 
 
 def count_siblings(selection: Selection, subscription: str) -> tuple[int, int, int]:
-    """Counts the letters of a selection: all, the undecided ones, and those of them in one subscription."""
+    """Counts the dead letters of a selection: all, the undecided ones, and those of them in one subscription."""
     where, parameters = _where(selection, undecided=False)
     limits = {"here": subscription, "limit": settings.DECISION_MOST}
     [(all_, undecided, here)] = fetch_all(COUNT_SIBLINGS.format(where=where), {**parameters, **limits})
@@ -200,7 +204,7 @@ def count_siblings(selection: Selection, subscription: str) -> tuple[int, int, i
 
 
 def exclude_newer(selection: Selection) -> Selection:
-    """Returns a selection of the same undecided letters that will not match those that arrive later.
+    """Returns a selection of the same undecided dead letters that will not match those that arrive later.
 
     It names the redrive if all were left over by one, so that every page and command selects them in the same way.
     """
@@ -210,13 +214,13 @@ def exclude_newer(selection: Selection) -> Selection:
     [row] = fetch_all(sql, parameters)
     if row.redriven == row.count and row.redrive == row.last:
         left_over = Selection(redrive=row.redrive)
-        if count_letters(left_over) == row.count:
+        if count_dead_letters(left_over) == row.count:
             return left_over
     return replace(selection, until=row.until)
 
 
 def count_due(selection: Selection, *, now: datetime, limit: int) -> int:
-    """Counts the letters of a selection that need a decision now, up to `limit`. Quarantined ones need it later."""
+    """Counts the selected dead letters that need a decision now, up to `limit`. Quarantined ones need it later."""
     where, parameters = _where(selection, undecided=True)
     due = f"SELECT FROM jobs_deadletter WHERE {where} AND waits_from <= %(now)s LIMIT %(limit)s"
     return int(fetch_value(f"SELECT count(*) FROM ({due}) counted", {**parameters, "now": now, "limit": limit}))
@@ -229,12 +233,12 @@ def last_decided_at(selection: Selection) -> datetime | None:
 
 
 def last_id() -> int:
-    """Returns the id of the newest letter, or 0."""
+    """Returns the id of the newest dead letter, or 0."""
     return int(fetch_value("SELECT coalesce(max(id), 0) FROM jobs_deadletter"))
 
 
 MESSAGE_COLUMNS = """
-    id AS letter_id, subscription_name AS subscription, message_id, event_id, message_type AS type, key,
+    id, subscription_name AS subscription, message_id, event_id, message_type AS type, key,
     body::text AS body_text, attributes::text AS attributes, published_at
 """
 
@@ -244,13 +248,13 @@ def _load_messages(condition: str, parameters: Mapping[str, Any]) -> list[DeadLe
     return [DeadLetterMessage(**{**row._asdict(), "attributes": json.loads(row.attributes)}) for row in rows]
 
 
-def load_message(letter_id: int) -> DeadLetterMessage:
-    [message] = _load_messages("id = %(id)s", {"id": letter_id})
+def load_message(dead_letter_id: int) -> DeadLetterMessage:
+    [message] = _load_messages("id = %(id)s", {"id": dead_letter_id})
     return message
 
 
 def iterate_messages(selection: Selection, *, batch: int = 2_000) -> Iterator[list[DeadLetterMessage]]:
-    """Yields the undecided letters of a selection in batches, in id order."""
+    """Yields the undecided dead letters of a selection in batches, in id order."""
     where, parameters = _where(selection, undecided=True)
     last_seen = 0
     while messages := _load_messages(
@@ -258,11 +262,11 @@ def iterate_messages(selection: Selection, *, batch: int = 2_000) -> Iterator[li
         {**parameters, "last_seen": last_seen, "batch": batch},
     ):
         yield messages
-        last_seen = messages[-1].letter_id
+        last_seen = messages[-1].id
 
 
 def count_published_before(selection: Selection, time: datetime) -> int:
-    """Counts the undecided letters of a selection whose messages were published before a time."""
+    """Counts the undecided dead letters of a selection whose messages were published before a time."""
     where, parameters = _where(selection, undecided=True)
     sql = f"SELECT count(*) FROM jobs_deadletter WHERE {where} AND published_at < %(time)s"
     return int(fetch_value(sql, {**parameters, "time": time}))
@@ -279,7 +283,7 @@ def count_processed(messages: Sequence[DeadLetterMessage]) -> int:
     return int(row.count)
 
 
-# Looks at a thousand letters of the selection.
+# Looks at a thousand dead letters of the selection.
 OTHER_SUBSCRIPTIONS = """
 SELECT DISTINCT other.subscription_name
 FROM (SELECT event_id, subscription_name FROM jobs_deadletter WHERE {where} LIMIT 1000) selected
@@ -291,7 +295,7 @@ ORDER BY 1
 
 
 def other_subscriptions(selection: Selection, *, undecided: bool = True) -> list[str]:
-    """Returns the subscriptions in which the same events are undecided letters that the selection does not contain."""
+    """Returns the subscriptions in which the same events are undecided dead letters outside the selection."""
     where, parameters = _where(selection, undecided=undecided)
     return [row.subscription_name for row in fetch_all(OTHER_SUBSCRIPTIONS.format(where=where), parameters)]
 
@@ -326,10 +330,10 @@ def load_timeline(event_id: str) -> list[tuple[datetime, str]]:
 # --- Deciding ---------------------------------------------------------------------------------------------------
 
 
-def lock_letters(selection: Selection, *, undecided: bool = True, limit: int) -> list[int]:
-    """Locks letters of a selection in id order and returns their ids.
+def lock_dead_letters(selection: Selection, *, undecided: bool = True, limit: int) -> list[int]:
+    """Locks dead letters of a selection in id order and returns their ids.
 
-    Waits for concurrent decisions. With `undecided`, leaves out the letters that those have decided.
+    Waits for concurrent decisions. With `undecided`, leaves out the dead letters that those have decided.
     """
     where, parameters = _where(selection, undecided=undecided)
     rows = fetch_all(
@@ -349,14 +353,14 @@ WHERE id = ANY(%(ids)s)
 
 def decide(
     ids: Sequence[int],
-    decision: LetterDecision,
+    decision: DeadLetterDecision,
     *,
     by: str,
     note: str,
     waits_from: datetime | None = None,
     redrive: int | None = None,
 ) -> None:
-    """Records a decision. `waits_from` is when quarantined letters need another one."""
+    """Records a decision. `waits_from` is when quarantined dead letters need another one."""
     values = {"decision": decision.value, "by": by, "note": note, "waits_from": waits_from, "redrive": redrive}
     execute(DECIDE, {**values, "ids": list(ids)})
 
@@ -369,7 +373,7 @@ WHERE id = ANY(%s) AND decision IN ('discard', 'superseded', 'quarantine') RETUR
 
 
 def reopen(ids: Sequence[int]) -> list[int]:
-    """Undoes discards and quarantines, and returns the ids of these letters. Redriven letters stay as they are."""
+    """Undoes discards and quarantines, and returns the changed ids. Redriven dead letters stay as they are."""
     return sorted(row.id for row in fetch_all(REOPEN, [list(ids)]))
 
 
@@ -378,7 +382,7 @@ def assign(ids: Sequence[int], to: str) -> None:
 
 
 def oldest_time(selection: Selection) -> datetime | None:
-    """Returns when the oldest undecided letter of a selection was dead-lettered."""
+    """Returns when the oldest undecided dead letter of a selection was dead-lettered."""
     where, parameters = _where(selection, undecided=True)
     time: datetime | None = fetch_value(f"SELECT min(dead_lettered_at) FROM jobs_deadletter WHERE {where}", parameters)
     return time
@@ -399,7 +403,7 @@ def write_audit(
 
 
 def lock_queued(redrive: int, limit: int) -> list[DeadLetterMessage]:
-    """Locks and returns the next letters of a redrive."""
+    """Locks and returns the next dead letters of a redrive."""
     return _load_messages(
         "redrive_id = %(redrive)s AND outcome = 'queued' ORDER BY id LIMIT %(limit)s FOR NO KEY UPDATE",
         {"redrive": redrive, "limit": limit},
@@ -416,7 +420,7 @@ WHERE l.id = r.id AND l.redrive_id = %s
 
 
 def save_outcomes(redrive: int, outcomes: Mapping[int, str], *, superseded: set[int]) -> None:
-    """Records the outcome of each letter just handled, by id."""
+    """Records the outcome of each dead letter just handled, by id."""
     rows = [{"id": id_, "outcome": outcome, "older": id_ in superseded} for id_, outcome in outcomes.items()]
     execute(SAVE_OUTCOMES, [dumps(rows), redrive])
 
@@ -429,18 +433,18 @@ FROM jsonb_to_recordset(%s::jsonb) AS r (id bigint, reason text) WHERE l.id = r.
 
 
 def refuse(reasons: Mapping[int, str]) -> None:
-    """Makes letters that would fail again undecided, and notes the reason of each."""
+    """Makes dead letters that would fail again undecided, and notes the reason of each."""
     execute(REFUSE, [dumps([{"id": id_, "reason": text[:500].replace("\x00", "�")} for id_, text in reasons.items()])])
 
 
 def fingerprints_not_refused(ids: Sequence[int]) -> list[str]:
-    """Returns the fingerprints of these letters, without those that a redrive left out as they would fail again."""
+    """Returns the fingerprints of these dead letters, without those that a redrive refused to send."""
     others = DeadLetter.objects.filter(pk__in=ids).exclude(outcome=RedriveOutcome.REFUSED)
     return list(others.order_by("fingerprint").values_list("fingerprint", flat=True).distinct())
 
 
 def release(redrive: int) -> int:
-    """Makes the unsent letters of a stopped redrive undecided again, and returns how many there were.
+    """Makes the unsent dead letters of a stopped redrive undecided again, and returns how many there were.
 
     They keep its number, by which another redrive can continue with them.
     """
@@ -449,7 +453,7 @@ def release(redrive: int) -> int:
     )
 
 
-# Letters that failed again are settled when they are dead-lettered again.
+# Dead letters that failed again are settled when they are dead-lettered again.
 SETTLE_APPLIED = """
 UPDATE jobs_deadletter l SET outcome = CASE WHEN l.older THEN 'older' ELSE 'applied' END, settled_at = p.processed_at
 FROM processed_messages p
@@ -458,7 +462,7 @@ WHERE l.redrive_id = %s AND l.outcome = 'sent' AND p.consumer_name = l.subscript
 
 
 def settle_applied(redrive: int) -> None:
-    """Settles the sent letters that the ledger has as applied."""
+    """Settles the sent dead letters that the ledger has as applied."""
     execute(SETTLE_APPLIED, [redrive])
 
 
@@ -483,14 +487,16 @@ GROUP BY l.fingerprint ORDER BY 2 DESC, 3 LIMIT 5
 
 
 def failures_again(redrive: int) -> list[tuple[str, int, int, str]]:
-    """Returns the most frequent errors of messages that failed again: the first error, how many, the first new letter
-    and the fingerprint."""
+    """Returns the most frequent errors of messages that failed again.
+
+    Each row has the first error, the count, the first new dead letter and the fingerprint.
+    """
     return fetch_tuples(FAILED_AGAIN, [redrive])
 
 
 # --- Alarms and metrics -----------------------------------------------------------------------------------------
 
-# The subscriptions with undecided letters, one index lookup for each.
+# The subscriptions with undecided dead letters, one index lookup for each.
 SUBSCRIPTIONS = """
 WITH RECURSIVE subscription AS (
     (SELECT subscription_name AS name FROM jobs_deadletter WHERE waits_from IS NOT NULL ORDER BY 1 LIMIT 1)
@@ -515,8 +521,11 @@ FROM subscription s WHERE s.name IS NOT NULL
 
 
 def count_undecided(now: datetime) -> list[tuple[str, int, datetime | None, datetime]]:
-    """Returns for each subscription: its name, how many letters need a decision now (at most 1,001), since when, and
-    when the first undecided letter was dead-lettered, which retention removes first."""
+    """Counts the dead letters of each subscription that need a decision now, up to 1,001.
+
+    Each row has the name, the count, since when they wait, and when the oldest undecided one was dead-lettered.
+    Retention removes that one first.
+    """
     return fetch_all(COUNT_UNDECIDED, {"now": now})
 
 
@@ -536,8 +545,10 @@ FROM subscription s CROSS JOIN LATERAL (
 
 
 def count_undecided_by_age(now: datetime) -> dict[str, tuple[int, ...]]:
-    """Counts the letters of each subscription that need a decision, by how long they have needed it: up to 5 minutes,
-    15 minutes, a day, 7 days, and longer."""
+    """Counts the dead letters of each subscription that need a decision, by how long they have waited.
+
+    The buckets are 5 minutes, 15 minutes, a day, 7 days, and longer.
+    """
     return {name: tuple(counts) for name, *counts in fetch_all(COUNT_UNDECIDED_BY_AGE, {"now": now})}
 
 
@@ -554,5 +565,5 @@ FROM subscription s CROSS JOIN LATERAL (
 
 
 def find_main_causes(now: datetime) -> dict[str, tuple[str, str]]:
-    """Returns for each subscription who sent all letters that need a decision, or "", and their most frequent error."""
+    """Returns the shared origin, or "", and the most frequent error of each subscription's due dead letters."""
     return {row.name: (row.origin, row.error) for row in fetch_all(MAIN_CAUSES, {"now": now})}

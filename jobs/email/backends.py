@@ -101,7 +101,7 @@ class SmtpBackend(smtp.EmailBackend):
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
         self._deadline = Deadline()
-        self._awaits_verdict = False
+        self._awaits_final_reply = False
 
     @property
     def connection_class(self) -> type[smtplib.SMTP]:
@@ -123,20 +123,20 @@ class SmtpBackend(smtp.EmailBackend):
             def send(self, s: Any) -> None:
                 super().send(s)
                 if isinstance(s, bytes) and s.endswith(END_OF_EMAIL):
-                    backend._wait_for_verdict(self.sock, settings.MAIL_VERDICT_TIMEOUT.total_seconds())
+                    backend._wait_for_final_reply(self.sock, settings.MAIL_VERDICT_TIMEOUT.total_seconds())
                     release_slot()
 
             def data(self, msg: Any) -> Any:
-                verdict = super().data(msg)
+                reply = super().data(msg)
                 if not deadline.is_over:  # otherwise only the beginning of an answer was read
-                    backend._wait_for_verdict(self.sock, None)
-                return verdict
+                    backend._wait_for_final_reply(self.sock, None)
+                return reply
 
         return ConnectionWithDeadline
 
-    def _wait_for_verdict(self, sock: socket.socket | None, seconds: float | None) -> None:
+    def _wait_for_final_reply(self, sock: socket.socket | None, seconds: float | None) -> None:
         """Sets the time limit for the next answer. None restores the usual limit after the final reply."""
-        self._awaits_verdict = seconds is not None
+        self._awaits_final_reply = seconds is not None
         self._deadline.extend(seconds or settings.MAIL_TIMEOUT.total_seconds())
         if sock is not None:
             sock.settimeout(seconds or self.timeout)
@@ -148,11 +148,11 @@ class SmtpBackend(smtp.EmailBackend):
         connection.close()
 
     def send_messages(self, email_messages: Any) -> int:
-        self._awaits_verdict = False
+        self._awaits_final_reply = False
         try:
             with self._deadline.within(settings.MAIL_TIMEOUT.total_seconds()):
                 return int(super().send_messages(email_messages) or 0)
         except OSError as error:
-            if self._awaits_verdict:
+            if self._awaits_final_reply:
                 raise UnknownOutcomeError(LOST_ANSWER) from error
             raise

@@ -62,11 +62,11 @@ def error_from_smtp(error: smtplib.SMTPException | OSError) -> Exception:
         case smtplib.SMTPRecipientsRefused(recipients=recipients):
             code, text = max(recipients.values(), default=(0, b""))
             if 500 <= code < 600:
-                return _of_refusal(code, text, of_recipient=True)
+                return _error_from_refusal(code, text, of_recipient=True)
             # Greylisted or full: only this email waits.
             return AwayError(f"The recipient’s mailbox does not accept emails at the moment ({code}).", whole=False)
         case smtplib.SMTPDataError(smtp_code=code, smtp_error=text) if 500 <= code < 600:
-            return _of_refusal(code, text, of_recipient=False)
+            return _error_from_refusal(code, text, of_recipient=False)
         case smtplib.SMTPResponseException(smtp_code=code):
             return AwayError(f"The email provider is unavailable: it answered {code}.")
         case _:
@@ -79,7 +79,7 @@ BAD_SENDER = {"5.1.7", "5.1.8"}
 MAILBOX_DISABLED = "5.2.1"
 
 
-def _of_refusal(code: int, text: bytes | str, *, of_recipient: bool) -> Exception:
+def _error_from_refusal(code: int, text: bytes | str, *, of_recipient: bool) -> Exception:
     """Returns what a 5yz reply means. `of_recipient`: it answers RCPT TO, not the email's text."""
     found = STATUS.match(text.encode(errors="replace") if isinstance(text, str) else text)
     status = found[1].decode() if found else ""

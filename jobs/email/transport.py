@@ -29,32 +29,32 @@ BREAKER = "mail"  # all subscriptions that send email share this circuit breaker
 SENT, REFUSED = "sent", "refused"  # results of `deliver`
 
 
-def deliver(mail: EmailMessage) -> str:
+def deliver(email: EmailMessage) -> str:
     """Sends an email and returns SENT or REFUSED.
 
     A permanently refused address needs no operator. The caller records it for its user.
     """
     try:
-        send_email(mail)
+        send_email(email)
     except RefusedError:
         return REFUSED
     return SENT
 
 
-def send_email(mail: EmailMessage) -> bool:
+def send_email(email: EmailMessage) -> bool:
     """Returns True when the provider has accepted the email. Raises the error that its answer means."""
     connection = _open_connection()
     try:
         with tracing.outside("hand over mail"):
-            accepted = connection.send_messages([mail])
+            accepted = connection.send_messages([email])
     except Exception as error:
         _close_connection()
         meaning = _interpret(error)
         if isinstance(meaning, provider_errors.AlreadyAcceptedError):
             # An earlier attempt was accepted, and the text has changed since: a wine was renamed. One email is enough.
-            log.warning("email.already_accepted", message_id=mail.extra_headers.get("Message-ID"))
+            log.warning("email.already_accepted", message_id=email.extra_headers.get("Message-ID"))
             return True
-        if isinstance(meaning, provider_errors.RefusedByPolicyError) and _refused_by_policy.add(mail.to):
+        if isinstance(meaning, provider_errors.RefusedByPolicyError) and _refused_by_policy.add(email.to):
             raise AwayError(f"{meaning} It did so for several recipients in a row.") from error
         if meaning is error:
             raise
@@ -62,7 +62,7 @@ def send_email(mail: EmailMessage) -> bool:
     if not accepted:
         raise PermanentError("The email has no recipient.")
     _refused_by_policy.clear()
-    log.info("email.sent", message_id=mail.extra_headers.get("Message-ID"))
+    log.info("email.sent", message_id=email.extra_headers.get("Message-ID"))
     return True
 
 

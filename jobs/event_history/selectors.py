@@ -114,7 +114,7 @@ class _Records:
     subscriptions: Mapping[str, Subscription]
     queued: Mapping[SubscriptionEvent, Sequence[QueuedDelivery]]
     past: Mapping[SubscriptionEvent, Sequence[PastDelivery]]
-    letters: Mapping[SubscriptionEvent, Sequence[DeadLetter]]
+    dead_letters: Mapping[SubscriptionEvent, Sequence[DeadLetter]]
     audit: Mapping[int, Sequence[AuditEntry]]
     applied: Mapping[SubscriptionEvent, datetime]
 
@@ -122,14 +122,21 @@ class _Records:
         return bool(self._subscriptions_with(event_id))
 
     def _subscriptions_with(self, event_id: str) -> set[str]:
-        return {name for records in (self.applied, self.past, self.letters) for name, id_ in records if id_ == event_id}
+        return {
+            name for records in (self.applied, self.past, self.dead_letters) for name, id_ in records if id_ == event_id
+        }
 
     def dead_lettered_message(self, event_id: str) -> LoggedEvent | None:
         """Returns the message that the newest dead letter of an event has kept."""
-        letters = [letter for (_, id_), letters in self.letters.items() if id_ == event_id for letter in letters]
-        if not letters:
+        dead_letters = [
+            dead_letter
+            for (_, id_), dead_letters in self.dead_letters.items()
+            if id_ == event_id
+            for dead_letter in dead_letters
+        ]
+        if not dead_letters:
             return None
-        last = max(letters, key=lambda letter: letter.pk)
+        last = max(dead_letters, key=lambda dead_letter: dead_letter.pk)
         body = last.body if isinstance(last.body, dict) else {}
         return LoggedEvent(
             last.message_id or 0, event_id, last.message_type, last.key, last.published_at, body, last.attributes
@@ -150,7 +157,7 @@ class _Records:
                 queued=self.queued.get((name, event_id), ()),
                 applied_at=self.applied.get((name, event_id)),
                 past=self.past.get((name, event_id), ()),
-                letters=self.letters.get((name, event_id), ()),
+                dead_letters=self.dead_letters.get((name, event_id), ()),
                 audit=self.audit,
             )
             timelines.append(build_timeline(name, facts, now=self.now, ledger=settings.LEDGER_RETENTION))
@@ -164,24 +171,28 @@ def _load_records(messages: Sequence[LoggedEvent], event_id: str) -> _Records:
     past = defaultdict(list)
     for delivery in PastDelivery.objects.filter(event_id__in=ids).order_by("id")[:MAX_RECORDS]:
         past[delivery.subscription_name, delivery.event_id].append(delivery)
-    letters = defaultdict(list)
-    for letter in DeadLetter.objects.filter(event_id__in=ids).defer("traceback").order_by("id")[:MAX_RECORDS]:
-        letters[letter.subscription_name, letter.event_id].append(letter)
-    audit = _load_audit({letter.pk for group in letters.values() for letter in group}) if letters else {}
-    consumers = {*subscriptions, *(name for name, _ in letters)}
+    dead_letters = defaultdict(list)
+    for dead_letter in DeadLetter.objects.filter(event_id__in=ids).defer("traceback").order_by("id")[:MAX_RECORDS]:
+        dead_letters[dead_letter.subscription_name, dead_letter.event_id].append(dead_letter)
+    audit = (
+        _load_audit({dead_letter.pk for group in dead_letters.values() for dead_letter in group})
+        if dead_letters
+        else {}
+    )
+    consumers = {*subscriptions, *(name for name, _ in dead_letters)}
     applied = store.load_applied_times(sorted(consumers), ids)
-    return _Records(database_now(), subscriptions, queued, past, letters, audit, applied)
+    return _Records(database_now(), subscriptions, queued, past, dead_letters, audit, applied)
 
 
-def _load_audit(letter_ids: set[int]) -> dict[int, list[AuditEntry]]:
-    """Returns the audit entries of each letter, with names instead of user ids."""
-    entries = list(AuditEntry.objects.filter(letter_ids__overlap=list(letter_ids)).order_by("id")[:MAX_RECORDS])
+def _load_audit(dead_letter_ids: set[int]) -> dict[int, list[AuditEntry]]:
+    """Returns the audit entries of each dead letter, with names instead of user ids."""
+    entries = list(AuditEntry.objects.filter(letter_ids__overlap=list(dead_letter_ids)).order_by("id")[:MAX_RECORDS])
     names = usernames([entry.by for entry in entries])
     audit = defaultdict(list)
     for entry in entries:
         entry.by = names[entry.by]
-        for letter_id in letter_ids.intersection(entry.letter_ids):
-            audit[letter_id].append(entry)
+        for dead_letter_id in dead_letter_ids.intersection(entry.letter_ids):
+            audit[dead_letter_id].append(entry)
     return audit
 
 

@@ -68,7 +68,7 @@ class QueuedDelivery:
 
 @dataclass(frozen=True)
 class DeliveryFacts:
-    """Everything that is known about one event in one subscription. `audit` has the entries by letter id."""
+    """Everything that is known about one event in one subscription. `audit` has the entries by dead letter id."""
 
     published_at: datetime
     subscribed_at: datetime | None  # None if the subscription no longer exists
@@ -76,7 +76,7 @@ class DeliveryFacts:
     queued: Sequence[QueuedDelivery] = ()
     applied_at: datetime | None = None
     past: Sequence[PastDelivery] = ()
-    letters: Sequence[DeadLetter] = ()
+    dead_letters: Sequence[DeadLetter] = ()
     audit: Mapping[int, Sequence[AuditEntry]] = field(default_factory=dict)
 
 
@@ -95,13 +95,13 @@ def build_timeline(
 ) -> SubscriptionTimeline:
     """Builds the timeline. `ledger` is how long the ledger is kept."""
     steps = [*_queued_steps(facts.queued), *_past_steps(facts)]
-    for letter in facts.letters:
-        steps += _letter_steps(letter, facts.audit.get(letter.pk, ()))
-    # A letter without a message id was never published, so nobody received it.
+    for dead_letter in facts.dead_letters:
+        steps += _dead_letter_steps(dead_letter, facts.audit.get(dead_letter.pk, ()))
+    # A dead letter without a message id was never published, so nobody received it.
     received = [
         *(delivery.first_received_at for delivery in facts.queued),
         *(delivery.first_received_at for delivery in facts.past),
-        *(letter.first_received_at for letter in facts.letters if letter.message_id),
+        *(dead_letter.first_received_at for dead_letter in facts.dead_letters if dead_letter.message_id),
     ]
     if first := min((time for time in received if time), default=None):
         steps.append(TimelineStep(first, TimelineState.IN_FLIGHT, "received by a worker for the first time"))
@@ -116,10 +116,14 @@ def _present_state(facts: DeliveryFacts, *, now: datetime, ledger: timedelta) ->
         return state, summary + (" The subscription is paused." if facts.paused_at else "")
     if facts.applied_at is not None:
         return TimelineState.ACKED, "Processed."
-    if undecided := [letter for letter in facts.letters if not letter.decision and letter.outcome not in APPLIED]:
+    if undecided := [
+        dead_letter
+        for dead_letter in facts.dead_letters
+        if not dead_letter.decision and dead_letter.outcome not in APPLIED
+    ]:
         return TimelineState.DEAD_LETTERED, f"Failed, and needs a decision: dead letter {undecided[-1].pk}."
-    if facts.letters:
-        last = facts.letters[-1]
+    if facts.dead_letters:
+        last = facts.dead_letters[-1]
         result = last.get_outcome_display() if last.outcome else last.get_decision_display()
         return TimelineState.DEAD_LETTERED, f"Failed as dead letter {last.pk}, which was decided: {result}."
     if facts.queued and is_forgotten:
@@ -161,8 +165,8 @@ def _queued_steps(queued: Iterable[QueuedDelivery]) -> list[TimelineStep]:
         if delivery.delivery_id is None or delivery.visible:
             continue
         if delivery.leased:
-            words = f"the lease of attempt {delivery.receive_count} ends"
-            steps.append(TimelineStep(delivery.visible_at, TimelineState.IN_FLIGHT, words))
+            description = f"the lease of attempt {delivery.receive_count} ends"
+            steps.append(TimelineStep(delivery.visible_at, TimelineState.IN_FLIGHT, description))
         else:
             steps.append(TimelineStep(delivery.visible_at, TimelineState.AVAILABLE, "available again"))
     return steps
@@ -174,10 +178,10 @@ def _past_steps(facts: DeliveryFacts) -> list[TimelineStep]:
     for delivery in facts.past:
         steps += _failure_steps(delivery.failures)
         if delivery.suppressed:
-            words = (
+            description = (
                 f"received again (attempt {delivery.receive_count}) and skipped, because it had been processed before"
             )
-            steps.append(TimelineStep(delivery.settled_at, TimelineState.ACKED, words))
+            steps.append(TimelineStep(delivery.settled_at, TimelineState.ACKED, description))
         else:
             applied = f"processed on attempt {delivery.receive_count}"
     if facts.applied_at is not None:
@@ -185,22 +189,22 @@ def _past_steps(facts: DeliveryFacts) -> list[TimelineStep]:
     return steps
 
 
-def _letter_steps(letter: DeadLetter, audit: Sequence[AuditEntry]) -> list[TimelineStep]:
-    attempts = count_of(letter.receive_count, "attempt")
-    error = f"{letter.error_class}: {letter.reason}"
-    words = f"dead letter {letter.pk} after {attempts}: {error}"
-    steps = _failure_steps(letter.failures[:-1])  # the last failure is the one that dead-lettered it
-    steps.append(TimelineStep(letter.dead_lettered_at, TimelineState.DEAD_LETTERED, words, letter.pk))
+def _dead_letter_steps(dead_letter: DeadLetter, audit: Sequence[AuditEntry]) -> list[TimelineStep]:
+    attempts = count_of(dead_letter.receive_count, "attempt")
+    error = f"{dead_letter.error_class}: {dead_letter.reason}"
+    description = f"dead letter {dead_letter.pk} after {attempts}: {error}"
+    steps = _failure_steps(dead_letter.failures[:-1])  # the last failure is the one that dead-lettered it
+    steps.append(TimelineStep(dead_letter.dead_lettered_at, TimelineState.DEAD_LETTERED, description, dead_letter.pk))
     for entry in audit:
-        words = f"{entry.action} by {entry.by}: {entry.note}"
-        steps.append(TimelineStep(entry.at, TimelineState.DECIDED, words, letter.pk))
-    if letter.sent_at:
-        words = f"sent again by redrive {letter.redrive_id}"
-        steps.append(TimelineStep(letter.sent_at, TimelineState.AVAILABLE, words, letter.pk))
-    if letter.settled_at and letter.outcome:
-        state = TimelineState.ACKED if letter.outcome in APPLIED else TimelineState.DEAD_LETTERED
-        words = f"redrive {letter.redrive_id}: {letter.get_outcome_display()}"
-        steps.append(TimelineStep(letter.settled_at, state, words, letter.pk))
+        description = f"{entry.action} by {entry.by}: {entry.note}"
+        steps.append(TimelineStep(entry.at, TimelineState.DECIDED, description, dead_letter.pk))
+    if dead_letter.sent_at:
+        description = f"sent again by redrive {dead_letter.redrive_id}"
+        steps.append(TimelineStep(dead_letter.sent_at, TimelineState.AVAILABLE, description, dead_letter.pk))
+    if dead_letter.settled_at and dead_letter.outcome:
+        state = TimelineState.ACKED if dead_letter.outcome in APPLIED else TimelineState.DEAD_LETTERED
+        description = f"redrive {dead_letter.redrive_id}: {dead_letter.get_outcome_display()}"
+        steps.append(TimelineStep(dead_letter.settled_at, state, description, dead_letter.pk))
     return steps
 
 
@@ -208,8 +212,8 @@ def _failure_steps(failures: Iterable[Mapping[str, Any]]) -> list[TimelineStep]:
     steps = []
     for failure in failures:
         reason, error = failure.get("reason") or "", failure.get("error_class") or "unknown error"
-        words = f"attempt {failure.get('receive', '?')} failed: {error}{f': {reason}' if reason else ''}"
-        steps.append(TimelineStep(_parse_time(failure.get("at")), TimelineState.REDELIVERED, words))
+        description = f"attempt {failure.get('receive', '?')} failed: {error}{f': {reason}' if reason else ''}"
+        steps.append(TimelineStep(_parse_time(failure.get("at")), TimelineState.REDELIVERED, description))
     return steps
 
 

@@ -76,7 +76,7 @@ WARN, PAGE = Severity.WARN, Severity.PAGE
 # Subjects that others depend on.
 DATABASE, SCHEDULER, WORKER = "database", "scheduler", "worker"
 # Explains every other alarm: what the monitor finds after an outage is its consequence.
-DATABASE_AWAY = "database-away"
+DATABASE_UNAVAILABLE = "database-away"
 
 PROCESS_ALARMS = {
     "no-worker": Alarm("No worker is running", PAGE, "no-worker", opens_after="WORKER_MISSING_AFTER"),
@@ -168,7 +168,7 @@ JOB_ALARMS = {
     "job-slow": Alarm("The job {subject} is slow", WARN, "nightly-job-late", symptom_of=("job-stuck", "job-overdue")),
 }
 DATABASE_ALARMS = {
-    DATABASE_AWAY: Alarm("The database is unavailable", PAGE, "postgres-failover"),
+    DATABASE_UNAVAILABLE: Alarm("The database is unavailable", PAGE, "postgres-failover"),
     "connections-short": Alarm(
         "The database is running out of connections",
         WARN,

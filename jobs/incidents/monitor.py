@@ -72,7 +72,7 @@ class DatabaseOutage:
         self._reported: Condition | None = None
         self._next_try_at = 0.0
 
-    def notice(self, error: Error) -> None:
+    def report(self, error: Error) -> None:
         """Notifies people once the database has been unavailable for long enough."""
         if not is_unavailable(error) or ran_out_of_time(error):
             return
@@ -109,7 +109,7 @@ class Monitor:
             self._outage.save(now)
             wait = self.step(now)
         except Error as error:
-            self._outage.notice(error)
+            self._outage.report(error)
             raise
         self._outage.end()
         return wait
@@ -257,9 +257,9 @@ def _check_dead_letters(now: datetime) -> Iterable[Condition]:
     causes = dead_letters.find_main_causes(now)
     waiting = []
     for row in dead_letters.count_undecided(now):
-        letters = rules.WaitingDeadLetters(*row)
-        origin, error = causes.get(letters.subscription, ("", ""))
-        waiting.append(replace(letters, origin=f"{word} {origin}" if origin else "", error=error))
+        group = rules.WaitingDeadLetters(*row)
+        origin, error = causes.get(group.subscription, ("", ""))
+        waiting.append(replace(group, origin=f"{word} {origin}" if origin else "", error=error))
     return rules.check_dead_letters(waiting, now, settings)
 
 

@@ -77,7 +77,7 @@ def remind(incident: Incident, now: datetime) -> None:
         return
     incident.notices.filter(turn=Notice.Turn.REMINDER).delete()
     if settings.ALARM_MAIL_TO:
-        Notice.objects.create(incident=incident, turn=Notice.Turn.REMINDER, way=Notice.Way.MAIL, at=now)
+        Notice.objects.create(incident=incident, turn=Notice.Turn.REMINDER, way=Notice.Way.EMAIL, at=now)
 
 
 def send_without_database(incident: Incident) -> bool:
@@ -104,7 +104,7 @@ def send_pending(now: datetime) -> int:
     sent = 0
     for notice in _claim(now):
         try:
-            if notice.way == Notice.Way.MAIL:
+            if notice.way == Notice.Way.EMAIL:
                 compose_email(notice.incident, notice.turn).send()
             else:
                 post_webhook(notice)
@@ -127,7 +127,7 @@ def _claim(now: datetime) -> list[Notice]:
     free = Q(telling_until=None) | Q(telling_until__lt=now)
     with time_limited(settings.MONITORING_TIME_LIMIT):
         unsent = Notice.objects.filter(told_at=None)
-        unsent.filter(way=Notice.Way.MAIL, incident__closed_at__isnull=False).exclude(turn=Notice.Turn.CLOSED).delete()
+        unsent.filter(way=Notice.Way.EMAIL, incident__closed_at__isnull=False).exclude(turn=Notice.Turn.CLOSED).delete()
         rows = unsent.select_for_update(skip_locked=True, of=("self",)).select_related("incident")
         notices = list(rows.filter(free).order_by("id")[:100])
         claimed_until = now + timedelta(seconds=CLAIM_SECONDS)

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from jobs.incidents.alarms import (
     DATABASE,
-    DATABASE_AWAY,
+    DATABASE_UNAVAILABLE,
     SCHEDULER,
     WORKER,
     Alarm,
@@ -49,7 +49,8 @@ class JobFacts:
     """The state of a scheduled job.
 
     `ran_at`: when a run last completed. `last`: the latest run that has ended. `usual`: the median duration of the
-    `samples` runs before `last`. `unnoticed`: a slot long past that no scheduler has planned."""
+    `samples` runs before `last`. `unnoticed`: a slot long past that no scheduler has planned.
+    """
 
     name: str
     heartbeat: timedelta
@@ -185,30 +186,30 @@ def check_dead_letters(
     """Finds undecided and expiring dead letters. Failures of one sender in several subscriptions are one problem."""
     waiting = list(waiting)
     by_origin: dict[str, list[WaitingDeadLetters]] = {}
-    for letters in waiting:
-        if letters.origin:
-            by_origin.setdefault(letters.origin, []).append(letters)
+    for group in waiting:
+        if group.origin:
+            by_origin.setdefault(group.origin, []).append(group)
     shared = {origin: found for origin, found in by_origin.items() if len(found) > 1}
     for origin, found in shared.items():
         yield from _check_undecided(origin, found, now, settings)
-    for letters in waiting:
-        for condition_ in _check_undecided(letters.subscription, [letters], now, settings):
-            yield replace(condition_, depends_on=frozenset({letters.origin} & shared.keys()))
-        expires_at = letters.first_to_expire + settings.DEAD_LETTER_RETENTION
+    for group in waiting:
+        for condition_ in _check_undecided(group.subscription, [group], now, settings):
+            yield replace(condition_, depends_on=frozenset({group.origin} & shared.keys()))
+        expires_at = group.first_to_expire + settings.DEAD_LETTER_RETENTION
         if expires_at - now < settings.DEAD_LETTER_WARN_EXPIRY:
             summary = (
                 f"The oldest undecided dead letter will be deleted on {utc(expires_at)}. Decide about it before then."
             )
-            yield condition("dead-letters-expiring", letters.subscription, summary)
+            yield condition("dead-letters-expiring", group.subscription, summary)
 
 
 def _check_undecided(
     subject: str, waiting: Sequence[WaitingDeadLetters], now: datetime, settings: LazySettings
 ) -> Iterator[Condition]:
-    times = [letters.oldest for letters in waiting if letters.oldest is not None]
+    times = [group.oldest for group in waiting if group.oldest is not None]
     if not times:
         return
-    oldest, count = min(times), sum(letters.count for letters in waiting)
+    oldest, count = min(times), sum(group.count for group in waiting)
     age, days = now - oldest, settings.DEAD_LETTER_DECIDE_WITHIN_BUSINESS_DAYS
     if count == 1:
         summary = f"1 dead letter has needed a decision for {span(age)}."
@@ -219,9 +220,9 @@ def _check_undecided(
             summary = f"{count:,} dead letters need a decision."
         summary += f" The oldest has been waiting for {span(age)}."
     subscriptions: dict[str, list[str]] = {}
-    for letters in waiting:
-        if letters.error:
-            subscriptions.setdefault(letters.error, []).append(letters.subscription)
+    for group in waiting:
+        if group.error:
+            subscriptions.setdefault(group.error, []).append(group.subscription)
     details = "\n".join(f"{', '.join(names)}: {error}" for error, names in subscriptions.items())
     if age >= settings.DEAD_LETTER_WARN_AFTER:
         yield condition("dead-letters-waiting", subject, summary, details=details, since=oldest)
@@ -410,7 +411,7 @@ def describe_outage(code: str | None, error: str, *, since: datetime) -> Conditi
         f" {' '.join(error.split())}"
     )
     title = OUTAGES.get(code or "", "The database is unavailable")
-    return condition(DATABASE_AWAY, DATABASE, summary, title=title, since=since)
+    return condition(DATABASE_UNAVAILABLE, DATABASE, summary, title=title, since=since)
 
 
 # --- Causes and symptoms ----------------------------------------------------------------------------------------
@@ -434,7 +435,7 @@ def _explains(other: Condition | Incident, found: Condition, alarms: Mapping[str
         return False
     if other.severity != Severity.PAGE and found.severity == Severity.PAGE:
         return False
-    if other.alarm == DATABASE_AWAY:
+    if other.alarm == DATABASE_UNAVAILABLE:
         return True
     if other.alarm == found.alarm:
         return other.subject in found.depends_on - {found.subject}

@@ -85,11 +85,13 @@ class _Evaluation:
         while cause is not None:
             root, found = cause, self._found.get((cause.alarm, cause.subject))
             cause = (
-                find_cause(found, self._incidents.values(), all_alarms()) if found else self._standing(cause.cause_id)
+                find_cause(found, self._incidents.values(), all_alarms())
+                if found
+                else self._find_unclosed(cause.cause_id)
             )
         return root
 
-    def _standing(self, incident_id: int | None) -> Incident | None:
+    def _find_unclosed(self, incident_id: int | None) -> Incident | None:
         return next((i for i in self._incidents.values() if i.pk == incident_id and not i.closed_at), None)
 
     def _update_incident(self, incident: Incident, cause: Incident | None, *, holds: bool) -> None:
@@ -106,7 +108,7 @@ class _Evaluation:
             case IncidentStep.OPEN:
                 self._open(incident)
             case IncidentStep.KEEP:
-                if incident.cause_id and not self._standing(incident.cause_id):
+                if incident.cause_id and not self._find_unclosed(incident.cause_id):
                     self._open(incident)  # it outlives its cause
                 else:
                     notifications.remind(incident, self._now)

@@ -64,7 +64,8 @@ class MessageCounts:
 class ArrivalHistory(NamedTuple):
     """How regularly messages arrived.
 
-    `longest_gap`: between two arrivals before the last one. `slots`: the number of time slots with an arrival."""
+    `longest_gap`: between two arrivals before the last one. `slots`: the number of time slots with an arrival.
+    """
 
     last: datetime
     longest_gap: timedelta
@@ -153,7 +154,8 @@ class SubscriptionMetrics:
 
     `promise`: the time within which a message should take effect. `latencies`: how many messages took how long from
     publication to effect, by bucket. `dead_letters`: undecided ones by age (snapshot.DEAD_LETTER_AGES).
-    `provider`: the circuit breaker of the service that its handler needs."""
+    `provider`: the circuit breaker of the service that its handler needs.
+    """
 
     name: str
     ordered: bool

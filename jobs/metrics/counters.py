@@ -30,7 +30,8 @@ class Counts:
     """Counts that are not saved yet.
 
     `occurrences`: by kind, subscription and name, such as (APPLIED, 3, "17") for a latency bucket or
-    (ERROR, 3, "KeyError")."""
+    (ERROR, 3, "KeyError").
+    """
 
     messages: dict[Partition, MessageCounts] = field(default_factory=dict)
     occurrences: Counter[tuple[str, int, str]] = field(default_factory=Counter)
@@ -50,9 +51,9 @@ class WorkerCounters:
         self._counts = Counts()
         self._clock_offset: float | None = None  # the database's time minus this process's monotonic time
 
-    def set_database_time(self, epoch: float, *, asked_at: float) -> None:
-        """Sets the clock to a time that was requested at the monotonic time `asked_at` and has just arrived."""
-        self._clock_offset = epoch - (asked_at + time.monotonic()) / 2
+    def set_database_time(self, epoch: float, *, requested_at: float) -> None:
+        """Sets the clock to a time that was requested at the monotonic time `requested_at` and has just arrived."""
+        self._clock_offset = epoch - (requested_at + time.monotonic()) / 2
 
     def count_received(self, partition: Partition, count: int) -> None:
         with self._lock:

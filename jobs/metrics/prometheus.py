@@ -164,8 +164,8 @@ def _rest(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
     yield _gauge("unsubscribed_messages", "Recent messages that no subscription receives.",
                  (((name,), count) for name, count in snapshot.unsubscribed.items()), ("type",))  # fmt: skip
     yield _gauge("breaker_open_seconds", "Time since the circuit breaker opened.",
-                 (((b.name,), (snapshot.now - b.opened_at).total_seconds()) for b in snapshot.away if b.opened_at),
-                 ("name",))  # fmt: skip
+                 (((b.name,), (snapshot.now - b.opened_at).total_seconds())
+                  for b in snapshot.open_breakers if b.opened_at), ("name",))  # fmt: skip
     yield _gauge("incidents_open", "Open incidents.",
                  (((severity,), sum(i.severity == severity for i in snapshot.incidents))
                   for severity in Incident.Severity.values), ("severity",))  # fmt: skip

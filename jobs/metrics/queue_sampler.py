@@ -178,7 +178,8 @@ def _count_arrivals() -> None:
 class QueueCount:
     """A count of all partitions.
 
-    `is_sampled`: a monitor counted it, otherwise it was counted just now. `is_stale`: older than it should be."""
+    `is_sampled`: a monitor counted it, otherwise it was counted just now. `is_stale`: older than it should be.
+    """
 
     counted_at: datetime
     partitions: list[PartitionCount]

@@ -51,10 +51,10 @@ ON CONFLICT (kind, minute, subscription_id, name) DO UPDATE SET count = o.count 
 
 def report_status(current_work: Mapping[str, Any], number: int | None = None) -> None:
     """Records a heartbeat with the current work, then the counts since the last report."""
-    asked_at = time.monotonic()
+    requested_at = time.monotonic()
     facts = {**current_work, "memory_bytes": memory_bytes()}
     database_time = processes.record_heartbeat(KIND, process_name(), facts, number)
-    worker_counters.set_database_time(database_time, asked_at=asked_at)
+    worker_counters.set_database_time(database_time, requested_at=requested_at)
     report_counts()
 
 
@@ -89,7 +89,8 @@ def add_counts(counts: Counts) -> None:
 class MetricsReporter(threading.Thread):
     """Reports until it is closed, and calls `get_current_work` for each report.
 
-    `number`: the worker's, from `register_process`."""
+    `number`: the worker's, from `register_process`.
+    """
 
     def __init__(self, get_current_work: Callable[[], Mapping[str, Any]], number: int) -> None:
         super().__init__(name="reporter", daemon=True)

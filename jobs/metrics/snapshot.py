@@ -1,7 +1,7 @@
 """Reads all metrics once: for /metrics, the operations page, `manage.py status` and the health checks. Changes nothing.
 
 Guarantee: the tables it reads are small whatever the backlog is, so it takes milliseconds with a million messages
-waiting. The queue's figures are as old as `counted_at` says.
+waiting. The queue's metrics are as old as `counted_at` says.
 """
 
 from __future__ import annotations
@@ -42,7 +42,8 @@ DEAD_LETTER_AGES = ("5min", "15min", "1d", "7d", "older")
 class JobHeartbeat:
     """The health of a scheduled job.
 
-    `ran_at`: when a run last completed. `limit`: how long the job may go without completing."""
+    `ran_at`: when a run last completed. `limit`: how long the job may go without completing.
+    """
 
     job: str
     ran_at: datetime | None
@@ -61,11 +62,11 @@ class MetricsSnapshot:
     unsubscribed: dict[str, int]  # recent messages by type that no subscription receives
     processes: list[Process]  # those with a recent heartbeat
     jobs: list[JobHeartbeat]
-    away: list[Breaker]  # the open circuit breakers
+    open_breakers: list[Breaker]  # the open circuit breakers
     incidents: Sequence[Incident]  # the open ones, without symptoms
     server: postgres.Server
-    age: timedelta = timedelta(0)  # of the queue's figures
-    is_stale: bool = False  # the figures are older than they should be, because the queue cannot be counted
+    age: timedelta = timedelta(0)  # of the queue's metrics
+    is_stale: bool = False  # the metrics are older than they should be, because the queue cannot be counted
 
     @property
     def has_monitor(self) -> bool:
@@ -83,7 +84,7 @@ class MetricsSnapshot:
         return any(names is None or subscription in names for names in handled)
 
     def describe_age(self) -> str:
-        """Returns a sentence if the queue's figures are a minute old or more, else an empty text."""
+        """Returns a sentence if the queue's metrics are a minute old or more, else an empty text."""
         minutes = self.age // timedelta(minutes=1)
         if not minutes:
             return ""
@@ -100,7 +101,7 @@ class MetricsSnapshot:
 def read_metrics(now: datetime, *, as_counted: bool = False) -> MetricsSnapshot:
     """Reads all metrics as of the database's time `now`, or with `as_counted` as of the queue's last count.
 
-    Stale figures of the queue are always as of their count. Otherwise messages that were handled long ago would seem to
+    Stale metrics of the queue are always as of their count. Otherwise messages that were handled long ago would seem to
     wait for longer and longer.
     """
     count = queue_sampler.read_partitions()
@@ -119,7 +120,7 @@ def read_metrics(now: datetime, *, as_counted: bool = False) -> MetricsSnapshot:
             ).order_by("kind", "owner")
         ),
         jobs=_jobs(),
-        away=list(Breaker.objects.filter(opened_at__isnull=False)),
+        open_breakers=list(Breaker.objects.filter(opened_at__isnull=False)),
         incidents=list(open_incidents().order_by("id")),
         server=postgres.read_server(),
         age=age,
@@ -138,7 +139,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
     counts = read_message_counts(since)
     latencies_since = now - settings.GAUGE_WINDOW_OVER
     occurrences = read_occurrences({APPLIED: latencies_since, ERROR: latencies_since, UNKNOWN: since})
-    arrivals, letters = read_arrival_histories(now - DAY), dead_letters.count_undecided_by_age(now)
+    arrivals, undecided = read_arrival_histories(now - DAY), dead_letters.count_undecided_by_age(now)
     partitions: dict[int, list[PartitionMetrics]] = {}
     for sample in samples:
         partition = PartitionMetrics(
@@ -156,7 +157,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
             errors=occurrences.get((ERROR, s.pk), {}),
             unknown_types=occurrences.get((UNKNOWN, s.pk), {}),
             arrivals=arrivals.get(s.pk),
-            dead_letters=letters.get(s.name, ()),
+            dead_letters=undecided.get(s.name, ()),
             provider=_provider(s.name),
         )
         for s in Subscription.objects.order_by("name")

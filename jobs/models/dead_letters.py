@@ -10,8 +10,8 @@ from django.db.models.functions import Now
 from jobs.labels import count_of
 
 
-class LetterDecision(models.TextChoices):
-    """A decision about a dead letter. A quarantined letter needs another decision from a date on."""
+class DeadLetterDecision(models.TextChoices):
+    """A decision about a dead letter. A quarantined dead letter needs another decision from a date on."""
 
     REDRIVE = "redrive", "redriven unchanged"
     READAPT = "readapt", "re-adapted and redriven"
@@ -21,7 +21,7 @@ class LetterDecision(models.TextChoices):
 
 
 class RedriveOutcome(models.TextChoices):
-    """The outcome of a redriven letter. QUEUED and SENT are not final."""
+    """The outcome of a redriven dead letter. QUEUED and SENT are not final."""
 
     QUEUED = "queued", "not sent yet"
     SENT = "sent", "sent, not processed yet"
@@ -33,7 +33,7 @@ class RedriveOutcome(models.TextChoices):
 
 
 class Redrive(models.Model):
-    """A selection of letters that the subscription `dead-letter-redrive` sends again, at a limited rate."""
+    """A selection of dead letters that the subscription `dead-letter-redrive` sends again, at a limited rate."""
 
     class State(models.TextChoices):
         RUNNING = "running", "running"
@@ -42,7 +42,7 @@ class Redrive(models.Model):
 
     id = models.BigAutoField(primary_key=True)
     kind = models.CharField(
-        max_length=10, choices=[(d.value, d.label) for d in (LetterDecision.REDRIVE, LetterDecision.READAPT)]
+        max_length=10, choices=[(d.value, d.label) for d in (DeadLetterDecision.REDRIVE, DeadLetterDecision.READAPT)]
     )
     selection = models.TextField(help_text="The dead letters that were selected.")
     total = models.PositiveIntegerField()
@@ -116,7 +116,7 @@ class DeadLetter(models.Model):
     )
     generation = models.PositiveSmallIntegerField(db_default=0, help_text="The number of earlier redrives.")
 
-    decision = models.CharField(max_length=10, choices=LetterDecision, blank=True, db_default="")
+    decision = models.CharField(max_length=10, choices=DeadLetterDecision, blank=True, db_default="")
     decided_at = models.DateTimeField(null=True)
     decided_by = models.TextField(db_default="")
     note = models.TextField(db_default="", help_text="The reason for the decision.")
@@ -149,9 +149,9 @@ class DeadLetter(models.Model):
             models.Index(name="jobs_deadletter_kind", fields=["fingerprint", "dead_lettered_at", "id"]),
             models.Index(name="jobs_deadletter_origin", fields=["origin", "dead_lettered_at", "id"]),
             models.Index(name="jobs_deadletter_sub", fields=["subscription_name", "dead_lettered_at", "id"]),
-            # The history of an event, and the previous letter of a message that is dead-lettered again.
+            # The history of an event, and the previous dead letter of a message that is dead-lettered again.
             models.Index(name="jobs_deadletter_event", fields=["event_id"]),
-            # The alarms: since when the oldest letter needs a decision, and when retention removes the first.
+            # The alarms: since when the oldest dead letter needs a decision, and when retention removes the first.
             models.Index(
                 name="jobs_deadletter_waits",
                 fields=["subscription_name", "waits_from"],
@@ -191,9 +191,10 @@ class DeadLetter(models.Model):
 
 
 class Tally(models.Model):
-    """The number of letters by fingerprint, hour and origin, and how many of them are undecided.
+    """The number of dead letters by fingerprint, hour and origin, and how many of them are undecided.
 
-    Triggers on jobs_deadletter update it in the transaction of each change, so that pages need not count the letters.
+    Triggers on jobs_deadletter update it in the transaction of each change, so that pages need not count the dead
+    letters.
     """
 
     pk = models.CompositePrimaryKey("fingerprint", "hour", "origin")

@@ -87,7 +87,7 @@ class Notice(models.Model):
         CLOSED = "closed", "closed"
 
     class Way(models.TextChoices):
-        MAIL = "mail", "email"
+        EMAIL = "mail", "email"
         WEBHOOK = "webhook", "webhook"
 
     id = models.BigAutoField(primary_key=True)

@@ -138,7 +138,7 @@ class JobRun(models.Model):
         return f"{self.job_id} of {self.scheduled_for:%Y-%m-%d %H:%M} UTC"
 
     @property
-    def in_words(self) -> str:
+    def outcome_label(self) -> str:
         """Describes the outcome: “ran”, “ran (started manually)”."""
         return self.get_outcome_display() + (
             "" if self.origin == self.Origin.SLOT else f" ({self.get_origin_display()})"
@@ -154,7 +154,7 @@ class Process(models.Model):
 
     class Kind(models.TextChoices):
         SCHEDULER = "scheduler", "scheduler"
-        WATCHMAN = "watchman", "monitor"
+        MONITOR = "watchman", "monitor"
         WORKER = "worker", "worker"
 
     pk = models.CompositePrimaryKey("kind", "owner")

@@ -83,7 +83,7 @@ class Run:
         self.stopping = False  # set by a signal handler
         self.lost = False  # set by the thread that renews the lock
         self._job = job
-        self._tell = tell
+        self._on_progress = tell
         self._ends_at = time.monotonic() + job.time_limit.total_seconds()
 
     @contextmanager
@@ -107,8 +107,8 @@ class Run:
         """
         if not store.save_progress(self.claimed, done=done, total=total, counts=counts):
             raise LockLostError(f"{self.job}: the run of token {self.claimed.token} is no longer ours")
-        if self._tell:
-            self._tell(done, total, counts)
+        if self._on_progress:
+            self._on_progress(done, total, counts)
         self.go_on()
 
     def go_on(self) -> None:

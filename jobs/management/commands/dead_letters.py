@@ -115,7 +115,7 @@ class Command(BaseCommand):
                 case "groups":
                     facts, text = _show_groups(now, undecided=not options["all"])
                 case "list":
-                    facts, text = _show_letters(options)
+                    facts, text = _show_dead_letters(options)
                 case "show":
                     facts, text = _show_details(options["number"], now)
                 case "progress":
@@ -139,14 +139,14 @@ class Command(BaseCommand):
             result = action.run(selection=selection, **parameters)
         except UselessRedriveError as error:
             raise ValueError(f"{error} {_what_helps(action, selection)}") from None
-        letters, left_out = len(result.ids), result.left_out
+        changed, left_out = len(result.ids), result.left_out
         while result.rest and not action.redrives:
-            self.stderr.write(f"{letters:,} dead letters done. Continuing.")
+            self.stderr.write(f"{changed:,} dead letters done. Continuing.")
             result = action.run(selection=result.rest, **parameters)
-            letters, left_out = letters + len(result.ids), left_out + result.left_out
-        facts = {"action": action.name, "letters": letters, "left_out": left_out}
+            changed, left_out = changed + len(result.ids), left_out + result.left_out
+        facts = {"action": action.name, "letters": changed, "left_out": left_out}
         if result.redrive is None:
-            return facts, action.describe_result(letters, left_out=left_out, **_parameters(action, options))
+            return facts, action.describe_result(changed, left_out=left_out, **_parameters(action, options))
         if result.rest:
             self.stderr.write("More dead letters match. Run the same command again when this redrive has ended.")
         id_ = result.redrive.pk
@@ -175,7 +175,7 @@ class Command(BaseCommand):
             lines[1] = f"Redrive {run.pk} stopped because {run.stopped_because}."
         for reason, count, example, _ in store.failures_again(run.pk):
             lines.append(f"Failed again ({count:,}): {_one_line(reason)}. Details: {_command(f'show {example}')}")
-        facts["undecided"] = undecided = store.count_letters(Selection(redrive=run.pk))
+        facts["undecided"] = undecided = store.count_dead_letters(Selection(redrive=run.pk))
         is_stopped = run.state == Redrive.State.STOPPED
         if undecided and is_stopped and run.kind not in services.advise(Selection(redrive=run.pk)).useless:
             command = _command(f"{run.kind} --redrive {run.pk} --by NAME --note REASON --wait")
@@ -210,12 +210,12 @@ def _recommend(selection: Selection, count: int) -> str:
     elif count > MAX_CHECKED:
         text = labels.TOO_MANY_TO_CHECK.format(selected=selected)
     elif (check := dry_run.check_selection(selection, kind=kind, now=database.now())).would_fail:
-        text = labels.SOME_CAN_PASS.format(
+        text = labels.SOME_CAN_SUCCEED.format(
             selected=selected, passing=check.would_pass, failing=check.would_fail, reasons=check.why
         )
         scope = "rest"
     else:
-        text = labels.ALL_CAN_PASS.format(selected=selected)
+        text = labels.ALL_CAN_SUCCEED.format(selected=selected)
     command = f"dead_letters {name} {_filters(selection)} --by NAME --note REASON{' --wait' if kind else ''}"
     return f"{text} {labels.HOW_TO_RUN[name, scope]}\n    {settings.MANAGE_COMMAND} {command}"
 
@@ -262,7 +262,7 @@ def _parameters(action: Action, options: dict[str, Any]) -> dict[str, Any]:
 
 
 def _what_helps(action: Action, selection: Selection) -> str:
-    """Names the actions for letters that a redrive cannot help."""
+    """Names the actions for dead letters that a redrive cannot help."""
     assert action.redrives
     names = [f"`{each.name}`" for each in services.alternatives(selection, kind=action.redrives)]
     return f"You can fix the cause and deploy it, or use {', '.join(names[:-1])} or {names[-1]}."
@@ -274,7 +274,9 @@ def _preview(action: Action, options: dict[str, Any], now: datetime) -> tuple[An
     services.check(action, selection=selection, now=now, **parameters)
     if action.redrives is None:
         is_superseded = action.name == "superseded"
-        count = services.count_superseded(selection) if is_superseded else services.count_letters(action, selection)
+        count = (
+            services.count_superseded(selection) if is_superseded else services.count_dead_letters(action, selection)
+        )
         facts = {"action": action.name, "letters": count}
         if not count:
             return facts, "This would change nothing: no dead letters match that need this action."
@@ -317,42 +319,43 @@ def _show_groups(now: datetime, *, undecided: bool) -> tuple[Any, str]:
     return facts, "\n".join(lines) or "No dead letters need a decision."
 
 
-def _show_letters(options: dict[str, Any]) -> tuple[Any, str]:
+def _show_dead_letters(options: dict[str, Any]) -> tuple[Any, str]:
     decision = "" if options["decision"] == "any" else options["decision"]
-    letters = store.load_page(Selection.from_query({**options, "decision": decision})).letters
-    reasons = store.latest_reasons(letters)
+    dead_letters = store.load_page(Selection.from_query({**options, "decision": decision})).dead_letters
+    reasons = store.latest_reasons(dead_letters)
     lines = [
-        f"{letter.pk:>8}  {utc(letter.dead_lettered_at)}  {letter.subscription_name}  {letter.event_id}  "
-        f"{letter.get_decision_display() or 'undecided'}  {_one_line(reasons[letter.pk], 80)}"
-        for letter in letters
+        f"{dead_letter.pk:>8}  {utc(dead_letter.dead_lettered_at)}  {dead_letter.subscription_name}  "
+        f"{dead_letter.event_id}  {dead_letter.get_decision_display() or 'undecided'}  "
+        f"{_one_line(reasons[dead_letter.pk], 80)}"
+        for dead_letter in dead_letters
     ]
     facts = [
-        {"id": letter.pk, "event_id": letter.event_id, "subscription": letter.subscription_name,
-         "decision": letter.decision, "reason": letter.reason, "latest_reason": reasons[letter.pk],
-         "origin": letter.origin,
-         "dead_lettered_at": letter.dead_lettered_at.isoformat()}
-        for letter in letters
+        {"id": dead_letter.pk, "event_id": dead_letter.event_id, "subscription": dead_letter.subscription_name,
+         "decision": dead_letter.decision, "reason": dead_letter.reason, "latest_reason": reasons[dead_letter.pk],
+         "origin": dead_letter.origin,
+         "dead_lettered_at": dead_letter.dead_lettered_at.isoformat()}
+        for dead_letter in dead_letters
     ]  # fmt: skip
     return facts, "\n".join(lines) or "No dead letters match."
 
 
-def _show_details(letter_id: int, now: datetime) -> tuple[Any, str]:
-    letter = DeadLetter.objects.filter(pk=letter_id).first()
-    if letter is None:
-        raise ValueError(f"There is no dead letter {letter_id}.")
-    details = selectors.load_details(letter, now=now)
+def _show_details(dead_letter_id: int, now: datetime) -> tuple[Any, str]:
+    dead_letter = DeadLetter.objects.filter(pk=dead_letter_id).first()
+    if dead_letter is None:
+        raise ValueError(f"There is no dead letter {dead_letter_id}.")
+    details = selectors.load_details(dead_letter, now=now)
     wrong = [field for field in details.fields if field.wrong]
     facts = {
-        "id": letter.pk, "event_id": letter.event_id, "subscription": letter.subscription_name,
-        "reason": letter.reason, "receive_count": letter.receive_count, "failures": letter.failures,
-        "body": details.body, "wrong": [vars(field) for field in wrong], "decision": letter.decision,
+        "id": dead_letter.pk, "event_id": dead_letter.event_id, "subscription": dead_letter.subscription_name,
+        "reason": dead_letter.reason, "receive_count": dead_letter.receive_count, "failures": dead_letter.failures,
+        "body": details.body, "wrong": [vars(field) for field in wrong], "decision": dead_letter.decision,
         "raw_body": details.raw.text if details.raw else None, "superseded": details.is_superseded,
         "journey": [[time.isoformat(), text] for time, text in details.timeline],
     }  # fmt: skip
-    lines = [f"{letter}", f"{letter.error_class}: {letter.reason}", f"Attempts: {letter.receive_count}",
-             details.body, *(["Problems:"] if wrong else []),
-             *(f"  {field.name}: {field.wrong}. Expected: {field.wanted}. Actual: {field.found}" for field in wrong),
-             "History:", *(f"  {utc(time)}  {text}" for time, text in details.timeline)]  # fmt: skip
-    if letter.waits_from:
-        lines += ["", _recommend(Selection(ids=(letter.pk,)), 1)]
+    lines = [str(dead_letter), f"{dead_letter.error_class}: {dead_letter.reason}"]
+    lines += [f"Attempts: {dead_letter.receive_count}", details.body, *(["Problems:"] if wrong else [])]
+    lines += [f"  {field.name}: {field.wrong}. Expected: {field.wanted}. Actual: {field.found}" for field in wrong]
+    lines += ["History:", *(f"  {utc(time)}  {text}" for time, text in details.timeline)]
+    if dead_letter.waits_from:
+        lines += ["", _recommend(Selection(ids=(dead_letter.pk,)), 1)]
     return facts, "\n".join(lines)

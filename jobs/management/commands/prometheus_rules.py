@@ -12,7 +12,7 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import BaseCommand
 
-from jobs.incidents.alarms import DATABASE_AWAY
+from jobs.incidents.alarms import DATABASE_UNAVAILABLE
 from jobs.incidents.runbooks import all_alarms
 
 HEADER = """\
@@ -60,7 +60,7 @@ RULE = """\
 """
 RELEASED_NAMES = {"subscription-suspended": "SubscriptionPaused"}
 # WatchmanSilent notices the first. No metrics are exported during the second: that is WinecellarAway.
-OUTSIDE_ALARMS = {"watchman-silent", DATABASE_AWAY}
+OUTSIDE_ALARMS = {"watchman-silent", DATABASE_UNAVAILABLE}
 
 
 class Command(BaseCommand):

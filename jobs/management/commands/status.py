@@ -84,7 +84,7 @@ def _text_report(metrics: MetricsSnapshot, conditions: Sequence[Condition]) -> I
     yield f"Workers: {len(metrics.workers)}. Database connections: {server.connections} of {server.max_connections}."
     if server.horizon and server.horizon.held and server.horizon.held >= timedelta(minutes=1):
         yield f"Oldest database snapshot: {span(server.horizon.held)}, held by {server.horizon}"
-    for breaker in metrics.away:
+    for breaker in metrics.open_breakers:
         yield f"{breaker.name} is unavailable: {breaker.reason}"
     for condition, symptoms in group_conditions(conditions, all_alarms()):
         yield f"{condition.severity.upper()}  {condition.alarm}, {condition.subject}: {condition.summary}"

@@ -28,9 +28,9 @@ class Command(BaseCommand):
         retry.add_argument("breaker", help="the name of the circuit breaker, for example mail")
         limit = actions.add_parser("limit", help="set limits; 'route' restores the value in the code")
         limit.add_argument("name")
-        limit.add_argument("--batch", type=_whole, metavar="N", help="messages per batch")
+        limit.add_argument("--batch", type=_integer, metavar="N", help="messages per batch")
         limit.add_argument(
-            "--concurrency", type=_whole, metavar="N", help="batches or external calls at a time, per worker"
+            "--concurrency", type=_integer, metavar="N", help="batches or external calls at a time, per worker"
         )
         limit.add_argument("--rate-per-second", type=_number, metavar="N", help="messages per second, for all workers")
         remove = actions.add_parser(
@@ -82,14 +82,14 @@ class Command(BaseCommand):
                 self.stdout.write(f"Queued {count_of(queued, 'message')}.")
 
     def _show(self) -> None:
-        gauges = {gauge.name: gauge for gauge in read_subscriptions(database.now())}
+        by_name = {metrics.name: metrics for metrics in read_subscriptions(database.now())}
         for s in Subscription.objects.order_by("name"):
-            gauge = gauges[s.name]
-            age = f"oldest {span(gauge.age)}" if gauge.depth else "empty"
+            metrics = by_name[s.name]
+            age = f"oldest {span(metrics.age)}" if metrics.depth else "empty"
             limits = ", ".join(f"{field} {value}" for field in LIMITS if (value := getattr(s, field)) is not None)
             self.stdout.write(
-                f"{s.name:<24}{'paused' if s.paused_at else 'active':<8}{gauge.depth:>9} waiting  "
-                f"{gauge.total('in_flight'):>6} in flight  {age:<16}{s.partitions:>4} partitions  {limits}"
+                f"{s.name:<24}{'paused' if s.paused_at else 'active':<8}{metrics.depth:>9} waiting  "
+                f"{metrics.total('in_flight'):>6} in flight  {age:<16}{s.partitions:>4} partitions  {limits}"
             )
 
         for b in Breaker.objects.filter(opened_at__isnull=False):
@@ -106,7 +106,7 @@ class Command(BaseCommand):
         self.stderr.write(f"{queued:,} queued")
 
 
-def _whole(text: str) -> int | str:
+def _integer(text: str) -> int | str:
     try:
         return text if text == "route" else int(text)
     except ValueError:

@@ -4,34 +4,34 @@
 (() => {
   const SECONDS = 5;
   const part = document.getElementById("operations");
-  const said = document.getElementById("operations-said");
+  const status = document.getElementById("operations-status");
   if (!part) return;
-  const put = (nodes) => {
+  const replace = (nodes) => {
     const open = [...part.querySelectorAll("details[open]")].map((each) => each.id);
-    const at = part.contains(document.activeElement) ? document.activeElement : null;
+    const focused = part.contains(document.activeElement) ? document.activeElement : null;
     part.replaceChildren(...nodes);
     for (const id of open) document.getElementById(id)?.setAttribute("open", "");
-    if (!at) return;
-    const same = at.id ? document.getElementById(at.id) : part.querySelector(`a[href="${CSS.escape(at.getAttribute("href") || "")}"]`);
+    if (!focused) return;
+    const same = focused.id ? document.getElementById(focused.id) : part.querySelector(`a[href="${CSS.escape(focused.getAttribute("href") || "")}"]`);
     same?.focus({ preventScroll: true });
   };
-  const ask = async () => {
+  const poll = async () => {
     if (!document.hidden) {
       try {
         const headers = { "If-None-Match": part.dataset.etag };
-        const answer = await fetch(part.dataset.part, { headers, credentials: "same-origin", redirect: "error", cache: "no-store" });
-        if (answer.ok) {
-          const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
-          put(fresh.body.childNodes);
-          part.dataset.etag = answer.headers.get("ETag") || "";
+        const response = await fetch(part.dataset.part, { headers, credentials: "same-origin", redirect: "error", cache: "no-store" });
+        if (response.ok) {
+          const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
+          replace(fresh.body.childNodes);
+          part.dataset.etag = response.headers.get("ETag") || "";
         }
-        const well = answer.ok || answer.status === 304;
-        said.textContent = well ? "" : `The server answered with an error (${answer.status}). These numbers may be out of date.`;
+        const succeeded = response.ok || response.status === 304;
+        status.textContent = succeeded ? "" : `The server answered with an error (${response.status}). These numbers may be out of date.`;
       } catch {
-        said.textContent = "The server cannot be reached. These numbers may be out of date.";
+        status.textContent = "The server cannot be reached. These numbers may be out of date.";
       }
     }
-    setTimeout(ask, SECONDS * 1000);
+    setTimeout(poll, SECONDS * 1000);
   };
-  setTimeout(ask, SECONDS * 1000);
+  setTimeout(poll, SECONDS * 1000);
 })();

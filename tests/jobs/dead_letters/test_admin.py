@@ -435,8 +435,8 @@ def test_the_advice_names_each_reason_with_its_count(staff: Staff) -> None:
     broken_letter(4, origin="mch_007")
     page = text(staff("discard"), f"{LIST}?origin=mch_082")
     assert (
-        "These dead letters can't be repaired: 2 because the original request is not stored, and 1 because the original request "
-        "has been deleted."
+        "These dead letters can't be repaired: 2 because the original request is not stored, and 1 because "
+        "the original request has been deleted."
     ) in page
 
 

@@ -17,7 +17,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.errors import PermanentError
 from jobs.messages import Message
 from jobs.models import DeadLetter, Delivery, Subscription
-from jobs.models.dead_letters import AuditEntry, LetterDecision, Redrive
+from jobs.models.dead_letters import AuditEntry, DeadLetterDecision, Redrive
 from jobs.queue import maintenance
 from jobs.subscriptions import load_routes
 from jobs.worker.worker import drain
@@ -41,7 +41,9 @@ def dead_lettered(send: Any) -> list[str]:
 
 
 def start(selection: Selection = ALL, **given: Any) -> Redrive:
-    done = services.redrive(selection=selection, kind=LetterDecision.REDRIVE, now=timezone.now(), **{**WHO, **given})
+    done = services.redrive(
+        selection=selection, kind=DeadLetterDecision.REDRIVE, now=timezone.now(), **{**WHO, **given}
+    )
     assert done.redrive is not None
     return done.redrive
 
@@ -88,7 +90,7 @@ def test_redriven_messages_take_effect_once_in_the_order_of_their_keys(dead_lett
 
 def test_two_simultaneous_redrives_send_each_letter_once(dead_lettered: list[str]) -> None:
     def decide() -> services.ActionResult:
-        return services.redrive(selection=ALL, kind=LetterDecision.REDRIVE, now=timezone.now(), **WHO)
+        return services.redrive(selection=ALL, kind=DeadLetterDecision.REDRIVE, now=timezone.now(), **WHO)
 
     results = run_twice(decide)
     assert sorted(len(each.ids) for each in results) == [0, 12]
@@ -134,7 +136,7 @@ def test_after_a_stop_another_redrive_continues_with_the_others(dead_lettered: l
     stopped = finish(start())
     assert stopped.counts == {"applied": 8, "failed_again": 2}
     others = Selection(redrive=stopped.pk)
-    assert store.count_letters(others) == 2
+    assert store.count_dead_letters(others) == 2
     assert store.failures_again(stopped.pk)[0][:2] == ("PermanentError: still broken", 2)
     done = finish(start(others, note="the two broken ones are left out"))
     assert (done.state, done.counts) == ("done", {"applied": 2})
@@ -247,7 +249,7 @@ def test_a_worker_that_does_not_know_the_subscription_leaves_its_messages_to_tho
 ) -> None:
     """Older code runs the redrive beside newer code, which has added a subscription."""
     monkeypatch.setattr("jobs.dead_letters.dry_run.load_routes", dict)
-    report = dry_run.check_selection(ALL, kind=LetterDecision.REDRIVE, now=timezone.now())
+    report = dry_run.check_selection(ALL, kind=DeadLetterDecision.REDRIVE, now=timezone.now())
     assert (report.would_pass, report.unknown) == (12, 12)
     assert "12 for newer code than this" in " ".join(report.notes)
     run = start()

@@ -77,10 +77,10 @@ def test_the_pages_show_each_letter_once_even_if_letters_share_a_time(settings: 
     odd = set(DeadLetter.objects.filter(origin="m1", pk__in=made).values_list("pk", flat=True))
     for selection, expected in ((Selection(), made), (Selection(error="PermanentError", origin="m1"), odd)):
         page = store.load_page(selection)
-        seen = [letter.pk for letter in page.letters]
+        seen = [letter.pk for letter in page.dead_letters]
         while page.next_page:
             page = store.load_page(selection, before=page.next_page)
-            seen += [letter.pk for letter in page.letters]
+            seen += [letter.pk for letter in page.dead_letters]
         assert (len(seen), set(seen)) == (len(expected), expected)
 
 

@@ -21,7 +21,7 @@ from jobs.lib import tracing
 from jobs.lib.database import now
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, PastDelivery, Subscription
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import publish
 from jobs.worker.worker import drain
 from tests.jobs import routes
@@ -126,7 +126,7 @@ def test_a_dead_letter_is_shown_with_its_decision_redrive_and_outcome(send: Publ
     letter = DeadLetter.objects.get()
     assert timeline_of(event_id, "strict").summary == f"Failed, and needs a decision: dead letter {letter.pk}."
     run = services.redrive(
-        selection=Selection(ids=(letter.pk,)), kind=LetterDecision.REDRIVE, by="dana", note="mended", now=now()
+        selection=Selection(ids=(letter.pk,)), kind=DeadLetterDecision.REDRIVE, by="dana", note="mended", now=now()
     ).redrive
     assert run is not None
     redrive.step(run.pk)

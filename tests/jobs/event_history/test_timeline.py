@@ -60,14 +60,14 @@ def present_state(facts: DeliveryFacts, now: datetime = NOW) -> tuple[TimelineSt
         ({"queued": [QUEUED], "paused_at": T}, TimelineState.AVAILABLE, "The subscription is paused"),
         ({"queued": [replace(QUEUED, delivery_id=None)]}, TimelineState.AVAILABLE, "Waiting in a long queue"),
         ({"applied_at": T}, TimelineState.ACKED, "Processed"),
-        ({"letters": [letter()]}, TimelineState.DEAD_LETTERED, "needs a decision: dead letter 7"),
+        ({"dead_letters": [letter()]}, TimelineState.DEAD_LETTERED, "needs a decision: dead letter 7"),
         (
-            {"letters": [letter(decision="discard")]},
+            {"dead_letters": [letter(decision="discard")]},
             TimelineState.DEAD_LETTERED,
             "dead letter 7, which was decided: discarded",
         ),
-        ({"letters": [redriven()], "queued": [QUEUED]}, TimelineState.AVAILABLE, "Waiting for a worker"),
-        ({"letters": [redriven()], "applied_at": T}, TimelineState.ACKED, "Processed"),
+        ({"dead_letters": [redriven()], "queued": [QUEUED]}, TimelineState.AVAILABLE, "Waiting for a worker"),
+        ({"dead_letters": [redriven()], "applied_at": T}, TimelineState.ACKED, "Processed"),
         ({"subscribed_at": None}, TimelineState.UNKNOWN, "no longer exists"),
         ({"subscribed_at": NOW}, TimelineState.UNKNOWN, "created after this message"),
         ({}, TimelineState.UNKNOWN, "Please report this as a bug"),
@@ -93,7 +93,7 @@ def test_events_older_than_the_ledger_are_not_reported_as_lost() -> None:
 def test_the_steps_of_a_redriven_letter_are_in_chronological_order() -> None:
     done = redriven(settled_at=T + timedelta(minutes=3), outcome="applied")
     timeline = build_timeline(
-        "s", replace(FACTS, letters=[done], audit=AUDIT, applied_at=T + timedelta(minutes=3)), now=NOW, ledger=WEEK
+        "s", replace(FACTS, dead_letters=[done], audit=AUDIT, applied_at=T + timedelta(minutes=3)), now=NOW, ledger=WEEK
     )
     assert [(step.state, step.description) for step in timeline.steps] == [
         (TimelineState.IN_FLIGHT, "received by a worker for the first time"),

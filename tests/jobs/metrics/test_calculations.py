@@ -134,7 +134,9 @@ def test_ages_are_by_the_databases_clock_and_few_of_a_batch_stand_for_all() -> N
     counters = WorkerCounters()
     counters.count_applied(Partition(1, 0), [message(NOW)])
     assert not counters.take().occurrences, "its clock was not heard yet, so no age is made up"
-    counters.set_database_time(NOW.timestamp(), asked_at=time.monotonic())  # whatever this host believes the time to be
+    counters.set_database_time(
+        NOW.timestamp(), requested_at=time.monotonic()
+    )  # whatever this host believes the time to be
     counters.count_applied(Partition(1, 0), [message(NOW - timedelta(seconds=100))] * 500 + [message(NOW)])
     counts = counters.take()
     ages = {int(name): count for (kind, _, name), count in counts.occurrences.items() if kind == APPLIED}
