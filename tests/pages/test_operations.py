@@ -276,7 +276,7 @@ def alive() -> None:
         store.record_heartbeat(kind, f"{kind}:1")
 
 
-def test_status_says_how_it_stands_and_its_exit_code_says_how_bad(send: Any, counting: Count) -> None:
+def test_status_shows_the_state_and_exits_with_its_severity(send: Any, counting: Count) -> None:
     alive()
     counting()
     text, code = status()
@@ -324,7 +324,7 @@ def test_status_names_a_missing_worker_although_no_monitor_counts(send: Any, sil
 # --- Machines ---------------------------------------------------------------------------------------------------
 
 
-def test_metrics_are_for_who_has_the_token(counting: Count, settings: Any) -> None:
+def test_metrics_require_the_token(counting: Count, settings: Any) -> None:
     settings.METRICS_TOKEN = "a-token"
     for given in (None, "Bearer wrong", "Basic a-token", "a-token", "Bearer "):
         answer = Client().get("/metrics", headers={"Authorization": given} if given else {})

@@ -44,7 +44,9 @@ from jobs.errors import AwayError, PermanentError, RefusedError, ThrottledError,
         (409, "invalid_idempotent_request", AlreadyAcceptedError),
     ],
 )
-def test_an_http_status_is_away_for_good_or_later(status: int, name: str | None, meaning: type[Exception]) -> None:
+def test_an_http_status_is_an_outage_a_permanent_error_or_a_transient_one(
+    status: int, name: str | None, meaning: type[Exception]
+) -> None:
     error = error_from_http(status, name, 7.0)
     assert type(error) is meaning
     if meaning is AwayError and name not in SENDER_NOT_ACCEPTED:
@@ -88,7 +90,7 @@ def test_a_short_retry_after_is_a_pause_and_a_long_one_an_outage() -> None:
         (ConnectionRefusedError(), AwayError, True),
     ],
 )
-def test_smtp_says_whether_it_is_the_mail_the_recipient_or_the_server(
+def test_an_smtp_error_is_about_the_email_the_recipient_or_the_server(
     error: Exception, meaning: type[Exception], whole: bool | None
 ) -> None:
     found = error_from_smtp(error)  # type: ignore[arg-type]
@@ -120,5 +122,5 @@ def test_retry_after_is_read_as_seconds_or_a_date_and_bounded(text: str, seconds
     ("document", "name"),
     [({"name": "x"}, "x"), ({"ErrorCode": 405, "Message": "no"}, "405"), ({"name": 7}, None), ([], None), (None, None)],
 )
-def test_the_name_of_an_error_is_read_from_whatever_comes(document: object, name: str | None) -> None:
+def test_the_error_code_is_read_from_any_response(document: object, name: str | None) -> None:
     assert parse_error_code(document) == name

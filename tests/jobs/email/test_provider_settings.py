@@ -57,7 +57,7 @@ def test_a_mail_servers_url_is_read_as_before() -> None:
         ("smtp://mail.example:25/?tls=false", False, False),
     ],
 )
-def test_a_mail_server_is_spoken_to_in_secret_where_its_url_says_so(url: str, tls: bool, ssl: bool) -> None:
+def test_smtp_uses_tls_if_the_url_requires_it(url: str, tls: bool, ssl: bool) -> None:
     found = read(url, timeout=10)
     assert (found["EMAIL_USE_TLS"], found["EMAIL_USE_SSL"]) == (tls, ssl)
 
@@ -65,7 +65,7 @@ def test_a_mail_server_is_spoken_to_in_secret_where_its_url_says_so(url: str, tl
 @pytest.mark.parametrize(
     "url", ["smtp://mail.example/?tls=yes", "smtp+ssl://mail.example/?tls=true", "smtp+tls://mail.example/?tls=false"]
 )
-def test_a_url_that_says_two_things_of_tls_or_none_is_refused_in_words(url: str) -> None:
+def test_unclear_tls_options_are_refused_with_a_reason(url: str) -> None:
     with pytest.raises(ValueError, match="tls="):
         read(url, timeout=10)
 
@@ -96,7 +96,7 @@ def test_a_provider_without_its_key_is_refused_in_words(url: str) -> None:
         ("", "", {"jobs.E018"}),
     ],
 )
-def test_what_is_half_configured_is_said(settings: Any, url: str, secret: str, ids: set[str]) -> None:
+def test_incomplete_email_settings_are_reported(settings: Any, url: str, secret: str, ids: set[str]) -> None:
     for name, value in read(url, timeout=10).items():
         setattr(settings, name, value)
     settings.EMAIL_URL, settings.MAIL_WEBHOOK_SECRET = url, secret

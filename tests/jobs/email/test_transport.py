@@ -58,7 +58,7 @@ def until_taken(tries: int = 6) -> list[str]:
         ("401", ["answered 401"]),
     ],
 )
-def test_whatever_the_provider_does_the_mail_is_taken_once_under_its_key(
+def test_an_email_is_accepted_once_despite_provider_failures(
     provider: Provider, keys: Any, script: str, reasons: list[str]
 ) -> None:
     provider(script)
@@ -85,7 +85,7 @@ def test_retry_after_is_the_floor_of_the_next_try(provider: Provider) -> None:
     assert caught.value.retry_after == 70
 
 
-def test_a_mail_that_is_wrong_is_wrong_for_ever(provider: Provider, keys: Any) -> None:
+def test_an_invalid_email_fails_permanently(provider: Provider, keys: Any) -> None:
     provider("422")
     with pytest.raises(PermanentError, match=r"^The email provider refused the email: it answered 422\.$"):
         send_email(mail())
@@ -113,7 +113,7 @@ def test_a_thread_keeps_its_connection_and_drops_one_that_failed(provider: Provi
     assert len(keys()) == 4
 
 
-def test_the_key_is_not_told_to_whoever_the_provider_points_to(provider: Provider, settings: Any) -> None:
+def test_the_api_key_is_not_sent_to_a_redirect_target(provider: Provider, settings: Any) -> None:
     """No redirect is followed: a POST would arrive as a GET, and be no mail."""
     provider("ok")
     settings.ANYMAIL = settings.ANYMAIL | {"RESEND_API_URL": settings.ANYMAIL["RESEND_API_URL"] + "elsewhere/"}

@@ -44,7 +44,7 @@ def add_dead_letter(name: str, age: timedelta) -> None:
         )
 
 
-def test_all_well_is_silence(all_beat: None) -> None:
+def test_a_healthy_site_raises_no_alarm(all_beat: None) -> None:
     assert monitor.evaluate(database.now())
     assert opened() == []
 
@@ -102,7 +102,7 @@ def test_failed_stuck_and_unnoticed_are_found_in_the_tables(schedule: Any, all_b
     assert "no rate for CHF" in Incident.objects.get(alarm="job-failed").summary
 
 
-def test_a_run_much_longer_than_usual_is_said_while_it_runs(schedule: Any, all_beat: None) -> None:
+def test_a_slow_run_is_reported_while_it_runs(schedule: Any, all_beat: None) -> None:
     now = database.now()
     for n in range(6):
         claimed = store.claim_requested_run(schedule["nightly"], T + n * DAY, owner="o", by="x")
@@ -192,7 +192,7 @@ def test_a_mail_that_cannot_be_sent_is_tried_again_a_minute_later_under_the_same
 
 
 @pytest.mark.soak
-def test_two_watchmen_open_one_incident_and_send_one_mail(schedule: Any, settings: Any) -> None:
+def test_two_monitors_open_one_incident_and_send_one_email(schedule: Any, settings: Any) -> None:
     settings.ALARM_MAIL_TO = ["ops@winecellar.example"]
     add_dead_letter("mails", 6 * MINUTE)
     now = database.now()
@@ -220,7 +220,7 @@ def test_two_watchmen_open_one_incident_and_send_one_mail(schedule: Any, setting
     assert len([m for m in mail.outbox if "mails need a decision" in m.subject]) == 1
 
 
-def test_a_judge_that_fails_hides_no_other_and_closes_nothing_of_its_own(
+def test_a_failing_health_check_hides_no_other_and_closes_no_incident(
     schedule: Any, all_beat: None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     add_dead_letter("mails", 6 * MINUTE)
@@ -237,7 +237,7 @@ def test_a_judge_that_fails_hides_no_other_and_closes_nothing_of_its_own(
     assert ("slot-unnoticed", "queued", "open") in opened()
 
 
-def test_the_watchman_pings_the_outside_monitor_each_minute_and_at_once_when_it_fails(
+def test_the_outside_monitor_is_pinged_each_minute_and_at_once_after_a_failure(
     schedule: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     heard: list[str] = []

@@ -65,7 +65,7 @@ def record(now: Any, *conditions: Condition) -> None:
     incidents_store.record(conditions, checked=[LATE.alarm], now=now, opens_after={}, closes_after=timedelta(minutes=5))
 
 
-def test_opened_acknowledged_and_closed_are_each_told_once_each_way(receiver: Receiver) -> None:
+def test_each_change_of_an_incident_is_sent_once_per_channel(receiver: Receiver) -> None:
     for minute in range(3):
         record(T + minute * MINUTE, LATE)
         notifications.send_pending(T + minute * MINUTE)
@@ -107,7 +107,7 @@ def test_the_email_names_the_command_that_acknowledges_the_incident(receiver: Re
     assert Incident.objects.get().acknowledged_by == "NAME"
 
 
-def test_a_webhook_that_fails_is_told_again_under_the_same_id_and_the_mail_is_not(receiver: Receiver) -> None:
+def test_a_failed_webhook_is_retried_with_the_same_id_without_a_second_email(receiver: Receiver) -> None:
     receiver.answer = 500
     record(T, LATE)
     assert notifications.send_pending(T) == 1, "the mail"
@@ -120,7 +120,7 @@ def test_a_webhook_that_fails_is_told_again_under_the_same_id_and_the_mail_is_no
     assert len(receiver.came) == 2
 
 
-def test_a_redirect_is_not_followed_and_nobody_listening_is_no_error_of_the_watchmans(
+def test_redirects_are_not_followed_and_a_dead_receiver_does_not_fail_the_monitor(
     receiver: Receiver, settings: Any
 ) -> None:
     receiver.answer = 302
@@ -131,7 +131,7 @@ def test_a_redirect_is_not_followed_and_nobody_listening_is_no_error_of_the_watc
     assert Notice.objects.filter(way="webhook", told_at=None).count() == 1
 
 
-def test_a_turn_that_is_rolled_back_is_told_to_nobody(receiver: Receiver) -> None:
+def test_a_rolled_back_change_notifies_nobody(receiver: Receiver) -> None:
     with pytest.raises(RuntimeError), transaction.atomic():
         record(T, LATE)
         raise RuntimeError
@@ -139,7 +139,7 @@ def test_a_turn_that_is_rolled_back_is_told_to_nobody(receiver: Receiver) -> Non
     assert receiver.came == []
 
 
-def test_two_who_tell_at_once_tell_it_once(receiver: Receiver) -> None:
+def test_concurrent_senders_notify_once(receiver: Receiver) -> None:
     record(T, LATE)
     barrier = threading.Barrier(4)
 

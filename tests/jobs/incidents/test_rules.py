@@ -255,12 +255,12 @@ def flowing(arrived: int, acked: int, depth: int) -> PartitionMetrics:
         (flowing(0, 0, 5), False),  # a handful; their age says the rest
     ],
 )
-def test_a_queue_that_does_not_drain_in_time_is_said_before_anything_is_old(p: PartitionMetrics, grows: bool) -> None:
+def test_a_growing_queue_is_reported_before_any_message_is_late(p: PartitionMetrics, grows: bool) -> None:
     assert found_in_queue(of(p)) == ({("queue-growing", "s")} if grows else set())
     assert found_in_queue(replace(of(p), paused_at=NOW - M)) == set(), "a pause is meant"
 
 
-def test_a_message_that_cycles_is_said_although_nothing_is_behind_it() -> None:
+def test_a_message_that_keeps_failing_is_reported_without_a_backlog() -> None:
     poison = partition(1, depth=1, waits=3 * M, retrying=1, unreceived=0)
     assert ("message-cycling", "s, partition 1") in found_in_queue(of(partition(0), poison))
     assert "partition-hot" not in {alarm for alarm, _ in found_in_queue(of(partition(0), poison))}
@@ -274,7 +274,7 @@ def test_a_pause_of_more_than_an_hour_was_forgotten() -> None:
     assert found_in_queue(replace(s, paused_at=NOW - 61 * M)) == {("subscription-suspended", "s")}
 
 
-def test_types_that_nobody_knows_or_receives_are_said() -> None:
+def test_unknown_and_unsubscribed_types_are_reported() -> None:
     assert found_in_queue(replace(of(partition(0)), unknown_types={"wine.sold": 3})) == {("type-unknown", "s")}
     (condition,) = rules.check_unsubscribed_types({"wine.sold": 3})
     assert (condition.alarm, condition.subject) == ("type-unsubscribed", "wine.sold")
@@ -306,7 +306,7 @@ def test_a_subscription_that_the_running_workers_leave_out(workers: list[Any], u
         (90 * M, 5 * M, 23, False),  # too seldom to be a habit
     ],
 )
-def test_arrivals_that_stop_are_told_from_those_that_pause(
+def test_stopped_arrivals_are_reported_but_pauses_are_not(
     ago: timedelta, longest: timedelta, slots: int, stopped: bool
 ) -> None:
     found = list(rules.check_arrivals({"s": ArrivalHistory(NOW - ago, longest, slots)}, NOW, LIMITS, slot=5 * M))
@@ -341,7 +341,7 @@ def holder(held: timedelta | None) -> SnapshotBlocker:
         ({"connections": 86}, "connections-short"),
     ],
 )
-def test_the_database_is_judged(change: dict[str, Any], alarm: str | None) -> None:
+def test_database_problems_are_reported(change: dict[str, Any], alarm: str | None) -> None:
     found = list(rules.check_database(replace(HEALTHY_SERVER, **change), LIMITS))
     assert [c.alarm for c in found] == ([alarm] if alarm else [])
     assert all("session 12" in c.summary for c in found if c.alarm == "horizon-held")

@@ -62,7 +62,7 @@ def test_nothing_has_no_quantile() -> None:
         (10**12, 0, 1e-6, GROWING),  # a time beyond any calendar
     ],
 )
-def test_a_drain_time_is_depth_by_what_is_gained_a_minute(
+def test_drain_time_is_depth_divided_by_the_net_rate(
     depth: int, arriving: float, completing: float, time: timedelta
 ) -> None:
     assert estimate_drain_time(depth, arriving=arriving, completing=completing) == time
@@ -130,7 +130,7 @@ def message(published_at: datetime) -> Message:
     return Message(1, 1, "evt_1", "t", "k", "{}", None, published_at.isoformat(), 1)
 
 
-def test_ages_are_by_the_databases_clock_and_few_of_a_batch_stand_for_all() -> None:
+def test_latencies_use_the_database_clock_and_a_sample_of_each_batch() -> None:
     counters = WorkerCounters()
     counters.count_applied(Partition(1, 0), [message(NOW)])
     assert not counters.take().occurrences, "its clock was not heard yet, so no age is made up"
@@ -146,7 +146,7 @@ def test_ages_are_by_the_databases_clock_and_few_of_a_batch_stand_for_all() -> N
     assert counts.messages[1, 0].acked == 501
 
 
-def test_what_could_not_be_told_is_given_back_and_added_to_what_came_since() -> None:
+def test_unsaved_counts_are_restored_and_added_to_newer_ones() -> None:
     counters = WorkerCounters()
     counters.count_received(Partition(1, 0), 20)
     counters.count_failed(Partition(1, 0), "KeyError", dead_lettered=False)

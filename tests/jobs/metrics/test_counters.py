@@ -101,7 +101,7 @@ def test_effects_outside_are_counted_as_they_are_settled(send: Any, counting: Co
 
 
 @pytest.mark.parametrize(("name", "type_"), [("strict", "thing.renamed"), ("outside", "do_anew")])
-def test_what_newer_code_publishes_is_said_by_its_type_while_it_is_put_back(
+def test_postponed_messages_of_newer_code_are_counted_by_type(
     send: Any, counting: Count, name: str, type_: str
 ) -> None:
     Subscription.objects.filter(name=name).update(message_types=[type_])
@@ -117,7 +117,7 @@ def _raise(error: Exception) -> None:
     raise error
 
 
-def test_what_a_process_did_not_tell_before_it_died_is_missing_and_what_it_could_not_tell_is_not(
+def test_unsaved_counts_survive_a_database_outage_but_not_a_crash(
     send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     send("a", "b", "c")
@@ -139,7 +139,7 @@ def test_what_a_process_did_not_tell_before_it_died_is_missing_and_what_it_could
 
 
 @pytest.mark.soak
-def test_who_is_cut_off_while_it_tells_its_counts_holds_up_nobody_elses_for_long(send: Any, counting: Count) -> None:
+def test_a_worker_cut_off_while_saving_counts_blocks_others_only_briefly(send: Any, counting: Count) -> None:
     """Its transaction is open, its network gone: the server would keep its rows locked for hours."""
     written, over = threading.Event(), threading.Event()
 
@@ -205,7 +205,7 @@ def test_a_publisher_that_commits_late_is_counted(send: Any, counting: Count) ->
     assert sum(p.counts.arrived for p in counting().subscription("strict").partitions) == 1
 
 
-def test_without_a_watchman_whoever_reads_counts(send: Any, counting: Count, settings: Any) -> None:
+def test_without_a_monitor_the_reader_counts_the_queue(send: Any, counting: Count, settings: Any) -> None:
     send("a")
     assert counting().is_sampled
     Sampler.objects.update(counted_at=database.now() - 10 * MINUTE)
@@ -252,7 +252,7 @@ def test_minutes_are_kept_for_two_days(counting: Count) -> None:
     assert not Occurrence.objects.filter(minute=old).exists()
 
 
-def test_a_worker_shows_what_it_is_at_while_a_handler_takes_long(
+def test_a_worker_reports_its_batch_during_a_slow_handler(
     send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
     settings.GAUGE_FLUSH_INTERVAL = timedelta(seconds=0.05)
@@ -276,7 +276,7 @@ def test_a_worker_shows_what_it_is_at_while_a_handler_takes_long(
     assert sum(p.counts.acked for p in counting().subscription("strict").partitions) == 1, "it told the rest"
 
 
-def test_the_gauges_agree_with_the_queue(send: Any, counting: Count) -> None:
+def test_the_metrics_agree_with_the_queue(send: Any, counting: Count) -> None:
     send(*"abcdefghij")
     by_gauge = {s.name: s.depth for s in counting().subscriptions}
     assert by_gauge == {name: Delivery.objects.filter(subscription__name=name).count() for name in by_gauge}

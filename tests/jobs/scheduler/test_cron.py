@@ -58,7 +58,7 @@ def at(text: str) -> datetime:
         ("0 2 31 2,4 *", "can never occur"),
     ],
 )
-def test_what_does_not_mean_what_it_seems_to_is_refused_in_words(expression: str, why: str) -> None:
+def test_misleading_expressions_are_refused_with_a_reason(expression: str, why: str) -> None:
     with pytest.raises(cron.BadCronError, match=why):
         cron.validate(expression)
 
@@ -67,7 +67,7 @@ def test_what_does_not_mean_what_it_seems_to_is_refused_in_words(expression: str
     "expression",
     ["0 2 * * *", "*/5 * * * *", "0 */6 * * *", "10 8-18 * * 1-5", "0 2 1,15 * *", "0 2 31 1,3 *", "0 2 29 2 *"],
 )
-def test_plain_expressions_are_let_in(expression: str) -> None:
+def test_plain_expressions_are_accepted(expression: str) -> None:
     cron.validate(expression)
 
 

@@ -77,14 +77,14 @@ def test_while_the_job_runs_elsewhere_it_says_where_and_changes_nothing(schedule
     assert outcomes("nightly") == [("14 02:00", "running")]
 
 
-def test_by_hand_there_is_no_second_attempt_and_the_exit_says_that_not_all_ran(schedule: Any) -> None:
+def test_a_failed_manual_run_is_not_retried_and_fails_the_command(schedule: Any) -> None:
     acts["nightly"] = lambda run: (_ for _ in ()).throw(RuntimeError("bad night"))
     with pytest.raises(CommandError, match="Some runs did not complete"):
         run("nightly", "--from", "2026-03-13", "--to", "2026-03-14")
     assert outcomes("nightly") == [("13 02:00", "failed, by hand"), ("14 02:00", "failed, by hand")]
 
 
-def test_what_is_asked_for_in_the_admin_the_scheduler_runs_even_if_it_ran_or_is_paused(schedule: Any) -> None:
+def test_a_requested_run_starts_even_if_the_job_ran_or_is_paused(schedule: Any) -> None:
     known_since("nightly", T - HOUR)
     one = scheduler(only(schedule, "nightly"))
     one.step(T)

@@ -159,7 +159,7 @@ def test_a_failure_whose_successor_has_come_is_not_tried_again(schedule: Any) ->
     assert outcomes("hourly") == [("14 02:00", "failed")]
 
 
-def test_a_run_told_to_stop_ends_between_chunks_and_goes_back_uncharged(schedule: Any, begin: Any) -> None:
+def test_a_stopped_run_ends_between_chunks_and_keeps_its_attempts(schedule: Any, begin: Any) -> None:
     def stop_after_one(run: Run) -> None:
         write_chunk(run, run.attempt)
         run.stopping = True
