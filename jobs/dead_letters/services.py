@@ -76,7 +76,7 @@ class ActionResult:
 def _action(
     name: str, selection: Selection, by: str, note: str, *, undecided: bool = True, **details: Any
 ) -> Iterator[ActionResult]:
-    """Locks the first DECISION_MOST dead letters of a selection, yields them for changes, and writes the audit entry."""
+    """Locks the first DECISION_MOST dead letters of a selection, yields them, and writes the audit entry."""
     _validate(selection, by, note)
     limit = settings.DECISION_MOST
     with transaction.atomic():

@@ -49,7 +49,7 @@ FROM pg_stat_replication ORDER BY 1
 
 
 @dataclass(frozen=True)
-class SnapshotBlocker:
+class VacuumBlocker:
     """What holds the oldest snapshot. `held` is None for a replication slot. `query` contains no values."""
 
     kind: str
@@ -81,7 +81,7 @@ class ReplicaLag:
 
 @dataclass(frozen=True)
 class Server:
-    horizon: SnapshotBlocker | None
+    horizon: VacuumBlocker | None
     tables: list[TableStatistics]
     notify_queue: float  # the share of it that is full
     connections: int
@@ -94,7 +94,7 @@ def read_server() -> Server:
     horizon = None
     if rows := fetch_tuples(HORIZON):
         [(kind, pid, name, state, held, xids, query)] = rows
-        horizon = SnapshotBlocker(kind, pid, name, state, held, xids or 0, mask_values(query or ""))
+        horizon = VacuumBlocker(kind, pid, name, state, held, xids or 0, mask_values(query or ""))
     tables = [TableStatistics(*row) for row in fetch_tuples(TABLES, [settings.HOT_TABLES])]
     [(notify_queue, connections, max_connections, idle, is_standby)] = fetch_tuples(SERVER)
     lags = [] if is_standby else fetch_tuples(REPLICAS)

@@ -11,7 +11,7 @@ from jobs.incidents import rules
 from jobs.incidents.alarms import ALARMS, Severity
 from jobs.incidents.rules import IncidentStep, JobFacts, WaitingDeadLetters
 from jobs.metrics.calculations import ArrivalHistory, MessageCounts, PartitionMetrics, SubscriptionMetrics
-from jobs.metrics.postgres import Server, SnapshotBlocker, TableStatistics
+from jobs.metrics.postgres import Server, TableStatistics, VacuumBlocker
 from jobs.models import Breaker, Incident, JobRun
 from tests.jobs.metrics.test_calculations import of, partition
 
@@ -315,7 +315,7 @@ def test_stopped_arrivals_are_reported_but_pauses_are_not(
 
 
 HEALTHY_SERVER = Server(
-    horizon=SnapshotBlocker("session", 12, "", "idle in transaction", 9 * M, 1, "SELECT ?"),
+    horizon=VacuumBlocker("session", 12, "", "idle in transaction", 9 * M, 1, "SELECT ?"),
     tables=[TableStatistics("jobs_delivery", live=9, dead=10**6)],
     notify_queue=0.2,
     connections=85,
@@ -325,8 +325,8 @@ HEALTHY_SERVER = Server(
 )
 
 
-def holder(held: timedelta | None) -> SnapshotBlocker:
-    return SnapshotBlocker("session", 12, "", "idle in transaction", held, 1, "SELECT ?")
+def holder(held: timedelta | None) -> VacuumBlocker:
+    return VacuumBlocker("session", 12, "", "idle in transaction", held, 1, "SELECT ?")
 
 
 @pytest.mark.parametrize(
