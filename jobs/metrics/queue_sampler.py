@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from typing import Any
 
 from django.conf import settings
 from django.db import OperationalError
@@ -155,7 +156,7 @@ def _is_due() -> bool:
 def _count_deliveries(began: float) -> None:
     database.execute("DELETE FROM jobs_census")
     database.execute(SAVE_SAMPLE, {"promise": settings.ALERT_PROMISE.total_seconds()})
-    at = database.now()
+    at = database.fetch_value("SELECT clock_timestamp()")
     database.execute(ADD_DEPTHS, {"at": at})
     database.execute(SAVE_TIME, {"at": at, "took": timedelta(seconds=time.perf_counter() - began), "usual": USUAL_TIME})
 
@@ -204,8 +205,10 @@ def read_partitions() -> QueueCount:
 
 def count_partitions() -> tuple[datetime, list[PartitionCount]]:
     """Counts now, whatever it costs, and saves nothing."""
-    now = database.now()
-    rows = database.fetch_tuples(COUNT + " ORDER BY 1, 2", {"promise": settings.ALERT_PROMISE.total_seconds()})
+    now = database.fetch_value("SELECT clock_timestamp()")
+    rows: list[Any] = database.fetch_tuples(
+        COUNT + " ORDER BY 1, 2", {"promise": settings.ALERT_PROMISE.total_seconds()}
+    )
     return now, [PartitionCount(*row) for row in rows]
 
 

@@ -383,7 +383,10 @@ def test_the_action_that_helps_is_the_primary_button_and_what_would_fail_again_i
         assert set(re.findall(r"/decide/(\w+)/", page)) == {"readapt", "discard", "quarantine"}
     with monkeypatch.context() as before_the_fix:
         before_the_fix.setattr(pricing_hooks, "reparse", refuse)
-        for path, these in ((f"{LIST}?origin=mch_082&decision=open", "These"), (address, "This dead letter")):
+        for path, these in (
+            (f"{LIST}?origin=mch_082&decision=open", "These dead letters"),
+            (address, "This dead letter"),
+        ):
             page = text(client, path)
             assert MAIN.findall(page) == [], "only a fix helps"
             assert f"{these} would fail again: new_price_usd required" in page
