@@ -25,6 +25,7 @@ from django.db import connection, transaction
 from django.utils import timezone
 
 from jobs.errors import LeaseLostError
+from jobs.lib.database import close_connection
 from jobs.lib.processes import uncollected
 from jobs.messages import Message
 from jobs.outbox import publish
@@ -435,5 +436,5 @@ class Prefetcher:
             task.result()
 
     def close(self) -> None:
-        self._pool.submit(connection.close)
+        self._pool.submit(close_connection)
         self._pool.shutdown(wait=True, cancel_futures=False)

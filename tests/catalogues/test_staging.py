@@ -3,10 +3,12 @@
 from types import SimpleNamespace
 
 import pytest
+from django.db import connection
 from hypothesis import given
 from hypothesis import strategies as st
 
 from pricing.catalogues import staging
+from pricing.catalogues.importer import Prefetcher
 from pricing.catalogues.readers import open_catalogue
 from pricing.catalogues.readers.open_catalogue import IdSet
 from pricing.catalogues.readers.rows import RawRow
@@ -61,3 +63,15 @@ def test_any_cell_text_is_staged_unchanged() -> None:
         assert staging.count_rows(table) == len(rows)
     finally:
         staging.drop(table)
+
+
+def test_the_prefetcher_closes_the_connection_of_its_thread():
+    def connect():
+        connection.ensure_connection()
+        return connection.connection
+
+    prefetcher = Prefetcher()
+    prefetcher.begin("first", connect)
+    session = prefetcher.take("first", connect)
+    prefetcher.close()
+    assert session.closed

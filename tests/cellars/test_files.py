@@ -27,6 +27,7 @@ from tests.cellars.exports import (
     text,
 )
 from winecellar.cellars.files import own_format
+from winecellar.cellars.files.cells import RowError, parse_rating
 from winecellar.cellars.files.csv_table import UnreadableCellarFileError
 from winecellar.cellars.files.detect_format import read_file
 from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetails, Lot, ParsedFile, TooManyBottlesError
@@ -483,3 +484,9 @@ def test_column_names_ignore_case_and_spaces(name: Callable[[str], str]) -> None
     bottle = only(f"{name(header)}\n{rows}".encode())
     assert (bottle.name, bottle.paid) == ("Château Montrose", D("120.50"))
     assert (bottle.drink_from, bottle.drink_until) == (2026, 2050)
+
+
+@pytest.mark.parametrize("cell", ["nan", "NaN", "sNaN", "inf", "1e999"])
+def test_a_rating_that_is_not_a_finite_number_is_refused(cell):
+    with pytest.raises(RowError, match="is not a rating out of 100"):
+        parse_rating(cell)

@@ -68,6 +68,21 @@ def test_all_bottles_move_in_place_and_some_of_them_get_a_row_of_their_own() -> 
     assert Bottle.objects.filter(location="Attic").count() == 2
 
 
+def test_moving_some_bottles_does_not_copy_those_on_order() -> None:
+    one = bottle(quantity=3)
+    Bottle.objects.update(on_order=6)
+    move(one, 1)
+    assert list(Bottle.objects.order_by("pk").values_list("quantity", "on_order")) == [(2, 6), (1, 0)]
+
+
+def test_bottles_on_order_count_towards_the_limit(settings: LazySettings) -> None:
+    settings.CELLAR_MAX_BOTTLES = 5
+    one = bottle(quantity=2)
+    Bottle.objects.update(on_order=3)
+    with pytest.raises(services.CellarRefusedError, match="can hold 5 bottles"):
+        services.add_bottles(cellar=one.cellar, quantity=1, details={"name": "More"}, wine=None, now=SLOT)
+
+
 def test_a_link_is_corrected_by_its_owner_and_taken_away() -> None:
     one = bottle()
     services.link_wine(cellar=one.cellar, bottle_id=one.pk, wine=wine(), now=SLOT)

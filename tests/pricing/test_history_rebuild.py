@@ -5,7 +5,7 @@ from decimal import Decimal
 from io import StringIO
 
 import pytest
-from django.core.management import call_command
+from django.core.management import CommandError, call_command
 from django.db import connection, transaction
 
 from jobs.messages import NewMessage
@@ -138,3 +138,9 @@ def test_a_rebuild_includes_availability() -> None:
     assert "Missing in the history: 1. Wrong: 1. Extra: 0." in run()
     assert list(Availability.objects.order_by("id").values_list("event_id", "price_usd", "observed_at")) == before
     assert len(history()) == 4
+
+
+@pytest.mark.parametrize("projection", ["search-index", "analytics-rollup"])
+def test_a_dry_run_of_another_projection_is_refused(projection):
+    with pytest.raises(CommandError, match="only works for price-history"):
+        call_command("rebuild", projection, "--dry-run")

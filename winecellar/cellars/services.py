@@ -133,9 +133,9 @@ def move_bottles(*, cellar: Cellar, bottle_id: int, quantity: int, location: str
         _check_quantity(bottle, quantity)
         if quantity < bottle.quantity:
             Bottle.objects.filter(pk=bottle.pk).update(quantity=F("quantity") - quantity, changed_at=now)
-            # The keys that identify these bottles in files stay with the old row.
+            # Bottles on order, and the keys that identify bottles in files, stay with the old row.
             bottle.pk, bottle._state.adding = None, True
-            bottle.keys, bottle.quantity, bottle.created_at = [new_key()], quantity, now
+            bottle.keys, bottle.quantity, bottle.on_order, bottle.created_at = [new_key()], quantity, 0, now
         bottle.location, bottle.bin, bottle.changed_at = location, bin, now
         bottle.save()
     return bottle
@@ -177,6 +177,6 @@ def _check_quantity(bottle: Bottle, quantity: int) -> None:
 
 
 def _check_room(cellar: Cellar, added: int) -> None:
-    quantity = cellar.bottles.aggregate(total=Sum("quantity"))["total"] or 0
+    quantity = cellar.bottles.aggregate(total=Sum(F("quantity") + F("on_order")))["total"] or 0
     if quantity + added > settings.CELLAR_MAX_BOTTLES:
         raise CellarRefusedError(labels.CELLAR_FULL.format(maximum=settings.CELLAR_MAX_BOTTLES, count=quantity))

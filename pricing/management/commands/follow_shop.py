@@ -47,7 +47,7 @@ class Command(BaseCommand):
                 self.stdout.write(f"{count:>9,} {text}")
             for warning in preview.missing_rates({currency} if currency else set(source.preview["currencies"])):
                 self.stdout.write(f"{warning} {preview.ECB_RATES}")
-        if not (yes or _confirm()):
+        if not (yes or _confirm(source)):
             services.discard(source=source)
             self.stdout.write("Nothing was changed.")
             return
@@ -74,8 +74,9 @@ def _check(source: PriceSource) -> None:
     source.refresh_from_db()
 
 
-def _confirm() -> bool:
+def _confirm(source: PriceSource) -> bool:
+    question = "Follow these exchange rates?" if source.kind == PriceSource.Kind.RATES else "Follow this shop?"
     answer = ""
     with suppress(EOFError):  # Ctrl-D
-        answer = input("Follow this shop? [y/N] ")
+        answer = input(f"{question} [y/N] ")
     return answer.strip().lower() in {"y", "yes"}

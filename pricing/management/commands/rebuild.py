@@ -1,7 +1,7 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand
+from django.core.management.base import BaseCommand, CommandError
 
 from pricing.history import daily_store, price_history
 from pricing.search import index as search_index
@@ -24,6 +24,8 @@ class Command(BaseCommand):
         if projection == HISTORY:
             self._history(wine, dry_run=dry_run)
             return
+        if dry_run:
+            raise CommandError(f"--dry-run only works for {HISTORY}. Nothing was changed.")
         rows = OTHERS[projection](wine, progress=self._progress)
         self.stdout.write(self.style.SUCCESS(f"Rebuilt {rows:,} rows."))
 

@@ -163,7 +163,7 @@ def parse_rating(cell: str) -> int | None:
         return None
     try:
         rating = int(Decimal(cell.replace(",", ".")).quantize(Decimal(1), ROUND_HALF_UP))
-    except ArithmeticError:
+    except (ArithmeticError, ValueError):  # “NaN” is a Decimal, but no integer
         rating = -1
     if not 0 <= rating <= MAX_RATING:
         raise RowError(f"{quote(cell)} is not a rating out of {MAX_RATING}.")
