@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from datetime import date, datetime, timedelta
 from decimal import Decimal
+from zoneinfo import ZoneInfo
 
 from django.conf import settings
 from django.utils import timezone
 from django.utils.dateformat import format as date_format
 
+from alerts.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, MailWish, Notification
 from alerts.rules import format_days
 from pricing.amounts import format_money
@@ -194,3 +196,74 @@ ACTIONS_DONE = {
 def done(action: str, count: int = 1) -> str:
     """Returns “Alert deleted.” or “3 alerts deleted.”, for one of ACTIONS_DONE."""
     return f"Alert {ACTIONS_DONE[action]}." if count == 1 else f"{count} alerts {ACTIONS_DONE[action]}."
+
+
+# --- Notifications and summaries --------------------------------------------------------------------------------
+
+HEADLINE = "{wine} is {offer}"
+LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
+
+
+def headline(notification: Notification) -> str:
+    """Returns one line such as “Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00”."""
+    return one_line(HEADLINE.format(wine=notification.alert.wine, offer=offer(notification)))
+
+
+def alert_subject(notification: Notification) -> str:
+    """Returns the headline within MAIL_SUBJECT_LONGEST. Shortens the wine's name first, so that the price stays."""
+    wine, details = one_line(str(notification.alert.wine)), one_line(offer(notification))
+    room = max(settings.MAIL_SUBJECT_LONGEST - len(HEADLINE.format(wine="", offer=details)), 1)
+    if len(wine) > room:
+        wine = wine[: room - 1].rstrip() + "…"
+    return HEADLINE.format(wine=wine, offer=details)[: settings.MAIL_SUBJECT_LONGEST]
+
+
+def offer(notification: Notification) -> str:
+    """Returns “$154.00 at Merchant X, below your $160.00”."""
+    price = format_money(notification.new_price, notification.currency)
+    return f"{price} at {notification.merchant_name}, {reason(notification)}"
+
+
+def reason(notification: Notification) -> str:
+    """Returns “below your $160.00”, or for an alert without a target the stored reason, such as “back in stock”."""
+    if notification.target is None:
+        return notification.reason
+    target = format_money(notification.target, notification.currency)
+    return f"at your {target}" if notification.new_price == notification.target else f"below your {target}"
+
+
+def email_time(at: datetime, zone: str) -> str:
+    """Returns “18 Dec 2026, 10:50 PM” in the person's time zone, or in UTC, which is then named."""
+    return date_format(at.astimezone(ZoneInfo(zone or "UTC")), "j M Y, g:i A") + ("" if zone else " UTC")
+
+
+def price_change(old: Decimal | None, new: Decimal) -> str | None:
+    """Returns “18.5% less”, or None if the old price is unknown or the same."""
+    if old is None or old == new:
+        return None
+    percent = abs(new - old) / old * 100
+    return f"{percent:.1f}% less" if new < old else f"{percent:.1f}% more"
+
+
+def daily_subject(week: Week) -> str:
+    """Returns a subject such as “Ch. Montrose 2016 and 2 more are at your price”."""
+    first, more = one_line(week.fired[0].name)[:LONGEST_NAME], week.fired_count - 1
+    return f"{first} and {more} more are at your price" if more else f"{first} is at your price"
+
+
+def weekly_subject(week: Week) -> str:
+    """Returns a subject such as “Your week: Ch. Montrose 2016 fell 18%, 2 alerts”."""
+    news = []
+    if week.drops:
+        wine, percent, more = one_line(week.drops[0].name)[:LONGEST_NAME], week.drops[0].percent, week.drop_count - 1
+        news.append(f"{wine} fell {percent:.0f}% and {more} more fell" if more else f"{wine} fell {percent:.0f}%")
+    if week.fired_count:
+        news.append("1 alert" if week.fired_count == 1 else f"{week.fired_count} alerts")
+    if news:
+        return f"Your week: {', '.join(news)}"
+    return "Your week: what to drink next" if week.drink else "Your week: your cellar’s value changed"
+
+
+def one_line(text: str) -> str:
+    """Removes line ends, control characters and invisible marks (such as bidi), which could break headers and XML."""
+    return " ".join("".join(char if char.isprintable() else " " for char in text).split())

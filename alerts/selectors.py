@@ -15,8 +15,8 @@ from django.db.models.expressions import OrderBy
 from django.db.models.functions import Coalesce, Collate
 
 from alerts import labels, sparklines
+from alerts.matching.context import PriceConverter
 from alerts.models import Alert, Decision, Notification
-from alerts.money import PriceConverter
 from alerts.sparklines import Sparkline
 from pricing.models import Offer, PriceSource
 from pricing.selectors import CurrentOffer, best_offer, cheapest_offers
@@ -178,7 +178,7 @@ def get_log(alert: Alert) -> list[LogEntry]:
 def _make_views(alerts: Sequence[Alert], *, confirmed: bool, now: datetime, spark: bool = False) -> list[AlertView]:
     wine_ids = {alert.wine_id for alert in alerts}
     offers = cheapest_offers(wine_ids) if alerts else []
-    converter = PriceConverter.for_offers({alert.currency for alert in alerts}, offers)
+    converter = PriceConverter({alert.currency for alert in alerts}, offers)
     observations = sparklines.load_observations(wine_ids, now=now) if spark else {}
     views = []
     for alert in alerts:

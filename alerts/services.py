@@ -20,8 +20,8 @@ from django.db.models import Q, QuerySet
 
 from alerts import labels
 from alerts.events import ALERT_CREATED
+from alerts.matching.context import PriceConverter
 from alerts.models import Alert
-from alerts.money import PriceConverter
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
@@ -284,7 +284,7 @@ def _current_price(wine: Wine, alert_request: AlertRequest) -> Decimal | None:
     offer = best_offer(cheapest_offers([wine.pk]), wine_id=wine.pk, merchant_id=merchant_id)
     if offer is None:
         return None
-    price = PriceConverter.for_offers([alert_request.currency], [offer]).convert(offer, alert_request.currency)
+    price = PriceConverter([alert_request.currency], [offer]).convert(offer, alert_request.currency)
     if price is None:
         raise AlertRefusedError(
             f"There is no exchange rate for {alert_request.currency}. Choose another currency.", field="currency"

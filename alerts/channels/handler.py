@@ -30,8 +30,8 @@ from alerts.channels.retry import (
 )
 from alerts.email.eligibility import is_still_wanted
 from alerts.email.handler import begin_attempts
-from alerts.email.message import alert_url, headline, one_line, wine_url
 from alerts.events import delivery_command
+from alerts.labels import headline, one_line
 from alerts.matching.price_check import PRICE_FIELDS, check_prices
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
@@ -148,7 +148,7 @@ def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
         return WebhookPost(address, body, _signed_headers(webhook_id(delivery), body, secrets=secrets, now=now))
     if notification is None:
         return PushMessage(address, "Winecellar", TEST_TEXT)
-    return PushMessage(address, headline(notification), wine_url(notification))
+    return PushMessage(address, headline(notification), notification.wine_url)
 
 
 def _sealed_secrets(channel: Channel, now: datetime) -> list[str]:
@@ -192,8 +192,8 @@ def _event_data(notification: Notification) -> dict[str, Any]:
         "old_price": notification.old_price,
         "target": notification.target,
         "occurred_at": _format_time(notification.occurred_at),
-        "wine_url": wine_url(notification),
-        "alert_url": alert_url(notification),
+        "wine_url": notification.wine_url,
+        "alert_url": notification.alert_url,
     }
 
 

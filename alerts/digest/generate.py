@@ -22,10 +22,10 @@ from django.utils import timezone
 from alerts.digest import content
 from alerts.digest.refresh import COLLECTED, FiredAlerts, find_close, load_fired_alerts
 from alerts.email.eligibility import gets_alert_emails, gets_digests
-from alerts.email.message import one_line
 from alerts.events import SEND_DIGEST_EMAIL
+from alerts.labels import one_line
+from alerts.matching.context import PriceConverter
 from alerts.models import Alert, Digest, DigestWeek, MailWish, Notification
-from alerts.money import PriceConverter
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
@@ -99,7 +99,7 @@ def _create_digests(
     offers: dict[str, list[CurrentOffer]] = defaultdict(list)
     for offer in every_offer:
         offers[offer.wine_id].append(offer)
-    converter = PriceConverter.for_offers({alert.currency for alert in every_alert}, every_offer)
+    converter = PriceConverter({alert.currency for alert in every_alert}, every_offer)
     of_week = Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED)
     notifications = Notification.objects.filter(of_week, alert__user__in=user_ids, created_at__lt=slot)
     fired, values = load_fired_alerts(notifications, now=now), worths(user_ids, on=monday)

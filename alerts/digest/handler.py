@@ -20,18 +20,16 @@ from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils import timezone
 
+from alerts import labels
 from alerts.digest import content
 from alerts.digest.refresh import refresh_digests
 from alerts.email.eligibility import gets_alert_emails, gets_digests, with_owner
 from alerts.email.handler import begin_attempts, end_attempts, settle
-from alerts.email.message import one_line
 from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe_headers, unsubscribe_url
 from alerts.models import Digest, Notification
 from jobs.email.transport import stable_message_id
 from jobs.messages import Message
 from pricing import display_currency
-
-LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
 
 
 def check(message: Message) -> None:
@@ -94,7 +92,7 @@ def compose(digest: Digest) -> EmailMultiAlternatives:
     with display_currency.shown_in(digest.user.currency):
         text, html = (render_to_string(f"alerts/mail/digest.{kind}", context) for kind in ("txt", "html"))
     email: EmailMultiAlternatives = AnymailMessage(
-        subject=daily_subject(week) if is_daily else subject(week),
+        subject=labels.daily_subject(week) if is_daily else labels.weekly_subject(week),
         body=text,
         from_email=settings.MAIL_FROM,
         to=[digest.user.email],
@@ -107,22 +105,3 @@ def compose(digest: Digest) -> EmailMultiAlternatives:
     )
     email.attach_alternative(html, "text/html")
     return email
-
-
-def daily_subject(week: content.Week) -> str:
-    """Returns a subject such as “Ch. Montrose 2016 and 2 more are at your price”."""
-    first, more = one_line(week.fired[0].name)[:LONGEST_NAME], week.fired_count - 1
-    return f"{first} and {more} more are at your price" if more else f"{first} is at your price"
-
-
-def subject(week: content.Week) -> str:
-    """Returns a subject such as “Your week: Ch. Montrose 2016 fell 18%, 2 alerts”."""
-    parts = []
-    if week.drops:
-        first, more = week.drops[0], week.drop_count - 1
-        others = f" and {more} more fell" if more else ""
-        parts.append(f"{one_line(first.name)[:LONGEST_NAME]} fell {first.percent:.0f}%{others}")
-    if week.fired_count:
-        parts.append("1 alert" if week.fired_count == 1 else f"{week.fired_count} alerts")
-    from_cellar = "what to drink next" if week.drink else "your cellar’s value changed"
-    return "Your week: " + (", ".join(parts) or from_cellar)

@@ -15,10 +15,10 @@ from django.conf import settings
 from django.db.models import QuerySet
 
 from alerts.digest import content
-from alerts.email.message import one_line
+from alerts.labels import one_line
+from alerts.matching.context import PriceConverter
 from alerts.matching.price_check import check_prices, find_met
 from alerts.models import Alert, Digest, Notification
-from alerts.money import PriceConverter
 from pricing.selectors import CurrentOffer, best_offer, cheapest_offers
 
 COLLECTED = Notification.State.COLLECTED
@@ -73,7 +73,7 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
     )
     wine_ids = {drop.wine_id for week in weeks.values() for drop in week.drops}
     offers = cheapest_offers(wine_ids | {alert.wine_id for alert in alerts.values()})
-    converter = PriceConverter.for_offers({alert.currency for alert in alerts.values()}, offers)
+    converter = PriceConverter({alert.currency for alert in alerts.values()}, offers)
     current = []
     for digest in digests:
         week = weeks[digest.pk]

@@ -12,19 +12,21 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
+from itertools import product
 from typing import NamedTuple
 
 from django.conf import settings
 from django.db.backends.utils import CursorWrapper
 
 from alerts.events import ALERT_CREATED
-from alerts.money import PriceConverter
 from alerts.rules import AlertKind, AlertSnapshot, OfferView, RepeatRules
 from jobs.errors import PermanentError
 from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from jobs.messages import Message, dumps
 from pricing.constants import PRICE_CURRENCY
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, AvailabilityChanged, PriceChanged
+from pricing.exchange_rates import find_rates
+from pricing.selectors import CurrentOffer
 
 # Looks up each wine by itself (LIMIT). With EXISTS the planner may read all alerts, and keep that plan.
 WATCHED_WINES = """
@@ -190,6 +192,31 @@ def cheapest(
     return min(in_stock(offers, merchant_id).items(), key=rank, default=None)
 
 
+class PriceConverter:
+    """Converts the prices of offers to the currencies of alerts, each at the exchange rate of the offer's day.
+
+    Makes 1 query, or none for dollars. Pages and digests use it too, so that they show the price that matching sees.
+    """
+
+    def __init__(self, currencies: Iterable[str], offers: Iterable[MerchantOffer | CurrentOffer]) -> None:
+        foreign = set(currencies) - {PRICE_CURRENCY}
+        days = {_rate_day(offer) for offer in offers} if foreign else set()
+        self._rates = find_rates(product(foreign, days), any_age=True) if days else {}
+
+    def convert(self, offer: MerchantOffer | CurrentOffer, currency: str) -> Decimal | None:
+        """Returns the offer's price, or None if no exchange rate is known. The merchant's own currency needs none."""
+        if currency == PRICE_CURRENCY:
+            return offer.price_usd
+        if currency == offer.native_currency:
+            return offer.native_price
+        rate = self._rates.get((currency, _rate_day(offer)))
+        return None if rate is None else rate.from_usd(offer.price_usd)
+
+
+def _rate_day(offer: MerchantOffer | CurrentOffer) -> date:
+    return offer.rate_day if isinstance(offer, MerchantOffer) else offer.occurred_at.astimezone(UTC).date()
+
+
 # --- A batch of events ------------------------------------------------------------------------------------------
 
 
@@ -310,7 +337,7 @@ class MatchingContext:
         for wine_id, events in self.offer_events.items():
             offers = [each.after for each in events if each.after is not None and not each.after.withdrawn]
             for currency in self.currencies:
-                prices = [price for offer in offers if (price := self.convert(offer, currency)) is not None]
+                prices = [price for offer in offers if (price := self.converter.convert(offer, currency)) is not None]
                 if prices:
                     lowest[wine_id, currency] = min(prices)
         return lowest
@@ -329,12 +356,12 @@ class MatchingContext:
         assert offer is not None
         assert not isinstance(event, FirstCheck)
         previous = None if before is None or before.withdrawn else before
-        prices = [self.convert(each, currency) for each in in_stock(context.offers, window[0]).values()]
+        prices = [self.converter.convert(each, currency) for each in in_stock(context.offers, window[0]).values()]
         return OfferView(
-            price=None if context.is_withdrawal else self.convert(offer, currency),
+            price=None if context.is_withdrawal else self.converter.convert(offer, currency),
             is_current=self._is_current(event.wine_id, event.merchant_id, event.event_id),
             best_price=min((price for price in prices if price is not None), default=None),
-            previous_price=self.convert(previous, currency) if previous else None,
+            previous_price=self.converter.convert(previous, currency) if previous else None,
             native_price_held=previous is not None and _is_native_price_held(previous, offer),
             is_new_low=self._is_new_low(context, window, offer),
             is_return=context.is_return,
@@ -345,11 +372,11 @@ class MatchingContext:
 
     def _view_best(self, context: EventContext, currency: str, window: Window) -> OfferView | None:
         """A first check sees the best offer, whenever it began."""
-        best = cheapest(context.offers, window[0], lambda offer: self.convert(offer, currency))
+        best = cheapest(context.offers, window[0], lambda offer: self.converter.convert(offer, currency))
         if best is None:
             return None
         merchant_id, offer = best
-        price = self.convert(offer, currency)
+        price = self.converter.convert(offer, currency)
         return OfferView(
             price=price,
             is_current=self._is_current(context.event.wine_id, merchant_id, offer.event_id),
@@ -359,17 +386,13 @@ class MatchingContext:
             occurred_at=offer.occurred_at,
         )
 
-    def convert(self, offer: MerchantOffer, currency: str) -> Decimal | None:
-        """Returns the offer's price, by the exchange rate of its day. None if no rate is known."""
-        return self.converter.convert(offer, currency, day=offer.rate_day)
-
     def _old_price(self, context: EventContext, offer: MerchantOffer, currency: str) -> Decimal | None:
         event, before = context.event, context.before
         if not isinstance(event, PriceChanged) or event.old_price_usd is None:
             return None
         if before is None or before.price_usd != event.old_price_usd:
             before = MerchantOffer(event.old_price_usd, event.occurred_at, offer.rate_day)
-        return self.convert(before, currency)
+        return self.converter.convert(before, currency)
 
     def _is_new_low(self, context: EventContext, window: Window, offer: MerchantOffer) -> bool:
         query = context.lowest_price_query(window) if self.lowest_prices else None
@@ -421,7 +444,7 @@ def load_current(checks: Sequence[FirstCheck], alerts: Collection[AlertSnapshot]
         current_offers=current,
         merchant_names=names,
         currencies=list(currencies),
-        converter=PriceConverter(currencies, {offer.rate_day for each in current.values() for offer in each.values()}),
+        converter=PriceConverter(currencies, (offer for each in current.values() for offer in each.values())),
         lowest_prices=_load_lowest_prices(contexts, windows),
         decided_events=[],
     )
@@ -450,7 +473,7 @@ def load_context(events: Sequence[Event]) -> MatchingContext:
         current_offers=current,
         merchant_names=names,
         currencies=used,
-        converter=PriceConverter(used, {offer.rate_day for offer in known}),
+        converter=PriceConverter(used, known),
         lowest_prices=_load_lowest_prices(contexts, windows),
         decided_events=[event_id for (event_id,) in decided.fetchall()],
     )

@@ -108,7 +108,7 @@ class _CurrentPrices:
             self._context.merchant_names[merchant_id] == notification.merchant_name
             and (
                 offer.event_id == notification.event_id
-                or self._context.convert(offer, alert.currency) == notification.new_price
+                or self._context.converter.convert(offer, alert.currency) == notification.new_price
             )
             for merchant_id, offer in offers.items()
         )

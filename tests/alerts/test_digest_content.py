@@ -18,7 +18,7 @@ from alerts.digest.content import (
     select_content,
     to_json,
 )
-from alerts.digest.handler import subject
+from alerts.labels import weekly_subject
 
 
 def drop(name: str, before: str, now: str) -> DigestDrop:
@@ -98,4 +98,4 @@ def test_json_keeps_all_digits() -> None:
     ],
 )
 def test_the_subject_begins_with_the_largest_drop(given: dict[str, Any], says: str) -> None:
-    assert subject(week(**given)) == says
+    assert weekly_subject(week(**given)) == says

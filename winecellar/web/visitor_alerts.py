@@ -25,7 +25,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 
 from alerts import labels
 from alerts import services as alerts
-from alerts.email.message import one_line
+from alerts.labels import one_line
 from alerts.models import Alert, PendingAlert
 from alerts.selectors import describe_promise
 from alerts.views.alerts import load_wine_page, render_wine_page
