@@ -97,7 +97,7 @@ class SuppressionAdmin(ReadOnlyAdmin):
         if not form.is_valid():
             messages.error(request, "The address is still blocked. Please give a reason.")
         elif suppressions.lift_as_staff(user_id=pk, by=str(request.user.pk), now=timezone.now()):
-            self.log_change(request, suppression, f"Lifted: {form.cleaned_data['reason']}")
+            self.log_change(request, suppression, f"Allowed again: {form.cleaned_data['reason']}")
             messages.success(request, f"Emails to {suppression.address} are allowed again.")
         else:
             messages.warning(request, "This address was already allowed again.")

@@ -72,16 +72,12 @@ def _notification_notes(row: Notification) -> list[Note]:
 
 
 def _delivery_notes(row: ChannelDelivery) -> list[Note]:
-    about = f"Notification {row.pk} on channel {row.channel_id}"
-    tries = f"after {count_of(row.tries, 'attempt')}"
-    answer = f". {row.answer}" if row.answer else ""
-    return [
-        Note(
-            row.created_at,
-            f"{about} created, {f'for email {row.notification_id}' if row.notification_id else 'as a test'}",
-        ),
-        Note(row.settled_at, f"{about}: {row.get_state_display()} {tries}{answer}"),
-    ]
+    name, attempts = f"Notification {row.pk} on channel {row.channel_id}", count_of(row.tries, "attempt")
+    created = (
+        f"{name} created, for email {row.notification_id}" if row.notification_id else f"{name} created, as a test"
+    )
+    result = f"{name}: {row.get_state_display()} after {attempts}"
+    return [Note(row.created_at, created), Note(row.settled_at, f"{result}. {row.answer}" if row.answer else result)]
 
 
 def _digest_notes(row: Digest) -> list[Note]:

@@ -21,10 +21,10 @@ KINDS = [
     (Alert.Kind.LOW.value, "it reaches a new low"),
     (Alert.Kind.BACK.value, "it is back in stock"),
 ]
-DELETED, EXPIRED, PAUSED_STATUS = "Deleted", "Expired", "Paused"
+DELETED, EXPIRED, PAUSED = "Deleted", "Expired", "Paused"
 NOT_LISTED, UNCONFIRMED, CHECKING = "No longer listed", "Confirm your email", "Checking…"
 SNOOZED = "Snoozed"  # begins each status of a snoozed alert
-INACTIVE = (DELETED, EXPIRED, PAUSED_STATUS, NOT_LISTED, SNOOZED)
+INACTIVE = (DELETED, EXPIRED, PAUSED, NOT_LISTED, SNOOZED)
 ACTIVE, AT_YOUR_PRICE, NEW_LOW, IN_STOCK = "Active", "At your price", "New low", "In stock"
 
 # When the emails of an active alert arrive.
@@ -47,16 +47,57 @@ EMAIL_STATES = {
 }
 NOT_SENT_YET = "not sent yet"
 
-EMAIL_NOT_SENT = "Email not sent. {reason}"
-EMAIL_WITH_NEWER_PRICE = "{status}, with the newer price of {price} at {merchant}"
-
-PAUSED = "Alert paused."
+# Why an alert cannot be saved.
+WINE_RETIRED = "This wine is no longer listed, so you can’t create an alert for it."
+NO_PRICE_TO_COMPARE = "This wine is out of stock, so there is no price to compare with. Enter your price instead."
+NO_EXCHANGE_RATE = "There is no exchange rate for {currency}. Choose another currency."
+TOO_MANY_ALERTS = "You have {limit:,} alerts, which is the maximum. Delete one first."
+NOT_EMAILED_YET = "You can do this after we’ve emailed you about this alert."
 ALREADY_EXISTS = "You already have this alert."
+
+# Results of actions.
+STILL_PAUSED = "This alert is paused, so we won’t email you about it."
+NONE_SELECTED = "Select at least one alert."
+NOTHING_TO_UNDO = "There is nothing to undo."
+UNDONE = "Undone."
+ALL_READ = "All marked as read."
+SAVED = "Saved."
+FEED_TURNED_ON = "Your feed link was turned on."
+FEED_REMOVED = "Your feed link was removed."
 ADDRESS_WORKS = "We’ll send emails to {email} again."
 ADDRESS_WORKS_TOO_SOON = (
     "Our emails to this address still bounce. Please check your mailbox and try again tomorrow, or use another address."
 )
 
+# Why a notification was not sent.
+PRICE_BY_THEN = "By then the price was {price}."
+NEWER_PRICE_BY_THEN = "There was a newer price by then."
+OUT_OF_STOCK_BY_THEN = "It was out of stock by then."
+
+# Results of attempts to deliver to a channel.
+DELIVERY_POSTPONED = "Waiting, because the last notification could not be delivered."
+ADDRESS_UNREADABLE = "We can no longer read the channel’s address."
+SERVICE_ACCEPTED = "The service accepted it."
+SERVICE_REFUSED = "The service did not accept it."
+SERVER_ANSWERED = "The server answered {status}."
+SERVER_REDIRECTED = "The server answered {status}, a redirect, which we do not follow."
+
+# Managing channels.
+CHANNEL_ADDED = "{channel} was added. Send a test to check it."
+CHANNEL_TURNED_ON = "{channel} was turned on."
+CHANNEL_TURNED_OFF = "{channel} was turned off."
+CHANNEL_REMOVED = "{channel} was removed."
+TEST_SENT = "Test sent. Reload this page to see the result."
+TEST_NOT_SENT = "No test was sent: the channel is off, or another test is still in progress."
+TEST_TEXT = "Your alerts will arrive here."
+TOO_MANY_CHANNELS = "You can have up to {limit} channels. Remove one first."
+CHANNEL_EXISTS = "You already have a channel with this address."
+NOT_A_WEBHOOK = "Only webhooks have a secret."
+HTTPS_ONLY = "The address must start with https://."
+UNKNOWN_SCHEME = "The address must start with {others} or {last}."
+INVALID_ADDRESS = "The address is too long or has invalid characters. Leave out “?” and everything after it."
+INVALID_FOR_SERVICE = "This is not a valid {service} address. Apprise’s documentation describes the format."
+SELF_HOSTED = "Only {service} is supported, not your own server. Use a webhook instead."
 TELEGRAM_CONNECTED = "Connected. You’ll get your price alerts here."
 TELEGRAM_WITHOUT_KEY = "To get your price alerts here, open {url} and click “Connect Telegram”."
 
@@ -72,23 +113,26 @@ def condition(alert: Alert) -> str:
     return f"{format_money(alert.target, alert.currency)} or less"
 
 
-def notify_when(alert: Alert) -> str:
-    """Returns when the owner gets an email, such as “when it costs $150.00 or less”."""
+def why_emailed(alert: Alert) -> str:
+    """Returns the sentence that reminds the recipient of the alert's condition."""
     match alert.kind:
         case Alert.Kind.LOW:
             if alert.low_days is None:
-                return "when it reaches a new low"
-            return f"when it reaches its lowest price in {format_days(alert.low_days)}"
+                return "You asked us to email you when this wine reaches a new low."
+            period = format_days(alert.low_days)
+            return f"You asked us to email you when this wine reaches its lowest price in {period}."
         case Alert.Kind.BACK:
-            return "when it is back in stock"
-    return f"when it costs {condition(alert)}"
+            return "You asked us to email you when this wine is back in stock."
+    assert alert.target is not None, "the schema ensures it"
+    return f"You asked us to email you when this wine costs {format_money(alert.target, alert.currency)} or less."
 
 
 def notify_again(alert: Alert) -> str:
-    """Returns when the owner gets another email after the last one."""
+    """Returns the sentence that explains when the owner gets the next email."""
     if alert.kind == Alert.Kind.BACK:
-        return "when it sells out and comes back"
-    return f"if the price drops another {settings.ALERT_FURTHER_FALL * 100:.0f}%, or goes up and comes back down"
+        return "We’ll email you again when it sells out and comes back."
+    percent = settings.ALERT_FURTHER_FALL * 100
+    return f"We’ll email you again if the price drops another {percent:.0f}%, or goes up and comes back down."
 
 
 def last_day(alert: Alert) -> date | None:
@@ -105,13 +149,13 @@ def status(alert: Alert, *, confirmed: bool, now: datetime) -> str:
     if alert.expires_at is not None and alert.expires_at <= now:
         return EXPIRED
     if alert.state == Alert.State.PAUSED:
-        return PAUSED_STATUS
+        return PAUSED
     if not confirmed:
         return UNCONFIRMED
     if alert.snoozed_until_rise:
-        return f"{SNOOZED} until the price rises"
+        return "Snoozed until the price rises"
     if alert.snoozed_until is not None and alert.snoozed_until > now:
-        return f"{SNOOZED} until {_format_time(alert.snoozed_until, now)}"
+        return f"Snoozed until {_format_time(alert.snoozed_until, now)}"
     if alert.state == Alert.State.PENDING:
         return CHECKING
     if alert.state == Alert.State.ARMED:
@@ -165,37 +209,39 @@ def is_overdue(row: Notification | Digest | ChannelDelivery) -> bool:
 
 
 def email_state(row: Notification | Digest) -> str:
-    return f"Email {NOT_SENT_YET}" if is_overdue(row) else EMAIL_STATES[row.state]
+    return "Email not sent yet" if is_overdue(row) else EMAIL_STATES[row.state]
 
 
 def email_status(notification: Notification, *, decided_price: Decimal | None = None) -> str:
     """Returns what became of the email. `decided_price` is the price at which the alert was met."""
     if notification.unsent_reason:
-        return EMAIL_NOT_SENT.format(reason=notification.unsent_reason)
+        return f"Email not sent. {notification.unsent_reason}"
     status = email_state(notification)
     if decided_price is None or decided_price == notification.new_price:
         return status
     price = format_money(notification.new_price, notification.currency)
-    return EMAIL_WITH_NEWER_PRICE.format(status=status, price=price, merchant=notification.merchant_name)
+    return f"{status}. The price had changed to {price} at {notification.merchant_name}."
 
 
 def undo_days() -> str:
     return format_days(settings.ALERT_UNDO.days)
 
 
+# By action: the confirmation for one alert, and for several.
 ACTIONS_DONE = {
-    "pause": "paused",
-    "resume": "resumed",
-    "snooze-day": "snoozed for a day",
-    "snooze-week": "snoozed for a week",
-    "delete": "deleted",
-    "restore": "restored",
+    "pause": ("Alert paused.", "{count} alerts paused."),
+    "resume": ("Alert resumed.", "{count} alerts resumed."),
+    "snooze-day": ("Alert snoozed for a day.", "{count} alerts snoozed for a day."),
+    "snooze-week": ("Alert snoozed for a week.", "{count} alerts snoozed for a week."),
+    "delete": ("Alert deleted.", "{count} alerts deleted."),
+    "restore": ("Alert restored.", "{count} alerts restored."),
 }
 
 
 def done(action: str, count: int = 1) -> str:
-    """Returns “Alert deleted.” or “3 alerts deleted.”, for one of ACTIONS_DONE."""
-    return f"Alert {ACTIONS_DONE[action]}." if count == 1 else f"{count} alerts {ACTIONS_DONE[action]}."
+    """Returns the confirmation of one of ACTIONS_DONE."""
+    one, several = ACTIONS_DONE[action]
+    return one if count == 1 else several.format(count=count)
 
 
 # --- Notifications and summaries --------------------------------------------------------------------------------

@@ -69,7 +69,7 @@ def create_alert(*, user: AbstractBaseUser, wine: Wine, alert_request: AlertRequ
         _lock_user(user.pk)
         (wine,) = _lock_wines([wine.pk])
         if wine.retired_at:
-            raise AlertRefusedError("This wine is no longer listed, so you can’t create an alert for it.")
+            raise AlertRefusedError(labels.WINE_RETIRED)
         price = _current_price(wine, alert_request)
         columns = _columns(alert_request, price)
         _refuse_duplicate(user.pk, wine.pk, alert_request.currency, columns)
@@ -136,7 +136,7 @@ def snooze_until_rise(*, alert: Alert, now: datetime) -> None:
     with transaction.atomic():
         stored = Alert.live.select_for_update(no_key=True).get(pk=alert.pk)
         if stored.state != Alert.State.FIRED or stored.kind == Alert.Kind.BACK:
-            raise AlertRefusedError("You can do this after we’ve emailed you about this alert.")
+            raise AlertRefusedError(labels.NOT_EMAILED_YET)
         _update(alert, snoozed_until=None, snoozed_until_rise=True)
 
 
@@ -286,9 +286,7 @@ def _current_price(wine: Wine, alert_request: AlertRequest) -> Decimal | None:
         return None
     price = PriceConverter([alert_request.currency], [offer]).convert(offer, alert_request.currency)
     if price is None:
-        raise AlertRefusedError(
-            f"There is no exchange rate for {alert_request.currency}. Choose another currency.", field="currency"
-        )
+        raise AlertRefusedError(labels.NO_EXCHANGE_RATE.format(currency=alert_request.currency), field="currency")
     return price
 
 
@@ -306,7 +304,7 @@ def _columns(alert_request: AlertRequest, price: Decimal | None, *, is_target: b
     if alert_request.kind == Alert.Kind.PERCENT:
         if price is None or alert_request.percent is None:
             raise AlertRefusedError(
-                "This wine is out of stock, so there is no price to compare with. Enter your price instead.",
+                labels.NO_PRICE_TO_COMPARE,
                 field="percent",
             )
         target = price if is_target else (price * (1 - alert_request.percent / 100)).quantize(CENT, ROUND_HALF_UP)
@@ -325,6 +323,4 @@ def _refuse_duplicate(
 
 def _refuse_too_many(user_id: int, *, more: int = 1) -> None:
     if Alert.live.filter(user_id=user_id).count() + more > settings.ALERTS_PER_USER:
-        raise AlertRefusedError(
-            f"You have {settings.ALERTS_PER_USER:,} alerts, which is the maximum. Delete one first."
-        )
+        raise AlertRefusedError(labels.TOO_MANY_ALERTS.format(limit=settings.ALERTS_PER_USER))

@@ -12,6 +12,8 @@ import re
 from importlib.util import find_spec
 from typing import Any
 
+from alerts import labels
+
 if find_spec("apprise") is not None:
     import apprise as installed
 else:  # pragma: no cover (the tests install it)
@@ -45,21 +47,19 @@ def available_services() -> list[str]:
 def read_address(text: str) -> str:
     """Returns the name of the service that an address belongs to. Raises RefusedServiceError."""
     if installed is None:
-        raise RefusedServiceError("The address must start with https://.")
+        raise RefusedServiceError(labels.HTTPS_ONLY)
     scheme = text.partition("://")[0]
     if scheme not in SERVICES:
         *others, last = (f"{each}://" for each in ("https", *SERVICES))
-        raise RefusedServiceError(f"The address must start with {', '.join(others)} or {last}.")
+        raise RefusedServiceError(labels.UNKNOWN_SCHEME.format(others=", ".join(others), last=last))
     if len(text) > LONGEST_ADDRESS or not _ADDRESS.fullmatch(text):
-        raise RefusedServiceError(
-            "The address is too long or has invalid characters. Leave out “?” and everything after it."
-        )
+        raise RefusedServiceError(labels.INVALID_ADDRESS)
     name = SERVICES[scheme][0]
     service = _open(text)
     if service is None:
-        raise RefusedServiceError(f"This is not a valid {name} address. Apprise’s documentation describes the format.")
+        raise RefusedServiceError(labels.INVALID_FOR_SERVICE.format(service=name))
     if getattr(service, "mode", "") == "private":  # a self-hosted ntfy
-        raise RefusedServiceError(f"Only {name} is supported, not your own server. Use a webhook instead.")
+        raise RefusedServiceError(labels.SELF_HOSTED.format(service=name))
     return name
 
 

@@ -19,6 +19,7 @@ from django.conf import settings
 from django.db.models import F, Q
 from django.utils import timezone
 
+from alerts import labels
 from alerts.channels import apprise_services
 from alerts.channels.retry import (
     AttemptResult,
@@ -31,7 +32,6 @@ from alerts.channels.retry import (
 from alerts.email.eligibility import is_still_wanted
 from alerts.email.handler import begin_attempts
 from alerts.events import delivery_command
-from alerts.labels import headline, one_line
 from alerts.matching.price_check import PRICE_FIELDS, check_prices
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
@@ -43,7 +43,6 @@ from jobs.outbox import follow_up, publish
 
 State = ChannelDelivery.State
 NOTIFIED_TYPE, TEST_TYPE = "winecellar.alert.notified", "winecellar.test"
-TEST_TEXT = "Your alerts will arrive here."
 HTTP_GONE = 410
 
 
@@ -94,12 +93,12 @@ def _find_obstacle(delivery: ChannelDelivery, now: datetime) -> ChannelResult | 
     """Returns the result of a delivery that is not attempted now."""
     channel = delivery.channel
     if channel.retry_at is not None and channel.retry_at > now and delivery.tries == 0:
-        return ChannelResult(AttemptResult.POSTPONED, "Waiting, because the last notification could not be delivered.")
+        return ChannelResult(AttemptResult.POSTPONED, labels.DELIVERY_POSTPONED)
     try:
         for sealed in (channel.sealed_address, *_sealed_secrets(channel, now)):
             unseal(sealed)
     except UnreadableError:
-        return ChannelResult(AttemptResult.UNREADABLE, "We can no longer read the channel’s address.")
+        return ChannelResult(AttemptResult.UNREADABLE, labels.ADDRESS_UNREADABLE)
     return None
 
 
@@ -147,8 +146,8 @@ def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
         body = make_cloud_event(delivery)
         return WebhookPost(address, body, _signed_headers(webhook_id(delivery), body, secrets=secrets, now=now))
     if notification is None:
-        return PushMessage(address, "Winecellar", TEST_TEXT)
-    return PushMessage(address, headline(notification), notification.wine_url)
+        return PushMessage(address, "Winecellar", labels.TEST_TEXT)
+    return PushMessage(address, labels.headline(notification), notification.wine_url)
 
 
 def _sealed_secrets(channel: Channel, now: datetime) -> list[str]:
@@ -174,19 +173,19 @@ def make_cloud_event(delivery: ChannelDelivery) -> bytes:
         "type": NOTIFIED_TYPE if notification else TEST_TYPE,
         "time": _format_time((notification or delivery).created_at),
         "datacontenttype": "application/json",
-        "data": _event_data(notification) if notification else {"message": TEST_TEXT},
+        "data": _event_data(notification) if notification else {"message": labels.TEST_TEXT},
     }
     return dumps(event).encode()
 
 
 def _event_data(notification: Notification) -> dict[str, Any]:
     return {
-        "message": headline(notification),
+        "message": labels.headline(notification),
         "alert_id": notification.alert_id,
         "event_id": notification.event_id,
         "wine_id": notification.alert.wine_id,
-        "wine_name": one_line(str(notification.alert.wine)),
-        "merchant_name": one_line(notification.merchant_name),
+        "wine_name": labels.one_line(str(notification.alert.wine)),
+        "merchant_name": labels.one_line(notification.merchant_name),
         "currency": notification.currency,
         "new_price": notification.new_price,
         "old_price": notification.old_price,
@@ -222,8 +221,8 @@ def perform(task: Task) -> ChannelResult:
             with tracing.outside("push"):
                 is_taken = apprise_services.send(task.address, title=task.title, text=task.text)
             if is_taken:
-                return ChannelResult(AttemptResult.TAKEN, "The service accepted it.")
-            return ChannelResult(AttemptResult.FAILED, "The service did not accept it.")
+                return ChannelResult(AttemptResult.TAKEN, labels.SERVICE_ACCEPTED)
+            return ChannelResult(AttemptResult.FAILED, labels.SERVICE_REFUSED)
     try:
         with tracing.outside("POST", **{"http.request.method": "POST"}):
             response = safe_http.post(
@@ -233,8 +232,8 @@ def perform(task: Task) -> ChannelResult:
         return ChannelResult(AttemptResult.FAILED, str(error))
     except safe_http.NoAnswerError as error:
         return ChannelResult(AttemptResult.FAILED, str(error), may_have_happened=error.may_have_happened)
-    redirect = ", a redirect, which we do not follow" if 300 <= response.status < 400 else ""
-    answer = f"The server answered {response.status}{redirect}."
+    text = labels.SERVER_REDIRECTED if 300 <= response.status < 400 else labels.SERVER_ANSWERED
+    answer = text.format(status=response.status)
     if 200 <= response.status < 300:
         return ChannelResult(AttemptResult.TAKEN, answer)
     if response.status == HTTP_GONE:

@@ -15,6 +15,7 @@ from django.conf import settings
 from django.contrib.auth import get_user_model
 from django.db import IntegrityError, transaction
 
+from alerts import labels
 from alerts.channels import apprise_services
 from alerts.email.eligibility import has_confirmed_address
 from alerts.events import delivery_command
@@ -83,9 +84,9 @@ def _add(user_id: int, kind: str, address: str, *, shown: str, sealed_secret: st
         _lock_owner(user_id)
         channels = list(Channel.objects.filter(user_id=user_id))
         if len(channels) >= settings.CHANNELS_PER_USER:
-            raise ChannelRefusedError(f"You can have up to {settings.CHANNELS_PER_USER} channels. Remove one first.")
+            raise ChannelRefusedError(labels.TOO_MANY_CHANNELS.format(limit=settings.CHANNELS_PER_USER))
         if address in [_address(channel) for channel in channels]:
-            raise ChannelRefusedError("You already have a channel with this address.")
+            raise ChannelRefusedError(labels.CHANNEL_EXISTS)
         return Channel.objects.create(
             user_id=user_id,
             kind=kind,
@@ -113,7 +114,7 @@ def rotate_secret(*, channel: Channel, now: datetime) -> str:
     with transaction.atomic():
         stored = _lock(channel)
         if stored.kind != Channel.Kind.WEBHOOK:
-            raise ChannelRefusedError("Only webhooks have a secret.")
+            raise ChannelRefusedError(labels.NOT_A_WEBHOOK)
         stored.sealed_old_secret, stored.old_secret_until = stored.sealed_secret, now + settings.CHANNEL_SECRET_OVERLAP
         stored.sealed_secret = seal(secret)
         stored.save(update_fields=["sealed_secret", "sealed_old_secret", "old_secret_until"])

@@ -139,7 +139,7 @@ def compose(
         "change": labels.price_change(old_price, notification.new_price),
         "target": None if notification.target is None else format_money(notification.target, currency),
         "reason": labels.reason(notification),
-        "condition": labels.notify_when(alert),
+        "why_emailed": labels.why_emailed(alert),
         "notify_again": labels.notify_again(alert),
         "occurred_at": labels.email_time(notification.occurred_at, alert.user.time_zone),
         "shop_url": notification.shop_url,

@@ -19,6 +19,7 @@ import structlog
 from django.db import transaction
 from django.db.models import Q
 
+from alerts import labels
 from alerts.matching.context import (
     EventContext,
     FirstCheck,
@@ -36,8 +37,6 @@ log = structlog.get_logger(__name__)
 
 # What a notification says about the price.
 PRICE_FIELDS = ("new_price", "old_price", "merchant_name", "reason", "occurred_at")
-SUPERSEDED = "There was a newer price by then."
-OUT_OF_STOCK = "It was out of stock by then."
 # `+ 0` keeps the planner from reading the newest notifications of everybody until it finds one of the alert.
 NEWEST = """
 SELECT newest.id FROM unnest(%s::bigint[]) AS alert (id) CROSS JOIN LATERAL (
@@ -208,7 +207,7 @@ class _Check:
         if self.later:
             if not self.was_sent and self.later[0].previous_at == row.created_at:
                 self._hand_on_to(self.later[0])
-            return self._leave_out("" if is_off else SUPERSEDED)
+            return self._leave_out("" if is_off else labels.NEWER_PRICE_BY_THEN)
         if alert.last_notified_at is None:  # the owner has changed the alert, which is checked anew
             return self._leave_out("")
         if is_off:
@@ -217,13 +216,13 @@ class _Check:
             return ""  # the alert is checked again afterwards
         offer = prices.best(row)
         if offer is None or offer.price is None:
-            return self._withdraw(OUT_OF_STOCK, AlertState.ARMED)
+            return self._withdraw(labels.OUT_OF_STOCK_BY_THEN, AlertState.ARMED)
         decision = decide_on_offer(_alert_before(row), offer, now=self.now, repeat_rules=load_repeat_rules())
         if decision is not None and decision.outcome is DecisionOutcome.MAILED:
             if not prices.hold(row):
                 self._update_price(offer, decision.reason)
             return None
-        reason = f"By then the price was {format_money(offer.price, alert.currency)}."
+        reason = labels.PRICE_BY_THEN.format(price=format_money(offer.price, alert.currency))
         if decision is None or decision.outcome is DecisionOutcome.ARMED:
             return self._withdraw(reason, AlertState.ARMED)
         return self._withdraw(f"{reason} {decision.reason}", decision.state)

@@ -65,7 +65,7 @@ def _redirect_back(request: HttpRequest, view: AlertView) -> HttpResponse:
 @_alert_action
 def alert_pause(request: HttpRequest, view: AlertView) -> HttpResponse:
     services.pause(alert=view.alert, now=timezone.now())
-    messages.success(request, labels.PAUSED)
+    messages.success(request, labels.done("pause"))
     return _redirect_back(request, view)
 
 
@@ -89,7 +89,7 @@ def alert_snooze(request: HttpRequest, view: AlertView) -> HttpResponse:
         messages.error(request, str(error))
         return _redirect_back(request, view)
     if view.alert.state == Alert.State.PAUSED:
-        messages.info(request, "This alert is paused, so we won’t email you about it.")
+        messages.info(request, labels.STILL_PAUSED)
     else:
         messages.success(request, labels.snoozed(view.alert, now))
     return _redirect_back(request, view)
@@ -126,7 +126,7 @@ def alerts_bulk(request: HttpRequest) -> HttpResponse:
     if done:
         request.session[UNDO] = {"act": name, "ids": done, "words": labels.done(name, len(done))}
     else:
-        messages.error(request, "Select at least one alert.")
+        messages.error(request, labels.NONE_SELECTED)
     return redirect("alerts")
 
 
@@ -137,12 +137,12 @@ def alerts_undo(request: HttpRequest) -> HttpResponse:
         return redirect_to_login(reverse("alerts"))
     last, now = request.session.pop(UNDO, None), timezone.now()
     if not last:
-        messages.info(request, "There is nothing to undo.")
+        messages.info(request, labels.NOTHING_TO_UNDO)
         return redirect("alerts")
     undo = BULK[last["act"]][1]
     if undo is not None:
         services.apply_to_alerts(user_id=user_id(request), ids=last["ids"], action=undo, now=now)
-        messages.success(request, "Undone.")
+        messages.success(request, labels.UNDONE)
         return redirect("alerts")
     try:
         restored = services.restore(user_id=user_id(request), ids=last["ids"], now=now)

@@ -22,7 +22,6 @@ from django.views.decorators.http import require_POST, require_safe
 
 from alerts import labels
 from alerts.digest import content as digest_content
-from alerts.labels import headline
 from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, Notification
 from alerts.views.alerts import user_id
 from jobs.lib.database import fetch_tuples
@@ -100,7 +99,7 @@ def notifications_read(request: HttpRequest) -> HttpResponse:
     with transaction.atomic():
         _mark_read(Notification.objects.filter(alert__user_id=user_id(request), **unread), now)
         _mark_read(Digest.objects.filter(user_id=user_id(request), **unread), now)
-    messages.success(request, "All marked as read.")
+    messages.success(request, labels.ALL_READ)
     return redirect("notifications")
 
 
@@ -186,7 +185,7 @@ def _alert_entry(row: Notification) -> InboxEntry:
         at=row.created_at,
         kind="alert",
         pk=row.pk,
-        text=headline(row),
+        text=labels.headline(row),
         url=reverse("alert", args=[row.alert_id]),
         is_unread=row.read_at is None,
         deliveries=(_email_status(row), *map(_channel_status, deliveries)),

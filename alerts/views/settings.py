@@ -90,7 +90,7 @@ def save_email_preferences(request: HttpRequest) -> HttpResponse:
         change(UnsubscribeRequest(scope, person), now=timezone.now())
     if frequency in MailWish.Frequency:
         MailWish.objects.update_or_create(pk=person, defaults={"frequency": frequency})
-    messages.success(request, "Saved.")
+    messages.success(request, labels.SAVED)
     return redirect("notification-settings")
 
 
@@ -102,7 +102,7 @@ def save_reader_settings(request: HttpRequest) -> HttpResponse:
     if not form.is_valid():
         return _render_settings(request, reader_form=form)
     get_user_model().objects.filter(pk=user_id(request)).update(**form.cleaned_data)
-    messages.success(request, "Saved.")
+    messages.success(request, labels.SAVED)
     return redirect("notification-settings")
 
 
@@ -123,7 +123,7 @@ def add_channel(request: HttpRequest) -> HttpResponse:
         return _render_settings(request, form=form)
     if secret:
         return _render_settings(request, channel=channel, secret=secret)
-    messages.success(request, f"{channel} was added. Send a test to check it.")
+    messages.success(request, labels.CHANNEL_ADDED.format(channel=channel))
     return redirect("notification-settings")
 
 
@@ -145,9 +145,9 @@ ChannelAction = Callable[[HttpRequest, Channel], HttpResponse | None]
 
 def _send_test(request: HttpRequest, channel: Channel) -> None:
     if services.send_test(channel=channel, now=timezone.now()):
-        messages.info(request, "Test sent. Reload this page to see the result.")
+        messages.info(request, labels.TEST_SENT)
     else:
-        messages.info(request, "No test was sent: the channel is off, or another test is still in progress.")
+        messages.info(request, labels.TEST_NOT_SENT)
 
 
 def _replace_secret(request: HttpRequest, channel: Channel) -> HttpResponse | None:
@@ -161,17 +161,17 @@ def _replace_secret(request: HttpRequest, channel: Channel) -> HttpResponse | No
 
 def _turn_off(request: HttpRequest, channel: Channel) -> None:
     services.switch_off(channel=channel, now=timezone.now())
-    messages.success(request, f"{channel} was turned off.")
+    messages.success(request, labels.CHANNEL_TURNED_OFF.format(channel=channel))
 
 
 def _turn_on(request: HttpRequest, channel: Channel) -> None:
     services.switch_on(channel=channel)
-    messages.success(request, f"{channel} was turned on.")
+    messages.success(request, labels.CHANNEL_TURNED_ON.format(channel=channel))
 
 
 def _remove(request: HttpRequest, channel: Channel) -> None:
     services.remove(channel=channel)
-    messages.success(request, f"{channel} was removed.")
+    messages.success(request, labels.CHANNEL_REMOVED.format(channel=channel))
 
 
 ACTIONS: dict[str, ChannelAction] = {
@@ -209,7 +209,7 @@ def feed_open(request: HttpRequest) -> HttpResponse:
 @require_POST
 def feed_on(request: HttpRequest) -> HttpResponse:
     services.turn_feed_on(user_id=user_id(request))
-    messages.success(request, "Your feed link was turned on.")
+    messages.success(request, labels.FEED_TURNED_ON)
     return redirect("notification-settings")
 
 
@@ -217,7 +217,7 @@ def feed_on(request: HttpRequest) -> HttpResponse:
 @require_POST
 def feed_close(request: HttpRequest) -> HttpResponse:
     services.close_feed(user_id=user_id(request))
-    messages.success(request, "Your feed link was removed.")
+    messages.success(request, labels.FEED_REMOVED)
     return redirect("notification-settings")
 
 

@@ -15,8 +15,8 @@ from winecellar.templatetags.cellar import in_money
 @pytest.mark.parametrize(
     ("kind", "text"),
     [
-        ("back", "when it sells out and comes back"),
-        ("threshold", "if the price drops another 5%, or goes up and comes back down"),
+        ("back", "We’ll email you again when it sells out and comes back."),
+        ("threshold", "We’ll email you again if the price drops another 5%, or goes up and comes back down."),
     ],
 )
 def test_only_alerts_about_prices_promise_an_email_at_a_further_drop(kind: str, text: str) -> None:

@@ -25,7 +25,6 @@ from django.views.decorators.http import require_http_methods, require_POST
 
 from alerts import labels
 from alerts import services as alerts
-from alerts.labels import one_line
 from alerts.models import Alert, PendingAlert
 from alerts.selectors import describe_promise
 from alerts.views.alerts import load_wine_page, render_wine_page
@@ -67,7 +66,7 @@ def create_alert(request: HttpRequest, wine_id: str) -> HttpResponse:
             created_at=now,
         )
         url = settings.SITE_URL + reverse("alert-activate", args=[SIGNER.sign(str(pending.pk))])
-        wine_name = Truncator(one_line(page.wine.full_name)).chars(LONGEST_NAME)
+        wine_name = Truncator(labels.one_line(page.wine.full_name)).chars(LONGEST_NAME)
         text = compose("alert_requested", {"wine": wine_name, "activate_url": url})
         accounts.queue_email(to=email, user=None, email=text, now=now)
     return render(request, "alerts/check_email.html", {"email": email, "wine": page.wine})
