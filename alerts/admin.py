@@ -1,6 +1,6 @@
-"""Alerts, notifications and channels in the admin, read-only except for suppressed email addresses.
+"""Shows alerts, notifications and channels in the admin, read-only except for suppressed email addresses.
 
-Staff who may change a suppression can lift it, with a reason that is kept in its history. Addresses and secrets of
+Staff who may change a suppression can end it, with a reason that is kept in its history. Addresses and secrets of
 channels are never shown.
 """
 
@@ -46,7 +46,7 @@ class NotificationAdmin(ReadOnlyAdmin):
     search_fields = ("=event_id", "=alert__id")
 
 
-class LiftForm(forms.Form):
+class UnsuppressForm(forms.Form):
     reason = forms.CharField(
         max_length=500,
         help_text="Saved in the history. After a spam report, also allow the address at the email provider.",
@@ -76,34 +76,34 @@ class SuppressionAdmin(ReadOnlyAdmin):
     change_form_template = "admin/alerts/suppression/change_form.html"
 
     def get_urls(self) -> list[Any]:
-        lift_view = self.admin_site.admin_view(self.lift_view)
-        return [path("<int:pk>/lift/", lift_view, name="alerts_suppression_lift"), *super().get_urls()]
+        unsuppress_view = self.admin_site.admin_view(self.unsuppress_view)
+        return [path("<int:pk>/lift/", unsuppress_view, name="alerts_suppression_lift"), *super().get_urls()]
 
     def change_view(
         self, request: HttpRequest, object_id: str, form_url: str = "", extra_context: dict[str, Any] | None = None
     ) -> HttpResponse:
         is_id = object_id.isdecimal() and len(object_id) < 19
         is_active = is_id and Suppression.objects.filter(pk=int(object_id), lifted_at=None).exists()
-        lift = {"lift": LiftForm()} if is_active and self._may_lift(request) else {}
-        return super().change_view(request, object_id, form_url, {**(extra_context or {}), **lift})
+        context = {"unsuppress_form": UnsuppressForm()} if is_active and self._can_unsuppress(request) else {}
+        return super().change_view(request, object_id, form_url, {**(extra_context or {}), **context})
 
-    def lift_view(self, request: HttpRequest, pk: int) -> HttpResponse:
-        if request.method != "POST" or not self._may_lift(request):
+    def unsuppress_view(self, request: HttpRequest, pk: int) -> HttpResponse:
+        if request.method != "POST" or not self._can_unsuppress(request):
             raise PermissionDenied
         suppression = Suppression.objects.filter(pk=pk).first()
         if suppression is None:
             raise Http404
-        form = LiftForm(request.POST)
+        form = UnsuppressForm(request.POST)
         if not form.is_valid():
             messages.error(request, "The address is still blocked. Please give a reason.")
-        elif suppressions.lift_as_staff(user_id=pk, by=str(request.user.pk), now=timezone.now()):
+        elif suppressions.unsuppress_as_staff(user_id=pk, by=str(request.user.pk), now=timezone.now()):
             self.log_change(request, suppression, f"Allowed again: {form.cleaned_data['reason']}")
             messages.success(request, f"Emails to {suppression.address} are allowed again.")
         else:
             messages.warning(request, "This address was already allowed again.")
         return redirect("admin:alerts_suppression_change", pk)
 
-    def _may_lift(self, request: HttpRequest) -> bool:
+    def _can_unsuppress(self, request: HttpRequest) -> bool:
         return request.user.has_perm("alerts.change_suppression")
 
 
@@ -115,11 +115,10 @@ class ChannelAdmin(ReadOnlyAdmin):
     search_fields = ("user__email", "shown")
     fields = (
         *("user", "kind", "shown", "created_at", "told_at", "retry_at", "given_up", "off_at", "off_because"),
-        *("signs", "old_secret_until"),
+        *("signature", "old_secret_until"),
     )
 
-    @admin.display(description="signature")
-    def signs(self, channel: Channel) -> str:
+    def signature(self, channel: Channel) -> str:
         return "signed with the owner's secret" if channel.sealed_secret else "not signed"
 
 

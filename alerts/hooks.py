@@ -1,4 +1,4 @@
-"""What alerts add to the history of an event: decisions, emails and channel deliveries. Shows no addresses."""
+"""Adds decisions, emails and channel deliveries to the history of an event. Shows no addresses."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def event_sections(message: LoggedEvent) -> list[Section]:
     if not decisions:
         return []
     has_more = len(decisions) > limit
-    notified = [row.alert_id for row in decisions[:limit] if row.outcome == Decision.Outcome.MAILED]
+    notified = [row.alert_id for row in decisions[:limit] if row.outcome == Decision.Outcome.EMAILED]
     notifications = list(Notification.objects.filter(event_id=message.event_id, alert__in=notified).order_by("id"))
     deliveries = list(ChannelDelivery.objects.filter(notification__in=notifications).order_by("id")[: limit + 1])
     return [

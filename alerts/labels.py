@@ -1,4 +1,4 @@
-"""The texts about alerts on pages and in emails. Figures come from the settings."""
+"""Provides the texts about alerts for pages, emails and channels. Numbers come from the settings."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from django.utils import timezone
 from django.utils.dateformat import format as date_format
 
 from alerts.digest.content import Week
-from alerts.models import Alert, ChannelDelivery, Digest, MailWish, Notification
+from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.rules import format_days
 from pricing.amounts import format_money
 
@@ -32,8 +32,8 @@ PROMISE = "Alert active. We check prices continuously; alerts arrive within {min
 PROMISE_FOR_SOME_SHOPS = f"{PROMISE} Some shops are checked only once a day."
 PROMISE_FOR_FOLLOWED_SHOPS = "Alert active. We check prices at least once a day and email you right after the check."
 PROMISES_OF_SUMMARIES: dict[str, str] = {
-    MailWish.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if the price was right the day before.",
-    MailWish.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if the price was right the week before.",
+    EmailPreference.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if the price was right the day before.",
+    EmailPreference.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if the price was right the week before.",
 }
 NO_EMAILS = "Alert active. You’ve turned off alert emails, so look in your inbox here."
 NO_EMAIL_SERVER = "Alert active, but this site can’t send emails yet. You’ll see price drops in your inbox here."
@@ -103,7 +103,7 @@ TELEGRAM_WITHOUT_KEY = "To get your price alerts here, open {url} and click “C
 
 
 def condition(alert: Alert) -> str:
-    """Returns what the alert waits for, such as “$150.00 or less”."""
+    """Returns the alert's condition, such as “$150.00 or less”."""
     match alert.kind:
         case Alert.Kind.LOW:
             return "New low" if alert.low_days is None else f"Lowest price in {format_days(alert.low_days)}"
@@ -213,7 +213,7 @@ def email_state(row: Notification | Digest) -> str:
 
 
 def email_status(notification: Notification, *, decided_price: Decimal | None = None) -> str:
-    """Returns what became of the email. `decided_price` is the price at which the alert was met."""
+    """Returns the email's status. `decided_price` is the price at which the alert was met."""
     if notification.unsent_reason:
         return f"Email not sent. {notification.unsent_reason}"
     status = email_state(notification)

@@ -1,4 +1,4 @@
-"""Alerts, the decisions about them, and how their owners are notified.
+"""Stores alerts, the decisions about them, and how their owners are notified.
 
 Addresses and secrets of channels are encrypted (jobs/lib/encryption.py), and the feed's token is stored as a hash, so
 that the database alone gives access to none of them.
@@ -138,8 +138,8 @@ class Alert(models.Model):
         )
 
     def __str__(self) -> str:
-        waits_for = f"{self.currency} {self.target} or less" if self.target is not None else self.get_kind_display()
-        return f"{self.wine_id}: {waits_for}"
+        condition = f"{self.currency} {self.target} or less" if self.target is not None else self.get_kind_display()
+        return f"{self.wine_id}: {condition}"
 
 
 class PendingAlert(models.Model):
@@ -198,8 +198,8 @@ class Decision(models.Model):
     """What matching decided about an alert for one event, and why. Append-only; shown on the alert's page."""
 
     class Outcome(models.TextChoices):
-        MAILED = "mailed", "emailed"
-        NOT_MAILED = "not_mailed", "no email"
+        EMAILED = "mailed", "emailed"
+        NOT_EMAILED = "not_mailed", "no email"
         ARMED = "armed", "watching again"
 
     alert = models.ForeignKey(Alert, on_delete=models.CASCADE, related_name="decisions", db_index=False)
@@ -221,7 +221,7 @@ class Decision(models.Model):
 
 
 class Notification(models.Model):
-    """Tells an alert's owner about one event, once: the unique constraint ensures it.
+    """Notifies an alert's owner about one event, once: the unique constraint ensures it.
 
     Has everything that its email says. The price is checked again before the first attempt to send the email, and does
     not change while an attempt may have succeeded (matching/price_check.py).
@@ -359,7 +359,7 @@ class ChannelDelivery(models.Model):
 
     class State(models.TextChoices):
         QUEUED = "queued", "sending"
-        TAKEN = "taken", "delivered"
+        DELIVERED = "taken", "delivered"
         GIVEN_UP = "given_up", "not delivered"
         UNWANTED = "unwanted", "not sent, because it was no longer needed"
 
@@ -455,7 +455,7 @@ class Digest(models.Model):
         return f"{self.user_id} {self.monday}: {self.state}"
 
 
-class MailWish(models.Model):
+class EmailPreference(models.Model):
     """Which emails a person gets, and how often. Without a row: all of them, immediately."""
 
     class Frequency(models.TextChoices):
@@ -464,7 +464,7 @@ class MailWish(models.Model):
         WEEKLY = "weekly", "Weekly, on Mondays"
 
     user = models.OneToOneField(
-        settings.AUTH_USER_MODEL, on_delete=models.CASCADE, primary_key=True, related_name="mail_wish"
+        settings.AUTH_USER_MODEL, on_delete=models.CASCADE, primary_key=True, related_name="email_preference"
     )
     alerts_off_at = models.DateTimeField(
         null=True, blank=True, help_text="Since when alert emails are off. Empty if they are on."
@@ -481,6 +481,7 @@ class MailWish(models.Model):
     )
 
     class Meta:
+        db_table = "alerts_mailwish"
         verbose_name = "email preference"
 
     def __str__(self) -> str:
@@ -504,7 +505,7 @@ class Suppression(models.Model):
     It ends when the person changes the address or says that it works again.
     """
 
-    class Why(models.TextChoices):
+    class Reason(models.TextChoices):
         BOUNCED = "bounced", "emails bounced"
         COMPLAINED = "complained", "an email was reported as spam"
 
@@ -512,7 +513,7 @@ class Suppression(models.Model):
         settings.AUTH_USER_MODEL, on_delete=models.CASCADE, primary_key=True, related_name="mail_suppression"
     )
     address = models.EmailField()
-    why = models.CharField("reason", max_length=10, choices=Why)
+    why = models.CharField("reason", max_length=10, choices=Reason)
     since = models.DateTimeField()
     # The provider's id of the report, which may arrive twice; empty if it has none.
     event_id = models.CharField(max_length=200, blank=True)

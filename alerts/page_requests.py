@@ -65,7 +65,7 @@ def _create_alert(request: PageRequest, now: datetime) -> None:
             alert_request=_alert_request(request, source.wine),
             now=now,
         )
-    except services.AlreadyWatchedError as error:
+    except services.DuplicateAlertError as error:
         request.alert = error.alert
     except services.AlertRefusedError as error:
         request.error = str(error)
@@ -73,7 +73,7 @@ def _create_alert(request: PageRequest, now: datetime) -> None:
 
 
 def _alert_request(request: PageRequest, wine: Wine) -> AlertRequest:
-    """Without a target, the person gets an email about a new low, or when a sold-out bottle is back."""
+    """Chooses the alert: the target if there is one, else a new low, or “back in stock” for a sold-out bottle."""
     if request.target is not None:
         return AlertRequest(target=request.target, currency=request.currency)
     merchant = request.source.merchant

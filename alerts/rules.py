@@ -38,8 +38,8 @@ class AlertState(StrEnum):
 class DecisionOutcome(StrEnum):
     """The values of Decision.Outcome."""
 
-    MAILED = "mailed"
-    NOT_MAILED = "not_mailed"
+    EMAILED = "mailed"
+    NOT_EMAILED = "not_mailed"
     ARMED = "armed"
 
 
@@ -216,11 +216,11 @@ def _decide_again(
 
 
 def _email(reason: str) -> AlertDecision:
-    return AlertDecision(AlertState.FIRED, DecisionOutcome.MAILED, reason)
+    return AlertDecision(AlertState.FIRED, DecisionOutcome.EMAILED, reason)
 
 
 def _no_email(state: AlertState, reason: str, recheck_at: datetime | None = None) -> AlertDecision:
-    return AlertDecision(state, DecisionOutcome.NOT_MAILED, reason, recheck_at)
+    return AlertDecision(state, DecisionOutcome.NOT_EMAILED, reason, recheck_at)
 
 
 def _arm(reason: str) -> AlertDecision:

@@ -1,4 +1,4 @@
-"""Scheduled jobs for alerts. Each works in chunks, and each chunk checks that the run still holds its lock."""
+"""Runs the scheduled jobs of alerts. Each works in chunks, and each chunk checks that the run still holds its lock."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def end_snoozes(run: Run) -> None:
 def purge_deleted(run: Run) -> None:
     """Purges deleted alerts that can no longer be restored, and old alert requests.
 
-    Also stops reading the pages of bottles that nobody watches any more.
+    Also stops reading the pages of bottles that no longer have alerts.
     """
     before = database.now() - settings.ALERT_UNDO
     removed = delete_in_chunks(run, lambda: _purge(before), of="alerts removed")

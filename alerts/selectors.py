@@ -256,7 +256,7 @@ def _is_after(last: Alert | None, sort: str) -> Q:
 
 
 def describe_promise(*, user_id: int, alert_id: int | None = None) -> str:
-    """Says when the emails of an alert arrive, or those of all alerts of a person: 1 query.
+    """Describes when the emails of an alert arrive, or those of all alerts of a person: 1 query.
 
     Merchants send each change at once, but we read followed shops only once a day.
     """
@@ -269,8 +269,8 @@ def describe_promise(*, user_id: int, alert_id: int | None = None) -> str:
     is_followed = Exists(sources.filter(merchant=OuterRef("merchant")))
     person = get_user_model().objects.using(alerts.db).filter(pk=user_id)  # on a replica, if alerts are read there
     off_at, frequency, has_pushed, has_followed, follows_shops = person.values_list(
-        "mail_wish__alerts_off_at",
-        "mail_wish__frequency",
+        "email_preference__alerts_off_at",
+        "email_preference__frequency",
         Exists(offers.exclude(is_followed)),
         Exists(offers.filter(is_followed)),
         Exists(sources),

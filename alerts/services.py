@@ -1,4 +1,4 @@
-"""Everything that people do with their alerts. Each function is one transaction.
+"""Creates, changes, pauses, snoozes and deletes alerts. Each function is one transaction.
 
 An alert becomes pending in the same transaction that publishes the message to check it. Locks in this order: the user,
 where a limit must hold; the wines in id order, before publishing, so that a wine's messages keep their order; the
@@ -41,7 +41,7 @@ class AlertRefusedError(Exception):
         self.field = field
 
 
-class AlreadyWatchedError(AlertRefusedError):
+class DuplicateAlertError(AlertRefusedError):
     """The person has this alert already, for example after a double click."""
 
     def __init__(self, alert: Alert) -> None:
@@ -64,7 +64,7 @@ class AlertRequest:
 
 
 def create_alert(*, user: AbstractBaseUser, wine: Wine, alert_request: AlertRequest, now: datetime) -> Alert:
-    """Raises AlertRefusedError if the person has too many alerts or this one, or if the wine is no longer listed."""
+    """Creates an alert and has it checked. Raises AlertRefusedError for a duplicate, a retired wine or too many."""
     with transaction.atomic():
         _lock_user(user.pk)
         (wine,) = _lock_wines([wine.pk])
@@ -90,7 +90,7 @@ def create_alert(*, user: AbstractBaseUser, wine: Wine, alert_request: AlertRequ
 def change_alert(*, alert: Alert, alert_request: AlertRequest, now: datetime) -> None:
     """Changes an alert, and has it checked if its condition changed and it is not paused.
 
-    The currency stays. Another percentage is one of the price now. Raises Alert.DoesNotExist if the alert is gone, and
+    The currency stays. A new percentage applies to today's price. Raises Alert.DoesNotExist if the alert is gone, and
     AlertRefusedError as create_alert does.
     """
     with transaction.atomic():
@@ -106,13 +106,14 @@ def change_alert(*, alert: Alert, alert_request: AlertRequest, now: datetime) ->
         _refuse_duplicate(stored.user_id, stored.wine_id, stored.currency, columns, except_id=stored.pk)
         is_changed = any(columns[name] != getattr(stored, name) for name in CONDITION)
         was_expired = stored.expires_at is not None and stored.expires_at <= now
+        needs_check = (is_changed or was_expired) and stored.state != Alert.State.PAUSED
         if is_changed:
             # The last email was about another condition, so the cooldown and the further fall start anew.
             columns |= {"last_notified_at": None, "last_notified_price": None, "recheck_at": None}
-        if (is_changed or was_expired) and stored.state != Alert.State.PAUSED:
+        if needs_check:
             columns |= PENDING
         _update(alert, **columns)
-        if (is_changed or was_expired) and stored.state != Alert.State.PAUSED:
+        if needs_check:
             _publish_checks([alert])
 
 
@@ -205,9 +206,9 @@ def end_snoozes(*, now: datetime) -> int:
 
 def recheck_returns(*, now: datetime) -> int:
     """Checks alerts that did not email a return to stock at once, at most ALERT_WAKE_CHUNK. Returns their number."""
-    awake = Q(snoozed_until__isnull=True) | Q(snoozed_until__lte=now)
+    not_snoozed = Q(snoozed_until__isnull=True) | Q(snoozed_until__lte=now)
     states = [Alert.State.ARMED, Alert.State.FIRED]
-    return _recheck(Alert.live.filter(awake, recheck_at__lte=now, state__in=states))
+    return _recheck(Alert.live.filter(not_snoozed, recheck_at__lte=now, state__in=states))
 
 
 def _recheck(due: QuerySet[Alert]) -> int:
@@ -318,7 +319,7 @@ def _refuse_duplicate(
     condition = {"currency": currency} | {name: columns[name] for name in CONDITION}
     duplicate = Alert.live.filter(user_id=user_id, wine_id=wine_id, **condition).exclude(pk=except_id).first()
     if duplicate:
-        raise AlreadyWatchedError(duplicate)
+        raise DuplicateAlertError(duplicate)
 
 
 def _refuse_too_many(user_id: int, *, more: int = 1) -> None:

@@ -1,4 +1,4 @@
-"""The pages of wines, alerts and notifications."""
+"""Routes the pages of wines, alerts and notifications."""
 
 from django.urls import path
 

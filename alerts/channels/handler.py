@@ -1,7 +1,7 @@
 """Sends notifications to webhooks, chats and push services (the channel-delivery subscription).
 
-A delivery has the same id on every attempt and its own retry schedule; a receiver that does not take it never causes a
-dead letter. It says what the wine costs now, and the same again after an attempt that may have succeeded. While a
+A delivery has the same id on every attempt and its own retry schedule; a receiver that does not accept it never causes a
+dead letter. It has the current price, and the same price again after an attempt that may have succeeded. While a
 channel pauses after a failure, its other notifications wait, so that a receiver that hangs holds up only the deliveries
 in progress. Locks the channels, then their deliveries, each in id order.
 """
@@ -48,7 +48,7 @@ HTTP_GONE = 410
 
 @dataclass(frozen=True, slots=True)
 class WebhookPost:
-    """The fields are kept out of logs and errors, since they contain secrets."""
+    """A request to a webhook. The fields are kept out of logs and errors, since they contain secrets."""
 
     url: str = field(repr=False)
     body: bytes = field(repr=False)
@@ -81,15 +81,17 @@ def prepare(messages: Sequence[Message]) -> list[Task | None]:
         wanted, pk__in=ids, state=State.QUEUED, channel__off_at__isnull=True, channel__user__is_active=True
     ).select_related("channel", "notification__alert__wine")
     by_id = {delivery.pk: delivery for delivery in queued}
-    tasks: dict[int, Task] = {pk: result for pk, each in by_id.items() if (result := _find_obstacle(each, now))}
+    tasks: dict[int, Task] = {
+        pk: result for pk, each in by_id.items() if (result := _result_without_attempt(each, now))
+    }
     attempts = [delivery for pk, delivery in by_id.items() if pk not in tasks]
-    attempts = _state_prices(attempts, now)
+    attempts = _set_prices(attempts, now)
     begin_attempts(attempts)
     tasks |= {delivery.pk: _make_task(delivery, now) for delivery in attempts}
     return [tasks.get(pk) for pk in ids]
 
 
-def _find_obstacle(delivery: ChannelDelivery, now: datetime) -> ChannelResult | None:
+def _result_without_attempt(delivery: ChannelDelivery, now: datetime) -> ChannelResult | None:
     """Returns the result of a delivery that is not attempted now."""
     channel = delivery.channel
     if channel.retry_at is not None and channel.retry_at > now and delivery.tries == 0:
@@ -102,10 +104,10 @@ def _find_obstacle(delivery: ChannelDelivery, now: datetime) -> ChannelResult | 
     return None
 
 
-def _state_prices(deliveries: Sequence[ChannelDelivery], now: datetime) -> list[ChannelDelivery]:
-    """Returns the deliveries to attempt, whose notifications say what the wine costs now.
+def _set_prices(deliveries: Sequence[ChannelDelivery], now: datetime) -> list[ChannelDelivery]:
+    """Returns the deliveries to attempt, whose notifications have the current price.
 
-    After an attempt that may have succeeded, a delivery says the same again.
+    After an attempt that may have succeeded, a delivery keeps its price.
     """
     first = [delivery for delivery in deliveries if delivery.notification and not delivery.open_attempts]
     notifications = {each.notification_id: each.notification for each in first if each.notification}
@@ -121,7 +123,7 @@ def _state_prices(deliveries: Sequence[ChannelDelivery], now: datetime) -> list[
     attempts = [delivery for delivery in deliveries if delivery.notification_id not in unsent]
     for delivery in attempts:
         if delivery.notification and delivery.stated:
-            _read_stated(delivery.notification, delivery.stated)
+            _restore_price(delivery.notification, delivery.stated)
     return attempts
 
 
@@ -129,8 +131,8 @@ def _as_json(value: Any) -> str | None:
     return None if value is None else str(value)
 
 
-def _read_stated(notification: Notification, stated: dict[str, Any]) -> None:
-    """Gives a notification the price that the delivery has stated before."""
+def _restore_price(notification: Notification, stated: dict[str, Any]) -> None:
+    """Gives a notification the price that is saved with the delivery."""
     old_price = stated["old_price"]
     notification.new_price = Decimal(stated["new_price"])
     notification.old_price = None if old_price is None else Decimal(old_price)
@@ -219,9 +221,9 @@ def perform(task: Task) -> ChannelResult:
             return task
         case PushMessage():
             with tracing.outside("push"):
-                is_taken = apprise_services.send(task.address, title=task.title, text=task.text)
-            if is_taken:
-                return ChannelResult(AttemptResult.TAKEN, labels.SERVICE_ACCEPTED)
+                is_delivered = apprise_services.send(task.address, title=task.title, text=task.text)
+            if is_delivered:
+                return ChannelResult(AttemptResult.DELIVERED, labels.SERVICE_ACCEPTED)
             return ChannelResult(AttemptResult.FAILED, labels.SERVICE_REFUSED)
     try:
         with tracing.outside("POST", **{"http.request.method": "POST"}):
@@ -235,7 +237,7 @@ def perform(task: Task) -> ChannelResult:
     text = labels.SERVER_REDIRECTED if 300 <= response.status < 400 else labels.SERVER_ANSWERED
     answer = text.format(status=response.status)
     if 200 <= response.status < 300:
-        return ChannelResult(AttemptResult.TAKEN, answer)
+        return ChannelResult(AttemptResult.DELIVERED, answer)
     if response.status == HTTP_GONE:
         return ChannelResult(AttemptResult.GONE, answer)
     is_lost = response.status in GATEWAY_LOST_ANSWER
@@ -251,8 +253,10 @@ def record(results: Sequence[tuple[Message, ChannelResult | None]]) -> None:
     ids = [message.number("channel_delivery_id") for message, _ in results]
     queued = ChannelDelivery.objects.filter(pk__in=ids, state=State.QUEUED).select_for_update(no_key=True)
     deliveries = {delivery.pk: delivery for delivery in queued.order_by("pk")}
-    # A batch may have two attempts at one delivery. The first result counts, so those that were taken come first.
-    for message, outcome in sorted(results, key=lambda each: each[1] is None or each[1].result != AttemptResult.TAKEN):
+    # A batch may have two attempts at one delivery. The first result counts, so those that succeeded come first.
+    for message, outcome in sorted(
+        results, key=lambda each: each[1] is None or each[1].result != AttemptResult.DELIVERED
+    ):
         delivery = deliveries.pop(message.number("channel_delivery_id"), None)
         channel = channels.get(delivery.channel_id) if delivery else None
         if delivery is None or channel is None:
@@ -288,10 +292,10 @@ def _apply(
             cause = message.attributes.get("caused_by", message.event_id)  # a test has no event, so its first attempt
             retry = delivery_command(delivery.pk, channel.pk, follow_up(message.attributes, caused_by=cause))
             publish([retry], delay=timedelta(seconds=delay))
-        case DeliveryEnd(is_taken=True):
+        case DeliveryEnd(is_delivered=True):
             channel.told_at, channel.retry_at, channel.given_up = now, None, 0
             channel.save(update_fields=["told_at", "retry_at", "given_up"])
-            _settle(delivery, State.TAKEN, now)
+            _settle(delivery, State.DELIVERED, now)
         case DeliveryEnd(off_because=off_because):
             _settle(delivery, State.GIVEN_UP, now)
             if delivery.notification_id:
@@ -302,7 +306,7 @@ def _apply(
 
 
 def _settle(delivery: ChannelDelivery, state: State, now: datetime) -> None:
-    attempts = 1 if state in (State.TAKEN, State.GIVEN_UP) else 0
+    attempts = 1 if state in (State.DELIVERED, State.GIVEN_UP) else 0
     ChannelDelivery.objects.filter(pk=delivery.pk).update(
         state=state,
         settled_at=now,
@@ -313,7 +317,7 @@ def _settle(delivery: ChannelDelivery, state: State, now: datetime) -> None:
 
 
 def _retry_limits(*, is_test: bool) -> ChannelRetryLimits:
-    """A test is not retried, since a person waits for its result, and does not switch the channel off."""
+    """Returns the limits. A test is not retried, since a person is waiting, and never turns the channel off."""
     if is_test:
         return ChannelRetryLimits((), settings.CHANNEL_LONGEST_WAIT, give_ups=settings.CHANNEL_GIVE_UPS + 1_000)
     return ChannelRetryLimits(settings.CHANNEL_RETRY_DELAYS, settings.CHANNEL_LONGEST_WAIT, settings.CHANNEL_GIVE_UPS)

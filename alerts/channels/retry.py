@@ -12,7 +12,7 @@ from enum import StrEnum
 
 
 class AttemptResult(StrEnum):
-    TAKEN = "taken"
+    DELIVERED = "delivered"
     GONE = "gone"  # the receiver answered 410: it wants nothing more
     FAILED = "failed"  # no answer, a refusal, or an address that we do not connect to
     POSTPONED = "postponed"  # not attempted, since the channel failed a moment ago
@@ -23,7 +23,7 @@ class AttemptResult(StrEnum):
 class ChannelResult:
     """`message` is for the owner, without addresses or secrets. `retry_after` is in seconds, as the receiver asked.
 
-    `may_have_happened`: the attempt failed, but the receiver may have taken the notification.
+    `may_have_happened`: the attempt failed, but the receiver may have accepted the notification.
     """
 
     result: AttemptResult
@@ -36,7 +36,7 @@ class ChannelResult:
 class DeliveryEnd:
     """The delivery ends. `off_because` is set if the channel is switched off with it."""
 
-    is_taken: bool
+    is_delivered: bool
     off_because: str = ""
 
 
@@ -50,7 +50,7 @@ class DeliveryRetry:
 
 GONE = "The receiver answered “410 Gone”, so we stopped sending."
 UNREADABLE = "We can no longer read its address. Remove the channel and add it again."
-FAILING = "The last {count} notifications could not be delivered. Last error: {said}"
+FAILING = "The last {count} notifications could not be delivered. Last error: {error}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,23 +73,23 @@ def decide_next(
 ) -> DeliveryEnd | DeliveryRetry:
     """Decides after an attempt. `tries` are the earlier attempts.
 
-    `given_up` is how many notifications in a row the channel has not taken, and `wait` how many seconds it still
+    `given_up` is how many notifications in a row the channel has failed to accept, and `wait` how many seconds it still
     pauses.
     """
     match outcome.result:
-        case AttemptResult.TAKEN:
-            return DeliveryEnd(is_taken=True)
+        case AttemptResult.DELIVERED:
+            return DeliveryEnd(is_delivered=True)
         case AttemptResult.GONE:
-            return DeliveryEnd(is_taken=False, off_because=GONE)
+            return DeliveryEnd(is_delivered=False, off_because=GONE)
         case AttemptResult.UNREADABLE:
-            return DeliveryEnd(is_taken=False, off_because=UNREADABLE)
+            return DeliveryEnd(is_delivered=False, off_because=UNREADABLE)
         case AttemptResult.POSTPONED:
             # Spread, so that the postponed deliveries do not all arrive with the first retry.
             return DeliveryRetry(wait + uniform(1.0, 10.0), counts=False)
     if tries >= len(limits.delays):
         is_failing = given_up + 1 >= limits.give_ups
-        reason = FAILING.format(count=given_up + 1, said=outcome.message) if is_failing else ""
-        return DeliveryEnd(is_taken=False, off_because=reason)
+        reason = FAILING.format(count=given_up + 1, error=outcome.message) if is_failing else ""
+        return DeliveryEnd(is_delivered=False, off_because=reason)
     delay = limits.delays[tries].total_seconds()
     retry_after = min(outcome.retry_after, limits.longest_wait.total_seconds())
     return DeliveryRetry(max(retry_after, uniform(delay, 1.5 * delay)))

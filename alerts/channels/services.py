@@ -1,4 +1,4 @@
-"""Everything that people do with their channels and their Atom feed. Each function is one transaction.
+"""Adds, changes and removes a person's channels and Atom feed. Each function is one transaction.
 
 A secret or token is returned once, and stored encrypted or as a hash. Locks the person where it counts channels, else
 the channel.
@@ -25,7 +25,7 @@ from jobs.lib.encryption import UnreadableError, seal, unseal
 from jobs.outbox import publish
 
 SECRET_BYTES = 32
-TOPIC_BYTES = 10  # whoever knows a topic can read it
+TOPIC_BYTES = 10  # anyone who knows a topic can read it
 
 
 class ChannelRefusedError(Exception):

@@ -42,7 +42,7 @@ def connect_url(user_id: int) -> str:
 
 
 def register_webhook() -> int:
-    """Tells Telegram where to send what people write to the bot. Returns the status of its answer.
+    """Registers our webhook for the bot's messages with Telegram. Returns the status of its answer.
 
     Raises TimeoutError, or urllib3's HTTPError.
     """

@@ -1,4 +1,4 @@
-"""The content of a weekly digest, and its JSON, in which amounts keep their digits. Pure functions.
+"""Selects the content of a digest, and converts it to and from JSON without rounding amounts. Pure functions.
 
 The field names are part of the JSON that is saved with each digest.
 """
@@ -39,7 +39,7 @@ class SentAlert:
 
 
 @dataclass(frozen=True, slots=True)
-class NearlyThere:
+class NearTarget:
     """An alert whose wine is still above the target."""
 
     alert_id: int
@@ -69,7 +69,7 @@ class CellarChange:
 
 @dataclass(frozen=True, slots=True)
 class Week:
-    """Each list has the first few entries. `fired_count` and `drop_count` count all of them.
+    """The content of a digest. Each list has the first few entries. `fired_count` and `drop_count` count all of them.
 
     `notifications` are the ids of those that it covers. None for a week of an earlier release.
     `drink` has wines to drink next, for those who want to be reminded.
@@ -79,21 +79,21 @@ class Week:
     drop_count: int = 0
     fired: list[SentAlert] = field(default_factory=list)
     fired_count: int = 0
-    close: list[NearlyThere] = field(default_factory=list)
+    close: list[NearTarget] = field(default_factory=list)
     cellar: CellarChange | None = None
     notifications: list[int] | None = None
     drink: list[str] = field(default_factory=list)
 
     @property
     def is_news(self) -> bool:
-        """Alerts that are close to their target are not news, since they may stay so for a year."""
+        """Returns whether to send an email. Alerts near their target do not count: they can stay there for a year."""
         return bool(self.drops or self.fired or (self.cellar and self.cellar.change) or self.drink)
 
 
 def select_content(
     *,
     drops: Iterable[DigestDrop],
-    close: Iterable[NearlyThere],
+    close: Iterable[NearTarget],
     cellar: CellarChange | None,
     lines: int,
     drink: Sequence[str] = (),
@@ -135,7 +135,7 @@ def from_json(stored: dict[str, Any]) -> Week:
         drop_count=stored.get("drop_count", 0),
         fired=[SentAlert(**fields(entry)) for entry in stored.get("fired", [])],
         fired_count=stored.get("fired_count", 0),
-        close=[NearlyThere(**fields(entry)) for entry in stored.get("close", [])],
+        close=[NearTarget(**fields(entry)) for entry in stored.get("close", [])],
         cellar=CellarChange(**fields(cellar)) if cellar else None,
         notifications=stored.get("notifications"),
         drink=stored.get("drink", []),

@@ -25,7 +25,7 @@ from alerts.email.eligibility import gets_alert_emails, gets_digests
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.labels import one_line
 from alerts.matching.context import PriceConverter
-from alerts.models import Alert, Digest, DigestWeek, MailWish, Notification
+from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
@@ -34,18 +34,20 @@ from pricing.selectors import WEEK, CurrentOffer, current_offers
 
 SUMMARY_HOUR, MONDAY = 8, 0
 CellarValue = tuple[str, Decimal, Decimal | None]  # currency, value, and value a week ago
-Worths = Callable[..., Mapping[int, CellarValue]]  # takes user ids and `on`, a day
-Drinks = Callable[[Sequence[int]], Mapping[int, Sequence[str]]]  # takes user ids, and returns what to drink next
+LoadCellarValues = Callable[..., Mapping[int, CellarValue]]  # takes user ids and `on`, a day
+LoadDrinkReminders = Callable[
+    [Sequence[int]], Mapping[int, Sequence[str]]
+]  # takes user ids, and returns what to drink next
 Fenced = Callable[[], AbstractContextManager[Any]]
 
 
-def run(run: Run, *, worths: Worths, drinks: Drinks) -> None:
-    """Creates the digests of the week that ends with the run's slot. `worths` returns the values of cellars."""
+def run(run: Run, *, cellar_values: LoadCellarValues, drinks: LoadDrinkReminders) -> None:
+    """Creates the digests of the week that ends with the run's slot."""
     make_digests(
         slot=run.scheduled_for,
         fenced=run.fenced,
         progress=run.progress,
-        worths=worths,
+        cellar_values=cellar_values,
         drinks=drinks,
         now=timezone.now(),
     )
@@ -56,9 +58,9 @@ def make_digests(
     slot: datetime,
     fenced: Fenced,
     progress: Callable[..., object],
-    worths: Worths,
+    cellar_values: LoadCellarValues,
     now: datetime,
-    drinks: Drinks = lambda _: {},
+    drinks: LoadDrinkReminders = lambda _: {},
 ) -> int:
     """Continues the slot's week until nobody is left. Returns the number of new digests."""
     monday = slot.date()
@@ -73,9 +75,10 @@ def make_digests(
             chunk = list(people.filter(pk__gt=week.done_to).values_list("pk", flat=True)[: settings.DIGEST_CHUNK])
             if not chunk:
                 return created
-            subscribers = people.filter(gets_digests(), pk__in=chunk).values_list("pk", flat=True)
-            users = list(subscribers)
-            created += _create_digests(users, monday=monday, slot=slot, worths=worths, drinks=drinks(users), now=now)
+            users = list(people.filter(gets_digests(), pk__in=chunk).values_list("pk", flat=True))
+            created += _create_digests(
+                users, monday=monday, slot=slot, cellar_values=cellar_values, drinks=drinks(users), now=now
+            )
             DigestWeek.objects.filter(pk=monday).update(done_to=chunk[-1])
         done += len(chunk)
         progress(done, max(total, done), digests=created)
@@ -86,7 +89,7 @@ def _create_digests(
     *,
     monday: date,
     slot: datetime,
-    worths: Worths,
+    cellar_values: LoadCellarValues,
     drinks: Mapping[int, Sequence[str]],
     now: datetime,
 ) -> int:
@@ -102,7 +105,7 @@ def _create_digests(
     converter = PriceConverter({alert.currency for alert in every_alert}, every_offer)
     of_week = Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED)
     notifications = Notification.objects.filter(of_week, alert__user__in=user_ids, created_at__lt=slot)
-    fired, values = load_fired_alerts(notifications, now=now), worths(user_ids, on=monday)
+    fired, values = load_fired_alerts(notifications, now=now), cellar_values(user_ids, on=monday)
     weeks = {
         pk: _make_content(
             alerts[pk], offers, converter, fired.get(pk, FiredAlerts()), values.get(pk), drinks.get(pk, ())
@@ -123,7 +126,9 @@ def run_daily(run: Run) -> None:
 
     Their own time zones decide which day it is. On Mondays the weekly digest has the alerts of those who get it.
     """
-    daily = get_user_model().objects.filter(gets_alert_emails(), mail_wish__frequency=MailWish.Frequency.DAILY)
+    daily = get_user_model().objects.filter(
+        gets_alert_emails(), email_preference__frequency=EmailPreference.Frequency.DAILY
+    )
     zones: dict[date, list[str]] = defaultdict(list)
     for zone in daily.order_by("time_zone").values_list("time_zone", flat=True).distinct():
         local = run.scheduled_for.astimezone(ZoneInfo(zone or "UTC"))

@@ -90,7 +90,7 @@ def compose(digest: Digest) -> EmailMultiAlternatives:
     }
     name = "daily" if is_daily else "digest"
     with display_currency.shown_in(digest.user.currency):
-        text, html = (render_to_string(f"alerts/mail/digest.{kind}", context) for kind in ("txt", "html"))
+        text, html = (render_to_string(f"alerts/email/digest.{kind}", context) for kind in ("txt", "html"))
     email: EmailMultiAlternatives = AnymailMessage(
         subject=labels.daily_subject(week) if is_daily else labels.weekly_subject(week),
         body=text,

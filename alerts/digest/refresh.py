@@ -42,9 +42,9 @@ class FiredAlerts:
 
 def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -> dict[int, FiredAlerts]:
     """Returns the alerts of these notifications that are still met, by user, with current prices."""
-    # Another summary may have the notifications with an attempt.
-    there = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
-    rows = list(there.select_related("alert__wine").order_by("-created_at", "-pk"))
+    # A collected notification with an open attempt may have been sent in another summary.
+    available = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
+    rows = list(available.select_related("alert__wine").order_by("-created_at", "-pk"))
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
     fired: dict[int, FiredAlerts] = defaultdict(FiredAlerts)
     listed: set[int] = set()
@@ -61,7 +61,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
 
 
 def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]:
-    """Returns the digests that still have news, with the prices of now. Deletes the others.
+    """Returns the digests that still have news, with current prices. Deletes the others.
 
     Makes the same number of queries however many there are. The value of a cellar is that of its last night.
     """
@@ -108,7 +108,7 @@ def _refresh_drop(drop: content.DigestDrop, offers: Iterable[CurrentOffer]) -> c
     return replace(drop, now=best.price_usd, merchant=one_line(best.merchant_name))
 
 
-def find_close(alert: Alert, offers: Iterable[CurrentOffer], converter: PriceConverter) -> content.NearlyThere | None:
+def find_close(alert: Alert, offers: Iterable[CurrentOffer], converter: PriceConverter) -> content.NearTarget | None:
     """Compares the best price with the alert's target. Returns None if there is no target, offer or exchange rate."""
     if alert.state != Alert.State.ARMED or alert.target is None:
         return None
@@ -116,4 +116,4 @@ def find_close(alert: Alert, offers: Iterable[CurrentOffer], converter: PriceCon
     price = converter.convert(best, alert.currency) if best else None
     if price is None:
         return None
-    return content.NearlyThere(alert.pk, one_line(str(alert.wine)), alert.currency, price, alert.target)
+    return content.NearTarget(alert.pk, one_line(str(alert.wine)), alert.currency, price, alert.target)

@@ -1,4 +1,4 @@
-"""Webhooks by which the email provider reports bounces and complaints. Anymail parses them.
+"""Receives the email provider's reports of bounces and complaints. Anymail parses them.
 
 A report without the secret gets a 401 and changes nothing; an invalid one gets a 400. While the database is unavailable
 the answer is a 503, and the provider sends the report again.
@@ -40,23 +40,23 @@ RESEND_SUPPRESSED, RESEND_FAILED = "email.suppressed", "email.failed"
 CONSUMER = "email-provider"  # the dead letters of emails that failed at the provider
 
 
-def suppression_reason(event: AnymailTrackingEvent) -> Suppression.Why | None:
-    """Returns None if the address may accept the next email."""
+def suppression_reason(event: AnymailTrackingEvent) -> Suppression.Reason | None:
+    """Returns why to suppress the address, or None if it may accept the next email."""
     if event.event_type == EventType.COMPLAINED:
-        return Suppression.Why.COMPLAINED
+        return Suppression.Reason.COMPLAINED
     raw: Any = event.esp_event
     if raw.get("type") == RESEND_SUPPRESSED:
-        return Suppression.Why.BOUNCED
+        return Suppression.Reason.BOUNCED
     if event.event_type not in {EventType.BOUNCED, EventType.REJECTED}:
         return None
     if "RecordType" in raw:
-        return Suppression.Why.BOUNCED if raw.get("Type") in POSTMARK_PERMANENT else None
+        return Suppression.Reason.BOUNCED if raw.get("Type") in POSTMARK_PERMANENT else None
     bounce_type = (raw.get("data") or {}).get("bounce", {}).get("type", "Permanent")
-    return Suppression.Why.BOUNCED if bounce_type == "Permanent" else None
+    return Suppression.Reason.BOUNCED if bounce_type == "Permanent" else None
 
 
 def record_failure(event: AnymailTrackingEvent) -> None:
-    """Creates a dead letter for an email that the provider accepted and then failed to send, so that an alarm rings."""
+    """Creates a dead letter for an email that the provider accepted and then failed to send, so that an alarm fires."""
     raw: Any = event.esp_event
     data = raw.get("data") or {}
     reason = (data.get("failed") or {}).get("reason", "no reason given")
@@ -110,7 +110,7 @@ class BounceWebhook(AnymailCoreWebhookView):
 
 
 class ResendBounceWebhook(BounceWebhook, ResendTrackingWebhookView):
-    """Signed as Standard Webhooks are, with other header names."""
+    """Checks Resend's signature, which follows Standard Webhooks with other header names."""
 
     def validate_request(self, request: HttpRequest) -> None:
         signed = Signed(*(request.headers.get(f"svix-{name}", "") for name in ("id", "timestamp", "signature")))
@@ -123,7 +123,7 @@ class ResendBounceWebhook(BounceWebhook, ResendTrackingWebhookView):
 
 
 class PostmarkBounceWebhook(BounceWebhook, PostmarkTrackingWebhookView):
-    """Not signed: Postmark sends the user and password of the webhook's URL."""
+    """Checks the user and password of the webhook's URL, since Postmark signs nothing."""
 
     def validate_request(self, request: HttpRequest) -> None:
         self.basic_auth = [settings.MAIL_WEBHOOK_SECRET]

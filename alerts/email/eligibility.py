@@ -1,4 +1,4 @@
-"""Conditions for who gets emails and notifications. Matching and every delivery use them."""
+"""Defines who gets emails and notifications. Matching and every delivery use them."""
 
 from __future__ import annotations
 
@@ -19,30 +19,30 @@ CONFIRMED_SQL = """EXISTS (
 
 
 def _condition(prefix: str, **lookups: object) -> Q:
-    """`prefix` leads from the queryset's model to the person, here and below."""
+    """Builds a condition on a person. `prefix` leads from the queryset's model to the person, here and below."""
     return Q(**{f"{prefix}__{path}" if prefix else path: value for path, value in lookups.items()})
 
 
 def has_confirmed_address(prefix: str = "") -> Q:
-    """A person has at most one primary address, so the join adds no rows."""
+    """Selects people with a confirmed primary address. Each has at most one, so the join adds no rows."""
     return _condition(prefix, emailaddress__primary=True, emailaddress__verified=True)
 
 
 def gets_alert_emails(prefix: str = "") -> Q:
-    return _can_be_emailed(prefix) & _condition(prefix, mail_wish__alerts_off_at__isnull=True)
+    return _can_be_emailed(prefix) & _condition(prefix, email_preference__alerts_off_at__isnull=True)
 
 
 def gets_summaries(prefix: str = "") -> Q:
-    """A person who chose so gets their alerts in a daily or weekly summary, and not one by one."""
-    return _condition(prefix, mail_wish__frequency__in=["daily", "weekly"])
+    """Selects people who get their alerts in a daily or weekly summary, and not one by one."""
+    return _condition(prefix, email_preference__frequency__in=["daily", "weekly"])
 
 
 def gets_digests(prefix: str = "") -> Q:
-    return _can_be_emailed(prefix) & _condition(prefix, mail_wish__digest_off_at__isnull=True)
+    return _can_be_emailed(prefix) & _condition(prefix, email_preference__digest_off_at__isnull=True)
 
 
 def _can_be_emailed(prefix: str) -> Q:
-    """The account is active, and its address is confirmed and not suppressed."""
+    """Selects active accounts whose address is confirmed and not suppressed."""
     address = F(f"{prefix}__email" if prefix else "email")
     is_suppressed = _condition(prefix, mail_suppression__lifted_at__isnull=True, mail_suppression__address=address)
     return has_confirmed_address(prefix) & _condition(prefix, is_active=True) & ~is_suppressed
@@ -52,9 +52,9 @@ def is_still_wanted(now: datetime) -> Q:
     """Selects notifications whose alert is still on and whose owner is still here, just before they are sent."""
     owner = has_confirmed_address("alert__user") & Q(alert__user__is_active=True)
     is_on = Q(alert__deleted_at__isnull=True) & ~Q(alert__state="paused")
-    is_awake = Q(alert__snoozed_until__isnull=True) | Q(alert__snoozed_until__lte=now)
-    is_awake &= Q(alert__snoozed_until_rise=False)
-    return owner & is_on & is_awake & (Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now))
+    not_snoozed = Q(alert__snoozed_until__isnull=True) | Q(alert__snoozed_until__lte=now)
+    not_snoozed &= Q(alert__snoozed_until_rise=False)
+    return owner & is_on & not_snoozed & (Q(alert__expires_at__isnull=True) | Q(alert__expires_at__gt=now))
 
 
 def with_owner(rows: QuerySet[Row], path: str) -> QuerySet[Row]:

@@ -99,7 +99,7 @@ def settle(
         queued = model._default_manager.filter(pk__in=ids, state="queued")
         if result is REFUSED:
             for address in set(queued.values_list(email_path, flat=True)):
-                suppressions.suppress(address=address, why=Suppression.Why.BOUNCED, at=now)
+                suppressions.suppress(address=address, why=Suppression.Reason.BOUNCED, at=now)
         queued.update(state=state, settled_at=now)
 
 
@@ -155,7 +155,7 @@ def compose(
     }
     email = EmailMultiAlternatives(
         subject=labels.alert_subject(notification),
-        body=render_to_string("alerts/mail/alert.txt", context),
+        body=render_to_string("alerts/email/alert.txt", context),
         from_email=settings.MAIL_FROM,
         to=[alert.user.email],
         headers={
@@ -166,7 +166,7 @@ def compose(
             **unsubscribe_headers(this_alert),
         },
     )
-    email.attach_alternative(render_to_string("alerts/mail/alert.html", context), "text/html")
+    email.attach_alternative(render_to_string("alerts/email/alert.html", context), "text/html")
     return email
 
 

@@ -1,4 +1,4 @@
-"""Email addresses that get no emails about alerts, after a permanent bounce or a complaint.
+"""Stops alert emails to an address after a permanent bounce or a complaint.
 
 A report that is repeated, late, or about an unknown address changes nothing.
 """
@@ -21,10 +21,10 @@ log = structlog.get_logger(__name__)
 
 
 class TooSoonError(Exception):
-    """The person lifted the suppression a short while ago, and another email bounced."""
+    """The person ended the suppression a short while ago, and another email bounced."""
 
 
-def suppress(*, address: str, why: Suppression.Why, at: datetime, event_id: str = "") -> bool:
+def suppress(*, address: str, why: Suppression.Reason, at: datetime, event_id: str = "") -> bool:
     """Stops alert emails and digests to this address. Returns whether this is new. `at` is when it was reported."""
     person = get_user_model().objects.only("email").filter(email=address.strip().lower()).first()
     if person is None:
@@ -50,8 +50,8 @@ def _is_new_report(known: Suppression, at: datetime, event_id: str) -> bool:
     return known.lifted_at is not None and at > known.lifted_at
 
 
-def lift(*, person: AbstractBaseUser, now: datetime) -> bool:
-    """Lifts a person's own suppression. Returns whether there was one. Raises TooSoonError."""
+def unsuppress(*, person: AbstractBaseUser, now: datetime) -> bool:
+    """Ends a person's own suppression. Returns whether there was one. Raises TooSoonError."""
     with transaction.atomic():
         known = Suppression.objects.select_for_update().filter(pk=person.pk, lifted_at=None).first()
         if known is None:
@@ -61,13 +61,13 @@ def lift(*, person: AbstractBaseUser, now: datetime) -> bool:
         Suppression.objects.filter(pk=person.pk).update(
             lifted_at=max(now, known.since), lift_again_at=now + settings.ADDRESS_WORKS_EVERY
         )
-    log.info("suppression.lifted", user_id=person.pk, by=str(person.pk))
+    log.info("suppression.ended", user_id=person.pk, by=str(person.pk))
     return True
 
 
-def lift_as_staff(*, user_id: int, by: str, now: datetime) -> bool:
-    """Lifts a person's suppression, however often. Returns whether there was one. `by` is the id of the staff user."""
-    lifted = Suppression.objects.filter(pk=user_id, lifted_at=None).update(lifted_at=Greatest(Value(now), F("since")))
-    if lifted:
-        log.info("suppression.lifted", user_id=user_id, by=by)
-    return bool(lifted)
+def unsuppress_as_staff(*, user_id: int, by: str, now: datetime) -> bool:
+    """Ends a person's suppression, without a rate limit. Returns whether there was one. `by` is the id of the staff user."""
+    ended = Suppression.objects.filter(pk=user_id, lifted_at=None).update(lifted_at=Greatest(Value(now), F("since")))
+    if ended:
+        log.info("suppression.ended", user_id=user_id, by=by)
+    return bool(ended)

@@ -1,4 +1,4 @@
-"""Unsubscribe links, and what they change.
+"""Signs and reads unsubscribe links, and turns emails off and on.
 
 A link is signed, so that nobody has to sign in. The same request always gives the same link, so that every attempt to
 send an email has the same bytes. A link contains no address, and works as long as the email is kept.
@@ -19,7 +19,7 @@ from django.contrib.auth import get_user_model
 from django.urls import reverse
 
 from alerts import services
-from alerts.models import Alert, MailWish, UnsubscribeKey
+from alerts.models import Alert, EmailPreference, UnsubscribeKey
 from jobs.lib.encryption import UnreadableError, reseal, seal, unseal
 from jobs.lib.signed_links import LinkSigner, fallback_keys
 
@@ -50,7 +50,7 @@ class UnsubscribeRequest:
 
 @dataclass(frozen=True)
 class EmailPreferenceStatus:
-    """`alert` is the one that the request names."""
+    """Whether the emails of an UnsubscribeRequest are off, and the alert that it names."""
 
     stopped: bool
     alert: Alert | None = None
@@ -63,7 +63,7 @@ def make_token(request: UnsubscribeRequest) -> str:
 
 
 def read_token(token: str) -> UnsubscribeRequest | None:
-    """Returns None for a token that we did not sign."""
+    """Returns the request in a token, or None if we did not sign it."""
     found = TOKEN.fullmatch(SIGNER.read(token) or "")
     if found is None:
         return None
@@ -108,25 +108,25 @@ def unsubscribe_headers(request: UnsubscribeRequest) -> dict[str, str]:
 
 
 def get_status(request: UnsubscribeRequest) -> EmailPreferenceStatus | None:
-    """Returns None if the alert or the account is gone."""
+    """Returns whether these emails are off, or None if the alert or the account is gone."""
     if request.scope is Scope.ALERT:
         alert = _find_alert(request)
         return EmailPreferenceStatus(alert.state == Alert.State.PAUSED, alert) if alert else None
     if not get_user_model().objects.filter(pk=request.user_id, is_active=True).exists():
         return None
     is_off = {f"{COLUMNS[request.scope]}__isnull": False}
-    return EmailPreferenceStatus(MailWish.objects.filter(pk=request.user_id, **is_off).exists())
+    return EmailPreferenceStatus(EmailPreference.objects.filter(pk=request.user_id, **is_off).exists())
 
 
 def unsubscribe(request: UnsubscribeRequest, *, now: datetime) -> None:
-    """Does nothing the second time, or if the alert or the account is gone."""
+    """Turns these emails off. Does nothing the second time, or if the alert or the account is gone."""
     if request.scope is Scope.ALERT:
         if alert := _find_alert(request):
             services.pause(alert=alert, now=now)
     elif get_user_model().objects.filter(pk=request.user_id).exists():
-        MailWish.objects.get_or_create(pk=request.user_id)
+        EmailPreference.objects.get_or_create(pk=request.user_id)
         column = COLUMNS[request.scope]
-        MailWish.objects.filter(pk=request.user_id, **{f"{column}__isnull": True}).update(**{column: now})
+        EmailPreference.objects.filter(pk=request.user_id, **{f"{column}__isnull": True}).update(**{column: now})
     log.info("email.unsubscribed", scope=request.scope.value, user_id=request.user_id, alert_id=request.alert_id)
 
 
@@ -136,7 +136,7 @@ def resubscribe(request: UnsubscribeRequest, *, now: datetime) -> None:
         if alert := _find_alert(request):
             services.resume(alert=alert, now=now)
     else:
-        MailWish.objects.filter(pk=request.user_id).update(**{COLUMNS[request.scope]: None})
+        EmailPreference.objects.filter(pk=request.user_id).update(**{COLUMNS[request.scope]: None})
     log.info("email.resubscribed", scope=request.scope.value, user_id=request.user_id, alert_id=request.alert_id)
 
 

@@ -1,6 +1,6 @@
 """Loads everything needed to match a batch of price events, and shows each event as an alert sees it.
 
-Each event is judged by the prices up to it, as matching has processed them. The offers in the database may be ahead:
+Each event sees the prices up to it, as matching has processed them. The offers in the database may be ahead:
 they only tell whether a price is still current. An alert that is created after the wines were looked up is not missed,
 since its own `alert.created` comes after these events.
 """
@@ -29,7 +29,7 @@ from pricing.exchange_rates import find_rates
 from pricing.selectors import CurrentOffer
 
 # Looks up each wine by itself (LIMIT). With EXISTS the planner may read all alerts, and keep that plan.
-WATCHED_WINES = """
+WINES_WITH_ALERTS = """
 SELECT wine.id FROM unnest(%(wines)s::text[]) AS wine (id) CROSS JOIN LATERAL (
     SELECT FROM alerts_alert WHERE wine_id = wine.id AND NOT (state = 'paused') AND deleted_at IS NULL LIMIT 1
 ) AS alert
@@ -243,7 +243,7 @@ Event = FirstCheck | OfferEvent
 
 
 def parse_event(message: Message) -> Event:
-    """Raises PermanentError for a message that matching cannot read."""
+    """Returns the event in a message. Raises PermanentError if it is invalid."""
     if message.type == ALERT_CREATED:
         alert_id, wine_id = message.body.get("alert_id"), message.body.get("wine_id")
         if not isinstance(alert_id, int) or not isinstance(wine_id, str):
@@ -304,7 +304,7 @@ class EventContext:
 
 @dataclass
 class MatchingContext:
-    """Everything that a batch of events is judged by."""
+    """The offers, exchange rates and lowest prices for a batch of events."""
 
     events: list[EventContext]
     offers: dict[str, Offers]  # by wine, after the last event
@@ -371,7 +371,7 @@ class MatchingContext:
         )
 
     def _view_best(self, context: EventContext, currency: str, window: Window) -> OfferView | None:
-        """A first check sees the best offer, whenever it began."""
+        """Returns the view for a first check: the best offer, whenever it began."""
         best = cheapest(context.offers, window[0], lambda offer: self.converter.convert(offer, currency))
         if best is None:
             return None
@@ -417,10 +417,10 @@ def load_repeat_rules() -> RepeatRules:
     return RepeatRules(further_fall=settings.ALERT_FURTHER_FALL, cooldown=settings.ALERT_COOLDOWN)
 
 
-def find_watched_wines(wine_ids: Iterable[str]) -> set[str]:
+def find_wines_with_alerts(wine_ids: Iterable[str]) -> set[str]:
     """Returns the wines that have an alert which is not paused: 1 query."""
     with pipelined(), by_index():
-        found = run(WATCHED_WINES, {"wines": list(wine_ids)})
+        found = run(WINES_WITH_ALERTS, {"wines": list(wine_ids)})
     return {wine_id for (wine_id,) in found.fetchall()}
 
 

@@ -1,7 +1,7 @@
 """Decides which alerts a price event changes (the alert-matching subscription). Handles whole batches.
 
-Decisions, notifications, alerts and email commands commit together with the acknowledgement. Each event is judged by
-the prices up to it, and each alert by its events in order. A wine with a hundred thousand alerts is handled in chunks:
+Decisions, notifications, alerts and email commands commit together with the acknowledgement. Each event sees
+the prices up to it, and each alert sees its events in order. A wine with a hundred thousand alerts is handled in chunks:
 the server saves one and locks another while the next is decided. Locks the alerts in id order; reads offers without
 locks.
 """
@@ -21,7 +21,7 @@ from alerts.matching.context import (
     EventContext,
     FirstCheck,
     MatchingContext,
-    find_watched_wines,
+    find_wines_with_alerts,
     latest_offers,
     load_context,
     load_repeat_rules,
@@ -67,10 +67,10 @@ def match(messages: Sequence[Message]) -> None:
     events = [parse_event(message) for message in messages]
     # Most wines have no alerts, so only their prices are saved. Withdrawals and returns need the previous price.
     wines = {event.wine_id for event in events if not isinstance(event, PriceChanged)}
-    wines |= find_watched_wines({event.wine_id for event in events} - wines)
-    unwatched = [event for event in events if event.wine_id not in wines and isinstance(event, PriceChanged)]
-    if unwatched:
-        save_last_prices(unwatched, latest_offers(unwatched))
+    wines |= find_wines_with_alerts({event.wine_id for event in events} - wines)
+    without_alerts = [event for event in events if event.wine_id not in wines and isinstance(event, PriceChanged)]
+    if without_alerts:
+        save_last_prices(without_alerts, latest_offers(without_alerts))
     if wines:
         attributes = {message.event_id: message.attributes for message in messages}
         _match_alerts([event for event in events if event.wine_id in wines], attributes, now=now)
@@ -132,7 +132,7 @@ def _decide(
             continue
         offer = offer or NO_OFFER
         writer.add(alert, event, decision, offer)
-        if decision.outcome is DecisionOutcome.MAILED and offer.price is not None:
+        if decision.outcome is DecisionOutcome.EMAILED and offer.price is not None:
             last_email = (offer.merchant_name, offer.price)
 
 

@@ -1,7 +1,7 @@
 """Checks the prices of notifications again, just before the first attempt to send them on a channel.
 
 A notification whose alert is still met gets the current price. Any other is withdrawn: it is not sent, its alert's log
-says why, and the alert returns to its state before, so that the next price is judged as if nothing had been decided. A
+says why, and the alert returns to its state before, so that the next price is matched as if nothing had been decided. A
 notification that was sent on another channel stays, and only this channel leaves it out.
 
 Usually no price has changed, and nothing is locked or written. Otherwise this locks the alerts, their notifications and
@@ -35,7 +35,7 @@ from pricing.amounts import format_money
 
 log = structlog.get_logger(__name__)
 
-# What a notification says about the price.
+# The fields of a notification that describe the offer.
 PRICE_FIELDS = ("new_price", "old_price", "merchant_name", "reason", "occurred_at")
 # `+ 0` keeps the planner from reading the newest notifications of everybody until it finds one of the alert.
 NEWEST = """
@@ -48,7 +48,7 @@ SELECT newest.id FROM unnest(%s::bigint[]) AS alert (id) CROSS JOIN LATERAL (
 def check_prices(notifications: Collection[Notification], *, by_email: bool, now: datetime) -> dict[int, str]:
     """Updates the prices of notifications, which must have their alerts loaded.
 
-    Returns those that are not to be sent on this channel: why, by their ids. Makes 2 queries if no price has changed.
+    Returns those that this channel must skip: the reasons, by their ids. Makes 2 queries if no price has changed.
     `by_email` is whether the channel is email, or a summary; the site shows the price that was emailed.
     """
     if not notifications:
@@ -58,7 +58,7 @@ def check_prices(notifications: Collection[Notification], *, by_email: bool, now
     changed = {
         row.pk: row
         for row in notifications
-        if row.pk not in newest or row.alert.last_notified_at is None or not prices.hold(row)
+        if row.pk not in newest or row.alert.last_notified_at is None or not prices.is_current(row)
     }
     return _check_again(changed, by_email=by_email, now=now) if changed else {}
 
@@ -97,7 +97,7 @@ class _CurrentPrices:
     def best(self, notification: Notification) -> OfferView | None:
         return self._context.view_offer(self._events[notification.pk], self.alerts[notification.pk])
 
-    def hold(self, notification: Notification) -> bool:
+    def is_current(self, notification: Notification) -> bool:
         """Returns whether a notification's price is still current and no other merchant is cheaper."""
         alert, best = self.alerts[notification.pk], self.best(notification)
         if best is None or best.price is None or best.price < notification.new_price:
@@ -133,7 +133,7 @@ def _alert_before(notification: Notification) -> AlertSnapshot:
 
 @dataclass
 class PriceCheckChanges:
-    """What has to be written."""
+    """The rows that a price check has changed."""
 
     notifications: dict[int, Notification] = field(default_factory=dict)
     alerts: dict[int, Alert] = field(default_factory=dict)
@@ -148,8 +148,8 @@ class PriceCheckChanges:
         ChannelDelivery.objects.bulk_update(self.deliveries.values(), ["state", "settled_at", "answer"], batch_size=500)
 
 
-def _check_again(callers: Mapping[int, Notification], *, by_email: bool, now: datetime) -> dict[int, str]:
-    """Judges notifications by the prices that are current once their alerts are locked. `callers` get the new prices.
+def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: datetime) -> dict[int, str]:
+    """Locks the alerts, then checks the notifications against current prices. `originals` get the new prices.
 
     Matching locks the alerts too. So either it has decided about a new price before, and we see that price, or it
     decides after us, and sees what became of the notification.
@@ -157,35 +157,35 @@ def _check_again(callers: Mapping[int, Notification], *, by_email: bool, now: da
     unsent: dict[int, str] = {}
     changes = PriceCheckChanges()
     with transaction.atomic():
-        alert_ids = {row.alert_id for row in callers.values()}
+        alert_ids = {row.alert_id for row in originals.values()}
         alerts = {
             alert.pk: alert
             for alert in Alert.objects.filter(pk__in=alert_ids).order_by("pk").select_for_update(no_key=True)
         }
-        rows = Notification.objects.filter(alert__in=alerts, pk__gte=min(callers), withdrawn=False)
+        rows = Notification.objects.filter(alert__in=alerts, pk__gte=min(originals), withdrawn=False)
         by_alert: dict[int, list[Notification]] = defaultdict(list)
         for row in rows.order_by("pk").select_for_update(no_key=True):
             row.alert = alerts[row.alert_id]
             by_alert[row.alert_id].append(row)
-        deliveries = ChannelDelivery.objects.filter(notification__in=callers).order_by("pk")
+        deliveries = ChannelDelivery.objects.filter(notification__in=originals).order_by("pk")
         by_notification: dict[int | None, list[ChannelDelivery]] = defaultdict(list)
         for delivery in deliveries.select_for_update(no_key=True):
             by_notification[delivery.notification_id].append(delivery)
-        checked = [row for of_alert in by_alert.values() for row in of_alert if row.pk in callers]
+        checked = [row for of_alert in by_alert.values() for row in of_alert if row.pk in originals]
         prices = _CurrentPrices(checked)
         for of_alert in by_alert.values():
             for position, row in enumerate(of_alert):
-                if row.pk not in callers:
+                if row.pk not in originals:
                     continue
                 check = _Check(row, by_notification[row.pk], of_alert[position + 1 :], by_email, now, changes)
                 reason = check.decide(prices)
                 if reason is None:
                     for name in PRICE_FIELDS:
-                        setattr(callers[row.pk], name, getattr(row, name))
+                        setattr(originals[row.pk], name, getattr(row, name))
                 else:
                     unsent[row.pk] = reason
         changes.write()
-    unsent |= dict.fromkeys(callers.keys() - {row.pk for row in checked}, "")  # withdrawn or deleted meanwhile
+    unsent |= dict.fromkeys(originals.keys() - {row.pk for row in checked}, "")  # withdrawn or deleted meanwhile
     return unsent
 
 
@@ -206,10 +206,10 @@ class _Check:
         is_off = alert.state == Alert.State.PAUSED or alert.deleted_at is not None
         if self.later:
             if not self.was_sent and self.later[0].previous_at == row.created_at:
-                self._hand_on_to(self.later[0])
-            return self._leave_out("" if is_off else labels.NEWER_PRICE_BY_THEN)
+                self._pass_previous_state_to(self.later[0])
+            return self._skip("" if is_off else labels.NEWER_PRICE_BY_THEN)
         if alert.last_notified_at is None:  # the owner has changed the alert, which is checked anew
-            return self._leave_out("")
+            return self._skip("")
         if is_off:
             return self._withdraw("", AlertState.ARMED)
         if _is_snoozed(alert, self.now):
@@ -218,8 +218,8 @@ class _Check:
         if offer is None or offer.price is None:
             return self._withdraw(labels.OUT_OF_STOCK_BY_THEN, AlertState.ARMED)
         decision = decide_on_offer(_alert_before(row), offer, now=self.now, repeat_rules=load_repeat_rules())
-        if decision is not None and decision.outcome is DecisionOutcome.MAILED:
-            if not prices.hold(row):
+        if decision is not None and decision.outcome is DecisionOutcome.EMAILED:
+            if not prices.is_current(row):
                 self._update_price(offer, decision.reason)
             return None
         reason = labels.PRICE_BY_THEN.format(price=format_money(offer.price, alert.currency))
@@ -232,7 +232,7 @@ class _Check:
         """Returns whether the notification was sent on another channel, as far as we know."""
         by_email = self.row.open_attempts > 0 or self.row.state == Notification.State.SENT
         return by_email or any(
-            delivery.open_attempts or delivery.state == ChannelDelivery.State.TAKEN for delivery in self.deliveries
+            delivery.open_attempts or delivery.state == ChannelDelivery.State.DELIVERED for delivery in self.deliveries
         )
 
     def _update_price(self, offer: OfferView, reason: str) -> None:
@@ -257,9 +257,9 @@ class _Check:
             if alert.state == Alert.State.FIRED and (state is AlertState.ARMED or alert.last_notified_at is None):
                 alert.state = Alert.State.ARMED
             self.changes.alerts[alert.pk] = alert
-        return self._leave_out(reason)
+        return self._skip(reason)
 
-    def _leave_out(self, reason: str) -> str:
+    def _skip(self, reason: str) -> str:
         """Withdraws the notification if no channel has sent it. Otherwise skips only its email."""
         row = self.row
         log.info("notification.not_sent", notification_id=row.pk, alert_id=row.alert_id, reason=reason)
@@ -276,7 +276,7 @@ class _Check:
         self.changes.notifications[row.pk] = row
         return reason
 
-    def _hand_on_to(self, next_row: Notification) -> None:
+    def _pass_previous_state_to(self, next_row: Notification) -> None:
         """Passes this notification's previous alert state to the next one, which assumed that this one was sent."""
         next_row.was_fired = self.row.was_fired
         next_row.previous_price, next_row.previous_at = self.row.previous_price, self.row.previous_at

@@ -173,7 +173,7 @@ class DecisionWriter:
 
     def add(self, alert: AlertSnapshot, context: EventContext, decision: AlertDecision, offer: OfferView) -> None:
         """Adds a decision and applies it to the alert, which the next event sees as changed."""
-        is_notified = decision.outcome is DecisionOutcome.MAILED
+        is_notified = decision.outcome is DecisionOutcome.EMAILED
         notification: dict[str, Any] = {}
         if is_notified:
             notification = {
@@ -208,7 +208,7 @@ class DecisionWriter:
         """Makes at most five statements and two that publish, however many alerts there are."""
         # An alert's rows are written in the order of the events.
         decisions = [row for _, row in sorted(self._rows.items(), key=lambda item: item[0][0])]
-        notified = [row for row in decisions if row["outcome"] == DecisionOutcome.MAILED]
+        notified = [row for row in decisions if row["outcome"] == DecisionOutcome.EMAILED]
         notifications: list[tuple[int, int, str, int]] = []
         if decisions:
             run(DECISIONS, {"now": self.now, "decisions": dumps(decisions)})

@@ -1,4 +1,4 @@
-"""Actions on one or several alerts, by POST. The list of alerts offers to undo the last one.
+"""Applies actions to one or several alerts, by POST. The list of alerts offers to undo the last one.
 
 Another person's alert is a 404, and is skipped among several.
 """

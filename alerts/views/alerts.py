@@ -1,4 +1,4 @@
-"""The page of a wine, with the form for a new alert, and a person's alerts. Another person's alert is a 404."""
+"""Shows a wine's page, with the form for a new alert, and a person's alerts. Another person's alert is a 404."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -65,7 +65,7 @@ def wine_page(request: HttpRequest, wine_id: str) -> HttpResponse:
         alert = services.create_alert(
             user=request.user, wine=page.wine, alert_request=page.form.alert_request(), now=timezone.now()
         )
-    except services.AlreadyWatchedError as error:
+    except services.DuplicateAlertError as error:
         messages.info(request, str(error))
         return redirect("alert", pk=error.alert.pk)
     except services.AlertRefusedError as error:
@@ -181,7 +181,6 @@ def alert_list(request: HttpRequest) -> HttpResponse:
         "undo": request.session.get(UNDO, {}).get("words"),
         "pictures": find_pictures(view.alert.wine_id for view in page.views),
         "is_later": bool(after),
-        "undo_days": labels.undo_days(),
     }
     return render(request, "alerts/list.html", context)
 

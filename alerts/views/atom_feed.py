@@ -1,4 +1,4 @@
-"""A person's notifications as an Atom feed. The secret link is the only credential; an unknown link is a 404.
+"""Serves a person's notifications as an Atom feed. Its secret link is the only credential; others get a 404.
 
 An entry keeps its id. Readers that have the newest entry get a 304.
 """

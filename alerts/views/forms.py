@@ -1,4 +1,4 @@
-"""Forms for alerts and channels. Strict about numbers, so that no target is misread."""
+"""Validates the forms for alerts and channels. Strict about numbers, so that no target is misread."""
 
 from __future__ import annotations
 

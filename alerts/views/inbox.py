@@ -1,4 +1,4 @@
-"""The notifications page: everything that a person was sent, on which channels, and what is unread."""
+"""Shows the inbox: everything that a person was sent, on which channels, and what is unread."""
 
 from __future__ import annotations
 
@@ -66,22 +66,16 @@ class InboxEntry:
         return f"{self.at.isoformat()}_{self.kind}_{self.pk}"
 
 
-@dataclass(frozen=True, slots=True)
-class InboxPage:
-    """`older` is the cursor of the next page, if there is one."""
-
-    entries: list[InboxEntry]
-    older: str | None
-
-
 @login_required
 @never_cache
 @require_safe
 def notifications(request: HttpRequest) -> HttpResponse:
     person = user_id(request)
     channels = Channel.objects.filter(user_id=person, off_at__isnull=False)
+    entries, older = list_entries(user_id=person, before=request.GET.get("before", ""))
     context = {
-        "page": list_entries(user_id=person, before=request.GET.get("before", "")),
+        "entries": entries,
+        "older": older,
         "off": [channel for channel in channels if not channel.switched_off_by_owner],
         "feed_paused": AtomFeed.objects.filter(user_id=person, paused_at__isnull=False).exists(),
         "until": timezone.now().isoformat(),
@@ -140,8 +134,8 @@ def count_unread(*, user_id: int) -> int:
     return int(number)
 
 
-def list_entries(*, user_id: int, before: str = "") -> InboxPage:
-    """Returns a page of entries, newest first: 4 queries. An invalid cursor gives the first page."""
+def list_entries(*, user_id: int, before: str = "") -> tuple[list[InboxEntry], str | None]:
+    """Returns a page, newest first, and the next cursor if any: 4 queries. An invalid cursor gives the first page."""
     alerts = Notification.objects.filter(alert__user_id=user_id, withdrawn=False).select_related("alert__wine")
     digests = Digest.objects.filter(user_id=user_id)
     if (cursor := _parse_cursor(before)) is not None:
@@ -153,7 +147,7 @@ def list_entries(*, user_id: int, before: str = "") -> InboxPage:
     ]
     entries.sort(key=lambda entry: (entry.at, entry.kind, entry.pk), reverse=True)
     page = entries[:PAGE_SIZE]
-    return InboxPage(page, page[-1].cursor if len(entries) > PAGE_SIZE else None)
+    return page, page[-1].cursor if len(entries) > PAGE_SIZE else None
 
 
 def _parse_cursor(text: str) -> tuple[datetime, str, int] | None:
@@ -204,8 +198,8 @@ def _email_status(row: Notification | Digest) -> DeliveryStatus:
 
 
 def _channel_status(delivery: ChannelDelivery) -> DeliveryStatus:
-    """Adds the last answer until the notification is taken, such as “sending. The server answered 503.”"""
+    """Adds the last answer until the notification is delivered, such as “sending. The server answered 503.”"""
     status = labels.NOT_SENT_YET if labels.is_overdue(delivery) else str(delivery.get_state_display())
-    if delivery.answer and delivery.state != ChannelDelivery.State.TAKEN:
+    if delivery.answer and delivery.state != ChannelDelivery.State.DELIVERED:
         status = f"{status}. {delivery.answer}"
     return DeliveryStatus(str(delivery.channel), status, CHIPS.get(delivery.state, ""))

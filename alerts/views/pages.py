@@ -1,4 +1,4 @@
-"""Watching a bottle by the address of its page at any shop."""
+"""Creates an alert from the address of a bottle's page at any shop."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def add_bottle(request: HttpRequest) -> HttpResponse:
     if request.method == "POST" and form.is_valid():
         data = form.cleaned_data
         try:
-            asked = page_requests.watch_page(
+            page_request = page_requests.watch_page(
                 user_id=user_id(request),
                 address=data["url"],
                 target=data["target"],
@@ -53,7 +53,7 @@ def add_bottle(request: HttpRequest) -> HttpResponse:
         except SourceRefusedError as error:
             form.add_error("url", str(error))
         else:
-            return redirect("alert-adding", pk=asked.pk)
+            return redirect("alert-adding", pk=page_request.pk)
     return render(request, "alerts/add.html", {"form": form})
 
 
@@ -62,14 +62,14 @@ def add_bottle(request: HttpRequest) -> HttpResponse:
 def adding_bottle(request: HttpRequest, pk: int) -> HttpResponse:
     """Shows that a page is being read, why that failed, or which wines it may be. POST chooses one of these."""
     rows = PageRequest.objects.select_related("source", "alert")
-    asked = get_object_or_404(rows, pk=pk, user=user_id(request))
-    if asked.alert:
-        if asked.alert.created_at < asked.created_at:
+    page_request = get_object_or_404(rows, pk=pk, user=user_id(request))
+    if page_request.alert:
+        if page_request.alert.created_at < page_request.created_at:
             messages.info(request, labels.ALREADY_EXISTS)
         else:
             messages.success(request, labels.created(confirmed=is_confirmed(request)))
-        return redirect("alert", pk=asked.alert.pk)
-    source = asked.source
+        return redirect("alert", pk=page_request.alert.pk)
+    source = page_request.source
     if request.method == "POST":
         try:
             pages.choose_wine(source, request.POST.get("wine", ""), by=str(user_id(request)), now=timezone.now())
@@ -78,8 +78,8 @@ def adding_bottle(request: HttpRequest, pk: int) -> HttpResponse:
         page_requests.create_alerts([source.pk])
         return redirect("alert-adding", pk=pk)
     choice = pages.find_choice(source) if source.checked_at and not source.error else None
-    if problem := asked.error or source.error or (choice.unlisted if choice else ""):
-        form = PageForm(initial={"url": source.address, "target": asked.target})
+    if problem := page_request.error or source.error or (choice.unlisted if choice else ""):
+        form = PageForm(initial={"url": source.address, "target": page_request.target})
         return render(request, "alerts/add.html", {"form": form, "error": problem})
     if choice:
         return render(request, "alerts/add.html", {"choice": choice, "colours": Wine.Colour.choices})

@@ -1,4 +1,4 @@
-"""The settings page: emails, channels and the Atom feed link; and the pages behind unsubscribe links.
+"""Serves the settings for emails, channels and the Atom feed, and the pages behind unsubscribe links.
 
 Another person's channel is a 404. Secrets and links are shown once, in the response to the form that created them: no
 session or cookie contains them.
@@ -34,7 +34,7 @@ from alerts.email.unsubscribe import (
     resubscribe,
     unsubscribe,
 )
-from alerts.models import AtomFeed, Channel, ChannelDelivery, MailWish
+from alerts.models import AtomFeed, Channel, ChannelDelivery, EmailPreference
 from alerts.views.alerts import user_id
 from alerts.views.forms import ChannelForm, ReaderForm
 from pricing.display_currency import shown_currency
@@ -59,14 +59,14 @@ def channel_review(request: HttpRequest) -> HttpResponse:
 
 
 def _render_settings(request: HttpRequest, **context: Any) -> HttpResponse:
-    """`context` may have a `form` with errors, `review`, and what is shown once: `secret`, `feed_url` or `ntfy_url`."""
+    """Renders the page. `context` can have a bound form, `review`, or a new `secret`, `feed_url` or `ntfy_url`."""
     person = user_id(request)
     channels = list(Channel.objects.filter(user_id=person))
     tests = ChannelDelivery.objects.filter(channel__in=channels, notification=None).order_by("pk")
     last_test = {test.channel_id: test for test in tests}
     defaults = {
-        "preferences": MailWish.objects.filter(pk=person).first(),
-        "frequencies": MailWish.Frequency.choices,
+        "preferences": EmailPreference.objects.filter(pk=person).first(),
+        "frequencies": EmailPreference.Frequency.choices,
         "reader_form": ReaderForm(
             initial={"time_zone": timezone.get_current_timezone_name(), "currency": shown_currency()}
         ),
@@ -83,13 +83,13 @@ def _render_settings(request: HttpRequest, **context: Any) -> HttpResponse:
 @login_required
 @require_POST
 def save_email_preferences(request: HttpRequest) -> HttpResponse:
-    """`alerts` is one of MailWish.Frequency, or missing for none; `digest` is a checkbox."""
+    """Saves which emails to send. `alerts` is a frequency, or missing for none; `digest` is a checkbox."""
     person, frequency = user_id(request), request.POST.get(Scope.ALERTS.value, "")
     for scope in (Scope.ALERTS, Scope.DIGEST):
         change = resubscribe if request.POST.get(scope.value) else unsubscribe
         change(UnsubscribeRequest(scope, person), now=timezone.now())
-    if frequency in MailWish.Frequency:
-        MailWish.objects.update_or_create(pk=person, defaults={"frequency": frequency})
+    if frequency in EmailPreference.Frequency:
+        EmailPreference.objects.update_or_create(pk=person, defaults={"frequency": frequency})
     messages.success(request, labels.SAVED)
     return redirect("notification-settings")
 
@@ -226,7 +226,7 @@ def feed_close(request: HttpRequest) -> HttpResponse:
 def address_works(request: HttpRequest) -> HttpResponse:
     assert request.user.is_authenticated, "behind login_required"
     try:
-        if suppressions.lift(person=request.user, now=timezone.now()):
+        if suppressions.unsuppress(person=request.user, now=timezone.now()):
             messages.success(request, labels.ADDRESS_WORKS.format(email=request.user.email))
     except suppressions.TooSoonError:
         messages.error(request, labels.ADDRESS_WORKS_TOO_SOON)
@@ -241,21 +241,21 @@ def unsubscribe_page(request: HttpRequest, key: str) -> HttpResponse:
 
     The signed link is checked instead of a CSRF token, which a mailbox's one-click request (RFC 8058) cannot have.
     """
-    wanted = read_token(key)
-    if wanted is None:
+    link = read_token(key)
+    if link is None:
         return render(request, "alerts/unsubscribe/unknown.html", status=404)
     done = ""
     if request.method == "POST":
         done = "undone" if "undo" in request.POST else "stopped"
         change = resubscribe if done == "undone" else unsubscribe
-        change(wanted, now=timezone.now())
-    status = get_status(wanted)
+        change(link, now=timezone.now())
+    status = get_status(link)
     if status is None:
         return render(
             request,
             "alerts/unsubscribe/gone.html",
-            {"account": get_user_model().objects.filter(pk=wanted.user_id).first()},
+            {"account": get_user_model().objects.filter(pk=link.user_id).first()},
         )
-    all_alerts = make_token(UnsubscribeRequest(Scope.ALERTS, wanted.user_id)) if wanted.scope is Scope.ALERT else None
-    context = {"scope": wanted.scope.value, "status": status, "done": done, "key": key, "all_alerts": all_alerts}
+    all_alerts = make_token(UnsubscribeRequest(Scope.ALERTS, link.user_id)) if link.scope is Scope.ALERT else None
+    context = {"scope": link.scope.value, "status": status, "done": done, "key": key, "all_alerts": all_alerts}
     return render(request, "alerts/unsubscribe/page.html", context)

@@ -33,8 +33,14 @@ def fenced() -> Iterator[None]:
         yield
 
 
-def make(worths: Callable[..., Any] = nobodys, **options: Any) -> int:
-    given = {"slot": SLOT, "fenced": fenced, "progress": lambda *_, **__: None, "worths": worths, "now": SLOT}
+def make(cellar_values: Callable[..., Any] = nobodys, **options: Any) -> int:
+    given = {
+        "slot": SLOT,
+        "fenced": fenced,
+        "progress": lambda *_, **__: None,
+        "cellar_values": cellar_values,
+        "now": SLOT,
+    }
     return make_digests(**{**given, **options})
 
 

@@ -36,7 +36,7 @@ def page(client: Client, address: str) -> str:
 
 @pytest.fixture
 def bounced(db: None) -> Suppression:
-    suppressions.suppress(address=person("alice").email, why=Suppression.Why.BOUNCED, at=timezone.now())
+    suppressions.suppress(address=person("alice").email, why=Suppression.Reason.BOUNCED, at=timezone.now())
     return Suppression.objects.get()
 
 
@@ -76,7 +76,7 @@ def test_staff_without_the_permission_cannot_lift_a_suppression(bounced: Suppres
 
 def test_a_bounce_after_lifting_suppresses_the_address_again(bounced: Suppression) -> None:
     lift(staff("change_suppression"), bounced, reason="she mended her mailbox")
-    assert suppressions.suppress(address=bounced.address, why=Suppression.Why.BOUNCED, at=timezone.now())
+    assert suppressions.suppress(address=bounced.address, why=Suppression.Reason.BOUNCED, at=timezone.now())
     assert is_suppressed(bounced)
 
 

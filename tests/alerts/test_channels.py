@@ -277,7 +277,7 @@ def test_a_repeated_command_delivers_with_the_same_id_and_settles_once(receiver:
     assert (get_delivery().state, get_delivery().tries) == ("taken", 1)
 
 
-@pytest.mark.parametrize("first", [AttemptResult.TAKEN, AttemptResult.FAILED])
+@pytest.mark.parametrize("first", [AttemptResult.DELIVERED, AttemptResult.FAILED])
 def test_two_attempts_that_end_together_settle_a_delivery_once(receiver: Receiver, first: AttemptResult) -> None:
     channel, _ = webhook(receiver)
     alert("160.00")
@@ -287,7 +287,13 @@ def test_two_attempts_that_end_together_settle_a_delivery_once(receiver: Receive
     twins = [Message(n, n, f"evt_{n}", "deliver_to_channel", "", body, None, NOW.isoformat(), 1) for n in (1, 2)]
     with transaction.atomic():
         channels_handler.record(
-            list(zip(twins, [ChannelResult(first, "first"), ChannelResult(AttemptResult.TAKEN, "second")], strict=True))
+            list(
+                zip(
+                    twins,
+                    [ChannelResult(first, "first"), ChannelResult(AttemptResult.DELIVERED, "second")],
+                    strict=True,
+                )
+            )
         )
     assert (get_delivery().state, get_delivery().tries) == ("taken", 1)
 

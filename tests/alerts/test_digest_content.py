@@ -11,7 +11,7 @@ import pytest
 from alerts.digest.content import (
     CellarChange,
     DigestDrop,
-    NearlyThere,
+    NearTarget,
     SentAlert,
     Week,
     from_json,
@@ -25,8 +25,8 @@ def drop(name: str, before: str, now: str) -> DigestDrop:
     return DigestDrop(f"wn_{name}", name, Decimal(before), Decimal(now), "Merchant X")
 
 
-def close(number: int, now: str, target: str) -> NearlyThere:
-    return NearlyThere(number, f"wine {number}", "USD", Decimal(now), Decimal(target))
+def close(number: int, now: str, target: str) -> NearTarget:
+    return NearTarget(number, f"wine {number}", "USD", Decimal(now), Decimal(target))
 
 
 FIRED = SentAlert(1, "a", "USD", Decimal("154.00"), Decimal("160.00"), "Merchant X")

@@ -298,9 +298,7 @@ def test_an_email_that_was_dead_lettered_has_the_price_of_the_day_it_is_redriven
     assert subjects() == ["$148.00 at Merchant X, below your $160.00"]
 
 
-def test_an_email_that_became_a_dead_letter_is_no_longer_said_to_be_under_way(
-    provider: Provider, settings: Any
-) -> None:
+def test_a_dead_lettered_email_is_no_longer_shown_as_sending(provider: Provider, settings: Any) -> None:
     watch = alert("160.00")
     price("154.00", minutes=1)
     drain(["alert-matching"])

@@ -24,7 +24,7 @@ from alerts.rules import (
 NOW = datetime(2026, 3, 14, 9, 12, tzinfo=UTC)
 REPEAT_RULES = RepeatRules(further_fall=Decimal("0.05"), cooldown=timedelta(hours=6))
 P, A, F = AlertState.PENDING, AlertState.ARMED, AlertState.FIRED
-MAILED, NOT_MAILED, ARMED = DecisionOutcome.MAILED, DecisionOutcome.NOT_MAILED, DecisionOutcome.ARMED
+EMAILED, NOT_EMAILED, ARMED = DecisionOutcome.EMAILED, DecisionOutcome.NOT_EMAILED, DecisionOutcome.ARMED
 # The target is 160 and the last email was about 154. 146.30 is 5% below that.
 LAST_EMAIL = {"last_notified_price": Decimal(154), "last_notified_at": NOW - timedelta(days=1)}
 
@@ -59,16 +59,16 @@ def result_of(decision: AlertDecision | None) -> tuple[AlertState, DecisionOutco
             for kind in ("threshold", "percent")
             for state, offer, expected in [
                 (P, make_offer("154"), None),  # its own first check is queued behind this event
-                (A, make_offer("154"), (F, MAILED)),
-                (A, make_offer("160"), (F, MAILED)),
+                (A, make_offer("154"), (F, EMAILED)),
+                (A, make_offer("160"), (F, EMAILED)),
                 (A, make_offer("160.01"), None),
-                (A, make_offer("154", is_current=False), (A, NOT_MAILED)),
-                (A, make_offer("154", was_emailed=True), (F, NOT_MAILED)),
-                (F, make_offer("160"), (F, NOT_MAILED)),
-                (F, make_offer("154"), (F, NOT_MAILED)),
-                (F, make_offer("146.31"), (F, NOT_MAILED)),
-                (F, make_offer("146.30"), (F, MAILED)),
-                (F, make_offer("146.30", is_current=False), (F, NOT_MAILED)),
+                (A, make_offer("154", is_current=False), (A, NOT_EMAILED)),
+                (A, make_offer("154", was_emailed=True), (F, NOT_EMAILED)),
+                (F, make_offer("160"), (F, NOT_EMAILED)),
+                (F, make_offer("154"), (F, NOT_EMAILED)),
+                (F, make_offer("146.31"), (F, NOT_EMAILED)),
+                (F, make_offer("146.30"), (F, EMAILED)),
+                (F, make_offer("146.30", is_current=False), (F, NOT_EMAILED)),
                 (F, make_offer("161"), (A, ARMED)),
                 (F, make_offer("161", best_price=None), (A, ARMED)),
                 (F, make_offer("161", best_price=Decimal(154)), None),  # another still asks no more than the target
@@ -76,18 +76,18 @@ def result_of(decision: AlertDecision | None) -> tuple[AlertState, DecisionOutco
             ]
         ),
         ("low", P, make_offer("154", is_new_low=True), None),
-        ("low", A, make_offer("154", is_new_low=True), (F, MAILED)),
+        ("low", A, make_offer("154", is_new_low=True), (F, EMAILED)),
         ("low", A, make_offer("154"), None),
-        ("low", A, make_offer("154", is_new_low=True, is_current=False), (A, NOT_MAILED)),
-        ("low", F, make_offer("154", is_new_low=True), (F, NOT_MAILED)),
-        ("low", F, make_offer("153", is_new_low=True), (F, NOT_MAILED)),
-        ("low", F, make_offer("146.30", is_new_low=True), (F, MAILED)),
+        ("low", A, make_offer("154", is_new_low=True, is_current=False), (A, NOT_EMAILED)),
+        ("low", F, make_offer("154", is_new_low=True), (F, NOT_EMAILED)),
+        ("low", F, make_offer("153", is_new_low=True), (F, NOT_EMAILED)),
+        ("low", F, make_offer("146.30", is_new_low=True), (F, EMAILED)),
         ("low", F, make_offer("154.01"), (A, ARMED)),  # above what was told
         ("low", F, make_offer("170", best_price=Decimal(154)), None),
         ("back", P, make_offer("154"), None),
-        ("back", A, make_offer("1000"), (F, MAILED)),
-        ("back", A, make_offer("154", is_current=False), (A, NOT_MAILED)),
-        ("back", A, make_offer("154", was_emailed=True), (F, MAILED)),  # that it is back is the news
+        ("back", A, make_offer("1000"), (F, EMAILED)),
+        ("back", A, make_offer("154", is_current=False), (A, NOT_EMAILED)),
+        ("back", A, make_offer("154", was_emailed=True), (F, EMAILED)),  # that it is back is the news
         ("back", F, make_offer("154"), None),
         ("back", F, make_offer("100"), None),
     ],
@@ -131,10 +131,10 @@ def test_decisions_on_withdrawals(
         ("threshold", make_offer(None), (A, ARMED)),
         ("threshold", make_offer("161"), (A, ARMED)),
         ("threshold", make_offer("161", is_current=False), (A, ARMED)),
-        ("threshold", make_offer("160"), (F, MAILED)),
-        ("threshold", make_offer("154", is_current=False), (A, NOT_MAILED)),
+        ("threshold", make_offer("160"), (F, EMAILED)),
+        ("threshold", make_offer("154", is_current=False), (A, NOT_EMAILED)),
         ("low", make_offer("154"), (A, ARMED)),
-        ("low", make_offer("154", is_new_low=True), (F, MAILED)),
+        ("low", make_offer("154", is_new_low=True), (F, EMAILED)),
         ("back", None, (A, ARMED)),
         ("back", make_offer("154"), (F, ARMED)),
     ],
@@ -158,10 +158,10 @@ def test_a_first_check_is_made_once(kind: AlertKind, state: AlertState) -> None:
 @pytest.mark.parametrize(
     ("ago", "price", "expected"),
     [
-        (timedelta(hours=6), "154", MAILED),  # the cooldown is over
-        (timedelta(hours=5), "154", NOT_MAILED),
-        (timedelta(hours=5), "146.31", NOT_MAILED),
-        (timedelta(hours=5), "146.30", MAILED),  # a further step is news at any time
+        (timedelta(hours=6), "154", EMAILED),  # the cooldown is over
+        (timedelta(hours=5), "154", NOT_EMAILED),
+        (timedelta(hours=5), "146.31", NOT_EMAILED),
+        (timedelta(hours=5), "146.30", EMAILED),  # a further step is news at any time
     ],
 )
 @pytest.mark.parametrize("kind", ["threshold", "low"])
@@ -177,7 +177,7 @@ def test_the_cooldown_allows_only_a_further_drop(
 
 def test_a_return_to_stock_is_emailed_once_within_the_cooldown() -> None:
     alert = make_alert("back", A, last_notified_price=Decimal(154), last_notified_at=NOW - timedelta(hours=1))
-    assert result_of(decide(alert, make_offer("100"))) == (F, NOT_MAILED)
+    assert result_of(decide(alert, make_offer("100"))) == (F, NOT_EMAILED)
 
 
 @pytest.mark.parametrize("kind", list(AlertKind))
@@ -185,8 +185,8 @@ def test_a_snoozed_alert_sends_no_email_and_stays_armed(kind: AlertKind) -> None
     alert = make_alert(kind, A, snoozed_until=NOW + timedelta(seconds=1))
     offer = make_offer("146", is_new_low=True)
     recheck_at = alert.snoozed_until if kind is AlertKind.BACK else None
-    assert decide(alert, offer) == AlertDecision(A, NOT_MAILED, "Snoozed.", recheck_at)
-    assert result_of(decide(replace(alert, snoozed_until=NOW), offer)) == (F, MAILED)
+    assert decide(alert, offer) == AlertDecision(A, NOT_EMAILED, "Snoozed.", recheck_at)
+    assert result_of(decide(replace(alert, snoozed_until=NOW), offer)) == (F, EMAILED)
 
 
 def test_a_snoozed_alert_still_arms_when_the_price_has_risen() -> None:
@@ -198,18 +198,18 @@ def test_a_snoozed_alert_still_arms_when_the_price_has_risen() -> None:
 
 def test_a_snooze_until_the_price_rises_covers_further_drops() -> None:
     alert = make_alert("threshold", F, snoozed_until_rise=True)
-    assert decide(alert, make_offer("100")) == AlertDecision(F, NOT_MAILED, "Snoozed until the price goes up.")
+    assert decide(alert, make_offer("100")) == AlertDecision(F, NOT_EMAILED, "Snoozed until the price goes up.")
     assert result_of(decide(alert, make_offer("161"))) == (A, ARMED)
 
 
 @pytest.mark.parametrize(
     ("state", "previous", "price", "expected"),
     [
-        (A, "161", "159", NOT_MAILED),  # it asks no less in its own money, but crossed the target
-        (A, "160", "159", MAILED),  # it had been there before: superseded, say
-        (F, "150", "146", NOT_MAILED),
-        (F, "146.30", "146", MAILED),
-        (F, "146", "146", MAILED),
+        (A, "161", "159", NOT_EMAILED),  # it asks no less in its own money, but crossed the target
+        (A, "160", "159", EMAILED),  # it had been there before: superseded, say
+        (F, "150", "146", NOT_EMAILED),
+        (F, "146.30", "146", EMAILED),
+        (F, "146", "146", EMAILED),
     ],
 )
 def test_a_drop_by_the_exchange_rate_alone_is_not_emailed(
@@ -219,12 +219,12 @@ def test_a_drop_by_the_exchange_rate_alone_is_not_emailed(
         make_alert("threshold", state), make_offer(price, previous_price=Decimal(previous), native_price_held=True)
     )
     assert decision is not None
-    assert (decision.state, decision.outcome) == (state if expected is NOT_MAILED else F, expected)
+    assert (decision.state, decision.outcome) == (state if expected is NOT_EMAILED else F, expected)
 
 
 def test_a_low_by_the_exchange_rate_alone_is_not_emailed() -> None:
     offer = make_offer("149", previous_price=Decimal(150), native_price_held=True, is_new_low=True)
-    assert result_of(decide(make_alert("low", A), offer)) == (A, NOT_MAILED)
+    assert result_of(decide(make_alert("low", A), offer)) == (A, NOT_EMAILED)
 
 
 # --- Reasons -----------------------------------------------------------------------------------------------------

@@ -77,7 +77,7 @@ def test_a_wine_out_of_stock_can_have_alerts() -> None:
 @pytest.mark.django_db
 def test_a_duplicate_alert_is_refused() -> None:
     first = create_alert()
-    with pytest.raises(services.AlreadyWatchedError) as refused:
+    with pytest.raises(services.DuplicateAlertError) as refused:
         create_alert("150")
     assert refused.value.alert == first
     assert len(published_checks()) == 1
@@ -366,7 +366,7 @@ def test_a_double_click_makes_one_alert() -> None:
         try:
             create_alert(user=user, wine=bottle)
             outcomes.append("created")
-        except services.AlreadyWatchedError as error:
+        except services.DuplicateAlertError as error:
             outcomes.append(str(error.alert.pk))
 
     threads = [in_thread(create) for _ in range(4)]

@@ -15,7 +15,7 @@ from django.utils import timezone
 from alerts.digest import generate
 from alerts.digest import handler as digest_handler
 from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
-from alerts.models import Alert, Digest, DigestWeek, MailWish, Notification
+from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.errors import UnknownOutcomeError
 from jobs.messages import Message
 from jobs.models import Breaker
@@ -42,7 +42,7 @@ def _mailbox(settings: Any) -> Iterator[None]:
 def subscriber(frequency: str = "daily", zone: str = "UTC", name: str = "alice") -> User:
     user = person(name)
     User.objects.filter(pk=user.pk).update(time_zone=zone)
-    MailWish.objects.update_or_create(pk=user.pk, defaults={"frequency": frequency})
+    EmailPreference.objects.update_or_create(pk=user.pk, defaults={"frequency": frequency})
     return user
 
 

@@ -16,7 +16,7 @@ from alerts.email.unsubscribe import (
     unsubscribe_headers,
     unsubscribe_url,
 )
-from alerts.models import Alert, MailWish, Notification
+from alerts.models import Alert, EmailPreference, Notification
 from jobs.worker.worker import drain
 from tests.cast import alert, person, price
 from tests.pages.html import Page
@@ -36,8 +36,8 @@ def mailbox() -> Client:
     return Client(enforce_csrf_checks=True)
 
 
-def path(wish: UnsubscribeRequest) -> str:
-    return f"/unsubscribe/{make_token(wish)}"
+def path(choice: UnsubscribeRequest) -> str:
+    return f"/unsubscribe/{make_token(choice)}"
 
 
 def wish_of(scope: Scope) -> UnsubscribeRequest:
@@ -47,23 +47,23 @@ def wish_of(scope: Scope) -> UnsubscribeRequest:
     return UnsubscribeRequest(scope, person().pk)
 
 
-def is_stopped(wish: UnsubscribeRequest) -> bool:
-    if wish.scope is Scope.ALERT:
-        return Alert.objects.get(pk=wish.alert_id).state == "paused"
-    row = MailWish.objects.filter(pk=wish.user_id).first()
-    return bool(row and (row.alerts_off_at if wish.scope is Scope.ALERTS else row.digest_off_at))
+def is_stopped(choice: UnsubscribeRequest) -> bool:
+    if choice.scope is Scope.ALERT:
+        return Alert.objects.get(pk=choice.alert_id).state == "paused"
+    row = EmailPreference.objects.filter(pk=choice.user_id).first()
+    return bool(row and (row.alerts_off_at if choice.scope is Scope.ALERTS else row.digest_off_at))
 
 
 @pytest.mark.parametrize("scope", Scope)
 def test_get_changes_nothing_and_post_unsubscribes_with_undo(mailbox: Client, scope: Scope) -> None:
-    wish = wish_of(scope)
+    choice = wish_of(scope)
     for _ in range(2):  # a scanner opens every link
-        shown = mailbox.get(path(wish))
-        assert (shown.status_code, is_stopped(wish)) == (200, False)
+        shown = mailbox.get(path(choice))
+        assert (shown.status_code, is_stopped(choice)) == (200, False)
         assert Page(shown.content.decode()).faults == []
     for _ in range(2):
-        answer = mailbox.post(path(wish), **ONE_CLICK)
-        assert (answer.status_code, is_stopped(wish)) == (200, True)
+        answer = mailbox.post(path(choice), **ONE_CLICK)
+        assert (answer.status_code, is_stopped(choice)) == (200, True)
         assert Page(answer.content.decode()).faults == []
     assert not answer.cookies
     stopped = {
@@ -71,10 +71,10 @@ def test_get_changes_nothing_and_post_unsubscribes_with_undo(mailbox: Client, sc
         Scope.ALERTS: "We won’t send you alert emails.",
         Scope.DIGEST: "We won’t send you the weekly summary.",
     }
-    assert stopped[scope] in mailbox.get(path(wish)).content.decode()
+    assert stopped[scope] in mailbox.get(path(choice)).content.decode()
     for _ in range(2):
-        assert mailbox.post(path(wish), {"undo": "1"}).status_code == 200
-        assert not is_stopped(wish)
+        assert mailbox.post(path(choice), {"undo": "1"}).status_code == 200
+        assert not is_stopped(choice)
 
 
 def test_unsubscribing_from_one_kind_of_email_keeps_the_others(mailbox: Client) -> None:
@@ -123,15 +123,15 @@ def test_the_email_has_one_click_headers_and_both_links(mailbox: Client) -> None
 
 def test_unsubscribe_links_never_change(monkeypatch: pytest.MonkeyPatch) -> None:
     """A provider that knows the mail's key compares what is sent under it."""
-    wish = UnsubscribeRequest(Scope.ALERT, 12, 345)
-    now = unsubscribe_headers(wish)
+    choice = UnsubscribeRequest(Scope.ALERT, 12, 345)
+    now = unsubscribe_headers(choice)
     monkeypatch.setattr("time.time", lambda: 4_000_000_000.0)
-    assert unsubscribe_headers(wish) == now
+    assert unsubscribe_headers(choice) == now
     assert [
         read_token(make_token(each))
-        for each in (wish, UnsubscribeRequest(Scope.ALERTS, 12), UnsubscribeRequest(Scope.DIGEST, 12))
+        for each in (choice, UnsubscribeRequest(Scope.ALERTS, 12), UnsubscribeRequest(Scope.DIGEST, 12))
     ] == [
-        wish,
+        choice,
         UnsubscribeRequest(Scope.ALERTS, 12),
         UnsubscribeRequest(Scope.DIGEST, 12),
     ]
@@ -170,7 +170,7 @@ def test_a_forged_link_does_nothing(mailbox: Client, tamper: Any) -> None:
     for answer in (mailbox.get(f"/unsubscribe/{key}"), mailbox.post(f"/unsubscribe/{key}", **ONE_CLICK)):
         assert answer.status_code in {400, 404}
     assert "This link doesn’t work" in mailbox.get("/unsubscribe/alerts-1.cut").content.decode()
-    assert not MailWish.objects.exists()
+    assert not EmailPreference.objects.exists()
 
 
 def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
@@ -185,7 +185,7 @@ def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
     assert watch.state == "armed"
     watch.delete()
     nobody = [UnsubscribeRequest(scope, 999_999, 1 if scope is Scope.ALERT else None) for scope in Scope]
-    answers = [mailbox.post(path(wish), **ONE_CLICK) for wish in (*gone, *nobody)]
+    answers = [mailbox.post(path(choice), **ONE_CLICK) for choice in (*gone, *nobody)]
     assert {answer.status_code for answer in answers} == {200}
     said = [Page(answer.content.decode()).words for answer in answers]
     assert all("This alert no longer exists, so we won’t email you about it." in words for words in said[:2])
@@ -193,4 +193,4 @@ def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
     type(person())._default_manager.filter(pk=watch.user_id).update(is_active=False)
     closed = Page(mailbox.get(path(UnsubscribeRequest(Scope.ALERTS, watch.user_id))).content.decode())
     assert "This account is closed, so we won’t email you." in closed.words
-    assert not MailWish.objects.exists()
+    assert not EmailPreference.objects.exists()

@@ -14,7 +14,7 @@ from django.db import transaction
 from django.test import Client
 from django.utils import timezone
 
-from alerts.models import Alert, MailWish, PendingAlert
+from alerts.models import Alert, EmailPreference, PendingAlert
 from alerts.scheduled_jobs import purge_deleted
 from jobs.models import LoggedMessage
 from tests.accounts.conftest import PASSWORD, link_in, mail_to, mails
@@ -99,7 +99,7 @@ def test_the_activation_page_says_that_the_owners_emails_are_off() -> None:
     alice = person()
     alice.set_password(PASSWORD)
     alice.save()
-    MailWish.objects.create(user=alice, alerts_off_at=timezone.now())
+    EmailPreference.objects.create(user=alice, alerts_off_at=timezone.now())
     assert "You’ve turned off alert emails" in Client().post(link_for(alice.email)).content.decode()
 
 
@@ -145,7 +145,7 @@ def test_an_unconfirmed_account_becomes_confirmed_and_whoever_signed_up_is_locke
     assert intruder.get("/alerts").status_code == 302
 
 
-def test_who_confirms_their_own_account_that_way_keeps_the_password_and_stays_signed_in() -> None:
+def test_confirming_your_own_account_by_an_alert_keeps_your_password_and_session() -> None:
     alice, browser = person(confirmed=False), Client()
     alice.set_password(PASSWORD)
     alice.save()

@@ -50,7 +50,7 @@ def test_people_are_listed_found_changed_and_given_a_password(charlie: Client) -
     assert person.check_password("claret-and-port")
 
 
-def test_alerts_decisions_and_mails_can_be_read_and_not_changed(charlie: Client) -> None:
+def test_alerts_decisions_and_emails_are_read_only(charlie: Client) -> None:
     one = alert()
     decision = Decision.objects.create(alert=one, event_id="evt_1", outcome="armed", reason="r")
     for name, pk, search in (

@@ -75,7 +75,7 @@ def test_a_target_is_drawn_within_half_and_double_the_prices(target: str, drawn:
         assert line.value == Decimal(target)
 
 
-def test_a_targets_label_stands_where_the_prices_are_not() -> None:
+def test_a_targets_label_avoids_the_price_line() -> None:
     near_at_the_end = chart((0, 200), (45, 101), target="100").target
     near_at_the_start = chart((0, 101), (45, 200), target="100").target
     assert near_at_the_end is not None

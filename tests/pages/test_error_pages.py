@@ -32,7 +32,7 @@ def visitor() -> Client:
 
 
 @pytest.mark.parametrize("error", [OperationalError("no answer"), InterfaceError("connection already closed")])
-def test_while_the_database_is_away_the_answer_is_503_with_a_time_to_come_back(
+def test_an_unavailable_database_gives_a_503_with_retry_after(
     visitor: Client, monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:
     monkeypatch.setattr("pricing.search.query.find", raising(error))

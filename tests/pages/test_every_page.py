@@ -80,7 +80,7 @@ def test_a_strangers_page_is_well_formed(stranger: Client, path: str) -> None:
 
 @pytest.mark.usefixtures("cellar")
 @pytest.mark.parametrize("path", [*FOR_ALL[:-2], *WITH_TARGETS, "/alerts"])
-def test_the_page_of_somebody_who_watches_is_well_formed(as_alice: Client, path: str) -> None:
+def test_the_page_of_a_user_with_an_alert_is_well_formed(as_alice: Client, path: str) -> None:
     alert_in_every_state()
     assert page_of(as_alice.get(path)).faults == []
 

@@ -41,7 +41,7 @@ def asked_again() -> list[dict[str, Any]]:
 # --- The list ----------------------------------------------------------------------------------------------------
 
 
-def test_the_promise_stands_once_under_the_heading_verbatim(as_alice: Client) -> None:
+def test_the_promise_appears_once_under_the_heading_verbatim(as_alice: Client) -> None:
     alert("150")
     alert("140")
     assert words(as_alice).count(PROMISE) == 1

@@ -13,7 +13,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.channels import services
-from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, MailWish, Notification
+from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.views.inbox import count_unread
 from tests.cast import NOW, alert, person, wine
 from winecellar.accounts.models import User
@@ -59,7 +59,7 @@ def text(client: Client, url: str = "/notifications") -> str:
 # --- The centre -------------------------------------------------------------------------------------------------
 
 
-def test_each_thing_told_stands_there_with_its_ways_and_their_states(alice: User, as_alice: Client) -> None:
+def test_each_notification_is_listed_with_its_channels_and_their_states(alice: User, as_alice: Client) -> None:
     (row,) = told()
     Notification.objects.filter(pk=row.pk).update(state="sent", settled_at=NOW)
     ChannelDelivery.objects.create(channel=channel(alice), notification=row, answer="The server answered 503.", tries=1)
@@ -160,7 +160,7 @@ def test_an_odd_cursor_is_no_error(as_alice: Client, cursor: str) -> None:
     assert as_alice.get("/notifications", {"before": cursor}).status_code in {200, 400}
 
 
-def test_a_channel_that_was_switched_off_for_failing_is_said_and_ones_own_doing_is_not(
+def test_the_inbox_warns_of_a_failed_channel_but_not_of_one_that_its_owner_turned_off(
     alice: User, as_alice: Client
 ) -> None:
     broken, own = channel(alice), channel(alice, "2")
@@ -198,9 +198,7 @@ def test_a_webhooks_secret_is_shown_once_and_never_kept_in_the_browser(as_alice:
         ("https://hooks.example.org/\x00", "Null characters"),
     ],
 )
-def test_an_address_that_cannot_be_had_is_told_next_to_the_field_and_kept(
-    as_alice: Client, address: str, says: str
-) -> None:
+def test_a_refused_address_stays_in_its_field_with_the_error(as_alice: Client, address: str, says: str) -> None:
     answer = as_alice.post(f"{SETTINGS}/channels", {"address": address})
     assert answer.status_code == 200
     page = answer.content.decode()
@@ -250,8 +248,8 @@ def test_another_persons_channel_is_404_and_so_is_an_odd_action(alice: User, as_
 def test_the_weekly_summary_is_switched_off_and_on_by_its_box(alice: User, as_alice: Client) -> None:
     assert text(as_alice, SETTINGS).count(" checked") == 1
     as_alice.post(reverse("email-preferences"), {"alerts": "immediate"})
-    wish = MailWish.objects.get(pk=alice.pk)
-    assert (wish.alerts_off_at, wish.digest_off_at is None) == (None, False)
+    preference = EmailPreference.objects.get(pk=alice.pk)
+    assert (preference.alerts_off_at, preference.digest_off_at is None) == (None, False)
     assert text(as_alice, SETTINGS).count(" checked") == 0
     as_alice.post(reverse("email-preferences"), {"alerts": "immediate", "digest": "on"})
     assert text(as_alice, SETTINGS).count(" checked") == 1

@@ -7,7 +7,7 @@ from decimal import Decimal
 import pytest
 from django.test import Client
 
-from alerts.digest.content import DigestDrop, NearlyThere, SentAlert, Week, to_json
+from alerts.digest.content import DigestDrop, NearTarget, SentAlert, Week, to_json
 from alerts.models import Alert, Digest
 from pricing.models import Offer
 from tests.cast import NOW, alert
@@ -64,7 +64,7 @@ def test_the_weekly_digest(alice: User, as_alice: Client) -> None:
     told = Week(
         drops=[DigestDrop("wn_1", "Bandol", Decimal("200.00"), Decimal("164.00"), "Merchant X")],
         fired=[SentAlert(1, "Talbot", "EUR", Decimal("54.00"), Decimal("60.00"), "Merchant Y")],
-        close=[NearlyThere(2, "Montrose", "GBP", Decimal("81.00"), Decimal("70.00"))],
+        close=[NearTarget(2, "Montrose", "GBP", Decimal("81.00"), Decimal("70.00"))],
     )
     digest = Digest.objects.create(user=alice, monday=date(2026, 3, 16), facts=to_json(told), created_at=NOW)
     fell, fired, close = (rows[1:] for rows in read(as_alice, f"/notifications/weeks/{digest.pk}").tables)

@@ -48,7 +48,7 @@ def test_a_wine_first_offered_this_week_has_no_change(stranger: Client) -> None:
 
 
 @pytest.mark.django_db
-def test_a_price_that_stands_since_before_the_week_is_unchanged_even_before_its_history_is_written(
+def test_a_price_older_than_a_week_is_unchanged_even_before_its_history_is_written(
     stranger: Client,
 ) -> None:
     offered("50.00", days=9, by=merchant(), of=wine())
@@ -325,7 +325,7 @@ def test_a_wine_named_so_comes_before_one_whose_name_begins_so_and_one_made_or_g
 
 @pytest.mark.django_db
 @pytest.mark.parametrize("typed", ["chateau", "ch", "st julien", "saint julien", "'98", "98"])
-def test_what_is_written_short_is_found_in_full_and_the_other_way(stranger: Client, typed: str) -> None:
+def test_abbreviations_and_full_words_find_each_other(stranger: Client, typed: str) -> None:
     wine("1", name="Ch. Talbot", producer="Talbot", region="St. Julien", vintage=1998)
     project()
     assert [row.wine.pk for row in stranger.get("/wines", {"q": typed}).context["wines"]] == ["wn_1"]

@@ -210,7 +210,7 @@ def test_a_withdrawn_offer_is_no_price_now_and_leaves_a_gap(stranger: Client) ->
 
 
 @pytest.mark.usefixtures("cellar")
-def test_the_best_price_is_that_of_an_offer_that_stands(stranger: Client) -> None:
+def test_the_best_price_comes_from_an_offer_in_stock(stranger: Client) -> None:
     left("082", days=2)
     seen = words(stranger)
     assert "$168.00 at La Cave du Pont, checked just now" in seen

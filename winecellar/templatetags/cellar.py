@@ -1,4 +1,4 @@
-"""Template filters for prices, sizes, times and changes. Available in every template without a load tag."""
+"""Formats prices, sizes, times and changes. Available in every template without a load tag."""
 
 from datetime import date, datetime, timedelta
 from decimal import ROUND_HALF_UP, Decimal
@@ -50,18 +50,6 @@ def signed(value: Decimal, currency: str) -> str:
 def amount(value: str, currency: str) -> str:
     """Formats an amount that is stored as text."""
     return in_money(Decimal(value), currency)
-
-
-@register.filter
-def positive(value: Decimal) -> Decimal:
-    """Returns the absolute value."""
-    return abs(value)
-
-
-@register.filter
-def money(amount: Decimal, currency: str) -> str:
-    """Returns “EUR 92.00”, with the currency's code instead of its sign."""
-    return f"{currency}{NO_BREAK}{amount:,.2f}"
 
 
 @register.filter
@@ -144,7 +132,7 @@ def _format_date(at: datetime) -> str:
         return "today"
     if at.date() == today - DAY:
         return "yesterday"
-    return f"{at.day}{NO_BREAK}{at:%b}" + ("" if at.year == today.year else f" {at.year}")
+    return day(at) + ("" if at.year == today.year else f" {at.year}")
 
 
 def _time(at: datetime, text: str) -> SafeString:

@@ -1,4 +1,4 @@
-"""The answers of /healthz, /readyz and /metrics. MonitoringMiddleware calls them; they cost one query at most."""
+"""Answers /healthz, /readyz and /metrics for MonitoringMiddleware, with one query at most."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def sign_proxy_request() -> str:
 
 
 def healthz(request: HttpRequest) -> HttpResponse:
-    """Says that the process answers. Does not use the database, whose failure is no reason for a restart."""
+    """Reports that the process is alive. Does not use the database, whose failure is no reason for a restart."""
     if PROXY_REPORT_HEADER in request.headers:
         with suppress(signing.BadSignature):
             _signer.unsign(request.headers[PROXY_REPORT_HEADER], max_age=PROXY_REPORT_AGE)
@@ -74,7 +74,7 @@ is_migrated = _MigrationCheck()
 
 
 def check_recovery() -> None:
-    """Notices that the database works again, after an outage that a request met. Costs nothing at other times."""
+    """Detects that the database works again, after an outage that a request met. Costs nothing at other times."""
     if outage.is_met_by("web") and connection.connection is not None:
         with suppress(Error):
             if is_migrated():
@@ -82,7 +82,7 @@ def check_recovery() -> None:
 
 
 def readyz(request: HttpRequest) -> HttpResponse:
-    """Says whether this process can serve requests: the database answers and is migrated."""
+    """Reports whether this process can serve requests: the database answers and is migrated."""
     try:
         execute("SELECT 1")
         is_ready = is_migrated()
@@ -112,7 +112,7 @@ def metrics(request: HttpRequest) -> HttpResponse:
 
 
 def _is_local(request: HttpRequest) -> bool:
-    """Returns False for forwarded requests too, which have the proxy's address."""
+    """Returns whether the client is on this machine. False for forwarded requests, which have the proxy's address."""
     if "X-Forwarded-For" in request.headers or "Forwarded" in request.headers:
         return False
     try:

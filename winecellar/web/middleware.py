@@ -1,4 +1,4 @@
-"""Middleware for probes, request ids, limits, security headers, and a 503 while the database is unavailable."""
+"""Adds probes, request ids, limits, security headers, and a 503 while the database is unavailable."""
 
 import re
 import time
@@ -98,7 +98,7 @@ class DatabaseUnavailableMiddleware:
 
 
 def _database_unavailable(request: HttpRequest, error: Exception) -> HttpResponse | None:
-    """Returns None for other errors."""
+    """Returns a 503 if the database is unavailable or not migrated, and None for other errors."""
     if not isinstance(error, DatabaseError):
         return None
     needs_migration = tables_are_missing(error) and not is_migrated()
@@ -154,7 +154,7 @@ class LimitsMiddleware:
 
 
 def _check_size(request: HttpRequest, name: str) -> HttpResponse | None:
-    """Pages in UPLOAD_LIMITS have a higher limit, for users who may use them."""
+    """Returns a 413 if the body is too large. Pages in UPLOAD_LIMITS allow more, for users who may use them."""
     length, limit = int(request.META.get("CONTENT_LENGTH") or 0), settings.DATA_UPLOAD_MAX_MEMORY_SIZE
     if length <= limit:
         return None
@@ -168,7 +168,7 @@ def _check_size(request: HttpRequest, name: str) -> HttpResponse | None:
 
 
 def _check_rate(request: HttpRequest, name: str) -> HttpResponse | None:
-    """Counts in the database, so for all hosts together."""
+    """Returns a 429 if the user sends this form too often. Counts in the database, for all hosts together."""
     if request.method != "POST" or name not in settings.ACTION_RATES or not request.user.is_authenticated:
         return None
     key = str(request.user.pk)  # for rates that views count by another key for visitors

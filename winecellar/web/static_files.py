@@ -10,7 +10,7 @@ log = structlog.get_logger(__name__)
 
 
 class CollectedFilesStorage(CompressedManifestStaticFilesStorage):
-    """Without a collected file a page would fail. The original works too, but browsers keep it for a minute only."""
+    """Falls back to the original file, so that the page does not fail. Browsers cache it for only a minute."""
 
     has_warned = False
 

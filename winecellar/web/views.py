@@ -1,4 +1,4 @@
-"""The home page, and /.well-known/security.txt.
+"""Serves the home page and /.well-known/security.txt.
 
 The home page reads from alerts and cellars, which may not import each other.
 """
@@ -36,18 +36,12 @@ SECURITY_TXT_LIFETIME = timedelta(days=180)  # RFC 9116 recommends less than a y
 
 
 @dataclass(frozen=True, slots=True)
-class FallenWine:
-    wine: Wine
-    fall: WinePriceDrop
-
-
-@dataclass(frozen=True, slots=True)
 class Home:
     """What a signed-in user sees. `since` is the last visit, `valuations` are the cellar's last two, latest first."""
 
     alert_count: int
     met_alerts: list[AlertView]
-    price_drops: list[FallenWine]
+    price_drops: list[tuple[Wine, WinePriceDrop]]
     since: datetime | None
     cellar: Cellar | None
     worth: Worth
@@ -56,7 +50,7 @@ class Home:
 
     @property
     def value_change(self) -> Decimal | None:
-        """The change in the last night."""
+        """Returns the overnight change in the cellar's value."""
         return self.valuations[0].value - self.valuations[1].value if len(self.valuations) == 2 else None
 
 
@@ -104,7 +98,7 @@ def read_home(user_id: int, *, since: datetime | None, now: datetime) -> Home:
     )
 
 
-def _list_price_drops(user_id: int, *, since: datetime, now: datetime) -> list[FallenWine]:
+def _list_price_drops(user_id: int, *, since: datetime, now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
     """Returns the largest price drops among the wines in the user's alerts and cellar."""
     with_alerts = Alert.live.filter(user_id=user_id).order_by().values_list("wine_id")
     in_cellar = Bottle.objects.filter(cellar__owner_id=user_id, quantity__gt=0, wine__isnull=False).order_by()
@@ -112,12 +106,12 @@ def _list_price_drops(user_id: int, *, since: datetime, now: datetime) -> list[F
     days = max(min(now - since, LONGEST_ABSENCE).days, 1)
     drops = biggest_drops(wine_ids, now=now, most=LIST_LENGTH, days=days) if wine_ids else []
     wines = Wine.objects.in_bulk([drop.wine_id for drop in drops]) if drops else {}
-    return [FallenWine(wines[drop.wine_id], drop) for drop in drops if drop.wine_id in wines]
+    return [(wines[drop.wine_id], drop) for drop in drops if drop.wine_id in wines]
 
 
 @require_safe
 def security_txt(request: HttpRequest) -> HttpResponse:
-    """Says where to report vulnerabilities (RFC 9116). 404 unless SECURITY_CONTACT is set."""
+    """Shows where to report vulnerabilities (RFC 9116). 404 unless SECURITY_CONTACT is set."""
     contact = settings.SECURITY_CONTACT
     if not contact:
         raise Http404

@@ -125,7 +125,7 @@ def _activate(request: HttpRequest, pending: PendingAlert) -> Alert:
         user = _confirmed_user(request, pending)
         try:
             alert = alerts.create_alert(user=user, wine=pending.wine, alert_request=form.alert_request(), now=now)
-        except alerts.AlreadyWatchedError as error:
+        except alerts.DuplicateAlertError as error:
             alert = error.alert
         PendingAlert.objects.filter(pk=pending.pk).delete()
     if not user.has_usable_password() and user.is_active and not has_authenticator_app(user):

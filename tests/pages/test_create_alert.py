@@ -73,7 +73,7 @@ def test_a_target_is_stored_pending_with_the_price_then_and_matching_is_asked(
     assert (message.key, message.body) == ("wn_4417", {"alert_id": made.pk, "wine_id": "wn_4417"})
 
 
-def test_who_creates_an_alert_is_told_what_happens_next_and_sees_it_at_once(as_alice: Client) -> None:
+def test_a_new_alert_is_shown_at_once_with_what_happens_next(as_alice: Client) -> None:
     response = as_alice.post(MONTROSE, {"target": "150"}, follow=True)
     assert "Alert created — we'll check prices within a minute." in page(response).words
     assert "Checking…" in page(response).words
