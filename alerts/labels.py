@@ -83,6 +83,8 @@ SERVER_ANSWERED = "The server answered {status}."
 SERVER_REDIRECTED = "The server answered {status}, a redirect, which we do not follow."
 
 # Managing channels.
+WEBHOOK_HELP = "For a webhook: its https address."
+WEBHOOK_OR_SERVICE_HELP = WEBHOOK_HELP + " For {services}: the Apprise address, such as tgram://token/chat."
 CHANNEL_ADDED = "{channel} was added. Send a test to check it."
 CHANNEL_TURNED_ON = "{channel} was turned on."
 CHANNEL_TURNED_OFF = "{channel} was turned off."

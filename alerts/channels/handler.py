@@ -1,7 +1,7 @@
 """Sends notifications to webhooks, chats and push services (the channel-delivery subscription).
 
-A delivery has the same id on every attempt and its own retry schedule; a receiver that does not accept it never causes a
-dead letter. It has the current price, and the same price again after an attempt that may have succeeded. While a
+A delivery has the same id on every attempt and its own retry schedule; a receiver that does not accept it never causes
+a dead letter. It has the current price, and the same price again after an attempt that may have succeeded. While a
 channel pauses after a failure, its other notifications wait, so that a receiver that hangs holds up only the deliveries
 in progress. Locks the channels, then their deliveries, each in id order.
 """

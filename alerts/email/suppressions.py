@@ -66,7 +66,7 @@ def unsuppress(*, person: AbstractBaseUser, now: datetime) -> bool:
 
 
 def unsuppress_as_staff(*, user_id: int, by: str, now: datetime) -> bool:
-    """Ends a person's suppression, without a rate limit. Returns whether there was one. `by` is the id of the staff user."""
+    """Ends a suppression without a rate limit. Returns whether there was one. `by` is the id of the staff user."""
     ended = Suppression.objects.filter(pk=user_id, lifted_at=None).update(lifted_at=Greatest(Value(now), F("since")))
     if ended:
         log.info("suppression.ended", user_id=user_id, by=by)

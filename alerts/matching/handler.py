@@ -1,9 +1,8 @@
 """Decides which alerts a price event changes (the alert-matching subscription). Handles whole batches.
 
-Decisions, notifications, alerts and email commands commit together with the acknowledgement. Each event sees
-the prices up to it, and each alert sees its events in order. A wine with a hundred thousand alerts is handled in chunks:
-the server saves one and locks another while the next is decided. Locks the alerts in id order; reads offers without
-locks.
+Decisions, notifications, alerts and email commands commit together with the acknowledgement. Each event sees the prices
+up to it, and each alert sees its events in order. A wine with a hundred thousand alerts is handled in chunks: the
+server saves one and locks another while the next is decided. Locks the alerts in id order; reads offers without locks.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Renames a model in Python only. Its table keeps its name."""
+"""Renames a model in Python only. Its table and its key in the export keep their released names."""
 
 from django.conf import settings
 from django.db import migrations, models
@@ -14,6 +14,9 @@ class Migration(migrations.Migration):
             [
                 migrations.AlterModelTable("MailWish", "alerts_mailwish"),
                 migrations.RenameModel("MailWish", "EmailPreference"),
+                migrations.AlterModelOptions(
+                    "EmailPreference", {"verbose_name": "email preference", "verbose_name_plural": "mail wishes"}
+                ),
                 migrations.AlterField(
                     "EmailPreference",
                     "user",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from functools import cache
@@ -212,9 +212,8 @@ class ChannelForm(forms.Form):
         widget=forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false", "autocapitalize": "none"}),
     )
 
-    def __init__(self, *args: Any, services: Iterable[str] = (), **options: Any) -> None:
-        """`services` are the names of the available chat and push services."""
+    def __init__(self, *args: Any, services: Sequence[str] = (), **options: Any) -> None:
+        """Lists the available chat and push `services` in the help text."""
         super().__init__(*args, **options)
-        names = ", ".join(services)
-        others = f" For {names}: the Apprise address, such as tgram://token/chat." if names else ""
-        self.fields["address"].help_text = f"For a webhook: its https address.{others}"
+        text = labels.WEBHOOK_OR_SERVICE_HELP if services else labels.WEBHOOK_HELP
+        self.fields["address"].help_text = text.format(services=", ".join(services))

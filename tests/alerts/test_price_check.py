@@ -107,7 +107,7 @@ def test_after_an_outage_the_email_has_the_price_as_it_is_then(outage: Any) -> N
     assert "9:15 AM UTC" in str(mail.outbox[0].body), "since when it has been that price"
     watch.refresh_from_db()
     assert (watch.state, str(watch.last_notified_price)) == ("fired", "150.00")
-    assert "Below your price Email sent, with the newer price of $150.00 at Merchant X" in log_of(watch)
+    assert "Below your price Email sent. The price had changed to $150.00 at Merchant X." in log_of(watch)
     assert "emailed" not in log_of(watch), "of prices that were not"
 
 

@@ -1,5 +1,6 @@
 """The links that unsubscribe: GET shows a page, POST acts, nobody has to sign in, and forged links do nothing."""
 
+import json
 import re
 from email import message_from_bytes, policy
 from typing import Any
@@ -7,6 +8,7 @@ from typing import Any
 import pytest
 from django.core import mail, signing
 from django.test import Client
+from django.utils import timezone
 
 from alerts.email.unsubscribe import (
     Scope,
@@ -20,6 +22,7 @@ from alerts.models import Alert, EmailPreference, Notification
 from jobs.worker.worker import drain
 from tests.cast import alert, person, price
 from tests.pages.html import Page
+from winecellar.accounts.personal_data import export
 
 pytestmark = pytest.mark.django_db(transaction=True)
 ONE_CLICK = {"data": "List-Unsubscribe=One-Click", "content_type": "application/x-www-form-urlencoded"}
@@ -194,3 +197,10 @@ def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
     closed = Page(mailbox.get(path(UnsubscribeRequest(Scope.ALERTS, watch.user_id))).content.decode())
     assert "This account is closed, so we won’t email you." in closed.words
     assert not EmailPreference.objects.exists()
+
+
+def test_the_export_has_email_preferences_under_their_released_key() -> None:
+    owner = person()
+    EmailPreference.objects.create(user=owner, frequency="daily")
+    document = json.loads("".join(export(person=owner, now=timezone.now())))
+    assert [row["frequency"] for row in document["mail wishes"]] == ["daily"]
