@@ -127,12 +127,12 @@ def test_its_pages_hold_everything_once_in_order_and_cost_the_same_queries(alice
     seen, cursor, counts = [], "", set()
     for _ in range(10):  # pages: an end that never comes would be a fault too
         with CaptureQueriesContext(connection) as queries:
-            page = as_alice.get("/notifications", {"before": cursor} if cursor else {}).context["page"]
+            page = as_alice.get("/notifications", {"before": cursor} if cursor else {}).context
         counts.add(len(queries))
-        seen += [(entry.kind, entry.pk) for entry in page.entries]
-        if page.older is None:
+        seen += [(entry.kind, entry.pk) for entry in page["entries"]]
+        if page["older"] is None:
             break
-        cursor = page.older
+        cursor = page["older"]
     assert sorted(seen) == sorted(expected)
     times = [
         entry.created_at
