@@ -1,12 +1,14 @@
-"""Provides the texts about alerts for pages, emails and channels. Numbers come from the settings."""
+"""Provides the texts and links of alerts for pages, emails and channels. Numbers come from the settings."""
 
 from __future__ import annotations
 
 from datetime import date, datetime, timedelta
 from decimal import Decimal
+from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
 
 from django.conf import settings
+from django.urls import reverse
 from django.utils import timezone
 from django.utils.dateformat import format as date_format
 
@@ -278,6 +280,20 @@ def reason(notification: Notification) -> str:
         return notification.reason
     target = format_money(notification.target, notification.currency)
     return f"at your {target}" if notification.new_price == notification.target else f"below your {target}"
+
+
+def alert_url(notification: Notification) -> str:
+    return str(settings.SITE_URL) + reverse("alert", args=[notification.alert_id])
+
+
+def wine_url(notification: Notification) -> str:
+    return str(settings.SITE_URL) + reverse("wine", args=[notification.alert.wine_id])
+
+
+def shop_url(notification: Notification) -> str:
+    """Returns our link to the wine's page at the merchant. It redirects to the merchant's latest URL."""
+    path = reverse("shop", args=[notification.alert.wine_id])
+    return f"{settings.SITE_URL}{path}?{urlencode({'at': notification.merchant_name})}"
 
 
 def email_time(at: datetime, zone: str) -> str:

@@ -7,13 +7,11 @@ that the database alone gives access to none of them.
 from __future__ import annotations
 
 from typing import Any
-from urllib.parse import urlencode
 
 from django.conf import settings
 from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
-from django.urls import reverse
 
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, PriceSource, Wine
@@ -280,20 +278,6 @@ class Notification(models.Model):
 
     def __str__(self) -> str:
         return f"{self.alert_id} {self.event_id}: {self.state}"
-
-    @property
-    def alert_url(self) -> str:
-        return str(settings.SITE_URL) + reverse("alert", args=[self.alert_id])
-
-    @property
-    def wine_url(self) -> str:
-        return str(settings.SITE_URL) + reverse("wine", args=[self.alert.wine_id])
-
-    @property
-    def shop_url(self) -> str:
-        """Returns our link to the wine's page at the merchant. It redirects to the merchant's latest URL."""
-        path = reverse("shop", args=[self.alert.wine_id])
-        return f"{settings.SITE_URL}{path}?{urlencode({'at': self.merchant_name})}"
 
 
 class Channel(models.Model):

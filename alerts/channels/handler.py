@@ -149,7 +149,7 @@ def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
         return WebhookPost(address, body, _signed_headers(webhook_id(delivery), body, secrets=secrets, now=now))
     if notification is None:
         return PushMessage(address, "Winecellar", labels.TEST_TEXT)
-    return PushMessage(address, labels.headline(notification), notification.wine_url)
+    return PushMessage(address, labels.headline(notification), labels.wine_url(notification))
 
 
 def _sealed_secrets(channel: Channel, now: datetime) -> list[str]:
@@ -193,8 +193,8 @@ def _event_data(notification: Notification) -> dict[str, Any]:
         "old_price": notification.old_price,
         "target": notification.target,
         "occurred_at": _format_time(notification.occurred_at),
-        "wine_url": notification.wine_url,
-        "alert_url": notification.alert_url,
+        "wine_url": labels.wine_url(notification),
+        "alert_url": labels.alert_url(notification),
     }
 
 

@@ -142,13 +142,13 @@ def compose(
         "why_emailed": labels.why_emailed(alert),
         "notify_again": labels.notify_again(alert),
         "occurred_at": labels.email_time(notification.occurred_at, alert.user.time_zone),
-        "shop_url": notification.shop_url,
+        "shop_url": labels.shop_url(notification),
         "picture_url": email_picture_url(alert.wine, picture),
-        "wine_url": notification.wine_url,
-        "alert_url": notification.alert_url,
-        "same_offer": [{"text": labels.reason(other), "alert_url": other.alert_url} for other in same],
+        "wine_url": labels.wine_url(notification),
+        "alert_url": labels.alert_url(notification),
+        "same_offer": [{"text": labels.reason(other), "alert_url": labels.alert_url(other)} for other in same],
         "other_offers": [
-            {"text": labels.offer(other), "alert_url": other.alert_url} for other in others if other not in same
+            {"text": labels.offer(other), "alert_url": labels.alert_url(other)} for other in others if other not in same
         ],
         "stop_url": unsubscribe_url(this_alert),
         "stop_all_url": unsubscribe_url(UnsubscribeRequest(Scope.ALERTS, alert.user_id)),

@@ -20,7 +20,7 @@ from django.utils.http import http_date, quote_etag
 from django.views.decorators.http import require_safe
 
 from alerts.channels.services import hash_token
-from alerts.labels import headline
+from alerts.labels import alert_url, headline, wine_url
 from alerts.models import AtomFeed, Notification
 
 MEDIA_TYPE = "application/atom+xml; charset=utf-8"
@@ -89,8 +89,8 @@ def _document(request: HttpRequest, entries: Sequence[Notification]) -> str:
     for entry in entries:
         feed.add_item(
             title=headline(entry),
-            link=entry.wine_url,
-            description=escape(f"{headline(entry)}. The alert: {entry.alert_url}"),  # Atom1Feed writes it as HTML
+            link=wine_url(entry),
+            description=escape(f"{headline(entry)}. The alert: {alert_url(entry)}"),  # Atom1Feed writes it as HTML
             unique_id=f"tag:{_authority()}:alert/{entry.alert_id}/{entry.event_id}",
             pubdate=entry.created_at,
             updateddate=entry.created_at,
