@@ -1,4 +1,4 @@
-"""The messages that alerts publish, and their schemas."""
+"""Defines the messages that alerts publish, and their schemas."""
 
 from collections.abc import Mapping
 
@@ -16,23 +16,23 @@ SEND_DIGEST_EMAIL = "send_digest_email"
 SCHEMAS: dict[str, Schema] = {
     ALERT_CREATED: event(
         ALERT_CREATED,
-        "1.0",
-        "An alert is to be compared with the prices now: it is new, was changed, or was resumed.",
+        "1.1",
+        "An alert was created, changed or resumed, and must be checked against current prices.",
         {
-            "alert_id": contract("Which alert.", type="integer", minimum=1),
-            "wine_id": contract("The wine it watches.", type="string", minLength=1, maxLength=LONGEST_ID),
+            "alert_id": contract("The ID of the alert.", type="integer", minimum=1),
+            "wine_id": contract("The ID of the alert's wine.", type="string", minLength=1, maxLength=LONGEST_ID),
         },
     ),
     SEND_ALERT_EMAIL: event(
         SEND_ALERT_EMAIL,
-        "1.1",
-        "A command: send a mail that was decided on.",
+        "1.2",
+        "A command: send the email for a triggered alert.",
         {
-            "notification_id": contract("Which decision.", type="integer", minimum=1),
-            "alert_id": contract("The alert that it is about.", type="integer", minimum=1),
-            "event_id": contract("The event that it was decided on.", type="string", minLength=1),
+            "notification_id": contract("The ID of the notification.", type="integer", minimum=1),
+            "alert_id": contract("The ID of the alert.", type="integer", minimum=1),
+            "event_id": contract("The ID of the event that triggered the alert.", type="string", minLength=1),
             "also": convenience(
-                "The decisions about the same person's other alerts, which the same email is about.",
+                "The IDs of the notifications for the user's other alerts that this email also covers.",
                 type="array",
                 items={"type": "integer", "minimum": 1},
             ),
@@ -40,18 +40,18 @@ SCHEMAS: dict[str, Schema] = {
     ),
     DELIVER_TO_CHANNEL: event(
         DELIVER_TO_CHANNEL,
-        "1.0",
-        "A command: post a notification to a channel of its owner's; one for each try.",
+        "1.1",
+        "A command: post a notification to one of the user's channels. Each attempt has its own command.",
         {
-            "channel_delivery_id": contract("Which notification on which channel.", type="integer", minimum=1),
-            "channel_id": contract("The channel.", type="integer", minimum=1),
+            "channel_delivery_id": contract("The ID of the delivery to the channel.", type="integer", minimum=1),
+            "channel_id": contract("The ID of the channel.", type="integer", minimum=1),
         },
     ),
     SEND_DIGEST_EMAIL: event(
         SEND_DIGEST_EMAIL,
-        "1.0",
-        "A command: send a weekly digest.",
-        {"digest_id": contract("Which digest.", type="integer", minimum=1)},
+        "1.1",
+        "A command: send a digest email.",
+        {"digest_id": contract("The ID of the digest.", type="integer", minimum=1)},
     ),
 }
 

@@ -36,14 +36,14 @@ _PRICE: Schema = {
 _NATIVE_PRICE: Schema = {**_PRICE, "maximum": float(LARGEST_NATIVE_PRICE)}
 
 
-def event(type_: str, version: str, words: str, fields: dict[str, Schema]) -> Schema:
+def event(type_: str, version: str, description: str, fields: dict[str, Schema]) -> Schema:
     """Builds the schema of a message type. Fields are required if they are contract or marked `x-always`."""
     required = [name for name, field in fields.items() if field["x-stability"] == CONTRACT or field.get("x-always")]
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "$id": f"urn:winecellar:{type_}:{version}",
         "title": type_,
-        "description": f"{words} Ignore fields that you do not know.",
+        "description": f"{description} Ignore unknown fields.",
         "x-version": version,
         "type": "object",
         "required": required,
@@ -51,130 +51,134 @@ def event(type_: str, version: str, words: str, fields: dict[str, Schema]) -> Sc
     }
 
 
-def contract(words: str, **limits: Any) -> Schema:
-    return {"x-stability": CONTRACT, "description": words, **limits}
+def contract(description: str, **limits: Any) -> Schema:
+    return {"x-stability": CONTRACT, "description": description, **limits}
 
 
-def convenience(words: str, **limits: Any) -> Schema:
-    return {"x-stability": CONVENIENCE, "description": words, **limits}
+def convenience(description: str, **limits: Any) -> Schema:
+    return {"x-stability": CONVENIENCE, "description": description, **limits}
 
 
 _EVENT_ID = contract(
-    "One real change has one id, through every redelivery and redrive: remember it, and handle it once.",
+    "The unique ID of the event. It stays the same in redeliveries and redrives, so use it to skip duplicates.",
     type="string",
     minLength=1,
 )
 _WINE_ID = contract(
-    "Which wine. Events of one wine come in the order in which they were published.",
+    "The ID of the wine. Events for the same wine arrive in the order in which they were published.",
     type="string",
     minLength=1,
     maxLength=LONGEST_ID,
 )
 _CURRENCY = convenience(
-    "The currency of the prices, which their names say too. An event that says another is refused.",
+    "The currency of the `_usd` fields. Events with any other currency are rejected.",
     **{"x-always": True},
     const=PRICE_CURRENCY,
 )
 
 
-def _price_event(type_: str, version: str, words: str) -> Schema:
+def _price_event(type_: str, version: str, description: str) -> Schema:
     return event(
         type_,
         version,
-        words,
+        description,
         {
             "event_id": _EVENT_ID,
             "wine_id": _WINE_ID,
-            "new_price_usd": contract("What one bottle costs, in dollars; a number with its two decimals.", **_PRICE),
-            "occurred_at": contract("Since when that is the price.", type="string", pattern=TIME_PATTERN),
+            "new_price_usd": contract("The new price per bottle in US dollars, with two decimals.", **_PRICE),
+            "occurred_at": contract("When the price took effect.", type="string", pattern=TIME_PATTERN),
             "currency": _CURRENCY,
-            "type": convenience("As the message's own type.", const=type_),
-            "wine_name": convenience("As we write it.", type="string"),
-            "merchant_id": convenience("Who asks for it.", type="string"),
+            "type": convenience("The message type.", const=type_),
+            "wine_name": convenience("The name and vintage of the wine in our catalogue.", type="string"),
+            "merchant_id": convenience("The ID of the merchant.", type="string"),
             "old_price_usd": convenience(
-                "What this merchant asked before; null for the first price.", anyOf=[_PRICE, {"type": "null"}]
+                "The merchant's previous price, or null if this is the first one.", anyOf=[_PRICE, {"type": "null"}]
             ),
             "native_price": convenience(
-                "What the merchant asks, if not in dollars; the price in dollars is the conversion of it.",
+                "The price in the merchant's currency, unless that is USD. `new_price_usd` is converted from it.",
                 **_NATIVE_PRICE,
             ),
-            "native_currency": convenience("The currency of that.", enum=sorted(CURRENCIES - {PRICE_CURRENCY})),
+            "native_currency": convenience(
+                "The currency of `native_price`.", enum=sorted(CURRENCIES - {PRICE_CURRENCY})
+            ),
         },
     )
 
 
-def _availability_event(type_: str, version: str, words: str, **more: Schema) -> Schema:
+def _availability_event(type_: str, version: str, description: str, **more: Schema) -> Schema:
     return event(
         type_,
         version,
-        words,
+        description,
         {
             "event_id": _EVENT_ID,
             "wine_id": _WINE_ID,
-            "merchant_id": contract("Whose offer it is.", type="string", minLength=1, maxLength=LONGEST_ID),
-            "price_usd": contract("Its price, in dollars; a number with its two decimals.", **_PRICE),
-            "occurred_at": contract("Since when that is so.", type="string", pattern=TIME_PATTERN),
+            "merchant_id": contract("The ID of the merchant.", type="string", minLength=1, maxLength=LONGEST_ID),
+            "price_usd": contract("The price per bottle in US dollars, with two decimals.", **_PRICE),
+            "occurred_at": contract("When the change took effect.", type="string", pattern=TIME_PATTERN),
             "currency": _CURRENCY,
-            "type": convenience("As the message's own type.", const=type_),
-            "wine_name": convenience("As we write it.", type="string"),
+            "type": convenience("The message type.", const=type_),
+            "wine_name": convenience("The name and vintage of the wine in our catalogue.", type="string"),
             **more,
         },
     )
 
 
 SCHEMAS: dict[str, Schema] = {
-    PRICE_CHANGED: _price_event(PRICE_CHANGED, "1.1", "One merchant's price of one wine changed."),
+    PRICE_CHANGED: _price_event(PRICE_CHANGED, "1.2", "A merchant changed the price of a wine."),
     LATE_PRICE_OBSERVED: _price_event(
-        LATE_PRICE_OBSERVED, "1.1", "A price that arrived after a newer one: it is history, and never the price now."
+        LATE_PRICE_OBSERVED,
+        "1.2",
+        "A price arrived after a newer one. It is added to the history and never becomes the current price.",
     ),
     OFFER_WITHDRAWN: _availability_event(
         OFFER_WITHDRAWN,
-        "1.0",
-        "A merchant offers a wine no longer; the price is the one it had.",
-        why=convenience("Why, for people.", type="string", minLength=1),
+        "1.1",
+        "A merchant no longer offers a wine. `price_usd` is its last price.",
+        why=convenience("A human-readable reason.", type="string", minLength=1),
     ),
     OFFER_RETURNED: _availability_event(
         OFFER_RETURNED,
-        "1.0",
-        "A merchant offers a wine again, at this price.",
+        "1.1",
+        "A merchant offers a wine again. `price_usd` is its current price.",
         price_event_id=convenience(
-            f"The `{PRICE_CHANGED}` that told of the price, if it is another than before.", type="string", minLength=1
+            f"The ID of the `{PRICE_CHANGED}` event, if the price changed too.", type="string", minLength=1
         ),
     ),
     WINE_DESCRIBED: event(
         WINE_DESCRIBED,
-        "1.0",
-        "A wine was entered, or what is said of it changed; also that it is no longer listed.",
+        "1.1",
+        "A wine was created, updated or retired.",
         {
             "event_id": _EVENT_ID,
             "wine_id": _WINE_ID,
-            "occurred_at": contract("When.", type="string", pattern=TIME_PATTERN),
-            "type": convenience("As the message's own type.", const=WINE_DESCRIBED),
-            "wine_name": convenience("As we write it now.", type="string"),
+            "occurred_at": contract("When the wine changed.", type="string", pattern=TIME_PATTERN),
+            "type": convenience("The message type.", const=WINE_DESCRIBED),
+            "wine_name": convenience("The current name and vintage of the wine in our catalogue.", type="string"),
         },
     ),
     REFRESH_CATALOGUE: event(
         REFRESH_CATALOGUE,
-        "1.0",
-        "A command: take a merchant's catalogue file, or go on with it.",
-        {"file_id": contract("Which file.", type="integer", minimum=1)},
+        "1.1",
+        "A command: start or resume the import of a merchant's catalogue file.",
+        {"file_id": contract("The ID of the catalogue file.", type="integer", minimum=1)},
     ),
     FETCH_PICTURE: event(
         FETCH_PICTURE,
-        "1.0",
-        "A command: fetch a merchant's picture of a wine, unless the wine has another one by now.",
-        {"wine_id": _WINE_ID, "url": contract("Where the picture is.", type="string", pattern="^https?://")},
+        "1.1",
+        "A command: fetch a merchant's picture of a wine, unless the wine's picture URL has changed since.",
+        {"wine_id": _WINE_ID, "url": contract("The URL of the picture.", type="string", pattern="^https?://")},
     ),
     CHECK_SOURCE: event(
         CHECK_SOURCE,
-        "1.0",
+        "1.1",
         "A command: read the price list of a shop that we follow.",
         {"source_id": contract("The ID of the followed shop.", type="integer", minimum=1)},
     ),
     READ_PAGE: event(
         READ_PAGE,
-        "1.0",
-        "A command: read the page of a bottle that somebody watches.",
+        "1.1",
+        "A command: read a shop's product page that a user added for an alert.",
         {"source_id": contract("The ID of the page.", type="integer", minimum=1)},
     ),
 }

@@ -20,9 +20,9 @@ RUN_REDRIVE = "run_redrive"  # from jobs/dead_letters/redrive.py, which needs Dj
 JOBS = {
     RUN_REDRIVE: pricing.event(
         RUN_REDRIVE,
-        "1.0",
-        "A redrive of dead letters is to go on. Its key is the redrive's.",
-        {"redrive_id": pricing.contract("The redrive's number.", type="integer", minimum=1)},
+        "1.1",
+        "A command: continue a redrive of dead letters. The message key identifies the redrive.",
+        {"redrive_id": pricing.contract("The ID of the redrive.", type="integer", minimum=1)},
     )
 }
 MESSAGES: dict[str, dict[str, Any]] = {

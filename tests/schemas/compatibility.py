@@ -1,4 +1,4 @@
-"""What a new version of an event's schema changes for those who read the event, in words.
+"""Describes what a new version of an event's schema changes for consumers.
 
 A reader may rely on what is contract and on what is required, and meets no value there that the old schema forbids.
 Convenience fields may change and go.
@@ -17,11 +17,11 @@ LIMITS = {
     "enum": lambda old, new: not set(new) <= set(old),
     "type": lambda old, new: not types(new) <= types(old),
 }
-WORDS = {"description", "title", "$id", "$schema", "x-version", "x-stability", "x-always"}
+ANNOTATIONS = {"description", "title", "$id", "$schema", "x-version", "x-stability", "x-always"}
 
 
 class Change(NamedTuple):
-    words: str
+    description: str
     breaking: bool
 
 
@@ -31,7 +31,7 @@ def types(value: Any) -> set[str]:
 
 
 def changes(old: dict[str, Any], new: dict[str, Any]) -> list[Change]:
-    """From one version to another; descriptions are not counted."""
+    """Lists the changes between two versions, ignoring descriptions."""
     found: list[Change] = []
     if old["title"] != new["title"]:
         found.append(Change(f"the event is called {new['title']}, no longer {old['title']}", breaking=True))
@@ -55,16 +55,18 @@ def _changes_of(
     elif always and not was_always:
         found.append(Change(f"{name} is always there", breaking=False))
     if was["x-stability"] != now["x-stability"]:
-        words = f"{name} is {now['x-stability']}, no longer {was['x-stability']}"
-        found.append(Change(words, breaking=was["x-stability"] == "contract"))
-    for keyword in sorted((was.keys() | now.keys()) - WORDS):
+        description = f"{name} is {now['x-stability']}, no longer {was['x-stability']}"
+        found.append(Change(description, breaking=was["x-stability"] == "contract"))
+    for keyword in sorted((was.keys() | now.keys()) - ANNOTATIONS):
         if was.get(keyword) != now.get(keyword):
             wider = keyword in was and _wider(keyword, was[keyword], now.get(keyword))
-            words = f"{name}: {keyword} was {was.get(keyword)} and is {now.get(keyword)}"
-            found.append(Change(words + (", which lets more through" if wider else ""), breaking=relied_on and wider))
+            description = f"{name}: {keyword} was {was.get(keyword)} and is {now.get(keyword)}"
+            found.append(
+                Change(description + (", which lets more through" if wider else ""), breaking=relied_on and wider)
+            )
     return found
 
 
 def _wider(keyword: str, old: Any, new: Any) -> bool:
-    """A limit that is gone lets more through; so may one of which nobody can say how it compares."""
+    """Returns whether a limit may allow more values. Removed limits do, and so do limits that cannot be compared."""
     return new is None or keyword not in LIMITS or bool(LIMITS[keyword](old, new))

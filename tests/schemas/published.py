@@ -1,6 +1,6 @@
-"""A fixture for the tests of what publishes: each message is of its schema, with no field that that does not name.
+"""Checks that every message published in a test matches its schema and has no other fields.
 
-Imported by the conftest.py of those folders.
+Imported by the conftest.py of each folder whose tests publish messages.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""The events' schemas: what is contract, what the code reads, and that a version keeps what the one before promised."""
+"""Tests that the event schemas match the code, and that each version is compatible with the previous one."""
 
 import copy
 import json
@@ -55,7 +55,7 @@ def test_four_fields_of_a_price_event_are_contract(type_: str) -> None:
 
 @pytest.mark.parametrize("type_", PRICE_EVENTS)
 def test_a_schema_has_the_fields_that_are_published(type_: str) -> None:
-    other_money = replace(EVENT, native_price=Decimal("141.20"), native_currency="EUR")
+    other_money = replace(EVENT, native_price=Decimal("141.30"), native_currency="EUR")
     assert set(MESSAGES[type_]["properties"]) == set(other_money.as_message(type_).body)
 
 
@@ -64,7 +64,7 @@ def test_of_an_offer_that_ends_or_returns_the_schema_says_what_is_published_and_
     type_: str,
 ) -> None:
     schema = MESSAGES[type_]
-    told = {"price_event_id": "evt_2"} if type_ == OFFER_RETURNED else {"why": "out of stock"}
+    details = {"price_event_id": "evt_2"} if type_ == OFFER_RETURNED else {"why": "out of stock"}
     event = AvailabilityChanged(
         event_id="evt_1",
         type=type_,
@@ -73,7 +73,7 @@ def test_of_an_offer_that_ends_or_returns_the_schema_says_what_is_published_and_
         merchant_id="mch_082",
         price_usd=Decimal("154"),
         occurred_at=EVENT.occurred_at,
-        **told,
+        **details,
     )
     body = event.as_message().body
     assert set(schema["properties"]) == set(body)
@@ -107,14 +107,14 @@ def reads(body: Any) -> bool:
     return True
 
 
-NOT_SAID = [("occurred_at", "2024-02-30T00:00:00Z")]  # a pattern knows no calendar
+NOT_IN_SCHEMA = [("occurred_at", "2024-02-30T00:00:00Z")]  # a pattern knows no calendar
 
 
 @pytest.mark.parametrize(("name", "value"), [(name, value) for name, values in WRONG.items() for value in values])
 def test_what_the_code_refuses_is_not_of_the_schema(name: str, value: Any) -> None:
     body = {**BODY, name: value}
     assert not reads(body)
-    assert is_valid(body) == ((name, value) in NOT_SAID)
+    assert is_valid(body) == ((name, value) in NOT_IN_SCHEMA)
 
 
 @pytest.mark.parametrize("name", MESSAGES[PRICE_CHANGED]["properties"])
@@ -153,13 +153,15 @@ def test_the_reader_of_events_finds_what_is_not_of_the_schema(body: dict[str, An
 @pytest.mark.parametrize("type_", MESSAGES)
 def test_the_schema_is_released_or_the_failure_says_what_changed_and_what_to_do(type_: str) -> None:
     last, now = released(type_)[-1], json.loads(json.dumps(MESSAGES[type_]))
-    told = [f"{'BREAKING' if change.breaking else 'compatible'}: {change.words}" for change in changes(last, now)]
+    details = [
+        f"{'BREAKING' if change.breaking else 'compatible'}: {change.description}" for change in changes(last, now)
+    ]
     breaks = any(change.breaking for change in changes(last, now))
     major, minor = version_of(last)
     advice = (
         f"{type_} is not as released in {major}.{minor}. "
         f"Give it version {f'{major + 1}.0' if breaks else f'{major}.{minor + 1}'} "
-        "and run `python -m winecellar.event_schemas`. " + "; ".join(told or ["only words changed"])
+        "and run `python -m winecellar.event_schemas`. " + "; ".join(details or ["only descriptions changed"])
     )
     assert now == last, advice
 
@@ -168,7 +170,7 @@ def test_the_schema_is_released_or_the_failure_says_what_changed_and_what_to_do(
 def test_no_release_breaks_what_the_one_before_promised_unless_its_first_number_says_so(type_: str) -> None:
     releases = released(type_)
     for old, new in pairwise(releases):
-        broken = [change.words for change in changes(old, new) if change.breaking]
+        broken = [change.description for change in changes(old, new) if change.breaking]
         assert not broken or version_of(new)[0] > version_of(old)[0], f"{type_} {new['x-version']} breaks: {broken}"
 
 
@@ -178,11 +180,11 @@ def test_a_released_file_is_never_changed(tmp_path: Path, monkeypatch: pytest.Mo
     changed = copy.deepcopy(MESSAGES)
     changed[PRICE_CHANGED]["properties"]["wine_id"]["maxLength"] = 41
     monkeypatch.setattr(event_schemas, "MESSAGES", changed)
-    with pytest.raises(ValueError, match=r"wine\.price_changed 1\.1 is released and differs"):
+    with pytest.raises(ValueError, match=r"wine\.price_changed 1\.2 is released and differs"):
         release(tmp_path)
-    changed[PRICE_CHANGED]["x-version"] = "1.2"
-    assert [path.name for path in release(tmp_path)] == ["1.2.json"]
-    assert [schema["x-version"] for schema in released(PRICE_CHANGED, tmp_path)] == ["1.1", "1.2"]
+    changed[PRICE_CHANGED]["x-version"] = "1.3"
+    assert [path.name for path in release(tmp_path)] == ["1.3.json"]
+    assert [schema["x-version"] for schema in released(PRICE_CHANGED, tmp_path)] == ["1.2", "1.3"]
 
 
 def changed(**fields: dict[str, Any] | None) -> dict[str, Any]:

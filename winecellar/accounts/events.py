@@ -1,4 +1,4 @@
-"""The events and commands that accounts publish. None contains an address, since the log keeps messages for a year."""
+"""Defines the messages that accounts publish. They contain no email addresses, since the log keeps them for a year."""
 
 from pricing.event_schemas import Schema, contract, event
 
@@ -9,14 +9,14 @@ SEND_ACCOUNT_EMAIL = "send_account_email"
 SCHEMAS: dict[str, Schema] = {
     ADDRESS_CONFIRMED: event(
         ADDRESS_CONFIRMED,
-        "1.0",
-        "A person's address is theirs: a new one, or the first.",
-        {"user_id": contract("Whose.", type="integer", minimum=1)},
+        "1.1",
+        "A user confirmed their first email address, or a new one.",
+        {"user_id": contract("The ID of the user.", type="integer", minimum=1)},
     ),
     SEND_ACCOUNT_EMAIL: event(
         SEND_ACCOUNT_EMAIL,
-        "1.0",
-        "A command: send a mail about an account. The mail itself is not in the message.",
-        {"account_mail_id": contract("Which mail.", type="integer", minimum=1)},
+        "1.1",
+        "A command: send an email about an account. The message does not contain the email.",
+        {"account_mail_id": contract("The ID of the email.", type="integer", minimum=1)},
     ),
 }

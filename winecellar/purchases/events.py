@@ -1,4 +1,4 @@
-"""The commands of a purchase. Their bodies hold ids only, no addresses or amounts.
+"""Defines the commands of a purchase. Their bodies hold ids only, no addresses or amounts.
 
 The subscription `purchase-payment` handles the first four, `purchase-mail` the others. Emails that earlier releases do
 not know have a command of their own, which waits for a newer worker.
@@ -17,27 +17,27 @@ SEND_DELIVERY_EMAIL = "send_delivery_email"
 def _command(name: str, description: str) -> Schema:
     return event(
         name,
-        "1.0",
-        f"A command: {description} What it is about is in the purchase's row.",
-        {"purchase_id": contract("Which purchase.", type="integer", minimum=1)},
+        "1.1",
+        f"{description} The details are stored with the purchase.",
+        {"purchase_id": contract("The ID of the purchase.", type="integer", minimum=1)},
     )
 
 
 SCHEMAS: dict[str, Schema] = {
-    CHARGE_PURCHASE: _command(CHARGE_PURCHASE, "have the payment provider charge for a purchase."),
-    CALL_OFF_PURCHASE: _command(CALL_OFF_PURCHASE, "see that a purchase's charge is never made, or learn that it was."),
-    REFUND_PURCHASE: _command(REFUND_PURCHASE, "have the payment provider give a purchase's money back."),
-    CHECK_PAYMENT: _command(CHECK_PAYMENT, "ask the payment provider how a purchase's payment stands; change nothing."),
+    CHARGE_PURCHASE: _command(CHARGE_PURCHASE, "A command: charge the buyer through the payment provider."),
+    CALL_OFF_PURCHASE: _command(CALL_OFF_PURCHASE, "A command: cancel a charge, or confirm that it was already made."),
+    REFUND_PURCHASE: _command(REFUND_PURCHASE, "A command: refund the buyer through the payment provider."),
+    CHECK_PAYMENT: _command(CHECK_PAYMENT, "A command: get a payment's status from the provider without changing it."),
     SEND_PURCHASE_EMAIL: event(
         SEND_PURCHASE_EMAIL,
-        "1.0",
-        "A command: send a mail about a purchase. The mail itself is not in the message.",
-        {"purchase_mail_id": contract("Which mail.", type="integer", minimum=1)},
+        "1.1",
+        "A command: send an email about a purchase. The message does not contain the email.",
+        {"purchase_mail_id": contract("The ID of the email.", type="integer", minimum=1)},
     ),
     SEND_DELIVERY_EMAIL: event(
         SEND_DELIVERY_EMAIL,
-        "1.0",
-        "A command: send an email about the delivery of a purchase. The email itself is not in the message.",
-        {"purchase_mail_id": contract("The id of the email.", type="integer", minimum=1)},
+        "1.1",
+        "A command: send an email about the delivery of a purchase. The message does not contain the email.",
+        {"purchase_mail_id": contract("The ID of the email.", type="integer", minimum=1)},
     ),
 }
