@@ -24,7 +24,7 @@ from django.http import HttpRequest
 
 from jobs.lib import encryption, webhook_signatures
 from jobs.lib.database import run
-from pricing.feeds import formats, http
+from pricing.feeds import formats, raw_requests
 from pricing.feeds.credentials import KEY_PREFIX, is_active
 from pricing.feeds.errors import FeedError
 from pricing.models import Merchant, SigningSecret
@@ -159,7 +159,7 @@ def _authenticate_signature(request: HttpRequest, merchant_id: str, length: int,
         timestamp=request.META.get("HTTP_WEBHOOK_TIMESTAMP", ""),
         signatures=request.META["HTTP_WEBHOOK_SIGNATURE"],
     )
-    body = http.read_body(request, length)
+    body = raw_requests.read_body(request, length)
     try:
         merchant = find_signer(merchant_id, signed, body, now=now)
     except webhook_signatures.TimestampError:

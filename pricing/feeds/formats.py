@@ -8,18 +8,20 @@ from __future__ import annotations
 
 import base64
 import binascii
+import codecs
 import hashlib
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from decimal import Decimal
-from typing import Any
+from typing import Any, NoReturn
 from urllib.parse import unquote
 
 from django.conf import settings
 
+from jobs.messages import UNSTORABLE, replace_unstorable
 from pricing.constants import (
     CURRENCIES,
     LARGEST_NATIVE_PRICE,
@@ -31,7 +33,6 @@ from pricing.constants import (
 )
 from pricing.events import parse_time
 from pricing.feeds.errors import FeedError
-from pricing.feeds.strict_json import Number, parse
 from pricing.offers.rules import PriceObservation
 
 JSON = "application/json"
@@ -89,14 +90,14 @@ def read(
 ) -> list[ObservationBatch]:
     """Reads a body: one batch, or one for each event in it. `headers` have lower-case names. Raises FeedError."""
     if media_type == CLOUDEVENTS:
-        return _read_events(parse(body), merchant_id, now)
+        return _read_events(parse_json(body), merchant_id, now)
     if media_type == CLOUDEVENT:
-        return [_read_event(parse(body), "", merchant_id, now)]
+        return [_read_event(parse_json(body), "", merchant_id, now)]
     if media_type == NDJSON:
         return [_read_lines(body, merchant_id, now)]
     if is_binary_event(headers):
         return [_read_binary_event(headers, body, merchant_id, now)]
-    return [adapt(parse(body), merchant_id=merchant_id, now=now)]
+    return [adapt(parse_json(body), merchant_id=merchant_id, now=now)]
 
 
 def merge(batches: list[ObservationBatch], *, key: str) -> ObservationBatch:
@@ -159,7 +160,7 @@ def _read_lines(body: bytes, merchant_id: str, now: datetime) -> ObservationBatc
 
 def _parse_line(line: bytes, path: str) -> Any:
     try:
-        return parse(line)
+        return parse_json(line)
     except FeedError as error:
         field = f"{path}{error.field or ''}".removesuffix(": ")
         raise FeedError(error.status, error.code, error.message, field=field) from None
@@ -275,11 +276,7 @@ def _currency(value: Any, field: str) -> str:
 
 def read_time(value: Any, field: str, now: datetime) -> datetime:
     """Reads a time with its offset, not before FEED_EARLIEST and not ahead of our clock. Raises FeedError."""
-    try:
-        when = parse_time(value if isinstance(value, str) else "")
-    except ValueError:
-        message = "Write the time with its time zone, such as 2030-05-17T09:30:00Z."
-        raise FeedError(422, "invalid_time", message, field=field) from None
+    when = _parse_time(value, field)
     if when.year < settings.FEED_EARLIEST:
         message = f"The time is before {settings.FEED_EARLIEST}."
         raise FeedError(422, "time_out_of_range", message, field=field)
@@ -288,6 +285,14 @@ def read_time(value: Any, field: str, now: datetime) -> datetime:
         message = f"The time is more than {minutes:g} minutes in the future. Check your clock."
         raise FeedError(422, "time_out_of_range", message, field=field)
     return when
+
+
+def _parse_time(value: Any, field: str) -> datetime:
+    try:
+        return parse_time(value if isinstance(value, str) else "")
+    except ValueError:
+        message = "Write the time with its time zone, such as 2030-05-17T09:30:00Z."
+        raise FeedError(422, "invalid_time", message, field=field) from None
 
 
 def _links(item: dict[str, Any]) -> dict[str, Any]:
@@ -369,7 +374,7 @@ def _read_binary_event(headers: Mapping[str, str], body: bytes, merchant_id: str
         for name, value in headers.items()
         if name.startswith(EVENT_HEADER)
     }
-    return _combine_event(event, parse(body), merchant_id, now, at=EVENT_HEADER, data_at="")
+    return _combine_event(event, parse_json(body), merchant_id, now, at=EVENT_HEADER, data_at="")
 
 
 def _decode_header(name: str, value: str) -> str:
@@ -390,7 +395,7 @@ def _event_data(event: dict[str, Any], at: str) -> Any:
     except (TypeError, ValueError, binascii.Error):
         raise _invalid_event("`data_base64` is not valid base64.", f"{at}data_base64") from None
     try:
-        return parse(text)
+        return parse_json(text)
     except FeedError as error:
         field = f"{at}data_base64" if error.field is None else f"{at}data.{error.field}"
         raise FeedError(error.status, error.code, error.message, field=field) from None
@@ -423,11 +428,7 @@ def _with_time(data: Any, time: Any, field: str) -> Any:
     """Uses the event's time as the `occurred_at` of each observation without one."""
     if time is None:
         return data
-    try:
-        parse_time(time if isinstance(time, str) else "")
-    except ValueError:
-        message = "Write the time with its time zone, such as 2030-05-17T09:30:00Z."
-        raise FeedError(422, "invalid_time", message, field=field) from None
+    _parse_time(time, field)
     if isinstance(data, dict) and isinstance(several := data.get("observations"), list):
         return {**data, "observations": [_with_default_time(each, time) for each in several]}
     return data if isinstance(data, dict) and "observations" in data else _with_default_time(data, time)
@@ -460,3 +461,116 @@ def _event_text(value: Any, field: str) -> str:
 
 def _invalid_event(message: str, field: str) -> FeedError:
     return FeedError(422, "invalid_cloudevent", message, field=field)
+
+
+# --- Strict JSON parsing, for all formats and for shops' webhooks ---------------------------------------------
+
+# Guarantee: any input takes linear time and raises only FeedError. Refuses encodings other than UTF-8, a byte order
+# mark, duplicate keys, NaN and Infinity, nesting deeper than FEED_MAX_DEPTH, and text that Postgres cannot store (NUL,
+# lone surrogates).
+BYTE_ORDER_MARKS = (codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+# A whole string, or a bracket outside of strings. An unterminated string extends to the end of the text, so that no
+# character is read twice.
+_NESTING = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+"?|[\[\]{}]', re.DOTALL)
+_MAY_BE_UNSTORABLE = re.compile(r"\\u(?:0000|[dD][89a-fA-F])")
+_PLAIN_NAME = re.compile(r"[A-Za-z0-9_-]{1,40}")
+
+
+@dataclass(frozen=True, slots=True)
+class Number:
+    """A JSON number as it was written: not rounded to a float, and without expanding an exponent."""
+
+    text: str
+
+
+def parse_json(body: bytes, *, drop_unstorable: bool = False) -> Any:
+    """Parses a JSON document. Objects become dicts, numbers become Number.
+
+    `drop_unstorable` removes characters that cannot be stored instead of refusing the document: shop systems cut long
+    descriptions in the middle of an emoji.
+    """
+    text = _decode(body)
+    _refuse_depth(text)
+    try:
+        document = json.loads(
+            text,
+            parse_int=Number,
+            parse_float=Number,
+            parse_constant=_refuse_constant,
+            object_pairs_hook=_object_without_duplicates,
+        )
+    except json.JSONDecodeError as error:
+        raise _invalid_json(f"{error.msg} at line {error.lineno}, column {error.colno}.") from None
+    if _MAY_BE_UNSTORABLE.search(text):
+        if drop_unstorable:
+            return replace_unstorable(document, "")
+        _refuse_unstorable(document)
+    return document
+
+
+def _decode(body: bytes) -> str:
+    if body.startswith(BYTE_ORDER_MARKS):
+        raise FeedError(400, "invalid_encoding", "The body starts with a byte order mark. Send UTF-8 without it.")
+    if b"\x00" in body:
+        raise FeedError(400, "invalid_encoding", "The body contains NUL bytes, so it may be UTF-16. Send UTF-8.")
+    try:
+        return body.decode("utf-8")
+    except UnicodeDecodeError as error:
+        raise FeedError(400, "invalid_encoding", f"The body is not valid UTF-8 at byte {error.start:,}.") from None
+
+
+def _refuse_depth(text: str) -> None:
+    depth = 0
+    for token in _NESTING.finditer(text):
+        first = token.group()[0]
+        if first in "[{":
+            depth += 1
+            if depth > settings.FEED_MAX_DEPTH:
+                raise FeedError(400, "too_deep", f"The body has more than {settings.FEED_MAX_DEPTH} nested levels.")
+        elif first in "]}":
+            depth -= 1
+
+
+def _object_without_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    found = dict(pairs)
+    if len(found) != len(pairs):
+        seen: set[str] = set()
+        twice = next(name for name, _ in pairs if name in seen or seen.add(name))  # type: ignore[func-returns-value]
+        raise FeedError(400, "duplicate_key", "An object has the same key twice.", field=_plain(twice))
+    return found
+
+
+def _refuse_constant(name: str) -> NoReturn:
+    raise _invalid_json(f"{name} is not allowed.")
+
+
+def _refuse_unstorable(document: Any) -> None:
+    """Raises FeedError for text that cannot be stored. Called only if there are escapes that can mean such text."""
+    for path, text in _texts("", document):
+        if UNSTORABLE.search(text):
+            raise FeedError(
+                422, "forbidden_character", "Remove NUL characters and incomplete surrogate pairs.", field=path or None
+            )
+
+
+def _texts(path: str, value: Any) -> Iterator[tuple[str, str]]:
+    """Yields every key and string with its path. FEED_MAX_DEPTH limits the recursion."""
+    if isinstance(value, str):
+        yield path, value
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from _texts(f"{path}[{index}]", item)
+    elif isinstance(value, dict):
+        for name, item in value.items():
+            yield path, name
+            step = _plain(name) or "?"
+            yield from _texts(f"{path}.{step}" if path else step, item)
+
+
+def _plain(name: str) -> str | None:
+    """Returns a sender's key if it is safe to repeat in a message."""
+    return name if _PLAIN_NAME.fullmatch(name) else None
+
+
+def _invalid_json(message: str) -> FeedError:
+    return FeedError(400, "invalid_json", f"The body is not valid JSON. {message}")

@@ -1,4 +1,4 @@
-"""Stores the requests of merchants as they came, for a while, so that a corrected adapter can read them again.
+"""Reads the raw bodies of merchants' requests, and stores them so that a corrected adapter can parse them again.
 
 Guarantee: a body is committed together with what was made of it, bounded in size and time, and without credentials:
 only headers that describe the body are kept.
@@ -13,12 +13,14 @@ from datetime import datetime
 from typing import Any
 
 from django.conf import settings
+from django.http.request import HttpRequest, RawPostDataException, UnreadablePostError
 
 from jobs.lib import database
 from jobs.lib.database import execute, run
 from jobs.messages import dumps, replace_unstorable
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
+from pricing.feeds.errors import FeedError
 from pricing.models import Merchant, RawBody
 
 ATTRIBUTE = "raw_body"  # of events: the id of the body that they were made from
@@ -65,6 +67,17 @@ class FeedRequest:
     received_at: datetime
     attributes: dict[str, str] = field(default_factory=dict)
     prefetched: tuple[tuple[str, str | None], Sequence[Any]] | None = None
+
+
+def read_body(request: HttpRequest, length: int) -> bytes:
+    """Returns the whole body. Raises FeedError if the sender disconnected or was too slow."""
+    try:
+        body = request.body
+    except (UnreadablePostError, RawPostDataException):  # the second if it was tried before
+        body = b""
+    if len(body) != length:
+        raise FeedError(400, "incomplete_body", "The body is shorter than its Content-Length. Send the request again.")
+    return body
 
 
 def save_body(request: FeedRequest) -> Callable[[], dict[str, str]]:

@@ -9,22 +9,29 @@ transport → method → length → size → credentials → rate → media type
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
+from functools import wraps
+from typing import Any
 
 import structlog
 from django.conf import settings
+from django.db import DEFAULT_DB_ALIAS, connection, connections
+from django.db import Error as DatabaseError
 from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.http.request import UnreadablePostError
 from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.csrf import csrf_exempt
 
+from jobs.lib.database import connection_is_lost, is_locked, is_unavailable, outage
 from pricing.catalogues import files, report
 from pricing.events import parse_time
-from pricing.feeds import formats, http, intake
+from pricing.feeds import formats, intake, raw_requests
 from pricing.feeds.authentication import authenticate, authenticate_shop
-from pricing.feeds.errors import FeedError
+from pricing.feeds.errors import FeedError, unavailable
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.shops import intake as shops_intake
@@ -34,23 +41,80 @@ from pricing.models import CatalogueFile, SigningSecret
 
 log = structlog.get_logger(__name__)
 
+LONGEST_LENGTH = 12  # digits of a Content-Length that is worth converting
+RETRY_SOON_SECONDS, RETRY_LATER_SECONDS = 1, 5
+TRUSTED_SECONDS = 1.0
+_last_use = threading.local()  # like Django's connections
 
-@http.feed_view("POST")
+
+def feed_view(*methods: str, status: int = 202) -> Callable[[Callable[..., Answer]], Callable[..., HttpResponse]]:
+    """Turns a function that returns an answer into a view that accepts these methods.
+
+    FeedErrors become responses, and 503 if the database is unavailable. Guarantee: 202 is sent only after the function
+    has returned, and so has committed.
+    """
+
+    def decorate(answer_request: Callable[..., Answer]) -> Callable[..., HttpResponse]:
+        @csrf_exempt  # called by machines with a key or a signature; there is no cookie to abuse
+        @wraps(answer_request)
+        def view(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
+            request_id = _request_id(request)
+            _skip_health_check_of_busy_connection()
+            with structlog.contextvars.bound_contextvars(merchant_id=None):
+                try:
+                    _check_transport_and_method(request, methods)
+                    answer = answer_request(request, *args, **kwargs)
+                except FeedError as error:
+                    log.info("feed.refused", status=error.status, code=error.code, field=error.field)
+                    return error.as_response(request_id)
+                except DatabaseError as error:
+                    if not is_unavailable(error):
+                        raise
+                    outage.failed("web", error)
+                    if connection_is_lost(error):
+                        connection.close()  # outside a transaction Django does not notice
+                    wait = RETRY_SOON_SECONDS if is_locked(error) else RETRY_LATER_SECONDS
+                    return unavailable(retry_after=wait).as_response(request_id)
+            _last_use.at = time.monotonic()
+            return JsonResponse(
+                {**answer, "request_id": request_id}, status=status, headers={"Cache-Control": "no-store"}
+            )
+
+        return view
+
+    return decorate
+
+
+def _skip_health_check_of_busy_connection() -> None:
+    """Saves the round trip in which Django checks a kept connection, if it has worked within the last second.
+
+    If it has died since, the sender gets a 503 and repeats the request on a new connection.
+    """
+    database = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
+    idle_seconds = time.monotonic() - getattr(_last_use, "at", 0.0)
+    if database.connection is not None and idle_seconds < TRUSTED_SECONDS and not database.errors_occurred:
+        database.health_check_done = True  # type: ignore[attr-defined]
+
+
+# --- Prices ---------------------------------------------------------------------------------------------------
+
+
+@feed_view("POST")
 def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answer:
     """POST /feeds/v1/price-changes: one price observation or several, in any format of formats.py."""
     now = timezone.now()
-    length = http.check_length(request)
+    length = _check_length(request)
     lookup = intake.guess_lookup(request, length)
     merchant, webhook_id, offer = authenticate(request, merchant_id, length, now, lookup)
-    headers = http.get_headers(request)
-    media_type = http.check_media_type(request, headers)
+    headers = _headers(request)
+    media_type = _check_media_type(request, headers)
     feed_request = FeedRequest(
         merchant=merchant,
         source="price-changes",
         headers=headers,
-        body=http.read_body(request, length),
+        body=raw_requests.read_body(request, length),
         received_at=now,
-        attributes={"request_id": http.get_request_id(request)},
+        attributes={"request_id": _request_id(request)},
         prefetched=(lookup, offer) if lookup and offer else None,
     )
     batches = formats.read(media_type, headers, feed_request.body, merchant_id=merchant.pk, now=now)
@@ -91,21 +155,21 @@ def _is_ping(request: HttpRequest) -> bool:
         return False
 
 
-@http.feed_view("POST")
+@feed_view("POST")
 def _take_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answer:
     adapter = shops_intake.SYSTEMS[system]
     now = timezone.now()
-    body = http.read_body(request, http.check_length(request))
+    body = raw_requests.read_body(request, _check_length(request))
     merchant = authenticate_shop(
         request, system=system, header=adapter.SIGNATURE, merchant_id=merchant_id, body=body, now=now
     )
-    headers = http.get_headers(request)
+    headers = _headers(request)
     delivery_id = headers.get(adapter.DELIVERY, "")
-    shop_request = FeedRequest(merchant, system, headers, body, now, {"request_id": http.get_request_id(request)})
+    shop_request = FeedRequest(merchant, system, headers, body, now, {"request_id": _request_id(request)})
     update: ShopUpdate | FeedError
     try:
         adapter.check_topic(headers)
-        http.check_media_type(request, headers, allowed=(formats.JSON,))
+        _check_media_type(request, headers, allowed=(formats.JSON,))
         shop_request.attributes["merchant_delivery_id"] = formats.check_delivery_id(delivery_id, adapter.DELIVERY)
         update = shops_intake.read(shop_request)
     except UnknownTopicError:
@@ -129,13 +193,13 @@ FILE_MEDIA_TYPES = (
 LONGEST_FILE_NAME = 200
 
 
-@http.feed_view("PUT", "POST")
+@feed_view("PUT", "POST")
 def upload_catalogue(request: HttpRequest) -> Answer:
     """PUT or POST /feeds/v1/catalogues: stores a whole file and has it imported."""
     now = timezone.now()
-    length = http.check_length(request, limit=settings.CATALOGUE_MAX_BYTES)
+    length = _check_length(request, limit=settings.CATALOGUE_MAX_BYTES)
     merchant, *_ = authenticate(request, None, length, now)
-    http.check_media_type(request, {}, allowed=FILE_MEDIA_TYPES, any_charset=True)
+    _check_media_type(request, {}, allowed=FILE_MEDIA_TYPES, any_charset=True)
     file = files.receive(
         merchant=merchant,
         name=_file_name(request),
@@ -150,7 +214,7 @@ def upload_catalogue(request: HttpRequest) -> Answer:
     return {"id": file.pk, "status": file.status, "sha256": file.sha256, "report": report_url}
 
 
-@http.feed_view("GET", "HEAD", status=200)
+@feed_view("GET", "HEAD", status=200)
 def catalogue_report(request: HttpRequest, file_id: str) -> Answer:
     """GET /feeds/v1/catalogues/<id>: the report of a file, so far."""
     merchant, *_ = authenticate(request, None, 0, timezone.now())
@@ -196,3 +260,72 @@ def _read_chunks(request: HttpRequest, length: int) -> Iterator[bytes]:
             raise FeedError(400, "incomplete_body", "The body is shorter than its Content-Length. Send the file again.")
         remaining -= len(chunk)
         yield chunk
+
+
+# --- Headers: checked before the body is parsed ---------------------------------------------------------------
+
+
+def _request_id(request: HttpRequest) -> str:
+    return getattr(request, "request_id", "")
+
+
+def _headers(request: HttpRequest) -> dict[str, str]:
+    """Returns the headers by their names in lower case. Faster than `request.headers`, which finds them in any case."""
+    return {
+        name.removeprefix("HTTP_").replace("_", "-").lower(): value
+        for name, value in request.META.items()
+        if name.startswith("HTTP_") or name in ("CONTENT_TYPE", "CONTENT_LENGTH")
+    }
+
+
+def _check_transport_and_method(request: HttpRequest, methods: Sequence[str]) -> None:
+    # A key that came over plain HTTP has been readable for others: a redirect would hide that.
+    if settings.SECURE_SSL_REDIRECT and not request.is_secure():
+        raise FeedError(403, "https_required", "Use https. Your key was sent unencrypted, so ask us for a new one.")
+    if request.method not in methods:
+        message = f"Use the method {' or '.join(methods)} for this URL."
+        raise FeedError(405, "method_not_allowed", message, headers={"Allow": ", ".join(methods)})
+
+
+def _check_length(request: HttpRequest, *, limit: int | None = None) -> int:
+    """Returns the declared length of the body, at most `limit` bytes, or FEED_MAX_BODY_BYTES."""
+    declared = request.META.get("CONTENT_LENGTH", "")
+    if not declared or "HTTP_TRANSFER_ENCODING" in request.META:
+        raise FeedError(411, "length_required", "Send the Content-Length header. Chunked bodies are not accepted.")
+    if not (declared.isascii() and declared.isdigit()):
+        raise FeedError(400, "invalid_length", "Content-Length is not a number.")
+    limit = limit or settings.FEED_MAX_BODY_BYTES
+    if len(declared) > LONGEST_LENGTH or int(declared) > limit:
+        raise FeedError(413, "payload_too_large", f"The body is too large. Send at most {limit:,} bytes per request.")
+    return int(declared)
+
+
+def _check_media_type(
+    request: HttpRequest,
+    headers: Mapping[str, str],
+    allowed: Sequence[str] = formats.MEDIA_TYPES,
+    *,
+    any_charset: bool = False,
+) -> str:
+    """Returns the media type of the body, which is one of those `allowed`. `headers` have lower-case names.
+
+    The data of a binary CloudEvent may have any media type for JSON, such as `application/vnd.shop.price+json`.
+    """
+    media_type = checked = request.content_type or ""
+    charset = (request.content_params or {}).get("charset", "utf-8").lower()
+    is_compressed = request.META.get("HTTP_CONTENT_ENCODING", "identity").lower() != "identity"
+    is_binary_event = formats.is_binary_event(headers)
+    if media_type not in formats.MEDIA_TYPES and is_binary_event and formats.is_json_type(media_type):
+        checked = formats.JSON
+    if checked not in allowed or is_compressed or not (any_charset or charset in ("utf-8", "utf8")):
+        message = (
+            f"Use one of these content types, without Content-Encoding: {', '.join(allowed)}."
+            if any_charset
+            else f"Send {' or '.join(allowed)} as uncompressed UTF-8."
+        )
+        raise FeedError(415, "unsupported_media_type", message)
+    if media_type == formats.NDJSON and is_binary_event:
+        raise FeedError(
+            415, "unsupported_media_type", f"Use the Content-Type {formats.JSON} for an event in binary mode."
+        )
+    return media_type

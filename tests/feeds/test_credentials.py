@@ -110,7 +110,7 @@ def test_credentials_are_checked_before_the_body_is_looked_at(feed, wine, monkey
     def fails(*_):
         raise AssertionError("the body was read")
 
-    monkeypatch.setattr("pricing.feeds.http.read_body", fails)
+    monkeypatch.setattr("pricing.feeds.raw_requests.read_body", fails)
     response = feed.post(b"\xff not json", Authorization=f"Bearer wck_00000000_{'a' * 43}", content_type="text/plain")
     assert refusal(response)[:2] == (401, "invalid_credentials")
 

@@ -177,15 +177,15 @@ def test_a_malformed_traceparent_is_left_out(feed, wine, traceparent):
 
 def test_202_is_said_only_after_the_commit(feed, wine, monkeypatch):
     """The test's own connection sees the rows at the moment the answer is rendered, outside any transaction."""
-    from pricing.feeds import http
+    from pricing.feeds import views
 
-    class Watching(http.JsonResponse):
+    class Watching(views.JsonResponse):
         def __init__(self, *args, **options):
             assert not connection.in_atomic_block
             assert len(published()) == 1
             super().__init__(*args, **options)
 
-    monkeypatch.setattr(http, "JsonResponse", Watching)
+    monkeypatch.setattr(views, "JsonResponse", Watching)
     accepted(feed.post(observation()))
 
 

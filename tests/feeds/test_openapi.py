@@ -20,9 +20,9 @@ from openapi_spec_validator import OpenAPIV31SpecValidator
 import pricing
 from pricing.feeds import formats
 from pricing.feeds.errors import COMMON_ERRORS, ERROR_CODES, UNREADABLE_CODES, FeedError
+from pricing.feeds.formats import parse_json
 from pricing.feeds.openapi import document, schemas
 from pricing.feeds.openapi.document import build_document
-from pricing.feeds.strict_json import parse
 from pricing.feeds.urls import urlpatterns
 from tests.feeds import openapi_checks
 from tests.feeds.conftest import observation
@@ -118,7 +118,7 @@ def test_the_fields_are_those_that_the_code_knows() -> None:
 
 def taken(text: str) -> bool:
     try:
-        formats.adapt(parse(text.encode()), merchant_id="mch_082", now=NOW)
+        formats.adapt(parse_json(text.encode()), merchant_id="mch_082", now=NOW)
     except FeedError:
         return False
     return True

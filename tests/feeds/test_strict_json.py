@@ -10,8 +10,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import adapt
-from pricing.feeds.strict_json import Number, parse
+from pricing.feeds.formats import Number, adapt, parse_json
 from tests.feeds.conftest import observation
 
 settings.register_profile("unhurried", deadline=None)  # other tests may have the processor
@@ -25,7 +24,7 @@ documents = st.recursive(
 
 
 def numbers_as_text(value):
-    """A JSON value with its numbers as parse() gives them."""
+    """A JSON value with its numbers as parse_json() gives them."""
     if isinstance(value, bool) or value is None or isinstance(value, str):
         return value
     if isinstance(value, list):
@@ -36,25 +35,25 @@ def numbers_as_text(value):
 
 
 def test_numbers_keep_the_digits_that_were_sent():
-    assert parse(b'{"a": [1, -0.10, 1E400, 12.299999999999999]}') == {
+    assert parse_json(b'{"a": [1, -0.10, 1E400, 12.299999999999999]}') == {
         "a": [Number("1"), Number("-0.10"), Number("1E400"), Number("12.299999999999999")]
     }
 
 
 def test_escapes_and_brackets_in_strings_are_text():
-    assert parse(b'{"a": "]}[{\\"\\\\", "\\ud83c\\udf77": "\\\\u0000"}') == {"a": ']}[{"\\', "🍷": "\\u0000"}
+    assert parse_json(b'{"a": "]}[{\\"\\\\", "\\ud83c\\udf77": "\\\\u0000"}') == {"a": ']}[{"\\', "🍷": "\\u0000"}
 
 
 def test_sixteen_levels_are_enough_for_anybody():
-    assert parse(b"[" * 16 + b"]" * 16)
+    assert parse_json(b"[" * 16 + b"]" * 16)
     with pytest.raises(FeedError, match="too_deep"):
-        parse(b"[" * 17 + b"]" * 17)
+        parse_json(b"[" * 17 + b"]" * 17)
 
 
 @given(documents)
 def test_what_a_strict_writer_writes_is_read_back(document):
     try:
-        assert parse(json.dumps(document).encode()) == numbers_as_text(document)
+        assert parse_json(json.dumps(document).encode()) == numbers_as_text(document)
     except FeedError as refusal:
         assert refusal.code in ("too_deep", "forbidden_character")
 
@@ -66,7 +65,7 @@ def test_what_a_strict_writer_writes_is_read_back(document):
 @example(b'{"a":1' + b"0" * 5000 + b"}")
 def test_any_bytes_are_parsed_or_refused(body):
     try:
-        parse(body)
+        parse_json(body)
     except FeedError as refusal:
         assert refusal.status in (400, 422)
 
@@ -74,7 +73,7 @@ def test_any_bytes_are_parsed_or_refused(body):
 @given(st.text(alphabet='[]{}",:\\u0d8e1-.truefalsn \n\x00\ud800', max_size=60))
 def test_any_text_of_json_letters_is_parsed_or_refused(text):
     try:
-        parse(text.encode("utf-8", "surrogatepass"))
+        parse_json(text.encode("utf-8", "surrogatepass"))
     except FeedError as refusal:
         assert refusal.status in (400, 422)
 
@@ -136,7 +135,7 @@ def deadline():
 @pytest.mark.parametrize("body", HOSTILE.values(), ids=HOSTILE)
 def test_a_hostile_body_takes_time_in_proportion_to_its_length(body):
     try:
-        adapt(parse(body), merchant_id="mch_082", now=NOW)
+        adapt(parse_json(body), merchant_id="mch_082", now=NOW)
     except FeedError as refusal:
         assert refusal.status in (400, 422)
     else:

@@ -15,7 +15,7 @@ from typing import Any
 
 from pricing.feeds import formats
 from pricing.feeds.errors import FeedError
-from pricing.feeds.strict_json import Number
+from pricing.feeds.formats import Number
 from pricing.listings.details import sort_options
 from pricing.listings.matching import ListedPrice, ListingDetails, read_listing
 

@@ -22,12 +22,11 @@ from jobs.messages import NewMessage, replace_unstorable
 from jobs.worker.failures import dead_letter_unpublished
 from pricing.feeds import idempotency, intake, raw_requests
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import ObservationBatch
+from pricing.feeds.formats import ObservationBatch, parse_json
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.shops import product_page, shopify, silence, woocommerce
 from pricing.feeds.shops.common import ProductFamily, ShopUpdate
-from pricing.feeds.strict_json import parse
 from pricing.listings import services as listings_services
 from pricing.listings.matching import ListedPrice
 from pricing.listings.services import ListingResult
@@ -57,7 +56,7 @@ ON CONFLICT (merchant_id, system) DO UPDATE SET
 
 def read(request: FeedRequest) -> ShopUpdate:
     """Reads a webhook. Raises FeedError if it cannot be read, and UnknownTopicError."""
-    document = parse(request.body, drop_unstorable=True)
+    document = parse_json(request.body, drop_unstorable=True)
     adapt: Callable[..., ShopUpdate] = SYSTEMS[request.source].adapt
     return adapt(request.headers, document, currency=request.merchant.currency, now=request.received_at)
 

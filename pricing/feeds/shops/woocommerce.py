@@ -14,9 +14,9 @@ from typing import Any
 
 from pricing.feeds import formats
 from pricing.feeds.errors import FeedError
+from pricing.feeds.formats import Number
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ProductFamily, ShopUpdate
-from pricing.feeds.strict_json import Number
 from pricing.listings.matching import ListedPrice
 
 SIGNATURE = "x-wc-webhook-signature"
