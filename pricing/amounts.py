@@ -1,6 +1,6 @@
 """Reads prices as people type them: “230,50”, “$1,250”, “1.250,50 €” or “CHF 1'250.–”.
 
-Writes them for pages and emails. Pure, but for the form field.
+Writes them for pages and emails. Pure, except for the form field.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _AMOUNT = re.compile(
 
 
 def read_amount(text: str) -> Decimal:
-    """Returns an amount with two decimals. Raises ValueError if the text is none, or has more than two decimals."""
+    """Returns an amount with two decimals. Raises ValueError if the text is not an amount or has more decimals."""
     plain = _NO_CENTS.sub("", _SIGN.sub("", _SPACE.sub("", text)))
     found = _AMOUNT.fullmatch(plain) if plain.isascii() else None
     if found is None or (found["mark"] and found["cents"] and plain[found.end("whole")] == found["mark"]):

@@ -28,18 +28,13 @@ MAX_LINK_LENGTH = 1_000
 
 
 def read_link(text: str, *, website: str = "") -> str:
-    """Returns an absolute http(s) URL, or "" if the text is none that we would send people to.
+    """Returns an absolute http(s) URL, or "" if the text is not a link that is safe to show.
 
     A relative URL belongs to the merchant's website. Browsers read some characters in several ways: backslashes, spaces
     and control characters make a URL unusable, as do a user name and a password before the host.
     """
     text = text.strip()
-    if (
-        not text
-        or len(text) > MAX_LINK_LENGTH
-        or "\\" in text
-        or any(letter <= " " or letter == "\x7f" for letter in text)
-    ):
+    if not text or len(text) > MAX_LINK_LENGTH or "\\" in text or any(char <= " " or char == "\x7f" for char in text):
         return ""
     if text.startswith("//"):
         text = f"https:{text}"

@@ -22,7 +22,7 @@ _rates: dict[str, tuple[float, Rate | None]] = {}
 
 @contextmanager
 def shown_in(currency: str | Callable[[], str]) -> Iterator[None]:
-    """Shows prices in this currency meanwhile, or in dollars if it is empty. A function is called when it is needed."""
+    """Shows prices in this currency within the block, or in dollars if it is empty. A callable is evaluated lazily."""
     token = _currency.set(currency if callable(currency) else lambda: currency)
     try:
         yield
@@ -42,7 +42,7 @@ def convert(dollars: Decimal) -> Decimal:
 
 
 def to_dollars(amount: Decimal) -> Decimal:
-    """Converts an amount that the reader entered. Raises ValueError if no price can be so low or high."""
+    """Converts an amount that the reader entered. Raises ValueError if the result is out of range."""
     rate = _rate()
     dollars = rate.to_usd(amount) if rate else amount
     if dollars is None:

@@ -27,7 +27,7 @@ WINE_DESCRIBED = "wine.described"  # a wine was created, renamed or retired
 REFRESH_CATALOGUE = "refresh_catalogue"  # a command: import a merchant's catalogue file, or continue
 FETCH_PICTURE = "fetch_picture"  # a command: fetch a merchant's picture of a wine
 CHECK_SOURCE = "check_source"  # a command: read the price list of a shop that we follow
-READ_PAGE = "read_page"  # a command: read a bottle's page that somebody watches
+READ_PAGE = "read_page"  # a command: read a product page that a user added for an alert
 
 LONGEST_ID = 40  # like the columns of wine and merchant ids
 NO_ATTRIBUTES: Mapping[str, str] = MappingProxyType({})

@@ -20,12 +20,12 @@ from itertools import islice
 from typing import NamedTuple
 
 from django.conf import settings
-from django.db import connection, router, transaction
+from django.db import router, transaction
 
 from jobs.lib.database import fetch_tuples
 from jobs.messages import dumps
 from pricing.constants import LARGEST_PRICE
-from pricing.models import ExchangeRate
+from pricing.models import ExchangeRate, HeldPrice
 from pricing.offers.rules import PriceObservation
 
 CENT = Decimal("0.01")
@@ -72,15 +72,16 @@ def convert_to_usd(observations: Sequence[PriceObservation], *, any_age: bool = 
 
     1 query, or none if all prices are in dollars. `any_age` accepts the last rate however old it is.
     """
-    wanted = {_currency_and_day(each) for each in observations if each.native_currency}
+    wanted = {rate_key(each) for each in observations if each.native_currency}
     if not wanted:
         return list(observations)
     rates = find_rates(wanted, any_age=any_age)
-    return [_convert(observation, rates.get(_currency_and_day(observation))) for observation in observations]
+    return [_convert(observation, rates.get(rate_key(observation))) for observation in observations]
 
 
-def _currency_and_day(observation: PriceObservation) -> tuple[str, date]:
-    return observation.native_currency, observation.occurred_at.astimezone(UTC).date()
+def rate_key(price: PriceObservation | HeldPrice) -> tuple[str, date]:
+    """Returns the currency and the day of the rate that converts a price."""
+    return price.native_currency, price.occurred_at.astimezone(UTC).date()
 
 
 def _convert(observation: PriceObservation, rate: Rate | None) -> PriceObservation:
@@ -157,10 +158,10 @@ def save_rates(published: Iterable[PublishedRate], *, source: str) -> LoadedRate
     """Stores published rates, all or none."""
     total, is_new = 0, []
     rates = iter(published)
-    with transaction.atomic(), connection.cursor() as cursor:
+    with transaction.atomic():
         while chunk := list(islice(rates, ROWS_AT_ONCE)):
-            cursor.execute(UPSERT_RATES, {"rates": dumps(chunk), "source": source})
-            is_new += [added for (added,) in cursor.fetchall()]
+            rows = fetch_tuples(UPSERT_RATES, {"rates": dumps(chunk), "source": source})
+            is_new += [added for (added,) in rows]
             total += len(chunk)
     return LoadedRates(added=sum(is_new), corrected=len(is_new) - sum(is_new), known=total - len(is_new))
 
@@ -246,7 +247,7 @@ def _read_header(header: list[str]) -> list[str]:
     currencies = names[1:-1] if names[-1] == "" else names[1:]
     for name in currencies:
         if not _CURRENCY.fullmatch(name) or name == "EUR" or currencies.count(name) > 1:
-            raise RatesError(f"line 1: the column {name[:20]!r} is not a currency code, or is there twice.")
+            raise RatesError(f"line 1: the column {name[:20]!r} is not a currency code, or appears twice.")
     if "USD" not in currencies:
         raise RatesError("line 1: there is no column USD, which is needed to convert prices.")
     return currencies

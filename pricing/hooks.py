@@ -36,6 +36,16 @@ MAX_NUMBER_LENGTH = 18
 PRICES = (PRICE_CHANGED, LATE_PRICE_OBSERVED)
 FROM_MERCHANTS = (*PRICES, OFFER_WITHDRAWN, OFFER_RETURNED, intake.UNREADABLE)
 NOT_A_REQUEST = ReadaptError("it comes from a price list, which is only read as a whole", is_final=True)
+RESEND_ONE = "Current prices may lack this change, so ask the merchant to send the current prices again."
+RESEND_SEVERAL = "Current prices may lack these changes, so ask the merchant to send the current prices again."
+MISSED_ONE = (
+    "Current prices are not affected, but {subscriptions} will miss this change. The merchant does not have to send it "
+    "again: later prices are processed as usual."
+)
+MISSED_SEVERAL = (
+    "Current prices are not affected, but {subscriptions} will miss these changes. The merchant does not have to send "
+    "them again: later prices are processed as usual."
+)
 
 
 def merchant_of(message_type: str, body: Any) -> str:
@@ -77,11 +87,11 @@ def _number(text: str) -> int:
 
 def superseded(cases: Sequence[DeadLetterMessage]) -> set[int]:
     """Returns the IDs of the dead letters whose merchant has changed the wine's offer since."""
-    return {letter_id for letter_id, (changed_at, at) in _offer_changes(cases).items() if changed_at > at}
+    return {id_ for id_, (changed_at, at) in _offer_changes(cases).items() if changed_at > at}
 
 
 def describe_loss(cases: Sequence[DeadLetterMessage]) -> str:
-    """Says what discarding these dead letters loses, and whether the merchant has to send the prices again.
+    """Explains what discarding these dead letters loses, and whether the merchant has to send the prices again.
 
     Returns "" if some are not from a merchant. A late price changes no offer, and a repeated one publishes nothing.
     """
@@ -89,14 +99,11 @@ def describe_loss(cases: Sequence[DeadLetterMessage]) -> str:
         return ""
     current = [case for case in cases if case.type != LATE_PRICE_OBSERVED]
     times = _offer_changes(current)
-    changes, them = ("this change", "it") if len(cases) == 1 else ("these changes", "them")
+    is_single = len(cases) == 1
     if len(times) < len(current) or any(changed_at < at for changed_at, at in times.values()):
-        return f"Current prices may lack {changes}, so ask the merchant to send the current prices again."
+        return RESEND_ONE if is_single else RESEND_SEVERAL
     subscriptions = get_text_list(sorted({case.subscription for case in cases}), "and")
-    return (
-        f"Current prices are not affected, but {subscriptions} will miss {changes}. The merchant does not have to send"
-        f" {them} again: later prices are processed as usual."
-    )
+    return (MISSED_ONE if is_single else MISSED_SEVERAL).format(subscriptions=subscriptions)
 
 
 def _offer_changes(cases: Sequence[DeadLetterMessage]) -> dict[int, tuple[datetime, datetime]]:
@@ -131,14 +138,14 @@ def _time(text: Any) -> datetime | None:
 
 
 class ReparsedBody(NamedTuple):
-    """The observations in a body. For a shop's webhook, those of listings that are matched, and all that it says."""
+    """The observations in a body. For a shop's webhook, those of listings that are matched, and the whole update."""
 
     observations: list[PriceObservation]
     update: ShopUpdate | None = None
 
 
 def reparse(raw_body_id: int) -> ReparsedBody:
-    """Reads a stored body with the current adapters, as on the day on which it came. Raises ReadaptError."""
+    """Reads a stored body with the current adapters, as of the time it was received. Raises ReadaptError."""
     if not raw_body_id:
         raise ReadaptError("the original request is not stored", is_final=True)
     raw = RawBody.objects.select_related("merchant").filter(pk=raw_body_id).first()
@@ -162,9 +169,9 @@ def reparse(raw_body_id: int) -> ReparsedBody:
 
 
 def readapt_dead_letters(cases: Sequence[DeadLetterMessage]) -> list[NewMessage | ReadaptError]:
-    """Returns the message that the current adapters make of each letter's raw body, or an error."""
+    """Returns the message that the current adapters make of each dead letter's raw body, or an error."""
 
-    @cache  # several letters may come from one body
+    @cache  # several dead letters may come from one body
     def read(raw_body_id: int) -> ReparsedBody | ReadaptError:
         try:
             return reparse(raw_body_id)
@@ -187,13 +194,13 @@ def _rebuild_event(case: DeadLetterMessage, readapted: ReparsedBody) -> NewMessa
         return NewMessage(case.type, case.key, case.body, case.event_id)
     if case.type not in PRICES:
         raise ReadaptError(f"{case.type} cannot be made from the original request alone")
-    [seen] = exchange_rates.convert_to_usd([_observation(case, readapted.observations)], any_age=True)
-    if seen.price_usd is None:
-        raise ReadaptError(f"there is no exchange rate for {seen.native_currency}")
+    [price] = exchange_rates.convert_to_usd([_observation(case, readapted.observations)], any_age=True)
+    if price.price_usd is None:
+        raise ReadaptError(f"there is no exchange rate for {price.native_currency}")
     event = price_event(
-        seen,
+        price,
         event_id=case.event_id,
-        wine_name=_wine_name(case, seen.wine_id),
+        wine_name=_wine_name(case, price.wine_id),
         merchant_id=merchant_of(case.type, case.body),
         old_price_usd=parse_number(case.body.get("old_price_usd")),
     )
@@ -201,14 +208,14 @@ def _rebuild_event(case: DeadLetterMessage, readapted: ReparsedBody) -> NewMessa
 
 
 def _observation(case: DeadLetterMessage, observations: Sequence[PriceObservation]) -> PriceObservation:
-    """Returns the observation of the letter's wine, at the same time if there are several."""
-    of_wine = [seen for seen in observations if seen.wine_id == case.key]
+    """Returns the observation of the dead letter's wine, at the same time if there are several."""
+    of_wine = [price for price in observations if price.wine_id == case.key]
     at = _time(case.body.get("occurred_at")) if isinstance(case.body, Mapping) else None
-    same_time = [seen for seen in of_wine if seen.occurred_at == at]
+    same_time = [price for price in of_wine if price.occurred_at == at]
     chosen = same_time or of_wine
     if not chosen:
         raise ReadaptError("the request has no price for this wine", is_final=True)
-    if len({(seen.occurred_at, seen.quoted_price) for seen in chosen}) > 1:
+    if len({(price.occurred_at, price.quoted_price) for price in chosen}) > 1:
         raise ReadaptError("the request has several prices for this wine, and it is unclear which one to use")
     return chosen[0]
 
@@ -298,11 +305,11 @@ def find_events(text: str) -> Sequence[FoundEvent]:
 
 
 def _wine_events(wine_id: str) -> Iterator[FoundEvent]:
-    most = settings.JOURNEY_SHOWN
-    for offer in Offer.objects.filter(wine=wine_id)[:most]:
+    limit = settings.JOURNEY_SHOWN
+    for offer in Offer.objects.filter(wine=wine_id)[:limit]:
         yield FoundEvent(offer.event_id, f"current price at {offer.merchant_id}", offer.updated_at)
-    for price in PriceHistory.objects.filter(wine=wine_id).order_by("-observed_at")[:most]:
+    for price in PriceHistory.objects.filter(wine=wine_id).order_by("-observed_at")[:limit]:
         yield FoundEvent(price.event_id, f"${price.price_usd} at {price.merchant_id}", price.recorded_at)
-    for change in Availability.objects.filter(wine=wine_id).order_by("-observed_at")[:most]:
+    for change in Availability.objects.filter(wine=wine_id).order_by("-observed_at")[:limit]:
         status = "out of stock" if change.price_usd is None else "back in stock"
         yield FoundEvent(change.event_id, f"{status} at {change.merchant_id}", change.recorded_at)

@@ -17,7 +17,7 @@ from pricing.models.fields import TAX_LABELS
 
 CHART_PERIOD = timedelta(days=90)
 WEEK = timedelta(days=7)
-MOST_VINTAGES = 12
+MAX_VINTAGES = 12
 
 # The columns are the fields of CurrentOffer. In SQL, because Django needs longer to build this query than Postgres to
 # run it, and most pages do. An offer that has not changed since `earlier` had its price then already: the history may
@@ -108,7 +108,7 @@ class WinePrices:
 
     def steps(self, *, merchant_id: str | None = None) -> list[PriceStep]:
         """Returns the best price of all merchants, or the price of one."""
-        chosen = (seen for seen in self.observations if merchant_id in {None, seen.merchant_id})
+        chosen = (observation for observation in self.observations if merchant_id in {None, observation.merchant_id})
         return best_price_steps(chosen, since=self.since, until=self.until)
 
 
@@ -145,7 +145,7 @@ def other_vintages(wine: Wine) -> list[Wine]:
     """Returns the other vintages of a wine in the same size, the newest first: 1 query."""
     same = Wine.objects.filter(names__contains=[comparable(wine.name)], producer=wine.producer, size_ml=wine.size_ml)
     same = same.filter(retired_at=None).exclude(pk=wine.pk).only("vintage")
-    return list(same.order_by(F("vintage").desc(nulls_last=True), "pk")[:MOST_VINTAGES])
+    return list(same.order_by(F("vintage").desc(nulls_last=True), "pk")[:MAX_VINTAGES])
 
 
 def shop_url(*, wine_id: str, merchant_name: str) -> str:

@@ -1,4 +1,4 @@
-"""The list of wines and their files. A wine's own page has the watch form on it, so alerts/urls.py has that."""
+"""Routes the wine list, price exports and pictures. A wine's page has the alert form, so it is in alerts/urls.py."""
 
 from django.urls import path, re_path
 

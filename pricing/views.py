@@ -1,4 +1,4 @@
-"""The searchable list of wines, and the CSV export of a wine's prices."""
+"""Serves the searchable list of wines, and the CSV export of a wine's prices."""
 
 import re
 from decimal import Decimal
@@ -81,7 +81,7 @@ class WineFilterForm(forms.Form):
 
 
 def _in_dollars(amount: Decimal | None) -> Decimal | None:
-    """Returns None for an amount that no price can be."""
+    """Converts a price filter. Returns None if it is empty or out of range."""
     try:
         return None if amount is None else display_currency.to_dollars(amount)
     except ValueError:
@@ -112,7 +112,7 @@ def wine_list(request: HttpRequest) -> HttpResponse:
 
 
 def _go_to_page(address: str) -> HttpResponse:
-    """Goes to the wine on a shop's page, or to the form that has the page read."""
+    """Redirects from a shop's URL to our page of that wine, or to the form that adds it."""
     try:
         wine = pages.find_wine(address)
     except SourceRefusedError:

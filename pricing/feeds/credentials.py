@@ -20,9 +20,9 @@ from pricing.models import FeedKey, Merchant, SigningSecret
 Kind = SigningSecret.Kind
 # wck_<prefix>_<secret>: the prefix finds the row and may be shown, the secret is 256 random bits in base64url.
 KEY_PREFIX = "wck_"
-_PREFIX_LETTERS = "0123456789abcdefghjkmnpqrstvwxyz"
+_PREFIX_ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz"
 _PREFIX_LENGTH = 8
-SHORTEST_SHOP_SECRET, LONGEST_SHOP_SECRET = 16, 200  # letters; the shop systems make them of 32 and more
+SHORTEST_SHOP_SECRET, LONGEST_SHOP_SECRET = 16, 200  # characters; shop systems generate 32 or more
 
 
 class TooManyKeysError(Exception):
@@ -41,15 +41,13 @@ def check_key_limit(*, merchant: Merchant, now: datetime, kind: str | None = Non
     """
     Merchant.objects.select_for_update(no_key=True).get(pk=merchant.pk)
     if kind is None:
-        counted, called = FeedKey.objects.filter(is_active(now), merchant=merchant).count(), "keys"
+        count = FeedKey.objects.filter(is_active(now), merchant=merchant).count()
+        message = "{merchant} already has {count} active keys. Revoke an unused one, then create another."
     else:
-        active = SigningSecret.objects.filter(is_active(now), merchant=merchant, kind=kind)
-        counted, called = active.count(), "signing secrets"
-    if counted >= settings.FEED_MAX_LIVE_KEYS:
-        raise TooManyKeysError(
-            f"{merchant.name} already has {counted} active {called}. Revoke one that is no longer used, then create "
-            "another."
-        )
+        count = SigningSecret.objects.filter(is_active(now), merchant=merchant, kind=kind).count()
+        message = "{merchant} already has {count} active signing secrets. Revoke an unused one, then create another."
+    if count >= settings.FEED_MAX_LIVE_KEYS:
+        raise TooManyKeysError(message.format(merchant=merchant.name, count=count))
 
 
 @transaction.atomic
@@ -82,7 +80,7 @@ def create_secret(
     """Stores a signing secret and returns it with its text.
 
     `text` is a secret that the sender has created, as shop systems do; without it we create one. Raises
-    TooManyKeysError, and ValueError for a text that is no valid secret.
+    TooManyKeysError, and ValueError for a text that is not a valid secret.
     """
     if text is None:
         text = webhook_signatures.write_secret(secrets.token_bytes(32))
@@ -112,7 +110,7 @@ def read_secret(text: str, kind: str) -> bytes:
 
 def _new_prefix() -> str:
     """Returns a random name for a credential, independent of its secret."""
-    return "".join(secrets.choice(_PREFIX_LETTERS) for _ in range(_PREFIX_LENGTH))
+    return "".join(secrets.choice(_PREFIX_ALPHABET) for _ in range(_PREFIX_LENGTH))
 
 
 def revoke(credential: FeedKey | SigningSecret, *, now: datetime) -> bool:
@@ -122,10 +120,11 @@ def revoke(credential: FeedKey | SigningSecret, *, now: datetime) -> bool:
 
 
 def describe_state(credential: FeedKey | SigningSecret, *, now: datetime) -> str:
-    """Says whether a key or signing secret is valid."""
+    """Describes whether a key or signing secret is valid."""
     if credential.revoked_at:
         return f"revoked {credential.revoked_at:%Y-%m-%d %H:%M} UTC"
+    if credential.expires_at and credential.expires_at <= now:
+        return f"expired {credential.expires_at:%Y-%m-%d %H:%M} UTC"
     if credential.expires_at:
-        has_expired = credential.expires_at <= now
-        return f"{'expired' if has_expired else 'active until'} {credential.expires_at:%Y-%m-%d %H:%M} UTC"
+        return f"active until {credential.expires_at:%Y-%m-%d %H:%M} UTC"
     return "active"

@@ -46,10 +46,8 @@ def unavailable(*, retry_after: int) -> FeedError:
     )
 
 
-_AHEAD = f"{settings.FEED_CLOCK_TOLERANCE.total_seconds() / 60:g} minutes"
-_AWAY = f"{settings.FEED_SIGNATURE_TOLERANCE.total_seconds() / 60:g} minutes"
-_BYTES, _BATCH = f"{settings.FEED_MAX_BODY_BYTES:,} bytes", f"{settings.FEED_MAX_BATCH:,} observations"
-_FILE = f"(a catalogue file: {settings.CATALOGUE_MAX_BYTES:,})"
+_CLOCK_TOLERANCE = f"{settings.FEED_CLOCK_TOLERANCE.total_seconds() / 60:g} minutes"
+_SIGNATURE_TOLERANCE = f"{settings.FEED_SIGNATURE_TOLERANCE.total_seconds() / 60:g} minutes"
 
 
 class ErrorCode(NamedTuple):
@@ -71,7 +69,7 @@ ERROR_CODES: dict[str, ErrorCode] = {
     ),
     "invalid_credentials": ErrorCode(401, "the key is wrong, revoked or expired, or no signature matches"),
     "stale_or_invalid_timestamp": ErrorCode(
-        401, f"`webhook-timestamp` is not a number, or more than {_AWAY} away from our clock"
+        401, f"`webhook-timestamp` is not a number, or more than {_SIGNATURE_TOLERANCE} away from our clock"
     ),
     "key_in_address": ErrorCode(401, "the URL contains a key, which ends up in logs; ask us for a new key"),
     "https_required": ErrorCode(403, "the request came over plain http; ask us for a new key"),
@@ -80,8 +78,12 @@ ERROR_CODES: dict[str, ErrorCode] = {
     "method_not_allowed": ErrorCode(405, "the URL does not accept this method; `Allow` lists those it does"),
     "id_conflict": ErrorCode(409, "this ID was already used for a different request"),
     "length_required": ErrorCode(411, "`Content-Length` is missing; chunked bodies are not accepted"),
-    "payload_too_large": ErrorCode(413, f"more than {_BYTES} {_FILE}; the connection is closed without reading them"),
-    "batch_too_large": ErrorCode(413, f"more than {_BATCH}"),
+    "payload_too_large": ErrorCode(
+        413,
+        f"more than {settings.FEED_MAX_BODY_BYTES:,} bytes (a catalogue file: {settings.CATALOGUE_MAX_BYTES:,}); "
+        "the connection is closed without reading them",
+    ),
+    "batch_too_large": ErrorCode(413, f"more than {settings.FEED_MAX_BATCH:,} observations"),
     "unsupported_media_type": ErrorCode(
         415, "the `Content-Type` is not accepted here, the text is not UTF-8, or the body is compressed"
     ),
@@ -103,7 +105,7 @@ ERROR_CODES: dict[str, ErrorCode] = {
     "invalid_withdrawn": ErrorCode(422, "`withdrawn` is neither true nor false, or comes with a price"),
     "invalid_time": ErrorCode(422, "the time is missing, or not RFC 3339 with an offset"),
     "time_out_of_range": ErrorCode(
-        422, f"the time is more than {_AHEAD} ahead of our clock, or before {settings.FEED_EARLIEST}"
+        422, f"the time is more than {_CLOCK_TOLERANCE} ahead of our clock, or before {settings.FEED_EARLIEST}"
     ),
     "invalid_event_id": ErrorCode(
         422,

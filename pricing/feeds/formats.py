@@ -63,12 +63,12 @@ _REQUEST_FIELDS = frozenset({"observations", "merchant_id", "delivery_id"})
 
 @dataclass(frozen=True)
 class ObservationBatch:
-    """Observations that are taken and answered together: those of a request, or of one of the events in it.
+    """Observations that are recorded and answered together: those of a request, or of one of the events in it.
 
     `paths[i]` is put before the names of fields of observation i; `ignored_fields` counts unknown fields.
 
     `key` is the idempotency key under which the answer is stored, None if there is none, and `key_field` its field in
-    the request. `meaning` must be the same when the key is used again; None stands for the request's body.
+    the request. `content` must be the same when the key is used again; None means the request's body.
     """
 
     observations: list[PriceObservation] = field(default_factory=list)
@@ -77,12 +77,12 @@ class ObservationBatch:
     ignored_fields: int = 0
     key: str | None = None
     key_field: str | None = None
-    meaning: bytes | None = None
+    content: bytes | None = None
     attributes: Mapping[str, str] = field(default_factory=dict)
 
     def digest(self, body: bytes) -> str:
         """Returns the hash of what must be the same when the key is used again. `body` is the request's."""
-        return hashlib.sha256(body if self.meaning is None else self.meaning).hexdigest()
+        return hashlib.sha256(body if self.content is None else self.content).hexdigest()
 
 
 def read(
@@ -338,12 +338,12 @@ _ESCAPED = re.compile(r"\\(.)")
 
 
 def is_binary_event(headers: Mapping[str, str]) -> bool:
-    """Whether a request is an event whose attributes are headers `ce-…` and whose data is the body."""
+    """Returns whether a request is an event whose attributes are headers `ce-…` and whose data is the body."""
     return any(name.startswith(EVENT_HEADER) for name in headers)
 
 
 def is_json_type(media_type: str) -> bool:
-    """Whether a media type, with or without parameters, says that the data is JSON."""
+    """Returns whether a media type, with or without parameters, says that the data is JSON."""
     return bool(_JSON_TYPE.fullmatch(media_type.partition(";")[0].strip()))
 
 
@@ -417,7 +417,7 @@ def _combine_event(
         batch,
         delivery_id=id_,
         key="ce:" + hashlib.sha256(f"{source}\n{id_}".encode()).hexdigest(),
-        meaning=json.dumps([_serialize(observation) for observation in batch.observations]).encode(),
+        content=json.dumps([_serialize(observation) for observation in batch.observations]).encode(),
         key_field=f"{at}id",
         ignored_fields=batch.ignored_fields + len(event.keys() - _ATTRIBUTES),
         attributes={"merchant_delivery_source": source, **trace},
@@ -441,7 +441,7 @@ def _with_default_time(observation: Any, time: str) -> Any:
 
 
 def _serialize(observation: PriceObservation) -> list[str | float]:
-    """Returns the observation as it is hashed, so that an event has the same meaning in every form."""
+    """Returns the observation as it is hashed, so that an event has the same digest in every format."""
     currency, price = observation.quoted_price
     values: list[str | float] = [observation.wine_id, str(price), observation.occurred_at.timestamp()]
     if observation.native_currency:
@@ -536,7 +536,7 @@ def _object_without_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     if len(found) != len(pairs):
         seen: set[str] = set()
         twice = next(name for name, _ in pairs if name in seen or seen.add(name))  # type: ignore[func-returns-value]
-        raise FeedError(400, "duplicate_key", "An object has the same key twice.", field=_plain(twice))
+        raise FeedError(400, "duplicate_key", "An object has the same key twice.", field=_safe_key(twice))
     return found
 
 
@@ -546,28 +546,28 @@ def _refuse_constant(name: str) -> NoReturn:
 
 def _refuse_unstorable(document: Any) -> None:
     """Raises FeedError for text that cannot be stored. Called only if there are escapes that can mean such text."""
-    for path, text in _texts("", document):
+    for path, text in _walk_strings("", document):
         if UNSTORABLE.search(text):
             raise FeedError(
                 422, "forbidden_character", "Remove NUL characters and incomplete surrogate pairs.", field=path or None
             )
 
 
-def _texts(path: str, value: Any) -> Iterator[tuple[str, str]]:
+def _walk_strings(path: str, value: Any) -> Iterator[tuple[str, str]]:
     """Yields every key and string with its path. FEED_MAX_DEPTH limits the recursion."""
     if isinstance(value, str):
         yield path, value
     elif isinstance(value, list):
         for index, item in enumerate(value):
-            yield from _texts(f"{path}[{index}]", item)
+            yield from _walk_strings(f"{path}[{index}]", item)
     elif isinstance(value, dict):
         for name, item in value.items():
             yield path, name
-            step = _plain(name) or "?"
-            yield from _texts(f"{path}.{step}" if path else step, item)
+            step = _safe_key(name) or "?"
+            yield from _walk_strings(f"{path}.{step}" if path else step, item)
 
 
-def _plain(name: str) -> str | None:
+def _safe_key(name: str) -> str | None:
     """Returns a sender's key if it is safe to repeat in a message."""
     return name if _PLAIN_NAME.fullmatch(name) else None
 

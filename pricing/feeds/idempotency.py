@@ -26,7 +26,7 @@ from pricing.models import FeedAnswer
 
 Answer = dict[str, Any]
 ROWS_AT_ONCE = 5_000
-TWIN_RETRY_SECONDS = 1
+RETRY_SECONDS = 1
 
 # The first statement of the transaction. It limits how long every statement waits for a lock, itself included: the
 # WHERE in RESERVE sets the limit before a row is inserted, which saves a round trip.
@@ -120,7 +120,7 @@ def _stored_answers(
             continue
         row = rows.get(batch.key)
         if row is None or row.answer is None:  # deleted by delete_old_answers between the two statements
-            raise unavailable(retry_after=TWIN_RETRY_SECONDS)
+            raise unavailable(retry_after=RETRY_SECONDS)
         if row.body_sha256 != batch_digest:
             raise _conflict(batch)
         answers[batch.key] = row.answer
@@ -133,7 +133,7 @@ def _conflict(batch: ObservationBatch) -> FeedError:
 
 
 def delete_old_answers(run: Run) -> None:
-    """Deletes the answers older than FEED_ANSWER_RETENTION, which no merchant asks for again. A scheduled job."""
+    """Deletes the answers older than FEED_ANSWER_RETENTION, when retries are no longer expected. A scheduled job."""
     before = database.now() - settings.FEED_ANSWER_RETENTION
     delete_in_chunks(run, lambda: _delete_chunk(before), of="answers removed")
 

@@ -49,7 +49,7 @@ REASONS = {
 }
 
 
-def take(request: FeedRequest, batches: Sequence[ObservationBatch]) -> Answer:
+def accept(request: FeedRequest, batches: Sequence[ObservationBatch]) -> Answer:
     """Records the batches of a request. Raises FeedError, and what idempotency.once raises."""
     if not batches:
         return _render_batch([], 0)  # an empty list of events
@@ -147,7 +147,7 @@ body AS ({raw_requests.INSERT_WITH_ID}),
 def guess_lookup(request: HttpRequest, length: int) -> tuple[str, str | None] | None:
     """Guesses from a small body which wine and which idempotency key a request is about, before the sender is known.
 
-    Returns None for a larger body, for one that the client sends only when asked, and if there is nothing to find.
+    Returns None for a larger body, for one that the client sends only after “100 Continue”, and if it has no wine id.
     Nothing relies on the guess: `read_offer` compares it with the parsed request. Errors are reported later.
     """
     if not 0 < length <= LONGEST_BODY or "HTTP_EXPECT" in request.META or "HTTP_AUTHORIZATION" not in request.META:
@@ -169,8 +169,10 @@ def find_lookup(key: str | None, body: bytes) -> tuple[str, str | None] | None:
 
 
 def _record_single_price(request: FeedRequest, batch: ObservationBatch) -> Answer | None:
-    """Records a price with two statements. Returns None, and writes nothing, if it needs more than that: if it changes
-    nothing, has to be held, has a number of bottles, or something has changed between the two."""
+    """Records a price with two statements, or returns None and writes nothing if it needs the slow path.
+
+    It does if it changes nothing, must be held or has a quantity, or if a row changed between the two statements.
+    """
     [observation] = batch.observations
     if observation.quantity is not None:
         return None

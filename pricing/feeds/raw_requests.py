@@ -31,7 +31,7 @@ _HEADERS = frozenset(
 )
 _PREFIXES = ("ce-", "x-shopify-", "x-wc-webhook-")
 _SECRET_HEADER = re.compile(r"hmac|signature|secret|token|authorization")
-# Our keys and secrets, wherever a merchant has put them, and JSON fields that are called like one.
+# Our keys and secrets, wherever a merchant has put them, and JSON fields whose names suggest a secret.
 _SECRET = re.compile(r"(wck_[0-9a-f]{1,12}_|whsec_)[A-Za-z0-9+/=_-]+")
 _NAMED_SECRET = re.compile(
     r'("[^"\\]{0,40}(?:secret|password|token|authorization|api_?key)[^"\\]{0,40}"\s*:\s*)"(?:[^"\\]|\\.)*"',
@@ -44,7 +44,7 @@ INSERT INTO pricing_rawbody (id, merchant_id, source, headers, body, size, recei
 VALUES ({id}, %(merchant)s, %(source)s, %(headers)s::jsonb, %(body)s, %(size)s, %(received_at)s) RETURNING id
 """
 INSERT = _INSERT.format(id="nextval('pricing_rawbody_id_seq')")
-# With an id that was drawn before, so that the same statement can write events that name it.
+# With an id that was allocated earlier, so that the same statement can write events that name it.
 INSERT_WITH_ID = _INSERT.format(id="%(raw_body)s")
 DELETE_OLD = """
 DELETE FROM pricing_rawbody WHERE id = ANY(ARRAY(
@@ -57,7 +57,7 @@ class FeedRequest:
     """A request from an authenticated merchant. Header names are in lower case.
 
     `source` is `price-changes` or the name of a shop system; `attributes` go with every event made from the request.
-    `prefetched` is an offer that was read along with the merchant's key, after what it was looked up by: see intake.py.
+    `prefetched` has the lookup key and the row of an offer that was read during authentication: see intake.py.
     """
 
     merchant: Merchant
@@ -81,8 +81,10 @@ def read_body(request: HttpRequest, length: int) -> bytes:
 
 
 def save_body(request: FeedRequest) -> Callable[[], dict[str, str]]:
-    """Stores up to FEED_RAW_BODY_BYTES of the body: 1 statement. Returns a function that waits for its result and
-    returns the attribute by which events name the body."""
+    """Stores up to FEED_RAW_BODY_BYTES of the body: 1 statement.
+
+    Returns a function that waits for the result and returns the attribute that links events to the body.
+    """
     cursor = run(INSERT, insert_parameters(request))
     return lambda: {ATTRIBUTE: str(cursor.fetchone()[0])}
 
@@ -107,11 +109,7 @@ def insert_parameters(request: FeedRequest) -> dict[str, Any]:
 def delete_old_bodies(run: Run) -> None:
     """Deletes bodies older than FEED_RAW_BODY_RETENTION. A scheduled job."""
     before = database.now() - settings.FEED_RAW_BODY_RETENTION
-
-    def delete_chunk() -> int:
-        return execute(DELETE_OLD, [before, ROWS_AT_ONCE])
-
-    delete_in_chunks(run, delete_chunk, of="raw bodies removed")
+    delete_in_chunks(run, lambda: execute(DELETE_OLD, [before, ROWS_AT_ONCE]), of="raw bodies removed")
 
 
 def masked_body(raw: RawBody) -> str:

@@ -1,4 +1,4 @@
-"""The URLs of the feeds, under /feeds/. A final slash is optional, since a redirect would lose the body.
+"""Routes the URLs under /feeds/. A final slash is optional, since a redirect would lose the body.
 
 A merchant's id in the URL says whose signature or key to expect. openapi/document.py describes each endpoint.
 """

@@ -1,4 +1,4 @@
-"""The addresses to which merchants and their shop systems send prices.
+"""Serves the endpoints to which merchants and their shop systems send prices.
 
 Guarantee: 202 is sent only after everything in the request is committed, and any bad request gets a 4xx that names what
 is wrong, never a 500. Checked in this order:
@@ -41,9 +41,9 @@ from pricing.models import CatalogueFile, SigningSecret
 
 log = structlog.get_logger(__name__)
 
-LONGEST_LENGTH = 12  # digits of a Content-Length that is worth converting
+MAX_LENGTH_DIGITS = 12  # a longer Content-Length is refused without converting it
 RETRY_SOON_SECONDS, RETRY_LATER_SECONDS = 1, 5
-TRUSTED_SECONDS = 1.0
+SKIP_HEALTH_CHECK_SECONDS = 1.0
 _last_use = threading.local()  # like Django's connections
 
 
@@ -92,7 +92,7 @@ def _skip_health_check_of_busy_connection() -> None:
     """
     database = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
     idle_seconds = time.monotonic() - getattr(_last_use, "at", 0.0)
-    if database.connection is not None and idle_seconds < TRUSTED_SECONDS and not database.errors_occurred:
+    if database.connection is not None and idle_seconds < SKIP_HEALTH_CHECK_SECONDS and not database.errors_occurred:
         database.health_check_done = True  # type: ignore[attr-defined]
 
 
@@ -101,7 +101,7 @@ def _skip_health_check_of_busy_connection() -> None:
 
 @feed_view("POST")
 def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answer:
-    """POST /feeds/v1/price-changes: one price observation or several, in any format of formats.py."""
+    """Accepts one price observation or several, in any format of formats.py."""
     now = timezone.now()
     length = _check_length(request)
     lookup = intake.guess_lookup(request, length)
@@ -123,7 +123,7 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
     request_key = webhook_id if key is None else formats.check_delivery_id(key, "Idempotency-Key")
     if request_key is not None and batches:
         batches = [formats.merge(batches, key=request_key)]
-    answer = intake.take(feed_request, batches)
+    answer = intake.accept(feed_request, batches)
     counts = {"observations": answer["accepted"], "events": len(answer["event_ids"])}
     log.info("feed.accepted", duplicate=answer["duplicate"], **counts)
     return answer
@@ -134,14 +134,14 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
 
 @csrf_exempt  # called by machines; there is no cookie to abuse
 def shop_webhook(request: HttpRequest, system: str, merchant_id: str) -> HttpResponse:
-    """POST /feeds/v1/shopify/<merchant> and /feeds/v1/woocommerce/<merchant>: a webhook about a product.
+    """Accepts a product webhook from Shopify or WooCommerce.
 
-    It is taken once, however often the shop system repeats it. One that is signed and cannot be read is answered with
+    It is recorded once, however often the shop system repeats it. A signed webhook that cannot be read gets a
     202 too, since the shop system would only send it again and then switch the webhook off; it becomes a dead letter.
     """
     if system == SigningSecret.Kind.WOOCOMMERCE and _is_ping(request):
         return JsonResponse({}, status=200)  # reveals nothing, since the ping is not signed
-    return _take_webhook(request, system, merchant_id)
+    return _accept_webhook(request, system, merchant_id)
 
 
 def _is_ping(request: HttpRequest) -> bool:
@@ -156,7 +156,7 @@ def _is_ping(request: HttpRequest) -> bool:
 
 
 @feed_view("POST")
-def _take_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answer:
+def _accept_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answer:
     adapter = shops_intake.SYSTEMS[system]
     now = timezone.now()
     body = raw_requests.read_body(request, _check_length(request))
@@ -178,7 +178,7 @@ def _take_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answer
         update = error
     # WooCommerce gives the same id to everything that a webhook sends within a second, so the body is part of the key.
     key = f"{system}:" + hashlib.sha256(delivery_id.encode() + b"\n" + body).hexdigest()
-    answer = shops_intake.take(shop_request, update, key=key)
+    answer = shops_intake.accept(shop_request, update, key=key)
     log.info("feed.accepted", duplicate=answer["duplicate"], observations=answer["accepted"])
     return answer
 
@@ -195,7 +195,7 @@ LONGEST_FILE_NAME = 200
 
 @feed_view("PUT", "POST")
 def upload_catalogue(request: HttpRequest) -> Answer:
-    """PUT or POST /feeds/v1/catalogues: stores a whole file and has it imported."""
+    """Stores a catalogue file and queues its import."""
     now = timezone.now()
     length = _check_length(request, limit=settings.CATALOGUE_MAX_BYTES)
     merchant, *_ = authenticate(request, None, length, now)
@@ -216,7 +216,7 @@ def upload_catalogue(request: HttpRequest) -> Answer:
 
 @feed_view("GET", "HEAD", status=200)
 def catalogue_report(request: HttpRequest, file_id: str) -> Answer:
-    """GET /feeds/v1/catalogues/<id>: the report of a file, so far."""
+    """Returns the current import report of a file."""
     merchant, *_ = authenticate(request, None, 0, timezone.now())
     file = CatalogueFile.objects.filter(pk=int(file_id), merchant=merchant).first()
     if file is None:
@@ -295,7 +295,7 @@ def _check_length(request: HttpRequest, *, limit: int | None = None) -> int:
     if not (declared.isascii() and declared.isdigit()):
         raise FeedError(400, "invalid_length", "Content-Length is not a number.")
     limit = limit or settings.FEED_MAX_BODY_BYTES
-    if len(declared) > LONGEST_LENGTH or int(declared) > limit:
+    if len(declared) > MAX_LENGTH_DIGITS or int(declared) > limit:
         raise FeedError(413, "payload_too_large", f"The body is too large. Send at most {limit:,} bytes per request.")
     return int(declared)
 

@@ -32,11 +32,6 @@ class ChartRange:
     days: int | None
     by_day: bool = False
 
-    @property
-    def last(self) -> str:
-        """The label after “the last”."""
-        return self.label.removeprefix("1 ")
-
 
 RANGES = (
     ChartRange("30d", "30 days", 30),

@@ -21,9 +21,9 @@ WEEK, MONTH, QUARTER, YEAR = 7, 30, 90, 365  # days
 
 @dataclass(frozen=True, slots=True)
 class Day:
-    """`low` and `high` are those of the best price during the day. The other fields are as of its end.
+    """A wine's prices on one day: the `low` and `high` of its best price, and other values at the end of the day.
 
-    `asked` has the last price of each merchant, None if the merchant has not offered the wine since then.
+    `merchant_prices` has the last price of each merchant, None if the merchant has not offered the wine since then.
     """
 
     day: date
@@ -32,7 +32,7 @@ class Day:
     close: Decimal | None = None
     average: Decimal | None = None
     offers: int = 0
-    asked: Mapping[str, ObservedPrice] = field(default_factory=dict)
+    merchant_prices: Mapping[str, ObservedPrice] = field(default_factory=dict)
 
     def carry_to(self, day: date) -> Day:
         """Returns a later day on which nothing has changed yet."""
@@ -44,12 +44,14 @@ class Day:
             return self
         return replace(self, low=min(best, self.low or best), high=max(best, self.high or best))
 
-    def close_with(self, seen: ObservedPrice) -> Day:
+    def close_with(self, observed: ObservedPrice) -> Day:
         """Sets the merchant's last price of the day."""
-        asked = {**self.asked, seen.merchant_id: seen}
-        prices = [each.price_usd for each in asked.values() if each.price_usd is not None]
+        merchant_prices = {**self.merchant_prices, observed.merchant_id: observed}
+        prices = [each.price_usd for each in merchant_prices.values() if each.price_usd is not None]
         average = (sum(prices, Decimal(0)) / len(prices)).quantize(CENT, ROUND_HALF_UP) if prices else None
-        closed = replace(self, close=min(prices, default=None), average=average, offers=len(prices), asked=asked)
+        closed = replace(
+            self, close=min(prices, default=None), average=average, offers=len(prices), merchant_prices=merchant_prices
+        )
         return closed.include(closed.close)
 
 
@@ -61,7 +63,7 @@ class DailyPrices:
     """
 
     def __init__(self, days: Iterable[Day] = ()) -> None:
-        """`days`: all from the day of the first observation on, and the last one before."""
+        """Starts with the stored days: all since the day of the first observation, and the last one before."""
         self._days = {each.day: each for each in days}
         self._order = sorted(self._days)
         self._changed: set[date] = set()
@@ -70,20 +72,22 @@ class DailyPrices:
     def changed(self) -> list[Day]:
         return [self._days[day] for day in sorted(self._changed)]
 
-    def add(self, seen: ObservedPrice) -> None:
-        first = seen.at.astimezone(UTC).date()
+    def add(self, observed: ObservedPrice) -> None:
+        first = observed.at.astimezone(UTC).date()
         self._ensure_day(first)
         before: Day | None = None
         for date_ in self._order[bisect_left(self._order, first) :]:
             day = self._days[date_]
             if before is not None:
                 day = day.include(before.close)  # the day opens with the changed close of the day before
-            known = day.asked.get(seen.merchant_id)
-            is_superseded = known is not None and known.at > seen.at
+            known = day.merchant_prices.get(observed.merchant_id)
+            is_superseded = known is not None and known.at > observed.at
             if not is_superseded:
-                day = day.close_with(seen)
-            elif before is None and seen.price_usd is not None and (day.low is None or seen.price_usd < day.low):
-                day = day.include(seen.price_usd)
+                day = day.close_with(observed)
+            elif (
+                before is None and observed.price_usd is not None and (day.low is None or observed.price_usd < day.low)
+            ):
+                day = day.include(observed.price_usd)
             if day != self._days[date_]:
                 self._days[date_] = day
                 self._changed.add(date_)
@@ -94,8 +98,8 @@ class DailyPrices:
     def _ensure_day(self, day: date) -> None:
         if day in self._days:
             return
-        place = bisect_left(self._order, day)
-        self._days[day] = self._days[self._order[place - 1]].carry_to(day) if place else Day(day)
+        index = bisect_left(self._order, day)
+        self._days[day] = self._days[self._order[index - 1]].carry_to(day) if index else Day(day)
         insort(self._order, day)
         self._changed.add(day)
 
@@ -136,8 +140,8 @@ class PriceSummary:
 
     def close_on(self, day: date) -> Decimal | None:
         """Returns the price at the end of that day."""
-        place = bisect_right(self.days, day, key=lambda each: each.day)
-        return self.days[place - 1].close if place else None
+        index = bisect_right(self.days, day, key=lambda each: each.day)
+        return self.days[index - 1].close if index else None
 
     @property
     def week_ago(self) -> Decimal | None:
@@ -149,9 +153,9 @@ class PriceSummary:
     def _within(self, period: int) -> list[Day]:
         """Returns the days of the period. The first one is carried over from before it."""
         since = self.today - timedelta(days=period)
-        place = bisect_left(self.days, since, key=lambda each: each.day)
-        carried = [self.days[place - 1].carry_to(since)] if place else []
-        return [*carried, *self.days[place:]]
+        index = bisect_left(self.days, since, key=lambda each: each.day)
+        carried = [self.days[index - 1].carry_to(since)] if index else []
+        return [*carried, *self.days[index:]]
 
     def _prices(self, period: int, name: str) -> list[Decimal]:
         return [price for day in self._within(period) if (price := getattr(day, name)) is not None]

@@ -13,9 +13,9 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
-from django.db import connection, transaction
+from django.db import transaction
 
-from jobs.lib.database import by_index, fetch_tuples, pipelined, run
+from jobs.lib.database import by_index, execute, fetch_tuples, pipelined, run
 from jobs.messages import Message, dumps
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, AvailabilityChanged, PriceChanged
 from pricing.history.daily_prices import YEAR, DailyPrices, Day, PriceSummary
@@ -89,9 +89,11 @@ def record(messages: Sequence[Message]) -> None:
     """Handles price events, and withdrawn and returned offers. Raises PermanentError for an invalid one."""
     observations: Observations = defaultdict(list)
     for message in messages:
-        wine_id, seen = _parse(message)
-        observations[wine_id].append(seen)
-    days = _read_days({wine_id: min(seen.at for seen in found) for wine_id, found in observations.items()})
+        wine_id, observation = _parse(message)
+        observations[wine_id].append(observation)
+    days = _read_days(
+        {wine_id: min(observation.at for observation in found) for wine_id, found in observations.items()}
+    )
     _save(_changed_days(observations, days))
 
 
@@ -104,8 +106,8 @@ def rebuild(wine_ids: Sequence[str] | None = None, *, progress: Callable[[int, i
     rows = 0
     for start in range(0, len(wines), WINES_PER_TRANSACTION):
         batch = wines[start : start + WINES_PER_TRANSACTION]
-        with transaction.atomic(), connection.cursor() as cursor:
-            cursor.execute(LOCK_FOR_REBUILD)
+        with transaction.atomic():
+            execute(LOCK_FOR_REBUILD)
             DailyPrice.objects.filter(wine__in=batch).delete()
             rows += _save(_changed_days(_read_history(batch), {}))
         if progress:
@@ -140,15 +142,15 @@ def _read_history(wine_ids: list[str]) -> Observations:
         else:
             observations[offer.wine_id].append(ObservedPrice(offer.withdrawn_at, offer.merchant_id, None))
     for found in observations.values():
-        found.sort(key=lambda seen: seen.at)
+        found.sort(key=lambda observation: observation.at)
     return observations
 
 
 def _changed_days(observations: Observations, days: Days) -> Iterator[tuple[str, Day]]:
     for wine_id in sorted(observations):
         daily_prices = DailyPrices(days.get(wine_id, ()))
-        for seen in observations[wine_id]:
-            daily_prices.add(seen)
+        for observation in observations[wine_id]:
+            daily_prices.add(observation)
         for day in daily_prices.changed:
             yield wine_id, day
 
@@ -160,8 +162,8 @@ def _read_days(since: Mapping[str, datetime]) -> Days:
     with pipelined(), by_index():
         run(LOCK_FOR_UPDATE, [])
         found = run(READ, [dumps(wanted)])
-    for wine_id, *values, asked in found.fetchall():
-        days[wine_id].append(Day(*(*values, _parse_asked(asked))))
+    for wine_id, *values, merchant_prices in found.fetchall():
+        days[wine_id].append(Day(*(*values, _parse_merchant_prices(merchant_prices))))
     return days
 
 
@@ -171,7 +173,7 @@ def _save(days: Iterable[tuple[str, Day]]) -> int:
             "wine_id": wine_id,
             "day": day.day,
             **{name: getattr(day, name) for name in COLUMNS},
-            "asked": {merchant: [each.at, each.price_usd] for merchant, each in day.asked.items()},
+            "asked": {merchant: [each.at, each.price_usd] for merchant, each in day.merchant_prices.items()},
         }
         for wine_id, day in days
     ]
@@ -179,6 +181,6 @@ def _save(days: Iterable[tuple[str, Day]]) -> int:
     return len(rows)
 
 
-def _parse_asked(text: str) -> dict[str, ObservedPrice]:
+def _parse_merchant_prices(text: str) -> dict[str, ObservedPrice]:
     prices: dict[str, Any] = json.loads(text, parse_float=Decimal)
     return {name: ObservedPrice(datetime.fromisoformat(at), name, price) for name, (at, price) in prices.items()}

@@ -15,8 +15,8 @@ from jobs.scheduler.job import Run
 from pricing.history.daily_prices import WEEK
 from pricing.models import BiggestDrop
 
-MOST = 48
-LEAST_PERCENT = 5
+MAX_DROPS = 48
+MIN_PERCENT = 5
 # Compares the best price now with that of a week ago, for wines with an offer that has changed since.
 REFRESH = """
 WITH changed AS MATERIALIZED (
@@ -29,7 +29,7 @@ FROM changed,
 LATERAL (SELECT close FROM pricing_dailyprice d WHERE d.wine_id = changed.wine_id ORDER BY day DESC LIMIT 1) latest,
 LATERAL (SELECT close FROM pricing_dailyprice d WHERE d.wine_id = changed.wine_id AND day <= %(day)s
          ORDER BY day DESC LIMIT 1) earlier
-WHERE latest.close <= earlier.close * (1 - %(least_percent)s / 100.0)
+WHERE latest.close <= earlier.close * (1 - %(min_percent)s / 100.0)
 ORDER BY latest.close / earlier.close, wine_id LIMIT %(most)s
 """
 AMONG_WINES = """
@@ -51,7 +51,7 @@ class WinePriceDrop(NamedTuple):
 
 
 def refresh(run: Run) -> None:
-    """The scheduled job."""
+    """Refreshes the stored list. A scheduled job."""
     with run.fenced():
         found = find_biggest_drops(now=database.now())
     run.progress(found, drops=found)
@@ -62,7 +62,7 @@ def find_biggest_drops(*, now: datetime) -> int:
     since = now - timedelta(days=WEEK)
     database.execute("DELETE FROM pricing_biggestdrop")
     return database.execute(
-        REFRESH, {"since": since, "day": since.astimezone(UTC).date(), "least_percent": LEAST_PERCENT, "most": MOST}
+        REFRESH, {"since": since, "day": since.astimezone(UTC).date(), "min_percent": MIN_PERCENT, "most": MAX_DROPS}
     )
 
 

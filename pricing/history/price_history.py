@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from django.db import DataError, connection, transaction
+from django.db import DataError, transaction
 
-from jobs.lib.database import run
+from jobs.lib.database import execute, fetch_tuples, run
 from jobs.messages import Message, join_bodies
 from jobs.queue.maintenance import applied_messages
 from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
@@ -193,31 +193,28 @@ def compare_with_log(*, wines: Sequence[str] | None) -> Iterator[HistoryDifferen
 
     Workers can append meanwhile: only events that had been applied at the start are compared and rebuilt.
     """
-    with applied_messages(CONSUMER, wines), connection.cursor() as cursor:
+    with applied_messages(CONSUMER, wines):
         counts = []
         for each in PROJECTIONS:
             stored, derived = (", ".join(f"{row}.{name}" for name in each.columns.split(", ")) for row in "sd")
             statement = COMPARE.format(
                 table=each.table, columns=each.columns, select=each.select(), stored_row=stored, derived_row=derived
             )
-            cursor.execute(statement, RULES)
-            counts.append(cursor.fetchone())
+            counts += fetch_tuples(statement, RULES)
         yield HistoryDifference(*map(sum, zip(*counts, strict=True)))
 
 
 def rebuild(*, progress: Callable[[int, int], None]) -> None:
     """Replaces the rows of the log's events. `progress` receives the number of wines done, and of all."""
-    with connection.cursor() as cursor:
-        cursor.execute("SELECT DISTINCT key FROM applied ORDER BY key")
-        wine_ids = [wine_id for (wine_id,) in cursor.fetchall()]
-        for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
-            batch = wine_ids[start : start + WINES_PER_TRANSACTION]
-            with transaction.atomic():
-                for each in PROJECTIONS:
-                    cursor.execute(DELETE.format(table=each.table), {"keys": batch})
-                    insert = f"INSERT INTO {each.table} ({each.columns}) "
-                    cursor.execute(insert + each.select("AND key = ANY(%(keys)s)"), {"keys": batch, **RULES})
-            progress(start + len(batch), len(wine_ids))
+    wine_ids = [wine_id for (wine_id,) in fetch_tuples("SELECT DISTINCT key FROM applied ORDER BY key")]
+    for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
+        batch = wine_ids[start : start + WINES_PER_TRANSACTION]
+        with transaction.atomic():
+            for each in PROJECTIONS:
+                execute(DELETE.format(table=each.table), {"keys": batch})
+                insert = f"INSERT INTO {each.table} ({each.columns}) "
+                execute(insert + each.select("AND key = ANY(%(keys)s)"), {"keys": batch, **RULES})
+        progress(start + len(batch), len(wine_ids))
 
 
 # --- Removing wrong prices -------------------------------------------------------------------------------------
@@ -237,7 +234,8 @@ def remove_prices(*, wine_id: str, event_ids: Sequence[str], now: datetime) -> l
     with transaction.atomic():
         found = PriceHistory.objects.filter(wine=wine_id, event_id__in=event_ids)
         removed = [RemovedPrice(removed_at=now, **row) for row in found.order_by("observed_at").values(*REMOVED_FIELDS)]
-        _require_all(event_ids, removed, f"The history of {wine_id} has no price with the event ID")
+        if missing := set(event_ids) - {row.event_id for row in removed}:
+            raise NotRemovedError(f"The history of {wine_id} has no price with the event ID {min(missing)}.")
         current = Offer.objects.filter(wine=wine_id, event_id__in=event_ids, withdrawn_at=None).first()
         if current is not None:
             raise NotRemovedError(
@@ -255,16 +253,11 @@ def restore_prices(*, wine_id: str, event_ids: Sequence[str]) -> list[RemovedPri
     with transaction.atomic():
         rows = RemovedPrice.objects.filter(wine_id=wine_id, pk__in=event_ids).select_for_update()
         restored = list(rows.order_by("observed_at"))
-        _require_all(event_ids, restored, f"No removed price of {wine_id} has the event ID")
+        if missing := set(event_ids) - {row.event_id for row in restored}:
+            raise NotRemovedError(f"No removed price of {wine_id} has the event ID {min(missing)}.")
         PriceHistory.objects.bulk_create(
             PriceHistory(**{name: getattr(row, name) for name in REMOVED_FIELDS}) for row in restored
         )
         rows.delete()
         daily_store.rebuild([wine_id])
     return restored
-
-
-def _require_all(event_ids: Sequence[str], found: Sequence[RemovedPrice], error: str) -> None:
-    missing = sorted(set(event_ids) - {row.event_id for row in found})
-    if missing:
-        raise NotRemovedError(f"{error} {missing[0]}.")

@@ -39,14 +39,14 @@ def best_price_steps(observations: Iterable[ObservedPrice], *, since: datetime, 
     """
     current: dict[str, Decimal] = {}
     steps: list[PriceStep] = []
-    for seen in sorted(observations, key=lambda observation: observation.at):
-        if seen.at > until:
+    for observation in sorted(observations, key=lambda observation: observation.at):
+        if observation.at > until:
             break
-        at = max(seen.at, since)
-        if seen.price_usd is None:
-            current.pop(seen.merchant_id, None)
+        at = max(observation.at, since)
+        if observation.price_usd is None:
+            current.pop(observation.merchant_id, None)
         else:
-            current[seen.merchant_id] = seen.price_usd
+            current[observation.merchant_id] = observation.price_usd
         lowest = min(current.values(), default=None)
         if steps and steps[-1].until == at:  # withdrawn and returned at the same time
             steps[-1] = replace(steps[-1], until=None)

@@ -1,4 +1,4 @@
-"""Wines, merchants and offers. The other modules of this package have the remaining tables of the app."""
+"""Defines wines, merchants and offers. The other modules of this package have the remaining tables of the app."""
 
 from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
@@ -22,9 +22,9 @@ from pricing.models.fields import (
     PRICE_DECIMALS,
     PRICE_DIGITS,
     link_field,
-    native_is_whole,
+    native_price_constraint,
+    tax_constraint,
     tax_field,
-    tax_is_known,
     validate_currency,
 )
 from pricing.models.pictures import FetchHost, Picture, WinePicture
@@ -71,7 +71,6 @@ __all__ = [
     "Wine",
     "WineDocument",
     "WinePicture",
-    "lookups",
     "validate_currency",
 ]
 
@@ -123,7 +122,7 @@ class Merchant(models.Model):
     adds_wines = models.BooleanField(
         "add the merchant's wines to the catalogue",
         db_default=False,
-        help_text="If producer, name, vintage and size are clear. Products that are no wine are set aside.",
+        help_text="Adds wines whose producer, name, vintage and size are clear. Non-wine products are set aside.",
     )
     created_at = models.DateTimeField(db_default=Now())
 
@@ -131,7 +130,7 @@ class Merchant(models.Model):
         ordering = ("name",)
         constraints = (
             models.CheckConstraint(name="pricing_merchant_id", condition=Q(id__regex=r"^mch_[a-z0-9_]+$")),
-            tax_is_known("pricing_merchant_tax"),
+            tax_constraint("pricing_merchant_tax"),
         )
 
     def __str__(self) -> str:
@@ -169,7 +168,7 @@ class Wine(models.Model):
     retired_at = models.DateTimeField(
         null=True,
         blank=True,
-        help_text="Since when the wine is no longer listed. Merchants get an error for its prices.",
+        help_text="When the wine was removed from the catalogue. Merchants get an error if they send a price for it.",
     )
     created_at = models.DateTimeField(db_default=Now())
     # Computes matching.possible_names in SQL. Listings are matched by them.
@@ -246,7 +245,7 @@ class Offer(models.Model):
     )
     native_currency = models.CharField(max_length=3, blank=True, db_default="")
     withdrawn_at = models.DateTimeField(
-        null=True, blank=True, help_text="Since when the wine is out of stock. The price is the last one."
+        null=True, blank=True, help_text="When the wine went out of stock. The offer keeps its last price."
     )
     tax = tax_field("Whether the price includes tax. Empty if unknown.")
     url = link_field("The wine's page at the merchant.")
@@ -254,10 +253,10 @@ class Offer(models.Model):
 
     class Meta:
         constraints = (
-            tax_is_known("pricing_offer_tax"),
+            tax_constraint("pricing_offer_tax"),
             models.UniqueConstraint(name="pricing_offer_identity", fields=["wine", "merchant"]),
             models.CheckConstraint(name="pricing_offer_price", condition=Q(price_usd__gt=0)),
-            native_is_whole("pricing_offer_native"),
+            native_price_constraint("pricing_offer_native"),
         )
 
     def __str__(self) -> str:
@@ -302,8 +301,8 @@ class HeldPrice(models.Model):
         ordering = ("-held_at",)
         indexes = (models.Index(name="pricing_heldprice_of_wine", fields=["merchant", "wine"]),)
         constraints = (
-            native_is_whole("pricing_heldprice_native"),
-            tax_is_known("pricing_heldprice_tax"),
+            native_price_constraint("pricing_heldprice_native"),
+            tax_constraint("pricing_heldprice_tax"),
             models.CheckConstraint(
                 name="pricing_heldprice_price",
                 condition=Q(price_usd__isnull=False) | Q(native_price__isnull=False),

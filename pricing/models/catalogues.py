@@ -1,4 +1,4 @@
-"""The merchants' listings, and their catalogue files with settings and remarks."""
+"""Defines the merchants' listings, and their catalogue files with settings and remarks."""
 
 from __future__ import annotations
 
@@ -240,7 +240,7 @@ class Listing(models.Model):
     )
     producer = models.CharField(max_length=200, blank=True, db_default="")
     category = models.CharField(
-        max_length=500, blank=True, db_default="", help_text="What the merchant says about its kind and origin."
+        max_length=500, blank=True, db_default="", help_text="The product's type and origin, according to the merchant."
     )
     wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, null=True, blank=True, related_name="listings")
     matched_by = models.CharField(max_length=10, blank=True, choices=[(by.value, by.value) for by in MatchedBy])
@@ -251,18 +251,18 @@ class Listing(models.Model):
         "bottles in stock", null=True, blank=True, help_text="Empty if the merchant does not send it."
     )
     counted_at = models.DateTimeField(
-        null=True, editable=False, help_text="Since when the merchant has sent this number of bottles."
+        null=True, editable=False, help_text="When the merchant first sent this number of bottles."
     )
     url = link_field("The product's page at the merchant.")
     image_url = link_field("The product's picture.")
     set_aside_at = models.DateTimeField(
-        null=True, blank=True, help_text="When it turned out that we do not list this product."
+        null=True, blank=True, help_text="When the product was marked as one that we do not list."
     )
     in_file = models.BooleanField(default=False, help_text="Whether the merchant's last catalogue file had it.")
     missing_since = models.DateTimeField(
         null=True,
         editable=False,
-        help_text="Since when a shop that we follow does not list it. It ends at the next check.",
+        help_text="When it disappeared from a followed shop. The offer ends if it is still missing at the next check.",
     )
     # Digests of its details and price in the last catalogue file. Null if another source has changed them since.
     file_said = models.BigIntegerField(null=True, editable=False)

@@ -1,4 +1,4 @@
-"""The merchants' credentials, requests and request rates."""
+"""Defines the merchants' credentials, requests and request rates."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Fields, constraints and lookups that the models share."""
+"""Defines the fields, constraints and lookups that the models share."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def validate_currency(code: str) -> None:
         raise ValidationError("Enter a currency code of three capital letters, for example EUR.")
 
 
-def native_is_whole(name: str) -> models.CheckConstraint:
+def native_price_constraint(name: str) -> models.CheckConstraint:
     """Requires a currency for each native price, which cannot be in dollars."""
     neither = Q(native_price__isnull=True, native_currency="")
     both = Q(native_price__gt=0, native_currency__regex=r"^[A-Z]{3}$") & ~Q(native_currency="USD")
@@ -38,11 +38,11 @@ def tax_field(help_text: str) -> models.CharField[str, str]:
 
 
 def link_field(help_text: str) -> models.CharField[str, str]:
-    """A field for what `constants.read_link` returns."""
+    """Returns a field for a URL that `constants.read_link` has checked."""
     return models.CharField(max_length=MAX_LINK_LENGTH, blank=True, db_default="", help_text=help_text)
 
 
-def tax_is_known(name: str) -> models.CheckConstraint:
+def tax_constraint(name: str) -> models.CheckConstraint:
     return models.CheckConstraint(name=name, condition=Q(tax__in=[*TAXES, TAX_UNKNOWN]))
 
 

@@ -1,4 +1,4 @@
-"""Pictures of bottles, and the hosts that they are fetched from."""
+"""Defines the pictures of bottles, and the hosts that they are fetched from."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from django.db.models.functions import Now
 class Picture(models.Model):
     """A picture in the sizes that pages and emails need. Merchants who use the same file share one row."""
 
-    hash = models.CharField(primary_key=True, max_length=32, help_text="Of the file that the merchant has.")
+    hash = models.CharField(primary_key=True, max_length=32, help_text="The hash of the merchant's original file.")
     small = models.BinaryField(help_text="WebP, for lists.")
     large = models.BinaryField(help_text="WebP, for a wine's page.")
     email = models.BinaryField(help_text="JPEG, small. Some email programs do not show WebP.")
     width = models.PositiveSmallIntegerField(
-        help_text="Of the large picture. The small ones have the same proportions."
+        help_text="The width of the large picture. The small ones have the same proportions."
     )
     height = models.PositiveSmallIntegerField()
     created_at = models.DateTimeField(db_default=Now())
-    unused_since = models.DateTimeField(null=True, help_text="Since when no wine has it.")
+    unused_since = models.DateTimeField(null=True, help_text="When the picture was found to be unused.")
 
     class Meta:
         indexes = (
@@ -38,11 +38,11 @@ class WinePicture(models.Model):
     wine = models.OneToOneField("pricing.Wine", on_delete=models.CASCADE, primary_key=True, related_name="+")
     picture = models.ForeignKey(Picture, on_delete=models.PROTECT, null=True, related_name="wines")
     url = models.TextField()
-    etag = models.TextField(blank=True, db_default="", help_text="From the last answer, to ask for changes only.")
+    etag = models.TextField(blank=True, db_default="", help_text="The last ETag, for conditional requests.")
     last_modified = models.TextField(blank=True, db_default="")
-    due_at = models.DateTimeField(help_text="When to fetch it again. While a fetch is queued: when to give it up.")
+    due_at = models.DateTimeField(help_text="When the next download is due, or when a queued download times out.")
     tried_at = models.DateTimeField(null=True)
-    failures = models.PositiveSmallIntegerField(db_default=0, help_text="In a row.")
+    failures = models.PositiveSmallIntegerField(db_default=0, help_text="The number of consecutive failures.")
     error = models.TextField(blank=True, db_default="", help_text="Why the last attempt failed.")
 
     def __str__(self) -> str:
@@ -55,8 +55,8 @@ class FetchHost(models.Model):
     host = models.TextField(primary_key=True)
     free_at = models.DateTimeField(help_text="The end of the pause, or the latest end of the request in progress.")
     next_start_at = models.DateTimeField(help_text="The next start for a request that has to wait.")
-    failures = models.PositiveIntegerField(help_text="In a row.")
-    robots = models.TextField(blank=True, db_default="", help_text="Its robots.txt.")
+    failures = models.PositiveIntegerField(help_text="The number of consecutive failures.")
+    robots = models.TextField(blank=True, db_default="", help_text="The contents of the host's robots.txt.")
     robots_at = models.DateTimeField(null=True, help_text="When we read its robots.txt.")
 
     def __str__(self) -> str:

@@ -1,4 +1,4 @@
-"""Tables derived from events, offers and wines: price history, daily prices and the search index.
+"""Defines the tables derived from events, offers and wines: price history, daily prices and the search index.
 
 Only their subscriptions and `manage.py rebuild` write them (pricing/history, pricing/search).
 """
@@ -34,7 +34,7 @@ class WineDocument(models.Model):
     offers = models.PositiveIntegerField(default=0)
     best_usd = price_field()
     price_band = models.PositiveSmallIntegerField(
-        db_default=17, editable=False, help_text="Rises with the price. A trigger keeps it."
+        db_default=17, editable=False, help_text="The price range, for sorting. A trigger updates it."
     )
 
     class Meta:
@@ -68,7 +68,7 @@ class SearchWord(models.Model):
 
 
 class DailyPrice(models.Model):
-    """A wine's prices on a UTC day on which something changed. Its fields are those of `daily_prices.Day`."""
+    """A wine's prices on a UTC day on which something changed. Stores a `daily_prices.Day`."""
 
     pk = models.CompositePrimaryKey("wine_id", "day")
     wine = models.ForeignKey(

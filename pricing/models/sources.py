@@ -1,4 +1,4 @@
-"""The shops and price lists on the web that we read ourselves."""
+"""Defines the shops and price lists on the web that we read ourselves."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from django.db.models.functions import Now
 class PriceSource(models.Model):
     """A shop, a product feed, a bottle's page or a file of exchange rates that we check on a schedule.
 
-    A shop is read once for a preview, and then only after an operator has confirmed it (`followed_at`). People who
-    watch a single bottle add its page.
+    A shop is read once for a preview, and then only after an operator has confirmed it (`followed_at`). Users add
+    a bottle's page when they create an alert for it.
     """
 
     class Kind(models.TextChoices):
@@ -45,16 +45,18 @@ class PriceSource(models.Model):
     stopped_at = models.DateTimeField(null=True, editable=False)
     every = models.DurationField("checked every", default=timedelta(days=1), db_default=timedelta(days=1))
     due_at = models.DateTimeField(
-        null=True, editable=False, help_text="When to check it again. While a check is queued: when to give that up."
+        null=True, editable=False, help_text="When the next check is due, or when a queued check times out."
     )
     checked_at = models.DateTimeField("last check", null=True, editable=False)
     succeeded_at = models.DateTimeField(
         "last success", null=True, editable=False, help_text="When its whole list was last imported."
     )
     forbidden_since = models.DateTimeField(
-        null=True, editable=False, help_text="Since when the site’s robots.txt forbids us to read it."
+        null=True, editable=False, help_text="When the site’s robots.txt started to block us."
     )
-    failures = models.PositiveSmallIntegerField(db_default=0, default=0, editable=False, help_text="In a row.")
+    failures = models.PositiveSmallIntegerField(
+        db_default=0, default=0, editable=False, help_text="The number of consecutive failures."
+    )
     error = models.TextField("problem", blank=True, db_default="", editable=False)
     etag = models.TextField(blank=True, db_default="", editable=False)
     last_modified = models.TextField(blank=True, db_default="", editable=False)

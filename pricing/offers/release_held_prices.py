@@ -7,7 +7,7 @@ wines before the held prices, as the intake does.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import UTC, date, datetime
+from datetime import datetime
 from itertools import groupby
 from typing import Any
 
@@ -22,13 +22,13 @@ BATCH_SIZE = 500
 
 
 def release(*, held_id: int, by: str, now: datetime) -> ObservationResult | None:
-    """Records a held price as true. Returns None if it was released or rejected before. Raises UnknownWineError.
+    """Records a held price as correct. Returns None if it was released or rejected before. Raises UnknownWineError.
 
     Uses the last exchange rate, however old; without any rate the price is held again.
     """
     with transaction.atomic():
         held = HeldPrice.objects.select_related("merchant").filter(pk=held_id).first()
-        if held is None or not _take([held]):
+        if held is None or not _claim([held]):
             return None
         results = record_observations(
             merchant=held.merchant,
@@ -47,12 +47,12 @@ def release_convertible(*, now: datetime) -> int:
     """
     waiting = HeldPrice.objects.filter(cause=HeldPrice.Cause.NO_RATE, wine__retired_at__isnull=True)
     rows = list(waiting.select_related("merchant").order_by("merchant_id", "occurred_at", "id"))
-    rates = exchange_rates.find_rates({_currency_and_day(held) for held in rows})
+    rates = exchange_rates.find_rates({exchange_rates.rate_key(held) for held in rows})
     convertible = [
         held
         for held in rows
         if held.native_price is not None
-        and (rate := rates.get(_currency_and_day(held)))
+        and (rate := rates.get(exchange_rates.rate_key(held)))
         and rate.to_usd(held.native_price) is not None
     ]
     released = 0
@@ -72,8 +72,8 @@ def reject(*, held_id: int) -> bool:
 def _release_batch(merchant: Merchant, batch: Sequence[HeldPrice], now: datetime) -> int:
     try:
         with transaction.atomic():
-            taken = _take(batch)
-            observations = [(observation, held.attributes) for held in taken for observation in _observations(held)]
+            claimed = _claim(batch)
+            observations = [(observation, held.attributes) for held in claimed for observation in _observations(held)]
             record_observations(
                 merchant=merchant,
                 observations=[observation for observation, _ in observations],
@@ -83,11 +83,11 @@ def _release_batch(merchant: Merchant, batch: Sequence[HeldPrice], now: datetime
             )
     except UnknownWineError:  # a wine was retired in the meantime: the whole batch waits for the next run
         return 0
-    return len(taken)
+    return len(claimed)
 
 
-def _take(batch: Sequence[HeldPrice]) -> list[HeldPrice]:
-    """Deletes held prices and returns them, without those that somebody else has released or rejected."""
+def _claim(batch: Sequence[HeldPrice]) -> list[HeldPrice]:
+    """Deletes held prices and returns them, without those that were released or rejected in the meantime."""
     wines = Wine.objects.select_for_update(no_key=True).filter(pk__in={held.wine_id for held in batch}).order_by("id")
     list(wines.values_list("pk"))
     ids = [held.pk for held in batch]
@@ -101,7 +101,3 @@ def _observations(held: HeldPrice) -> list[PriceObservation]:
     price: dict[str, Any] = {name: getattr(held, name) for name in PRICE_FIELDS}
     times = [held.occurred_at, *([held.seen_at] if held.seen_at else [])]
     return [PriceObservation(held.wine_id, occurred_at=at, **price) for at in times]
-
-
-def _currency_and_day(held: HeldPrice) -> tuple[str, date]:
-    return held.native_currency, held.occurred_at.astimezone(UTC).date()

@@ -16,7 +16,7 @@ from typing import Any
 
 from pricing.constants import PRICE_CURRENCY, TAX_UNKNOWN
 
-# The fields that say what a merchant asks. Observations, offers and held prices have them.
+# The fields that describe a price. Observations, offers and held prices have them.
 PRICE_FIELDS = ("price_usd", "native_price", "native_currency", "tax", "url", "image_url")
 
 
@@ -27,7 +27,7 @@ class PriceObservation:
     A price in another currency is in `native_price` and `native_currency`. `price_usd` is then its conversion, and None
     until a rate is known. Prices have two decimals, times a time zone. `url` and `image_url` are those of the product's
     page and picture, checked by `constants.read_link`, or "". `quantity` is the number of bottles in stock, if known.
-    `counted_at` is since when the listing with this price has had this number, or none.
+    `counted_at` is when the listing with this price last changed its quantity.
     """
 
     wine_id: str
@@ -43,31 +43,15 @@ class PriceObservation:
     counted_at: datetime | None = None
 
     @classmethod
-    def of(
-        cls,
-        wine_id: str,
-        price: Decimal,
-        currency: str,
-        occurred_at: datetime,
-        *,
-        tax: str = TAX_UNKNOWN,
-        url: str = "",
-        image_url: str = "",
-        quantity: int | None = None,
-        counted_at: datetime | None = None,
-    ) -> PriceObservation:
-        """Creates an observation of a price in any currency, not yet converted."""
-        details: dict[str, Any] = {
-            **{"tax": tax, "url": url, "image_url": image_url},
-            **{"quantity": quantity, "counted_at": counted_at},
-        }
+    def of(cls, wine_id: str, price: Decimal, currency: str, occurred_at: datetime, **details: Any) -> PriceObservation:
+        """Creates an observation of a price in any currency, not yet converted. `details` are further fields."""
         if currency == PRICE_CURRENCY:
             return cls(wine_id, price, occurred_at, **details)
         return cls(wine_id, None, occurred_at, price, currency, **details)
 
     @property
     def quoted_price(self) -> tuple[str, Decimal | None]:
-        """The currency and the amount in which the merchant quotes the price."""
+        """Returns the currency and the amount in which the merchant quotes the price."""
         return (self.native_currency, self.native_price) if self.native_currency else (PRICE_CURRENCY, self.price_usd)
 
 
@@ -132,13 +116,14 @@ def _decide_withdrawal(observation: PriceObservation, offer: OfferState | None) 
 
 
 def _is_same_price(observation: PriceObservation, offer: OfferState) -> bool:
-    """Whether the amount is the same in the merchant's currency, or in dollars to the cent."""
+    """Returns whether the amount is the same in the merchant's currency, or in dollars to the cent."""
     return observation.quoted_price == offer.quoted_price or observation.price_usd == offer.price_usd
 
 
 def _is_jump(observation: PriceObservation, offer: OfferState, *, factor: Decimal) -> bool:
-    """Whether one price is at least `factor` times the other: cents sent as dollars, a case's price for a bottle's.
+    """Returns whether one price is at least `factor` times the other.
 
+    This catches cents sent as dollars, and the price of a case sent for a bottle.
     Compares in the merchant's currency if it is the same, otherwise in dollars if they are known.
     """
     (new_currency, new), (old_currency, old) = observation.quoted_price, offer.quoted_price

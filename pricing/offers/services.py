@@ -118,16 +118,16 @@ def record_observations(
 def _stock_counts(observations: Sequence[PriceObservation], offers: Mapping[str, OfferState]) -> dict[str, StockCount]:
     """Returns the latest number of bottles of each wine, by wine id. `offers` are those from before."""
     counts: dict[str, StockCount] = {}
-    counted = [seen for seen in observations if seen.quantity is not None or seen.counted_at is not None]
-    for seen in sorted(counted, key=lambda each: each.occurred_at):
-        currency, price = seen.quoted_price
-        known = counts.get(seen.wine_id)
+    counted = [each for each in observations if each.quantity is not None or each.counted_at is not None]
+    for each in sorted(counted, key=lambda each: each.occurred_at):
+        currency, price = each.quoted_price
+        known = counts.get(each.wine_id)
         # Of two listings with the same time, the first one's price is offered.
-        if price is not None and (known is None or known.at < seen.occurred_at):  # a withdrawn offer has no price
-            offer = offers.get(seen.wine_id)
+        if price is not None and (known is None or known.at < each.occurred_at):  # a withdrawn offer has no price
+            offer = offers.get(each.wine_id)
             is_new = offer is None or offer.withdrawn_at is not None
-            counts[seen.wine_id] = StockCount(
-                seen.wine_id, seen.quantity, seen.occurred_at, price, currency, is_new=is_new, since=seen.counted_at
+            counts[each.wine_id] = StockCount(
+                each.wine_id, each.quantity, each.occurred_at, price, currency, is_new=is_new, since=each.counted_at
             )
     return counts
 
@@ -149,7 +149,8 @@ def withdraw_offers(
         # The same locks in the same order as record_observations, but retired wines can be withdrawn too.
         rows = Wine.objects.select_for_update(no_key=True).filter(pk__in=set(wine_ids)).order_by("id")
         wine_names = {wine.pk: wine.full_name for wine in rows.only("id", "name", "vintage")}
-        changes = OfferChanges(merchant, wine_names, read_offers(merchant, wine_names), now)
+        offers = _fetch_offers(_select_offers(merchant, list(wine_names)))
+        changes = OfferChanges(merchant, wine_names, offers, now)
         withdrawn = [wine_id for wine_id in sorted(changes.offers) if changes.withdraw(wine_id, at, why, attributes)]
         changes.write()
     return withdrawn
@@ -335,7 +336,7 @@ def lock_wines(merchant: Merchant, wine_ids: Iterable[str]) -> LockedOffers:
     """Locks the wines and reads the merchant's offers of them: 2 statements.
 
     Returns a function that waits for the results, so that both can be part of a pipeline: the names of the listed wines
-    and the offers, by wine id. Until the transaction ends nobody else can draw a message id for these wines. The lock
+    and the offers, by wine id. Until the transaction ends nobody else can get a message id for these wines. The lock
     also gives the transaction its id, without which a claim might overtake it. The offers need a statement of their own
     to see what was committed while the first one waited for the lock.
     """
@@ -343,11 +344,6 @@ def lock_wines(merchant: Merchant, wine_ids: Iterable[str]) -> LockedOffers:
     wines = run(LOCK_WINES, [ids], keep_plan=False)
     offers = _select_offers(merchant, ids)
     return lambda: ({id_: full_name(name, vintage) for id_, name, vintage in wines.fetchall()}, _fetch_offers(offers))
-
-
-def read_offers(merchant: Merchant, wine_ids: Iterable[str]) -> dict[str, OfferState]:
-    """Reads the merchant's offers of these wines, withdrawn ones included, by wine id."""
-    return _fetch_offers(_select_offers(merchant, list(wine_ids)))
 
 
 def _select_offers(merchant: Merchant, wine_ids: list[str]) -> CursorWrapper:

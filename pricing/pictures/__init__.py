@@ -1,4 +1,4 @@
-"""Pictures of bottles: fetched from merchants, stored in the database, and drawn by us where there is none.
+"""Fetches and stores merchants' pictures of bottles, and draws a bottle for wines without one.
 
 Pages call `selectors.find_pictures()` once and pass the result to `{% bottle_picture %}` for each wine.
 """

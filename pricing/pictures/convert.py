@@ -1,6 +1,6 @@
 """Turns a merchant's picture into the sizes that we show. Pure.
 
-Reads JPEG, PNG, WebP and GIF. What a file claims to be, and how many pixels it has, is checked before it is unpacked.
+Reads JPEG, PNG, WebP and GIF. A file's format and number of pixels are checked before it is decoded.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from dataclasses import dataclass
 from PIL import Image, ImageChops, ImageOps, UnidentifiedImageError
 
 FORMATS = ("JPEG", "PNG", "WEBP", "GIF")
-MOST_PIXELS = 40_000_000  # more than cameras of shops have; unpacked they take 160 MB
-SMALLEST_SIDE = 40  # smaller pictures are placeholders and tracking pixels
+MAX_PIXELS = 40_000_000  # more than cameras of shops have; decoded they take 160 MB
+MIN_SIDE = 40  # smaller pictures are placeholders and tracking pixels
 SMALL, LARGE = 160, 640  # the height, and the greatest width: 80 and 320 on pages, for sharp screens
-ENOUGH = 4 * LARGE  # for a bottle that is a quarter as high as its picture
+WORKING_SIZE = 4 * LARGE  # for a bottle that is a quarter as high as its picture
 QUALITY = 82
-SAME_COLOUR = 12  # of 255: how far compression changes a plain background
+COLOUR_TOLERANCE = 12  # of 255: how far compression changes a plain background
 MARGIN = 0.02  # of the height that remains around the bottle
 # One picture at a time in each process, since a large one takes hundreds of megabytes.
-_unpacking = threading.Lock()
+_decode_lock = threading.Lock()
 
 
 class UnusablePictureError(Exception):
@@ -43,10 +43,10 @@ class ConvertedPicture:
 
 def convert(data: bytes) -> ConvertedPicture:
     """Returns the picture in all sizes. Raises UnusablePictureError for every file that cannot be shown."""
-    with _unpacking, warnings.catch_warnings():
+    with _decode_lock, warnings.catch_warnings():
         warnings.simplefilter("ignore", Image.DecompressionBombWarning)  # our own limit is lower
         try:
-            picture = _unpack(data)
+            picture = _decode(data)
             large = _resize(picture, LARGE)
             small = _resize(large, SMALL)
             width, height = large.size
@@ -64,7 +64,7 @@ def convert(data: bytes) -> ConvertedPicture:
             raise UnusablePictureError("the picture is broken") from error
 
 
-def _unpack(data: bytes) -> Image.Image:
+def _decode(data: bytes) -> Image.Image:
     """Returns the first frame, upright, without a plain margin, in RGB or RGBA."""
     try:
         picture: Image.Image = Image.open(io.BytesIO(data), formats=FORMATS)
@@ -73,15 +73,15 @@ def _unpack(data: bytes) -> Image.Image:
     except Image.DecompressionBombError as error:  # before we can ask for the size
         raise UnusablePictureError("the picture has too many pixels") from error
     width, height = picture.size
-    if width * height > MOST_PIXELS:
-        raise UnusablePictureError(f"{width} × {height} are too many pixels")
-    picture.draft("RGB", (ENOUGH, ENOUGH))  # reads a large JPEG at a fraction of its size
+    if width * height > MAX_PIXELS:
+        raise UnusablePictureError(f"the picture has too many pixels ({width} × {height})")
+    picture.draft("RGB", (WORKING_SIZE, WORKING_SIZE))  # reads a large JPEG at a fraction of its size
     picture = ImageOps.exif_transpose(picture)
     picture = picture.convert("RGBA" if picture.has_transparency_data else "RGB")
-    picture.thumbnail((ENOUGH, ENOUGH), reducing_gap=2.0)  # what follows is slow for large pictures
+    picture.thumbnail((WORKING_SIZE, WORKING_SIZE), reducing_gap=2.0)  # what follows is slow for large pictures
     picture = _trim(picture)
-    if min(picture.size) < SMALLEST_SIDE:
-        raise UnusablePictureError(f"{picture.width} × {picture.height} are too few pixels")
+    if min(picture.size) < MIN_SIDE:
+        raise UnusablePictureError(f"the picture has too few pixels ({picture.width} × {picture.height})")
     return picture
 
 
@@ -92,19 +92,13 @@ def _trim(picture: Image.Image) -> Image.Image:
     else:
         plain = Image.new("RGB", picture.size, picture.getpixel((0, 0)))
         difference = ImageChops.difference(picture, plain).convert("L")
-        box = difference.point(lambda value: 255 if value > SAME_COLOUR else 0).getbbox()
+        box = difference.point(lambda value: 255 if value > COLOUR_TOLERANCE else 0).getbbox()
     if box is None:
         raise UnusablePictureError("the picture is empty")
     margin = round(MARGIN * (box[3] - box[1]))
     left, top, right, bottom = box
-    return picture.crop(
-        (
-            max(left - margin, 0),
-            max(top - margin, 0),
-            min(right + margin, picture.width),
-            min(bottom + margin, picture.height),
-        )
-    )
+    right, bottom = min(right + margin, picture.width), min(bottom + margin, picture.height)
+    return picture.crop((max(left - margin, 0), max(top - margin, 0), right, bottom))
 
 
 def _resize(picture: Image.Image, size: int) -> Image.Image:

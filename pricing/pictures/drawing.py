@@ -1,8 +1,7 @@
 """Chooses how we draw the bottle of a wine without a picture: its shape and colours. Pure.
 
 The template `wines/_bottle.html` draws it as SVG, 96 units wide and 320 high. Emails show the same as PNG, which
-`make pictures` renders. All bottles have the same size, so that
-the texts of a list stay aligned.
+`make pictures` renders. All bottles have the same size, so that the texts of a list stay aligned.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ class BottleShape:
 
 @dataclass(frozen=True, slots=True)
 class BottleColours:
-    """The outline is visible on dark pages, where dark glass would have no edge, and hardly on light ones."""
+    """The fill colours. The template adds a faint white outline, so that dark glass is visible on dark pages."""
 
     glass: str
     capsule: str
@@ -37,7 +36,7 @@ class BottleColours:
 
 @dataclass(frozen=True, slots=True)
 class BottleDrawing:
-    """`file` is the PNG among the static files."""
+    """A drawn bottle. `file` is its PNG among the static files."""
 
     shape: BottleShape
     colours: BottleColours

@@ -1,7 +1,7 @@
 """Handles the `fetch_picture` command: downloads a merchant's picture of a wine, resizes it and stores it.
 
-A broken picture or an unreachable merchant is no failure of ours: the reason is stored with the wine, and the scheduled
-job queues the next attempt. So neither creates a dead letter.
+A broken picture or an unreachable merchant is not a handler failure: the reason is stored with the wine, and the
+scheduled job queues the next attempt. So neither creates a dead letter.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ ACCEPT = "image/webp,image/jpeg,image/png,image/gif"
 
 @dataclass(frozen=True, slots=True)
 class PictureTask:
-    """`obeys_robots`: the merchant did not send us the URL, since we follow the shop ourselves."""
+    """A picture to download. `obeys_robots` is set if we found the URL ourselves, by following the shop."""
 
     url: str
     etag: str
@@ -45,7 +45,7 @@ class PictureResult:
     etag: str = ""
     last_modified: str = ""
     error: str = ""
-    wait: timedelta = timedelta(0)  # before the next attempt, as the host wants it
+    wait: timedelta = timedelta(0)  # before the next attempt, as requested by the host
     is_postponed: bool = False  # nothing was tried, since other requests to the host come first
 
 

@@ -1,4 +1,4 @@
-"""Scheduled jobs: queue the pictures that have to be fetched, and delete those that no wine uses any more."""
+"""Queues the pictures that are due to be fetched, and deletes unused ones. Both are scheduled jobs."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from pricing.events import FETCH_PICTURE, NO_ATTRIBUTES
 
 WINES_AT_ONCE = 5_000  # wines checked per transaction
 CHUNKS = 20  # a run takes a second or two, and a million wines are all checked within an hour
-GO_ON_AFTER = "go on after"  # the run's record of the last wine it has looked at
+RESUME_AFTER = "resume after"  # the key under which a run stores the last wine that it checked
 PICTURES_AT_ONCE, ROWS_AT_ONCE = 500, 5_000  # a picture has some ten thousand bytes
 
 END_OF_CHUNK = """
@@ -26,12 +26,12 @@ SELECT max(id) FROM (SELECT id FROM pricing_wine WHERE id > %s ORDER BY id LIMIT
 """
 # Hosts for which requests wait already, or which have a pause after a failure.
 BUSY_HOSTS = "SELECT host FROM pricing_fetchhost WHERE greatest(free_at, next_start_at) > now() + %s"
-# A wine is due if merchants have a picture of it, and it was never tried, its time has come, or none of them has the
+# A wine is due if merchants have a picture of it, and it was never tried, its `due_at` is past, or none of them has the
 # picture that it shows. Of several merchants the cheapest counts, but a picture stays while it is offered, and after a
 # failure another merchant has its turn. Each table is limited to the chunk, or Postgres would read the whole of it.
 QUEUE_DUE = """
 INSERT INTO pricing_winepicture AS stored (wine_id, url, due_at, failures, etag, last_modified)
-SELECT wine_id, url, now() + %(give_up_after)s, failures, etag, last_modified
+SELECT wine_id, url, now() + %(timeout)s, failures, etag, last_modified
 FROM (
     SELECT due.wine_id, chosen.url, lower(split_part(chosen.url, '/', 3)) AS host,
            row_number() OVER (PARTITION BY lower(split_part(chosen.url, '/', 3)) ORDER BY due.wine_id) AS place,
@@ -92,7 +92,7 @@ def queue_due_pictures(run: Run) -> None:
     per_host: Counter[str] = Counter()
     busy = {row.host for row in fetch_all(BUSY_HOSTS, [settings.FETCH_PAUSE * settings.PICTURES_PER_HOST])}
     last_run = JobRun.objects.filter(job=run.job, outcome=JobRun.Outcome.RAN).order_by("-scheduled_for").first()
-    after = last_run.counts.get(GO_ON_AFTER, "") if last_run else ""
+    after = last_run.counts.get(RESUME_AFTER, "") if last_run else ""
     for _ in range(CHUNKS):
         last = fetch_value(END_OF_CHUNK, [after, WINES_AT_ONCE])
         if last is None:  # the next run begins with the first wine
@@ -104,13 +104,13 @@ def queue_due_pictures(run: Run) -> None:
                 "last": last,
                 "busy": [*busy, *(host for host, count in per_host.items() if count >= settings.PICTURES_PER_HOST)],
                 "per_host": settings.PICTURES_PER_HOST,
-                "give_up_after": settings.PICTURE_FETCH_PATIENCE,
+                "timeout": settings.PICTURE_FETCH_PATIENCE,
             }
             rows = fetch_all(QUEUE_DUE, parameters)
             publish([fetch_command(row.wine_id, row.url) for row in rows])
         per_host.update(row.host for row in rows)
         after = last
-    counts: dict[str, Any] = {GO_ON_AFTER: after}
+    counts: dict[str, Any] = {RESUME_AFTER: after}
     run.progress(per_host.total(), None, **counts)
 
 
@@ -119,7 +119,7 @@ def fetch_command(wine_id: str, url: str, attributes: Mapping[str, str] = NO_ATT
 
 
 def delete_unused_pictures(run: Run) -> None:
-    """Deletes pictures that no wine has had for PICTURE_RETENTION, and hosts that we no longer ask."""
+    """Deletes pictures that no wine has had for PICTURE_RETENTION, and hosts that we no longer contact."""
     marked = delete_in_chunks(run, _mark_unused, of="pictures found unused")
     removed = delete_in_chunks(run, _delete_old, of="pictures removed", before=marked)
     delete_in_chunks(run, _delete_hosts, of="hosts removed", before=marked + removed)

@@ -21,12 +21,12 @@ FIND_PICTURES = """
 SELECT wine_id, hash, width, height FROM pricing_winepicture JOIN pricing_picture ON hash = picture_id
 WHERE wine_id = ANY(%s)
 """
-SHARP = 2  # pixels of the file for each pixel of the page
+PIXEL_RATIO = 2  # pixels of the file for each pixel of the page
 
 
 @dataclass(frozen=True, slots=True)
 class BottlePicture:
-    """`width` and `height` are the proportions."""
+    """A stored picture. `width` and `height` give its aspect ratio."""
 
     hash: str
     width: int
@@ -34,7 +34,7 @@ class BottlePicture:
 
     def url(self, *, height: int) -> str:
         """Returns the address of the file that is sharp at this height."""
-        return picture_url(self.hash, SMALL_FILE if SHARP * height <= SMALL else LARGE_FILE)
+        return picture_url(self.hash, SMALL_FILE if PIXEL_RATIO * height <= SMALL else LARGE_FILE)
 
 
 def find_pictures(wine_ids: Iterable[str]) -> dict[str, BottlePicture]:

@@ -1,4 +1,4 @@
-"""Serves the pictures. Their addresses contain the hash of the content, so browsers keep them for good."""
+"""Serves the pictures. Their addresses contain the hash of the content, so browsers can cache them forever."""
 
 from django.http import HttpRequest, HttpResponse, HttpResponseNotFound
 from django.views.decorators.http import require_safe
@@ -14,7 +14,7 @@ def picture(request: HttpRequest, picture_hash: str, file: str) -> HttpResponse:
     content = Picture.objects.filter(pk=picture_hash).values_list(FILES[file], flat=True).first()
     if content is None:  # a page for people would need the session and more queries
         return HttpResponseNotFound(
-            "No such picture.", content_type="text/plain", headers={"Cache-Control": "no-store"}
+            "Picture not found.", content_type="text/plain", headers={"Cache-Control": "no-store"}
         )
     return HttpResponse(
         bytes(content),

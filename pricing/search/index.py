@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 
-from django.db import connection, transaction
+from django.db import transaction
 
 from jobs.lib.database import by_index, execute, pipelined, run
 from jobs.messages import Message, dumps
@@ -75,15 +75,15 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
     wines, documents = sorted(selected), 0
     for start in range(0, len(wines), WINES_PER_TRANSACTION):
         batch = wines[start : start + WINES_PER_TRANSACTION]
-        with transaction.atomic(), connection.cursor() as cursor:
-            cursor.execute(LOCK_FOR_REBUILD)
+        with transaction.atomic():
+            execute(LOCK_FOR_REBUILD)
             documents += _index_documents(batch)
         if progress:
             progress(start + len(batch), len(wines))
     if wine_ids is None:
-        with transaction.atomic(), connection.cursor() as cursor:
-            cursor.execute(LOCK_FOR_REBUILD)
-            cursor.execute(DELETE_UNUSED_WORDS)
+        with transaction.atomic():
+            execute(LOCK_FOR_REBUILD)
+            execute(DELETE_UNUSED_WORDS)
     return documents
 
 

@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import Any
 
-from django.db import connection
 from rapidfuzz import process
 from rapidfuzz.distance import OSA
 
@@ -39,21 +38,21 @@ WITH results AS MATERIALIZED (
     SELECT wine_id, place, {key} AS key FROM pricing_winedocument {where} LIMIT %(max_count)s
 )
 SELECT counted.results, page.* FROM (SELECT count(*) AS results FROM results) AS counted
-LEFT JOIN (SELECT * FROM results {beyond} ORDER BY key, place LIMIT %(most)s) AS page ON true ORDER BY key, place
+LEFT JOIN (SELECT * FROM results {beyond} ORDER BY key, place LIMIT %(limit)s) AS page ON true ORDER BY key, place
 """
 # OFFSET 0 keeps the planner from walking all wines in order in the hope of finding enough matches.
 SORTED_PAGE = """
 (SELECT * FROM (SELECT wine_id, place, {key} AS key FROM pricing_winedocument {where} OFFSET 0) f {beyond}
- ORDER BY key, place LIMIT %(most)s)
+ ORDER BY key, place LIMIT %(limit)s)
 """
 # Without a search text, walking the wines in the index's order is the fastest.
 INDEX_PAGE = """
-SELECT wine_id, place, 0 AS key FROM pricing_winedocument {where} ORDER BY place LIMIT %(most)s
+SELECT wine_id, place, 0 AS key FROM pricing_winedocument {where} ORDER BY place LIMIT %(limit)s
 """
 # Postgres reads the wines by the index of the price bands and sorts one band after the other, until the page is full.
 PRICE_PAGE = """
 SELECT wine_id, place, {key} AS key FROM pricing_winedocument {where}
-ORDER BY price_band, best_usd, place LIMIT %(most)s
+ORDER BY price_band, best_usd, place LIMIT %(limit)s
 """
 PRICE_KEY = f"coalesce(best_usd, {NO_OFFER_PRICE})"
 MATCH_KEY = """
@@ -64,7 +63,7 @@ UP_TO_PLACE = "place <= %(last_place)s"
 UP_TO_PRICE = f"price_band <= pricing_price_band(%(last_key)s) AND {PRICE_KEY} <= %(last_key)s"
 FIND_SIMILAR_WORDS = """
 SELECT word FROM pricing_searchword WHERE parts && %(any_of)s AND length(word) BETWEEN %(low)s AND %(high)s
-ORDER BY (SELECT count(*) FROM unnest(parts) AS p (part) WHERE p.part = ANY(%(parts)s)) DESC, word LIMIT %(most)s
+ORDER BY (SELECT count(*) FROM unnest(parts) AS p (part) WHERE p.part = ANY(%(parts)s)) DESC, word LIMIT %(limit)s
 """
 Row = tuple[Any, ...]  # wine_id, place, key
 
@@ -85,7 +84,7 @@ class Query:
 
     @property
     def is_empty(self) -> bool:
-        """Whether the query finds every wine."""
+        """Returns whether the query finds every wine."""
         return self == Query(order=self.order)
 
 
@@ -131,7 +130,7 @@ def _find(query: Query, after: str) -> SearchResults:
     if query.text and not terms:
         return SearchResults([], "", 0)  # only punctuation
     conditions, values = _conditions(query, terms)
-    values |= {"max_count": MAX_COUNT + 1, "most": PAGE_SIZE + 1}
+    values |= {"max_count": MAX_COUNT + 1, "limit": PAGE_SIZE + 1}
     position = _parse_position(after)
     if position:
         values |= {"from_key": position[0], "from_place": position[1]}
@@ -222,11 +221,11 @@ def _page_by_match(conditions: dict[str, str], beyond: str, from_key: Decimal, l
             where = _where(conditions | {"text": f"words @@ %(group_{number})s::tsquery"} | limit)
             key = f"{in_stock} + CASE WHEN offers > 0 THEN 0 ELSE 1 END"
             branches.append(SORTED_PAGE.format(key=key, where=where, beyond=beyond))
-    return f"SELECT * FROM ({' UNION ALL '.join(branches)}) AS all_groups LIMIT %(most)s"  # noqa: S608
+    return f"SELECT * FROM ({' UNION ALL '.join(branches)}) AS all_groups LIMIT %(limit)s"  # noqa: S608
 
 
-def escape_like(text: str) -> str:
-    """Escapes what has a meaning in LIKE."""
+def _escape_like(text: str) -> str:
+    """Escapes the wildcards of LIKE."""
     return re.sub(r"([\\%_])", r"\\\1", text)
 
 
@@ -240,7 +239,7 @@ def _conditions(query: Query, terms: list[str]) -> tuple[dict[str, str], dict[st
     possible: dict[str, tuple[str, Any]] = {
         "text": ("words @@ %(text)s::tsquery", search_text.query(terms) or None),
         "region": ("words @@ %(region)s::tsquery", search_text.query(region, weights="C") or None),
-        "shop": (SOLD_BY, f"%{escape_like(query.shop)}%" if query.shop else None),
+        "shop": (SOLD_BY, f"%{_escape_like(query.shop)}%" if query.shop else None),
         "vintage": ("vintage = %(vintage)s", query.vintage),
         "colour": ("colour = %(colour)s", query.colour or None),
         "in_stock": ("offers > 0", query.in_stock or None),
@@ -263,20 +262,16 @@ def _parse_position(after: str) -> tuple[Decimal, str] | None:
 def _find_corrections(terms: list[str]) -> dict[str, str]:
     """Returns the most likely spelling of each unknown word: 1 query, and 1 or 2 for each unknown word."""
     corrections = {}
-    with connection.cursor() as cursor:
-        cursor.execute(FIND_UNKNOWN_WORDS, [[word for word in terms if search_text.is_correctable(word)]])
-        for (word,) in cursor.fetchall():
-            # One typo is more likely, and few words share a deletion. Very many share a trigram.
-            for typos, any_of in ((1, search_text.deletions(word)), (2, search_text.parts(word))):
-                if typos > search_text.max_typos(word):
-                    break
-                lengths = {"low": len(word) - typos, "high": len(word) + typos}
-                parts = search_text.parts(word)
-                cursor.execute(
-                    FIND_SIMILAR_WORDS, {**lengths, "any_of": any_of, "parts": parts, "most": MAX_CANDIDATES}
-                )
-                candidates = [candidate for (candidate,) in cursor.fetchall()]
-                if best := process.extractOne(word, candidates, scorer=OSA.distance, score_cutoff=typos):
-                    corrections[word] = best[0]
-                    break
+    for (word,) in fetch_tuples(FIND_UNKNOWN_WORDS, [[word for word in terms if search_text.is_correctable(word)]]):
+        parts = search_text.parts(word)
+        # One typo is more likely, and few words share a deletion. Very many share a trigram.
+        for typos, any_of in ((1, search_text.deletions(word)), (2, parts)):
+            if typos > search_text.max_typos(word):
+                break
+            lengths = {"low": len(word) - typos, "high": len(word) + typos}
+            values = {**lengths, "any_of": any_of, "parts": parts, "limit": MAX_CANDIDATES}
+            candidates = [candidate for (candidate,) in fetch_tuples(FIND_SIMILAR_WORDS, values)]
+            if best := process.extractOne(word, candidates, scorer=OSA.distance, score_cutoff=typos):
+                corrections[word] = best[0]
+                break
     return corrections

@@ -25,7 +25,7 @@ def fold(text: str) -> str:
     if text.isascii():  # ten times faster
         return text.replace("-", " ").lower()
     decomposed = unicodedata.normalize("NFKD", text)
-    letters = "".join(letter for letter in decomposed if not FIRST_MARK <= ord(letter) <= LAST_MARK)
+    letters = "".join(char for char in decomposed if not FIRST_MARK <= ord(char) <= LAST_MARK)
     return letters.translate(_REPLACEMENTS).lower()
 
 
@@ -83,7 +83,7 @@ def query(terms: Iterable[str], *, weights: str = "", whole: bool = False, in_na
 
 
 def _may_be_prefix(term: str) -> bool:
-    """“mont” may be the beginning of Montrose. A single letter, or 16 for 2016, is complete."""
+    """Returns whether a term can start a word, like “mont”. A single letter, or 16 for 2016, is complete."""
     return len(term) > (2 if term.isdigit() else 1)
 
 

@@ -1,4 +1,4 @@
-"""The template tag for the picture of a bottle."""
+"""Provides the template tag for the picture of a bottle."""
 
 from collections.abc import Mapping
 from functools import lru_cache
@@ -33,6 +33,6 @@ def bottle_picture(wine: Any, pictures: Mapping[str, BottlePicture], height: int
 
 @lru_cache(maxsize=1_000)
 def _draw(drawn: drawing.BottleDrawing, height: int, alt: str) -> SafeString:
-    """Renders a drawing once: they took a fifth of the time of a list of wines."""
+    """Renders a drawing. Without the cache, drawings take a fifth of the time of a wine list."""
     width = round(height * drawing.WIDTH / drawing.HEIGHT)
     return render_to_string("wines/_bottle.html", {"drawing": drawn, "width": width, "height": height, "alt": alt})

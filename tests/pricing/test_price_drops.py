@@ -83,7 +83,7 @@ def test_each_run_replaces_the_list() -> None:
 
 
 def test_the_list_has_a_most(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(price_drops, "MOST", 2)
+    monkeypatch.setattr(price_drops, "MAX_DROPS", 2)
     for number in range(4):
         fell(str(number), "100.00", str(50 + number))
     assert [row[0] for row in found()] == ["wn_0", "wn_1"]

@@ -26,7 +26,7 @@ SECURITY: dict[str, Schema] = {
     KEY: {
         "type": "http",
         "scheme": "bearer",
-        "bearerFormat": "wck_<8 letters>_<secret>",
+        "bearerFormat": "wck_<8 characters>_<secret>",
         "description": "Send your feed key in the `Authorization` header: `Bearer wck_…`.",
     },
     SIGNED: {
@@ -120,7 +120,7 @@ _MERCHANT = _parameter(
 )
 _IDEMPOTENCY = _parameter(
     "Idempotency-Key",
-    "Your own ID of this request. Use it again for a retry. It overrides an ID in the body.",
+    "Your own ID for this request. Use it again for a retry. It overrides an ID in the body.",
     _PRINTABLE,
 )
 _BINARY = tuple(
@@ -129,7 +129,7 @@ _BINARY = tuple(
 )
 _SIGNED_HEADERS = (
     _parameter(
-        "webhook-id", "Only for signed requests: your own ID of the request. Use it again for a retry.", _PRINTABLE
+        "webhook-id", "Only for signed requests: your own ID for the request. Use it again for a retry.", _PRINTABLE
     ),
     _parameter(
         "webhook-timestamp",
@@ -146,8 +146,8 @@ _CANONICAL = {
     formats.CLOUDEVENT: _body(("CloudEvent",), _EVENT),
     formats.CLOUDEVENTS: _body(("CloudEvents",), [_EVENT, {**_EVENT, "id": "7f9c1e53", "data": _OTHER}]),
 }
-_TAKEN = {202: ("Taken", "All prices are stored.")}
-_LISTED = {
+_PRICES_ACCEPTED = {202: ("Taken", "All prices are stored.")}
+_WEBHOOK_ACCEPTED = {
     202: (
         "ListingsTaken",
         "The prices are stored, with a result for each variant. A signed webhook that we cannot read, or that is not "
@@ -185,7 +185,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
         credentials=(KEY,),
         parameters=(_IDEMPOTENCY, _TRACE, *_BINARY),
         bodies=_CANONICAL,
-        answers=_TAKEN,
+        answers=_PRICES_ACCEPTED,
         errors=_CANONICAL_ERRORS,
     ),
     Endpoint(
@@ -196,7 +196,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
         credentials=(KEY, SIGNED),
         parameters=(_MERCHANT, *_SIGNED_HEADERS, _IDEMPOTENCY, _TRACE, *_BINARY),
         bodies=_CANONICAL,
-        answers=_TAKEN,
+        answers=_PRICES_ACCEPTED,
         errors=(*_CANONICAL_ERRORS, "stale_or_invalid_timestamp"),
     ),
     Endpoint(
@@ -223,7 +223,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
                 },
             )
         },
-        answers=_LISTED,
+        answers=_WEBHOOK_ACCEPTED,
         errors=_SHOP_ERRORS,
     ),
     Endpoint(
@@ -247,8 +247,8 @@ ENDPOINTS: tuple[Endpoint, ...] = (
             "application/x-www-form-urlencoded": _body(("WooCommercePing",), {"webhook_id": "12"}),
         },
         answers={
-            200: ("Nothing", "The answer to the test request that WooCommerce sends when you save a webhook."),
-            **_LISTED,
+            200: ("Nothing", "The response to the test request that WooCommerce sends when you save a webhook."),
+            **_WEBHOOK_ACCEPTED,
         },
         errors=_SHOP_ERRORS,
         unsigned_bodies=frozenset({"application/x-www-form-urlencoded"}),
@@ -257,7 +257,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
         name="catalogues",
         path="/feeds/v1/catalogues",
         summary="Send your whole list as a file",
-        description="We store the file at once and import it soon after. It can have up to "
+        description="We store the file immediately and import it soon after. It can have up to "
         f"{settings.CATALOGUE_MAX_BYTES:,} bytes. You can compress it with gzip.",
         credentials=(KEY,),
         parameters=(
@@ -285,7 +285,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
         parameters=(
             _parameter(
                 "file_id",
-                "The `id` in the answer to the upload.",
+                "The `id` in the response to the upload.",
                 {"type": "string", "pattern": "^[0-9]{1,18}$"},
                 "path",
                 required=True,
@@ -313,7 +313,11 @@ HEADERS: dict[str, Schema] = {
         "required": True,
         "schema": {"type": "string"},
     },
-    "Cache-Control": {"description": "Answers must not be cached.", "required": True, "schema": {"const": "no-store"}},
+    "Cache-Control": {
+        "description": "Responses must not be cached.",
+        "required": True,
+        "schema": {"const": "no-store"},
+    },
     "WWW-Authenticate": {"description": "The accepted credentials.", "required": True, "schema": {"type": "string"}},
     "Retry-After": {
         "description": "How many seconds to wait before you send the same request again.",
@@ -368,9 +372,9 @@ def _responses(endpoint: Endpoint) -> dict[str, Any]:
 
 
 def _success_responses(endpoint: Endpoint) -> Iterator[tuple[str, dict[str, Any]]]:
-    for status, (schema, words) in endpoint.answers.items():
+    for status, (schema, description) in endpoint.answers.items():
         headers = ("X-Request-ID",) if schema == "Nothing" else _COMMON_HEADERS
-        yield str(status), _response(words, ref(schema), headers)
+        yield str(status), _response(description, ref(schema), headers)
 
 
 def _error_responses(endpoint: Endpoint) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -378,28 +382,28 @@ def _error_responses(endpoint: Endpoint) -> Iterator[tuple[str, dict[str, Any]]]
     codes = sorted(endpoint.errors, key=lambda code: (ERROR_CODES[code].status, endpoint.errors.index(code)))
     for status, group in groupby(codes, key=lambda code: ERROR_CODES[code].status):
         status_codes = list(group)
-        words = "\n".join(f"- `{code}`: {ERROR_CODES[code].meaning}" for code in status_codes)
+        description = "\n".join(f"- `{code}`: {ERROR_CODES[code].meaning}" for code in status_codes)
         schema = {
             "allOf": [
                 ref("Error"),
                 {"properties": {"error": {"properties": {"code": {"enum": status_codes}}}}},
             ]
         }
-        yield str(status), _response(words, schema, (*_COMMON_HEADERS, *_HEADERS_BY_STATUS.get(status, ())))
+        yield str(status), _response(description, schema, (*_COMMON_HEADERS, *_HEADERS_BY_STATUS.get(status, ())))
 
 
 def _add_not_found_page(responses: dict[str, Any]) -> None:
     """Adds the site's own 404, which is the response to a malformed id in the URL."""
     response = responses.setdefault("404", {"description": "", "headers": {}, "content": {}})
-    words = "- an HTML page if the ID in the URL is malformed"
-    response["description"] = "\n".join(filter(None, [response["description"], words]))
+    description = "- an HTML page if the ID in the URL is malformed"
+    response["description"] = "\n".join(filter(None, [response["description"], description]))
     response["headers"] = {"X-Request-ID": {"$ref": "#/components/headers/X-Request-ID"}}
     response["content"]["text/html"] = {"schema": {"type": "string"}}
 
 
-def _response(words: str, schema: Schema, headers: tuple[str, ...]) -> dict[str, Any]:
+def _response(description: str, schema: Schema, headers: tuple[str, ...]) -> dict[str, Any]:
     return {
-        "description": words,
+        "description": description,
         "headers": {name: {"$ref": f"#/components/headers/{name}"} for name in headers},
         "content": {"application/json": {"schema": schema}},
     }

@@ -57,7 +57,7 @@ def _or_null(description: str, schema: Schema) -> Schema:
 
 _TIME = _text(pattern=TIME_PATTERN)
 _REQUEST_ID = _text("Include it when you ask us about this request.")
-_CODE = "For programs. Its meaning never changes."
+_CODE = "A machine-readable error code. Its meaning never changes."
 _FIELD = _text_or_null("The item and field with the error, such as `observations[3].price`.")
 
 # --- Observations -----------------------------------------------------------------------------------------------
@@ -75,7 +75,7 @@ _OBSERVATION_FIELDS: dict[str, Schema] = {
     },
     "currency": ref("Currency", "The currency of the price."),
     "occurred_at": _text(
-        f"Since when the price is valid: an RFC 3339 time with its offset, not before {settings.FEED_EARLIEST}, and at "
+        f"When the price took effect: an RFC 3339 time with its offset, not before {settings.FEED_EARLIEST}, and at "
         f"most {settings.FEED_CLOCK_TOLERANCE.total_seconds() / 60:g} minutes ahead of our clock.",
         pattern=TIME_PATTERN,
     ),
@@ -96,7 +96,7 @@ _OBSERVATION_FIELDS: dict[str, Schema] = {
     "merchant_id": _text("Optional. It must be the merchant ID of your key or signature."),
 }
 _DELIVERY_ID = _text(
-    "Your own ID of this request, in printable characters. A retry with the same ID gets the same answer.",
+    "Your own ID for this request, in printable characters. A retry with the same ID gets the same response.",
     minLength=1,
     maxLength=formats.LONGEST_DELIVERY_ID,
 )
@@ -130,7 +130,7 @@ _ONE = _object(
 _OBSERVATIONS: dict[str, Schema] = {
     "Currency": {"description": "An ISO 4217 currency code.", "enum": sorted(CURRENCIES)},
     "Observation": _object(
-        "Your price of a wine, or that you no longer sell it. Unknown fields are ignored and counted.",
+        "Your price for a wine, or a notice that you no longer sell it. Unknown fields are ignored and counted.",
         _OBSERVATION_FIELDS,
         ["wine_id", "occurred_at"],
         **_PRICED_OR_WITHDRAWN,
@@ -149,7 +149,7 @@ _OBSERVATIONS: dict[str, Schema] = {
     "Lines": _list(ref("Observation"), "One observation in each line.", minItems=1, maxItems=settings.FEED_MAX_BATCH),
     "CloudEvent": _object(
         "A CloudEvent, version 1.0. If you send the same `source` and `id` again, in any format or batch, you get the "
-        "same answer.",
+        "same response.",
         {
             "specversion": {"const": "1.0"},
             "id": _text(minLength=1, maxLength=formats.LONGEST_DELIVERY_ID),
@@ -229,7 +229,7 @@ _PRODUCTS: dict[str, Schema] = {
             "status": _text("Only products with the status `publish` are for sale."),
             "price": _SHOP_PRICE,
             "stock_status": _text("`outofstock` if it is out of stock."),
-            "manage_stock": {"description": "True if `stock_quantity` counts.", "type": ["boolean", "string"]},
+            "manage_stock": {"description": "True if `stock_quantity` is tracked.", "type": ["boolean", "string"]},
             "stock_quantity": {"type": ["integer", "null"]},
             "date_modified_gmt": _text(),
             "global_unique_id": _text_or_null(),
@@ -286,11 +286,11 @@ def _result(name: str, reasons: Iterable[str]) -> Schema:
     return _object("", fields, [name, "applied"], **rules)
 
 
-def _taken(result: str, always: dict[str, Schema], sometimes: dict[str, Schema], **rules: Any) -> Schema:
+def _accepted(result: str, always: dict[str, Schema], sometimes: dict[str, Schema], **rules: Any) -> Schema:
     fields = {
         **always,
         "accepted": _count("The number of observations that we accepted."),
-        "duplicate": {"description": "Whether this is the stored answer to an earlier request.", "type": "boolean"},
+        "duplicate": {"description": "Whether this is the stored response to an earlier request.", "type": "boolean"},
         "results": _list(ref(result), "In the order of the observations."),
         "event_ids": _list(_EVENT_ID),
         "request_id": _REQUEST_ID,
@@ -300,13 +300,17 @@ def _taken(result: str, always: dict[str, Schema], sometimes: dict[str, Schema],
 
 _UNREADABLE = _object(
     "Why we could not read the webhook. Its prices were not used. Our team will check it.",
-    {"code": {"description": _CODE, "enum": list(UNREADABLE_CODES)}, "message": _text("For people."), "field": _FIELD},
+    {
+        "code": {"description": _CODE, "enum": list(UNREADABLE_CODES)},
+        "message": _text("A human-readable explanation."),
+        "field": _FIELD,
+    },
 )
 _ANSWERS: dict[str, Schema] = {
     "Result": _result("wine_id", ()),
     "ListingResult": _result("listing", [kept.value for kept in KeptReason]),
-    "Taken": _taken("Result", {"ignored_fields": _count("The number of fields that we ignored.")}, {}),
-    "ListingsTaken": _taken(
+    "Taken": _accepted("Result", {"ignored_fields": _count("The number of fields that we ignored.")}, {}),
+    "ListingsTaken": _accepted(
         "ListingResult",
         {},
         {
@@ -326,7 +330,7 @@ _ANSWERS: dict[str, Schema] = {
                 "",
                 {
                     "code": {"description": _CODE, "enum": sorted(ERROR_CODES)},
-                    "message": _text("For people."),
+                    "message": _text("A human-readable explanation."),
                     "field": _FIELD,
                     "request_id": _REQUEST_ID,
                 },
@@ -390,7 +394,7 @@ _CATALOGUES: dict[str, Schema] = {
             ),
             "absent_listings": _list(_text(), f"Your own IDs of the first {settings.CATALOGUE_REMARKS:,} of them."),
             "withdrawn": _count("Offers marked as out of stock because they are missing."),
-            "notes": _list(_text(), "Notes about the whole file, for people."),
+            "notes": _list(_text(), "Human-readable notes about the whole file."),
             "request_id": _REQUEST_ID,
         },
     ),
@@ -400,7 +404,7 @@ _CATALOGUES: dict[str, Schema] = {
             "line": {"description": "The first line of the row.", "type": ["integer", "null"]},
             "field": _text("The field with the problem. Empty if it is about the whole row."),
             "reason": _text(),
-            "listing": _text_or_null("Your own ID of the product."),
+            "listing": _text_or_null("Your own ID for the product."),
         },
     ),
 }

@@ -51,13 +51,10 @@ def guide(request: HttpRequest) -> HttpResponse:
 
 @require_safe
 def reference(request: HttpRequest) -> HttpResponse:
-    return render(request, "feeds/reference.html", reference_context(build_document()))
-
-
-def reference_context(document: dict[str, Any]) -> dict[str, Any]:
-    """Turns the OpenAPI document into the context of the reference page."""
+    """Renders the OpenAPI document as a page."""
+    document = build_document()
     components = document["components"]
-    return {
+    context = {
         "info": document["info"],
         "description": render_code(document["info"]["description"]),
         "operations": [
@@ -66,11 +63,12 @@ def reference_context(document: dict[str, Any]) -> dict[str, Any]:
             for path, operations in document["paths"].items()
         ],
         "errors": [
-            {"code": code, "status": refusal.status, "words": render_code(refusal.meaning)}
-            for code, refusal in ERROR_CODES.items()
+            {"code": code, "status": error.status, "description": render_code(error.meaning)}
+            for code, error in ERROR_CODES.items()
         ],
-        "shapes": [_shape(name, schema) for name, schema in components["schemas"].items()],
+        "schemas": [_schema(name, schema) for name, schema in components["schemas"].items()],
     }
+    return render(request, "feeds/reference.html", context)
 
 
 def _operation(methods: list[str], path: str, operation: dict[str, Any], components: dict[str, Any]) -> dict[str, Any]:
@@ -90,7 +88,7 @@ def _operation(methods: list[str], path: str, operation: dict[str, Any], compone
                 "name": each["name"],
                 "place": "header" if each["in"] == "header" else "URL",
                 "kind": describe_type(each["schema"]),
-                "words": render_code(each["description"]),
+                "description": render_code(each["description"]),
             }
             for each in operation["parameters"]
         ],
@@ -103,16 +101,15 @@ def _operation(methods: list[str], path: str, operation: dict[str, Any], compone
             for media_type, body in operation.get("requestBody", {"content": {}})["content"].items()
         ],
         "answers": [
-            {"status": status, "words": render_code(answer["description"]), "kind": describe_type(_schema_of(answer))}
+            {
+                "status": status,
+                "description": render_code(answer["description"]),
+                "kind": describe_type(answer["content"]["application/json"]["schema"]),
+            }
             for status, answer in operation["responses"].items()
             if status < "300"
         ],
     }
-
-
-def _schema_of(answer: dict[str, Any]) -> Schema:
-    schema: Schema = answer["content"]["application/json"]["schema"]
-    return schema
 
 
 def _example(media_type: str, example: Any) -> str:
@@ -125,7 +122,7 @@ def _example(media_type: str, example: Any) -> str:
     return json.dumps(example, ensure_ascii=False, indent=2)
 
 
-def _shape(name: str, schema: Schema) -> dict[str, Any]:
+def _schema(name: str, schema: Schema) -> dict[str, Any]:
     return {
         "name": name,
         "description": render_code(schema.get("description", "")),
@@ -141,9 +138,9 @@ def _fields(schema: Schema, before: str = "") -> Iterator[dict[str, Any]]:
         path = f"{before}{name}"
         yield {
             "name": path,
-            "always": name in required,
+            "required": name in required,
             "kind": describe_type(field),
-            "words": render_code(field.get("description", "")),
+            "description": render_code(field.get("description", "")),
         }
         items = field.get("items", {})
         yield from _fields(items, f"{path}[].") if "properties" in items else _fields(field, f"{path}.")
@@ -178,16 +175,16 @@ def _describe_simple_type(type_: str, schema: Schema) -> SafeString:
         return format_html("a list of{} {}", limits, items)
     if type_ == "object":
         return mark_safe("an object") if "properties" in schema else mark_safe("an empty object")
-    words = _TYPE_NAMES.get(type_, type_)
+    description = _TYPE_NAMES.get(type_, type_)
     if "maxLength" in schema:
-        words += f" of {schema.get('minLength', 0)} to {schema['maxLength']:,} characters"
+        description += f" of {schema.get('minLength', 0)} to {schema['maxLength']:,} characters"
     if "exclusiveMinimum" in schema:
-        words += f" above {schema['exclusiveMinimum']}"
+        description += f" above {schema['exclusiveMinimum']}"
     if "maximum" in schema:
-        words += f" up to {schema['maximum']:.2f}"
+        description += f" up to {schema['maximum']:.2f}"
     if "pattern" in schema:
-        return format_html("{} like <code>{}</code>", words, schema["pattern"])
-    return format_html("{}", words)
+        return format_html("{} like <code>{}</code>", description, schema["pattern"])
+    return format_html("{}", description)
 
 
 def render_code(text: str) -> SafeString:

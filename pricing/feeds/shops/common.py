@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import html
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import ROUND_HALF_UP, Decimal
@@ -69,8 +69,8 @@ def price(value: Any, field: str, currency: str) -> Decimal | None:
     return formats.read_price(digits, field, currency)
 
 
-def identity(value: Any, field: str) -> str:
-    """Reads the number of a product or variant."""
+def numeric_id(value: Any, field: str) -> str:
+    """Reads the ID of a product or variant."""
     digits = value.text if isinstance(value, Number) else ""
     if not (digits.isascii() and digits.isdigit() and len(digits) <= LONGEST_NUMBER):
         raise FeedError(422, "invalid_product", "The ID must be a whole number.", field=field)
@@ -111,9 +111,3 @@ def product(document: Any) -> dict[str, Any]:
 
 class UnknownTopicError(Exception):
     """The webhook is valid, but not about products."""
-
-
-def check_topic(topic: str, known: Collection[str]) -> str:
-    if topic not in known:
-        raise UnknownTopicError
-    return topic

@@ -1,7 +1,7 @@
 """Records a shop system's webhook: its listings once, or a dead letter if it cannot be read.
 
 Guarantee: listings and events, or the dead letter, are committed together with the raw body and the stored answer. Of
-several copies at the same time one is taken.
+several concurrent copies, only one is recorded.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ def read(request: FeedRequest) -> ShopUpdate:
     return adapt(request.headers, document, currency=request.merchant.currency, now=request.received_at)
 
 
-def take(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) -> Answer:
+def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) -> Answer:
     """Records what was read, or the error as a dead letter, once for each idempotency key."""
 
     def record(_new: Sequence[int], _prepared: None) -> list[Answer]:
@@ -83,20 +83,20 @@ def record_update(
 ) -> list[ListingResult]:
     """Records the prices and removed listings of a webhook."""
     with transaction.atomic(savepoint=False):
-        followed = _follow_product(merchant, update)
+        adjusted = _apply_product_state(merchant, update)
         return listings_services.record_prices(
             merchant=merchant,
-            prices=followed.prices,
-            removed=followed.removed,
-            removed_at=followed.occurred_at,
-            remaining=followed.remaining,
+            prices=adjusted.prices,
+            removed=adjusted.removed,
+            removed_at=adjusted.occurred_at,
+            remaining=adjusted.remaining,
             attributes=attributes,
             now=now,
         )
 
 
 def ignore(request: FeedRequest, topic: str) -> Answer:
-    """Counts a webhook that is not about products, and stores the last topic, so that somebody can switch it off."""
+    """Counts a webhook that is not about products, and stores the last topic, so that an operator can switch it off."""
     topic = replace_unstorable(topic[:LONGEST_TOPIC])
     execute(COUNT_IGNORED, [request.merchant.pk, request.source, topic, request.received_at])
     log.info("feed.unknown_topic", system=request.source, topic=topic)
@@ -138,7 +138,7 @@ def _render_result(result: ListingResult) -> dict[str, Any]:
 # not send it again when the product is published.
 
 
-def _follow_product(merchant: Merchant, update: ShopUpdate) -> ShopUpdate:
+def _apply_product_state(merchant: Merchant, update: ShopUpdate) -> ShopUpdate:
     """Adjusts a webhook's prices to the state of the product, and stores the new state. Locks the product's row."""
     family = update.family
     if family is None:
@@ -151,14 +151,14 @@ def _follow_product(merchant: Merchant, update: ShopUpdate) -> ShopUpdate:
     if product is None:
         return update
     if family.is_variation:
-        followed = replace(update, prices=[_adjust_variation(product, price) for price in update.prices])
+        adjusted = replace(update, prices=[_adjust_variation(product, price) for price in update.prices])
     elif product.changed_at and update.occurred_at < product.changed_at:
         return update
     else:
-        followed = replace(update, prices=[*update.prices, *_changed_variations(product, family, update)])
+        adjusted = replace(update, prices=[*update.prices, *_changed_variations(product, family, update)])
         product.is_sold, product.changed_at = family.is_sold, update.occurred_at
     product.save(update_fields=["is_sold", "changed_at", "variations"])
-    return followed
+    return adjusted
 
 
 def _adjust_variation(product: VariableProduct, variation: ListedPrice) -> ListedPrice:

@@ -34,14 +34,16 @@ VARIANT_GID = "gid://shopify/ProductVariant/"
 
 def check_topic(headers: Mapping[str, str]) -> str:
     """Returns the topic. Raises UnknownTopicError if it is not about products."""
-    return common.check_topic(headers.get(TOPIC, ""), {*CHANGED, DELETED})
+    if headers.get(TOPIC) not in {*CHANGED, DELETED}:
+        raise common.UnknownTopicError
+    return headers[TOPIC]
 
 
 def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: datetime) -> ShopUpdate:
     """Reads a webhook; `headers` have lower-case names. Raises FeedError."""
     topic = check_topic(headers)
     product = common.product(document)
-    prefix = f"shopify/{common.identity(product.get('id'), 'id')}/"
+    prefix = f"shopify/{common.numeric_id(product.get('id'), 'id')}/"
     if topic == DELETED:
         return ShopUpdate([], removed=prefix, occurred_at=_triggered(headers, now) or now)
     occurred_at = _triggered(headers, now) or formats.read_time(product.get("updated_at"), "updated_at", now)
@@ -56,7 +58,7 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
 
 
 def _is_published(product: dict[str, Any], now: datetime) -> bool:
-    """Whether the online store shows the product. `published_at` is null if it does not, and can be in the future."""
+    """Returns whether the online store shows the product: `published_at` is neither null nor in the future."""
     if "published_at" not in product:
         return True
     published_at = product["published_at"]
@@ -96,7 +98,7 @@ def _read_variants(
         barcode = common.text(variant.get("barcode"), f"{at}.barcode", longest=common.LONGEST_OPTION)
         price = common.price(variant.get("price"), f"{at}.price", currency)
         yield ListedPrice(
-            source_id=prefix + common.identity(variant.get("id"), f"{at}.id"),
+            source_id=prefix + common.numeric_id(variant.get("id"), f"{at}.id"),
             listed=common.describe(title, [each for each in options if each not in ("", ONLY_VARIANT)], gtin=barcode),
             price=price if for_sale else None,
             currency=currency,
@@ -109,7 +111,7 @@ def _read_variants(
 
 
 def _is_sold_out(variant: dict[str, Any]) -> bool:
-    """Whether Shopify refuses orders: nothing is in stock, and the policy is not to oversell."""
+    """Returns whether Shopify refuses orders: nothing is in stock, and the policy is not to oversell."""
     if not _is_tracked(variant) or variant.get("inventory_policy") != "deny":
         return False
     left = variant.get("inventory_quantity")
@@ -117,7 +119,7 @@ def _is_sold_out(variant: dict[str, Any]) -> bool:
 
 
 def _is_tracked(variant: dict[str, Any]) -> bool:
-    """Until API version 2024-07 a null `inventory_management` meant that the stock is not tracked."""
+    """Returns whether stock is tracked. Until API version 2024-07, a null `inventory_management` meant it was not."""
     return variant.get("inventory_management", "shopify") is not None
 
 

@@ -38,7 +38,6 @@ ON CONFLICT DO NOTHING
 
 
 def record_webhook(*, merchant: Merchant, system: str, now: datetime) -> None:
-    """Records that a webhook has arrived."""
     period = now - settings.SHOP_RHYTHM_PERIOD
     execute(RECORD_WEBHOOK, {"merchant": merchant.pk, "system": system, "now": now, "period": period})
 
@@ -60,7 +59,7 @@ def find_silent_shops(now: datetime) -> Iterator[Condition]:
                 f"{shop.merchant.name}’s {system} shop has sent nothing for {span(now - shop.last_at)}. Its longest"
                 f" pause before was {span(shop.pause)}."
             )
-            title = f"{shop.merchant.name}’s shop sends nothing"
+            title = f"{shop.merchant.name}’s shop has stopped sending prices"
             yield Condition(ALARM, f"{shop.merchant_id} {shop.system}", WARN, summary, title)
 
 
@@ -70,5 +69,7 @@ def merchant_url(subject: str) -> str:
 
 
 HEALTH_CHECK = HealthCheck(
-    {ALARM: Alarm("A shop sends nothing: {subject}", WARN, "silent-shop")}, find_silent_shops, page=merchant_url
+    {ALARM: Alarm("A shop has stopped sending prices: {subject}", WARN, "silent-shop")},
+    find_silent_shops,
+    page=merchant_url,
 )

@@ -1,4 +1,4 @@
-"""WooCommerce's webhooks product.created, updated, restored and deleted. Pure; imports no models.
+"""Reads WooCommerce's webhooks product.created, updated, restored and deleted. Pure; imports no models.
 
 A product or variation is the listing `woocommerce/<id>`. A variable product has no price of its own, since it only
 repeats that of the cheapest variation; each variation has a webhook of its own, and follows the product: see
@@ -30,14 +30,16 @@ PING = re.compile(rb"webhook_id=[0-9]{1,20}")
 
 def check_topic(headers: Mapping[str, str]) -> str:
     """Returns the topic. Raises UnknownTopicError if it is not about products."""
-    return common.check_topic(headers.get(TOPIC, ""), {*CHANGED, DELETED})
+    if headers.get(TOPIC) not in {*CHANGED, DELETED}:
+        raise common.UnknownTopicError
+    return headers[TOPIC]
 
 
 def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: datetime) -> ShopUpdate:
     """Reads a webhook; `headers` have lower-case names. Raises FeedError."""
     topic = check_topic(headers)
     product = common.product(document)
-    source_id = f"woocommerce/{common.identity(product.get('id'), 'id')}"
+    source_id = f"woocommerce/{common.numeric_id(product.get('id'), 'id')}"
     if topic == DELETED:
         # The document is only {"id": …}.
         return ShopUpdate([], removed=source_id, occurred_at=now, family=ProductFamily(source_id, is_sold=False))
@@ -69,7 +71,7 @@ def _family(product: dict[str, Any], source_id: str, *, is_variation: bool, is_p
         parent = product.get("parent_id")
         known = isinstance(parent, Number) and parent.text.strip("0")
         return (
-            ProductFamily(f"woocommerce/{common.identity(parent, 'parent_id')}", is_variation=True) if known else None
+            ProductFamily(f"woocommerce/{common.numeric_id(parent, 'parent_id')}", is_variation=True) if known else None
         )
     named = product.get("variations")
     ids = (
