@@ -158,7 +158,7 @@ for value in (..., None, "", 4417, ["wn_4417"], "wn_" + "1" * 38, "wn_4417\n", "
 
 @pytest.mark.cases(60)
 @pytest.mark.parametrize(("body", "status", "code", "field"), BODIES.values(), ids=BODIES)
-def test_a_bad_body_is_told_what_is_wrong_with_it(feed, wine, body, status, code, field):
+def test_a_bad_body_gets_an_error_that_names_the_problem(feed, wine, body, status, code, field):
     response = feed.post(body)
     assert refusal(response) == (status, code, field)
     assert nothing_written()
@@ -173,7 +173,7 @@ def test_row_85_five_minutes_ahead_is_the_limit(feed, wine):
     assert refusal(feed.post(observation(occurred_at=ahead.isoformat())))[1] == "time_out_of_range"
 
 
-def test_row_93_a_retired_wine_is_as_unknown_as_one_that_never_was(feed):
+def test_row_93_a_retired_wine_is_refused_as_unknown(feed):
     cast.wine(retired_at=cast.NOW)
     assert refusal(feed.post(observation())) == (422, "unknown_wine", "wine_id")
     assert nothing_written()

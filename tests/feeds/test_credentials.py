@@ -87,14 +87,14 @@ def test_row_16_another_merchants_id_is_a_403(feed, wine, where):
     assert nothing_written()
 
 
-def test_row_16_also_for_the_batch_as_a_whole_and_for_what_is_no_id(feed, wine):
+def test_row_16_a_wrong_or_invalid_merchant_id_of_a_batch_is_refused(feed, wine):
     for merchant_id in ("mch_083", "", None, 82, ["mch_082"]):
         body = {"merchant_id": merchant_id, "observations": [observation()]}
         assert refusal(feed.post(body)) == (403, "forbidden_feed", "merchant_id")
     assert nothing_written()
 
 
-def test_the_own_merchant_id_is_welcome(feed, wine):
+def test_the_senders_own_merchant_id_is_accepted(feed, wine):
     assert feed.post(observation(merchant_id="mch_082")).status_code == 202
     body = {"merchant_id": "mch_082", "observations": [observation(merchant_id="mch_082")]}
     assert feed.post(body).status_code == 202
@@ -115,7 +115,7 @@ def test_credentials_are_checked_before_the_body_is_looked_at(feed, wine, monkey
     assert refusal(response)[:2] == (401, "invalid_credentials")
 
 
-def test_over_plain_http_where_https_is_required_nothing_is_taken_and_nothing_redirected(client, settings):
+def test_over_plain_http_where_https_is_required_nothing_is_accepted_and_nothing_redirected(client, settings):
     settings.SECURE_SSL_REDIRECT = True
     settings.SECURE_REDIRECT_EXEMPT = [r"^feeds/"]
     answer = client.post("/feeds/v1/price-changes", "{}", "application/json")

@@ -102,7 +102,7 @@ def test_a_session_that_the_server_ended_is_a_503_and_the_next_request_works(fee
     assert feed.post(observation()).status_code == 202
 
 
-def test_an_error_that_is_our_own_fault_is_not_called_the_databases(feed, wine):
+def test_a_bug_is_not_reported_as_a_database_outage(feed, wine):
     with pytest.raises(DataError), failing(DataError("22003"), at="WITH lock_timeout", alone=True):
         feed.post(observation())
     assert nothing_written()

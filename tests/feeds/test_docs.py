@@ -14,7 +14,7 @@ from pricing.listings.services import KeptReason
 GUIDE = (settings.BASE_DIR / "docs" / "feeds.md").read_text()
 
 
-def test_the_guide_has_every_refusal_in_the_words_of_the_code():
+def test_the_guide_lists_every_error_with_the_text_from_the_code():
     in_guide = re.findall(r"^\| (\d{3}) \| `([a-z_]+)` \| (.+) \|$", GUIDE, re.MULTILINE)
     assert in_guide == [(str(told.status), code, told.meaning) for code, told in ERROR_CODES.items()]
 

@@ -52,7 +52,7 @@ def test_rows_21_to_23_another_media_type_is_a_415(feed, wine, content_type):
 @pytest.mark.parametrize(
     "content_type", ["application/json", "application/json; charset=utf-8", 'Application/JSON;charset="UTF-8"']
 )
-def test_json_in_utf_8_is_taken_however_it_is_spelt(feed, wine, content_type):
+def test_json_in_utf_8_is_accepted_however_it_is_spelt(feed, wine, content_type):
     assert feed.post(observation(), content_type=content_type).status_code == 202
 
 
@@ -99,7 +99,7 @@ class Broken:
     readline = read
 
 
-def test_a_body_whose_sender_goes_away_is_a_400_for_whoever_still_listens(feed, wine):
+def test_a_disconnect_during_the_body_is_a_400(feed, wine):
     assert refusal(lengths(feed, "2", **{"wsgi.input": Broken()})) == (400, "incomplete_body", None)
     assert nothing_written()
 

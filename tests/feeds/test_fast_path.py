@@ -212,7 +212,7 @@ def test_a_wine_retired_between_reading_and_writing_is_refused_and_nothing_is_wr
     assert nothing_written()
 
 
-def test_a_request_whose_twin_came_between_reading_and_writing_gets_the_twins_answer(feed, wine, monkeypatch):
+def test_a_duplicate_between_reading_and_writing_gets_the_stored_response(feed, wine, monkeypatch):
     first = []
     between(monkeypatch, lambda: first.append(accepted(feed.post(observation(), Idempotency_Key="d-1"))))
     again = accepted(feed.post(observation(), Idempotency_Key="d-1"))

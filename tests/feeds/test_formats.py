@@ -230,7 +230,7 @@ def test_a_bad_envelope_is_a_422_that_names_the_attribute(feed, wine, post, path
         ("text", (422, "expected_object", None)),
     ],
 )
-def test_a_structured_event_that_is_none_is_refused(feed, wine, body, expected):
+def test_an_invalid_structured_event_is_refused(feed, wine, body, expected):
     assert refusal(feed.post(body, content_type=ONE)) == expected
     assert nothing_written()
 
@@ -243,7 +243,7 @@ def test_an_event_may_hold_a_list_of_observations(feed, wine):
 
 
 @pytest.mark.parametrize("post", EVENT_FORMS.values(), ids=EVENT_FORMS)
-def test_the_events_time_stands_for_the_observations_where_it_has_none(feed, wine, post):
+def test_the_event_time_is_the_default_for_a_single_observation(feed, wine, post):
     own = "2026-03-14T09:12:04Z"
     post(feed, id="e-1", data=observation(occurred_at=...), time="2026-03-01T00:00:00+01:00")
     assert Offer.objects.get().occurred_at.isoformat() == "2026-02-28T23:00:00+00:00"
@@ -252,7 +252,7 @@ def test_the_events_time_stands_for_the_observations_where_it_has_none(feed, win
     assert refusal(post(feed, id="e-3", data=observation(occurred_at=...)))[:2] == (422, "invalid_time")
 
 
-def test_the_events_time_stands_for_each_observation_of_a_list_that_has_none(feed, wine):
+def test_the_event_time_is_the_default_for_each_observation_in_a_list(feed, wine):
     data = {"observations": [observation(occurred_at=...), observation(180, occurred_at="2026-03-14T10:00:00Z")]}
     assert feed.post(event(data, time="2026-03-14T09:00:00Z"), content_type=ONE).status_code == 202
     assert [message["body"]["occurred_at"][:16] for message in published()] == ["2026-03-14T09:00", "2026-03-14T10:00"]
@@ -348,7 +348,7 @@ def test_one_conflict_refuses_the_batch(feed, wine):
     assert len(published()) == FeedAnswer.objects.count() == 1
 
 
-def test_an_event_twice_in_a_batch_is_taken_once(feed, wine):
+def test_an_event_twice_in_a_batch_is_accepted_once(feed, wine):
     answer = feed.post([hour(1), hour(1)], content_type=MANY).json()
     assert answer["event_ids"][0] == answer["event_ids"][1]
     assert answer["duplicate"] is False
@@ -365,14 +365,14 @@ def test_a_batch_under_a_key_of_its_own_is_one_delivery(feed, wine):
 
 
 @pytest.mark.parametrize("headers", [{}, {"Idempotency_Key": "b-1"}])
-def test_an_empty_batch_is_taken(feed, wine, headers):
+def test_an_empty_batch_is_accepted(feed, wine, headers):
     response = feed.post([], content_type=MANY, **headers)
     assert (response.status_code, response.json()["accepted"], response.json()["duplicate"]) == (202, 0, False)
     assert nothing_written()
 
 
 @pytest.mark.parametrize("body", [b"{}", b"7"])
-def test_a_batch_that_is_none_is_a_422(feed, wine, body):
+def test_an_invalid_batch_is_a_422(feed, wine, body):
     assert refusal(feed.post(body, content_type=MANY)) == (422, "invalid_observations", None)
 
 

@@ -81,7 +81,7 @@ def test_the_header_goes_before_the_delivery_id(feed, wine):
 
 
 @pytest.mark.parametrize("id_", ["", "x" * 201, "a\tb", "a\x7fb", "a\x00b", "a\nb", "x" * 10_000])
-def test_row_89_a_key_that_is_none_is_a_422(feed, wine, id_):
+def test_row_89_an_invalid_key_is_a_422(feed, wine, id_):
     assert refusal(feed.post(observation(), Idempotency_Key=id_)) == (422, "invalid_event_id", "Idempotency-Key")
     assert nothing_written()
 
@@ -131,7 +131,7 @@ class Twin(threading.Thread):
 BODY = b'{"wine_id":"wn_4417","price":"189.00","currency":"USD","occurred_at":"2026-03-14T09:12:04Z"}'
 
 
-def test_row_91_a_request_waits_for_its_twin_and_gets_its_answer(feed, merchant, wine):
+def test_row_91_a_concurrent_duplicate_waits_and_gets_the_same_response(feed, merchant, wine):
     twin = Twin(merchant, "d-1", BODY)
     ender = threading.Thread(target=lambda: (until_in_thread(), twin.end()))
     ender.start()
@@ -148,7 +148,7 @@ def until_in_thread():
         connection.close()
 
 
-def test_row_91_a_request_whose_twin_takes_too_long_is_asked_to_come_again(feed, merchant, wine, settings):
+def test_row_91_a_concurrent_duplicate_that_times_out_is_a_503(feed, merchant, wine, settings):
     settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
     twin = Twin(merchant, "d-1", BODY)
     response = feed.post(BODY, Idempotency_Key="d-1")
@@ -158,7 +158,7 @@ def test_row_91_a_request_whose_twin_takes_too_long_is_asked_to_come_again(feed,
     assert feed.post(BODY, Idempotency_Key="d-1").json()["duplicate"] is True
 
 
-def test_a_request_whose_wine_stays_locked_is_asked_to_come_again(feed, wine, settings):
+def test_a_request_whose_wine_stays_locked_is_a_503(feed, wine, settings):
     settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
     locked, done = threading.Event(), threading.Event()
 

@@ -103,7 +103,7 @@ def test_rows_96_and_97_unknown_fields_are_ignored_counted_and_never_applied(fee
     assert accepted(feed.post({"observations": items, "d": 1}))["ignored_fields"] == 4
 
 
-def test_row_101_one_wine_twice_out_of_order_is_taken_in_the_order_of_time(feed, wine):
+def test_row_101_one_wine_twice_out_of_order_is_accepted_in_the_order_of_time(feed, wine):
     items = [observation("150.00", occurred_at=LATER), observation("160.00")]
     answer = accepted(feed.post({"observations": items}))
     assert [result["applied"] for result in answer["results"]] == [True, True]
@@ -129,7 +129,7 @@ def test_a_batch_of_a_thousand_costs_a_handful_of_statements(feed, merchant):
     assert len(statements) == 8, [sql[:90] for sql in statements]
 
 
-def test_a_repeated_request_leaves_nothing_of_what_was_asked_ahead(feed, wine):
+def test_a_repeated_request_rolls_back_its_pipelined_statements(feed, wine):
     feed.post(observation(), Idempotency_Key="d-1")
     before = Offer.objects.values().get(), RawBody.objects.values("id").get()
     assert accepted(feed.post(observation(), Idempotency_Key="d-1"))["duplicate"] is True
@@ -175,7 +175,7 @@ def test_a_malformed_traceparent_is_left_out(feed, wine, traceparent):
     assert set(published()[0]["attributes"]) == {"request_id", "raw_body"}
 
 
-def test_202_is_said_only_after_the_commit(feed, wine, monkeypatch):
+def test_202_is_sent_only_after_the_commit(feed, wine, monkeypatch):
     """The test's own connection sees the rows at the moment the answer is rendered, outside any transaction."""
     from pricing.feeds import views
 

@@ -76,7 +76,7 @@ def test_an_address_takes_the_methods_that_are_described(endpoint: document.Endp
 
 
 @pytest.mark.parametrize("endpoint", document.ENDPOINTS, ids=lambda endpoint: endpoint.name)
-def test_what_is_no_id_makes_no_address(endpoint: document.Endpoint) -> None:
+def test_a_url_with_a_malformed_id_is_not_found(endpoint: document.Endpoint) -> None:
     name, pattern = next(
         ((each["name"], each["schema"]["pattern"]) for each in endpoint.parameters if each["in"] == "path"), ("", "")
     )
@@ -93,7 +93,7 @@ def test_what_is_no_id_makes_no_address(endpoint: document.Endpoint) -> None:
 
 
 @pytest.mark.parametrize("endpoint", document.ENDPOINTS, ids=lambda endpoint: endpoint.name)
-def test_every_example_is_of_its_shape(endpoint: document.Endpoint) -> None:
+def test_every_example_matches_its_schema(endpoint: document.Endpoint) -> None:
     for media_type, body in endpoint.bodies.items():
         if "example" not in body:
             continue
@@ -154,7 +154,7 @@ FIELDS = {
 
 
 @pytest.mark.parametrize("name", FIELDS)
-def test_the_shape_takes_a_value_if_the_code_does(name: str) -> None:
+def test_the_schema_accepts_a_value_if_the_code_does(name: str) -> None:
     bodies = [json.dumps(observation(**{name: value})) for value in FIELDS[name]]
     if name != "delivery_id":
         pairs = [[observation(), observation(**{name: value})] for value in FIELDS[name]]
@@ -162,7 +162,7 @@ def test_the_shape_takes_a_value_if_the_code_does(name: str) -> None:
     assert [body for body in bodies if of_shape(body) != taken(body)] == []
 
 
-def test_a_validator_that_reckons_in_floats_takes_any_price_in_cents() -> None:
+def test_a_validator_that_uses_floats_accepts_any_price_in_cents() -> None:
     """Which is why the shape has no "multipleOf": of a number's third decimal the code alone knows."""
     checker = jsonschema.Draft202012Validator({"$ref": "#/components/schemas/One", **build_document()})
     refused = [price for price in (10.02, 0.07, 19.99, 154.07) if not checker.is_valid(observation(price))]
@@ -187,7 +187,7 @@ GONE = [
 
 
 @pytest.mark.parametrize("more", GONE, ids=str)
-def test_the_shape_takes_a_withdrawal_if_the_code_does(more: dict[str, Any]) -> None:
+def test_the_schema_accepts_a_withdrawal_if_the_code_does(more: dict[str, Any]) -> None:
     gone = {"wine_id": "wn_1", "withdrawn": True, "occurred_at": "2026-03-14T09:12:04Z", **more}
     one, several = json.dumps(gone), json.dumps({"observations": [gone]})
     assert (of_shape(one), of_shape(several)) == (taken(one), taken(several))
@@ -200,7 +200,7 @@ LARGE = [
 
 
 @pytest.mark.parametrize("currency", ["USD", "EUR", "XXX", None])
-def test_the_shape_knows_the_largest_price_in_dollars_and_in_other_money(currency: Any) -> None:
+def test_the_schema_knows_the_largest_price_in_dollars_and_in_another_currency(currency: Any) -> None:
     checker = openapi_checks.validator("/components/schemas/CloudEvent")
     for price in LARGE:
         one = json.dumps(observation(price, currency=currency))
@@ -228,7 +228,7 @@ def test_the_shape_knows_the_largest_price_in_dollars_and_in_other_money(currenc
     ],
     ids=lambda value: json.dumps(value)[:40],
 )
-def test_the_shape_takes_a_body_if_the_code_does(document_: Any) -> None:
+def test_the_schema_accepts_a_body_if_the_code_does(document_: Any) -> None:
     text = json.dumps(document_)
     assert of_shape(text) == taken(text)
 
@@ -248,7 +248,7 @@ def test_any_price_in_cents_is_a_price_as_text_and_as_a_number(cents: int) -> No
 @given(st.integers(min_value=1, max_value=10**14 - 1))
 @example(99_999_999_999_999)
 @example(10_000_000_000)
-def test_any_price_in_cents_is_a_price_in_other_money(cents: int) -> None:
+def test_any_price_in_cents_is_a_price_in_another_currency(cents: int) -> None:
     price = Decimal(cents).scaleb(-2)
     for text in (f'"{price}"', f"{price}"):
         body = json.dumps(observation("PRICE", currency="VND")).replace('"PRICE"', text)
@@ -313,7 +313,7 @@ def refusal(code: str) -> dict[str, Any]:
         ("GET", f"{FILES}/12", 404, HEADERS, refusal("unknown_wine")),
     ],
 )
-def test_the_reader_of_answers_finds_what_is_not_described(
+def test_the_response_check_finds_undocumented_responses(
     method: str, path: str, status: int, headers: dict[str, str], body: Any
 ) -> None:
     openapi_checks.check("POST", PRICES, 202, HEADERS, ANSWER)

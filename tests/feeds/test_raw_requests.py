@@ -41,7 +41,7 @@ def test_a_body_is_kept_byte_for_byte_and_named_by_its_event(feed, wine):
     assert published()[0]["attributes"]["raw_body"] == str(raw.pk)
 
 
-def test_also_by_the_price_that_is_held(feed, wine):
+def test_a_held_price_links_to_its_body(feed, wine):
     feed.post(observation(currency="EUR"))
     assert HeldPrice.objects.get().attributes["raw_body"] == str(RawBody.objects.get().pk)
 
@@ -60,7 +60,7 @@ def test_what_the_canonical_feed_refuses_is_not_kept(feed, wine, bad):
     assert not RawBody.objects.exists()
 
 
-def test_of_the_headers_only_what_says_what_the_body_is(feed, wine, shop):
+def test_only_headers_that_describe_the_body_are_stored(feed, wine, shop):
     feed.post(observation(), Idempotency_Key="i-1", Cookie="session=x", X_Api_Key="x")
     kept = RawBody.objects.get().headers
     assert kept["content-type"] == "application/json"
@@ -83,7 +83,7 @@ def test_a_long_body_is_cut_and_says_so(feed, wine, settings):
         reparse(raw.pk)
 
 
-def test_past_their_time_they_go_and_younger_ones_stay(feed, wine, settings, monkeypatch):
+def test_only_expired_bodies_are_deleted(feed, wine, settings, monkeypatch):
     for price in ("150.00", "151.00", "152.00"):
         feed.post(observation(price))
     old = RawBody.objects.order_by("id")[:2]
@@ -146,7 +146,7 @@ def test_a_body_of_any_form_is_read_again(feed, wine, content_type, body):
     assert len(published()) == 1  # it only reads
 
 
-def test_the_clock_is_that_of_the_day_it_came(feed, wine):
+def test_a_body_is_parsed_again_as_of_the_time_it_was_received(feed, wine):
     feed.post(observation())
     RawBody.objects.update(received_at=NOW - timedelta(days=1))  # then its time lies ahead
     with pytest.raises(ReadaptError) as refusal:
@@ -164,7 +164,7 @@ def test_a_webhook_is_read_again_with_the_listings_as_they_are_now(shop):
     ]
 
 
-def test_a_mended_adapter_reads_what_nobody_could(shop, monkeypatch):
+def test_a_fixed_adapter_reads_a_body_that_was_unreadable(shop, monkeypatch):
     """A shop that writes its prices with a comma: a dead letter, until somebody teaches the adapter."""
     product = shopify_product(shopify_variant(price="189,00"))
     assert "unreadable" in send("shopify", product, {}).json()
@@ -178,7 +178,7 @@ def test_a_mended_adapter_reads_what_nobody_could(shop, monkeypatch):
     assert ask.price == Decimal("189.00")
 
 
-def test_what_is_about_something_else_is_said_to_be_so(shop):
+def test_parsing_an_unknown_topic_again_reports_it(shop):
     send("shopify", shopify_product(), {})
     RawBody.objects.update(headers={"x-shopify-topic": "orders/create"})
     with pytest.raises(ReadaptError, match="not about a product"):

@@ -14,7 +14,7 @@ from tests.cast import merchant
 
 
 @pytest.mark.django_db(transaction=True)
-def test_answers_past_their_time_go_in_chunks_and_the_others_stay(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_expired_answers_are_deleted_in_chunks(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(idempotency, "ROWS_AT_ONCE", 2)
     seller = merchant()
     for days in (1, 13, 15, 16, 17):

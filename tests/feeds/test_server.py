@@ -119,7 +119,7 @@ def test_row_28_the_answer_arrives_although_the_body_was_sent(server, key, setti
 
 
 @pytest.mark.parametrize("wrong", [True, False])
-def test_row_104_a_body_that_waits_to_be_asked_for_is_asked_for_only_with_a_good_key(server, key, wine, wrong):
+def test_row_104_100_continue_is_sent_only_for_a_valid_key(server, key, wine, wrong):
     sent = key[:-1] + ("A" if key[-1] != "A" else "B") if wrong else key
     with server.raw(head(sent, length(BODY), b"Expect: 100-continue")) as conversation:
         first = conversation.read_head()

@@ -159,7 +159,7 @@ def test_prices_without_the_merchants_currency_are_kept_and_not_taken_for_dollar
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_the_prices_of_a_shop_in_other_money_are_converted(merchant, system):
+def test_the_prices_of_a_shop_in_another_currency_are_converted(merchant, system):
     type(merchant).objects.update(currency="EUR")
     held = send(system, PRODUCT[system], {}).json()["results"][0]
     assert (held["applied"], held["reason"], held["held"]) == (False, "held", "no rate")
@@ -172,7 +172,7 @@ def test_the_prices_of_a_shop_in_other_money_are_converted(merchant, system):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("none", [None, "", "0", "0.00", 0])
-def test_what_is_no_price_is_none(system, none):
+def test_an_empty_or_zero_price_means_no_price(system, none):
     product = {"shopify": shopify_product(shopify_variant(price=none)), "woocommerce": woo_product(price=none)}[system]
     assert send(system, product, {}).json()["results"][0]["reason"] == "no price"
     assert published() == []
@@ -180,7 +180,7 @@ def test_what_is_no_price_is_none(system, none):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("bad", ["12,50", "-1", "1e3", "12.345.6", True, ["1"], "$5", "1,600.00"])
-def test_a_price_that_is_neither_is_unreadable(system, bad):
+def test_an_invalid_price_is_unreadable(system, bad):
     product = {"shopify": shopify_product(shopify_variant(price=bad)), "woocommerce": woo_product(price=bad)}[system]
     field = {"shopify": "variants[0].price", "woocommerce": "price"}[system]
     assert unreadable(send(system, product, {})) == ("invalid_price", field)
@@ -237,7 +237,7 @@ def test_a_late_webhook_does_not_overwrite_newer_state(system):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_what_is_not_certain_waits_in_a_listing(system):
+def test_an_uncertain_match_leaves_the_listing_unmatched(system):
     product = {
         "shopify": shopify_product(title="Ch. Montrose 2016 6x75cl"),
         "woocommerce": woo_product(name="Ch. Montrose 2016 6x75cl"),
@@ -397,7 +397,7 @@ def test_a_late_deletion_takes_nothing_back():
         (shopify_product(shopify_variant(barcode=7)), "variants[0].barcode"),
     ],
 )
-def test_a_product_that_is_none_is_unreadable(product, field):
+def test_an_invalid_product_is_unreadable(product, field):
     assert unreadable(shopify(product)) == ("invalid_product", field)
     assert not Listing.objects.exists()
 
@@ -535,7 +535,7 @@ def test_a_deleted_product_is_gone_and_no_other():
 
 
 @pytest.mark.parametrize("bad", [None, "", 7, "2026-03-14T09:12:04+01:00", "2026-03-14", "0000-00-00T00:00:00"])
-def test_a_time_that_is_none_is_unreadable(bad):
+def test_an_invalid_time_is_unreadable(bad):
     assert unreadable(woo(woo_product(date_modified_gmt=bad))) == ("invalid_time", "date_modified_gmt")
 
 
@@ -550,5 +550,5 @@ def test_a_time_that_is_none_is_unreadable(bad):
         ({"type": {}}, "type"),
     ],
 )
-def test_a_woocommerce_product_that_is_none_is_unreadable(bad, field):
+def test_an_invalid_woocommerce_product_is_unreadable(bad, field):
     assert unreadable(woo(woo_product(**bad))) == ("invalid_product", field)

@@ -50,7 +50,7 @@ def test_the_standards_own_example_is_signed_as_it_says():
     assert given == "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
 
 
-def test_a_signed_request_is_taken_for_the_merchant_in_the_address(secret, wine):
+def test_a_signed_request_is_accepted_for_the_merchant_in_the_address(secret, wine):
     answer = send(secret)
     assert answer.status_code == 202, answer.content
     [message] = published()
@@ -161,7 +161,7 @@ def test_the_tolerance_is_the_same_both_ways_and_to_the_second(secret):
 @pytest.mark.parametrize(
     "text", ["", "now", "-1", "1e30", "1" * 40, "1.5", "٣٣٣٣", "2026-03-14T09:12:04Z", " 1", "0x1"]
 )
-def test_row_15_a_timestamp_that_is_none_is_a_401_even_when_it_was_signed(secret, wine, text):
+def test_row_15_an_invalid_timestamp_is_a_401_even_when_signed(secret, wine, text):
     body = json.dumps(observation()).encode()
     wrong = signature(secret, body, timestamp=text)
     response = send(secret, body, Webhook_Timestamp=text, Webhook_Signature=wrong)
@@ -175,7 +175,7 @@ def test_a_header_that_is_left_out_is_a_401(secret, wine, name):
     assert nothing_written()
 
 
-def test_an_id_that_is_none_is_a_422_when_the_signature_is_right(secret, wine):
+def test_an_invalid_id_is_a_422_when_the_signature_is_valid(secret, wine):
     assert refusal(send(secret, id_="x" * 201)) == (422, "invalid_event_id", "webhook-id")
     assert refusal(send(secret, id_="")) == (422, "invalid_event_id", "webhook-id")
     assert nothing_written()

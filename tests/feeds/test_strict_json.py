@@ -79,7 +79,7 @@ def test_any_text_of_json_letters_is_parsed_or_refused(text):
 
 
 @given(st.sampled_from(["wine_id", "price", "currency", "occurred_at", "merchant_id", "delivery_id"]), documents)
-def test_any_value_in_any_field_is_taken_or_refused_by_name(name, value):
+def test_any_value_in_any_field_is_accepted_or_refused_by_name(name, value):
     document = {**observation(), name: numbers_as_text(value)}
     try:
         adapt(document, merchant_id="mch_082", now=NOW)
@@ -88,7 +88,7 @@ def test_any_value_in_any_field_is_taken_or_refused_by_name(name, value):
 
 
 @given(documents)
-def test_any_document_is_taken_or_refused(document):
+def test_any_document_is_accepted_or_refused(document):
     try:
         adapt(numbers_as_text(document), merchant_id="mch_082", now=NOW)
     except FeedError as refusal:
@@ -96,7 +96,7 @@ def test_any_document_is_taken_or_refused(document):
 
 
 @given(st.decimals(min_value="0.01", max_value="99999999.99", places=2))
-def test_any_price_to_the_cent_is_taken_exactly(price):
+def test_any_price_to_the_cent_is_accepted_exactly(price):
     for value in (Number(f"{price:f}"), f"{price:f}"):
         [taken] = adapt(observation(value), merchant_id="mch_082", now=NOW).observations
         assert taken.price_usd == price

@@ -90,7 +90,7 @@ def test_each_code_that_is_described_is_there():
 
 
 @pytest.mark.parametrize("code", CODES)
-def test_it_is_told_by_its_code(code):
+def test_the_response_has_the_error_code(code):
     headers = {"X-Shopify-Triggered-At": None, **HEADERS.get(code, {})}
     assert unreadable(send("shopify", CODES[code], headers))[0] == code
 
@@ -183,7 +183,7 @@ def test_it_is_kept_as_long_as_any_dead_letter(settings):
     assert maintenance.purge_dead_letters(timezone.now() - settings.DEAD_LETTER_RETENTION, batch=10) == 1
 
 
-def test_once_the_adapter_is_mended_the_letter_is_taken_again_as_if_it_had_just_come(monkeypatch, wine):
+def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypatch, wine):
     """Re-adapting what never was a message makes listings and events of its own; redriving it as it is cannot be."""
     send("shopify", shopify_product(shopify_variant(11, "12,50")), {})
     one = Selection(subscription="feed-intake")

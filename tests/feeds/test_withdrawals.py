@@ -40,7 +40,7 @@ def test_a_withdrawn_wine_is_offered_no_longer_and_the_event_says_since_when(fee
     assert event["body"]["price_usd"] == Decimal("189.00")
 
 
-def test_said_twice_it_is_told_once(feed, wine):
+def test_a_repeated_withdrawal_is_published_once(feed, wine):
     feed.post(observation(occurred_at=T1))
     feed.post(withdrawal(T2))
     assert results(feed.post(withdrawal(T3))) == [{"wine_id": "wn_4417", "applied": False, "reason": "unchanged"}]
@@ -82,7 +82,7 @@ SAID = [observation("189.00", occurred_at=T1), withdrawal(T2), observation("150.
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
-def test_in_whatever_order_they_arrive_the_latest_word_stands(feed, wine, order):
+def test_the_latest_observation_wins_in_any_order_of_arrival(feed, wine, order):
     for index in order:
         results(feed.post(SAID[index]))
     offer = Offer.objects.get()
@@ -96,7 +96,7 @@ def test_in_one_request_they_count_in_the_order_of_time(feed, wine):
     assert types() == ["wine.price_changed", "wine.offer_withdrawn"]
 
 
-def test_the_other_forms_say_it_too(feed, wine):
+def test_withdrawals_work_in_the_other_formats(feed, wine):
     feed.post(observation(occurred_at=T1))
     line = json.dumps(withdrawal(T2)).encode()
     assert results(feed.post(line, content_type=NDJSON))[0]["withdrawn"] is True
@@ -123,7 +123,7 @@ def test_the_other_forms_say_it_too(feed, wine):
         (observation(price=..., withdrawn=False), "invalid_price", "price"),
     ],
 )
-def test_what_makes_no_sense_is_refused_by_name(feed, wine, body, code, field):
+def test_an_invalid_field_is_refused_and_named(feed, wine, body, code, field):
     assert refusal(feed.post(body)) == (422, code, field)
 
 
@@ -131,12 +131,12 @@ def test_what_makes_no_sense_is_refused_by_name(feed, wine, body, code, field):
 
 
 @pytest.mark.parametrize("tax", ["included", "excluded"])
-def test_what_a_price_says_of_tax_stands_with_the_offer(feed, wine, tax):
+def test_the_tax_status_is_stored_with_the_offer(feed, wine, tax):
     feed.post(observation(tax=tax))
     assert Offer.objects.get().tax == tax
 
 
-def test_where_a_price_says_nothing_the_merchants_word_for_all_of_them_counts(feed, wine):
+def test_the_tax_status_defaults_to_the_merchants_setting(feed, wine):
     Merchant.objects.update(tax="excluded")
     feed.post(observation(occurred_at=T1))
     assert Offer.objects.get().tax == "excluded"
@@ -144,7 +144,7 @@ def test_where_a_price_says_nothing_the_merchants_word_for_all_of_them_counts(fe
     assert Offer.objects.get().tax == "included"
 
 
-def test_the_same_price_with_another_word_of_tax_is_no_event(feed, wine):
+def test_a_changed_tax_status_publishes_no_event(feed, wine):
     feed.post(observation(occurred_at=T1))
     assert results(feed.post(observation(occurred_at=T2, tax="excluded")))[0]["reason"] == "unchanged"
     assert Offer.objects.get().tax == "excluded"
@@ -153,7 +153,7 @@ def test_the_same_price_with_another_word_of_tax_is_no_event(feed, wine):
     assert types() == ["wine.price_changed"]
 
 
-def test_a_held_price_keeps_its_word_of_tax(feed, wine):
+def test_a_held_price_keeps_its_tax_status(feed, wine):
     feed.post(observation("10.00", occurred_at=T1))
     feed.post(observation("999.00", occurred_at=T2, tax="included"))
     assert HeldPrice.objects.get().tax == "included"

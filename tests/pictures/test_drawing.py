@@ -38,7 +38,7 @@ from pricing.pictures.selectors import BottlePicture, email_picture_url
         ("red", "Chile", "", BORDEAUX),
     ],
 )
-def test_a_bottle_has_the_shape_that_is_usual_for_its_wine(
+def test_a_bottle_has_the_schema_that_is_usual_for_its_wine(
     colour: str, country: str, region: str, shape: BottleShape
 ) -> None:
     assert draw_bottle(colour=colour, country=country, region=region).shape == shape

@@ -152,7 +152,7 @@ def test_after_a_failure_another_merchants_picture_is_tried(shop: Shop) -> None:
     assert state().picture_id
 
 
-def test_an_old_picture_is_asked_for_again_and_not_sent_if_it_is_the_same(shop: Shop) -> None:
+def test_an_old_picture_is_refreshed_with_a_conditional_request(shop: Shop) -> None:
     offer(shop.shows("/bottle.jpg", bottle_photo(), headers={"ETag": '"1"'}))
     fetch_pictures()
     before = state()

@@ -67,7 +67,7 @@ def bad_headers(merchant):
     }
 
 
-def test_whatever_lets_nobody_in_is_refused_with_one_error(merchant):
+def test_all_invalid_keys_get_the_same_error(merchant):
     refusals = {}
     for name, header in bad_headers(merchant).items():
         with pytest.raises(FeedError, match="invalid_credentials") as refusal:
@@ -77,7 +77,7 @@ def test_whatever_lets_nobody_in_is_refused_with_one_error(merchant):
 
 
 @pytest.mark.parametrize("header", [None, ""])
-def test_no_header_is_another_thing_than_a_wrong_one(header):
+def test_a_missing_header_and_a_wrong_key_get_different_errors(header):
     with pytest.raises(FeedError, match="missing_credentials"):
         authentication.authenticate_key(header, now=NOW)
 
@@ -194,7 +194,7 @@ def test_the_command_prints_a_key_that_works(merchant):
     assert key.expires_at - timezone.now() > timedelta(days=29)
 
 
-def test_the_command_refuses_in_words(merchant):
+def test_the_command_explains_its_errors(merchant):
     with pytest.raises(CommandError, match="There is no merchant mch_nobody"):
         run("create_feed_key", "mch_nobody")
     with pytest.raises(CommandError, match="use at least 1"):

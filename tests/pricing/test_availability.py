@@ -52,7 +52,7 @@ def offered():
     ]
 
 
-def test_what_is_withdrawn_is_no_offer_any_more_and_that_is_a_fact_of_its_own(merchant, wine):
+def test_a_withdrawal_ends_the_offer_and_publishes_an_event(merchant, wine):
     make_offer(merchant, wine, "189.00")
     assert withdraw(merchant) == [wine.pk]
     offer = Offer.objects.get()
@@ -73,7 +73,7 @@ def test_what_is_withdrawn_is_no_offer_any_more_and_that_is_a_fact_of_its_own(me
     }
 
 
-def test_withdrawn_again_it_is_no_news_and_what_was_never_offered_is_none(merchant, wine):
+def test_withdrawing_a_withdrawn_or_unknown_offer_publishes_nothing(merchant, wine):
     assert withdraw(merchant) == []
     make_offer(merchant, wine)
     withdraw(merchant)
@@ -121,14 +121,14 @@ def test_a_price_from_before_the_withdrawal_is_late_and_brings_nothing_back(merc
     assert offered() == []
 
 
-def test_a_return_at_a_price_that_jumps_is_held_and_stays_away(merchant, wine):
+def test_a_return_with_a_price_jump_is_held_and_stays_withdrawn(merchant, wine):
     make_offer(merchant, wine, "189.00")
     withdraw(merchant)
     assert record(merchant, "18900.00", 2).verdict is PriceVerdict.HELD
     assert offered() == []
 
 
-def test_it_is_set_wise_and_touches_one_merchant_alone(merchant, wine, django_assert_num_queries):
+def test_withdrawals_are_batched_and_affect_only_one_merchant(merchant, wine, django_assert_num_queries):
     wines = [wine, *(cast.wine(str(number)) for number in range(30))]
     other = cast.merchant("083", "Merchant Y")
     for bottle in wines:
@@ -196,7 +196,7 @@ def test_a_listing_that_goes_takes_the_offer_with_it(merchant, wine):
 
 
 @pytest.mark.parametrize(("change", "why"), [({"price": None}, "no price"), ({"in_stock": False}, "out of stock")])
-def test_so_does_one_without_a_price_or_out_of_stock(merchant, wine, change, why):
+def test_a_listing_without_a_price_or_stock_ends_the_offer(merchant, wine, change, why):
     take(merchant, ask())
     take(merchant, ask(minutes=1, **change))
     assert (offered(), whys()) == ([], [why])
@@ -204,14 +204,14 @@ def test_so_does_one_without_a_price_or_out_of_stock(merchant, wine, change, why
     assert len(whys()) == 1
 
 
-def test_a_late_word_that_it_is_gone_takes_nothing_away(merchant, wine):
+def test_a_late_removal_does_not_end_the_offer(merchant, wine):
     take(merchant, ask(minutes=20))
     go(merchant, "v1", minutes=10)
     take(merchant, ask(minutes=10, in_stock=False))
     assert offered() == [(wine.pk, "189.00")]
 
 
-def test_said_again_that_it_is_gone_counts_against_what_comes_late(merchant, wine):
+def test_a_repeated_removal_makes_earlier_prices_stale(merchant, wine):
     take(merchant, ask())
     go(merchant, "v1", minutes=10)
     assert go(merchant, "v1", minutes=30) == []

@@ -62,7 +62,7 @@ def test_the_history_is_read_with_all_its_days():
     ],
     ids=["zip", "zip with more", "byte order mark", "carriage returns", "empty lines", "no comma at the end"],
 )
-def test_the_same_in_another_wrapping_is_the_same(content):
+def test_the_file_format_does_not_change_the_rates(content):
     assert read(content) == read(DAILY)
 
 
@@ -97,7 +97,7 @@ def test_the_same_in_another_wrapping_is_the_same(content):
         (b"Date,USD\n" + b"x" * 200_000, "line 2: this is not CSV"),
     ],
 )
-def test_what_is_wrong_is_said_with_its_line(content, words):
+def test_errors_name_their_line(content, words):
     with pytest.raises(RatesError) as refused:
         exchange_rates.read_ecb_file(content, today=TODAY)
     assert words in str(refused.value)

@@ -59,7 +59,7 @@ def test_an_amount_is_in_dollars_to_the_cent(amount, per_eur, usd_per_eur, dolla
     assert found == (None if dollars is None else Decimal(dollars))
 
 
-def test_a_price_in_other_money_is_an_offer_in_dollars_that_keeps_what_was_asked(merchant, wine):
+def test_a_foreign_price_is_converted_and_keeps_its_original_amount(merchant, wine):
     load_rates("2026-03-14", USD="1.10", GBP="0.85")
     assert record(merchant, euros("100.00", currency="GBP")) == [PriceVerdict.APPLIED]
     assert standing() == ("129.41", "GBP", "100.00")
@@ -69,7 +69,7 @@ def test_a_price_in_other_money_is_an_offer_in_dollars_that_keeps_what_was_asked
     assert message["body"]["currency"] == "USD"
 
 
-def test_a_price_in_dollars_has_no_other_money_beside_it(merchant, wine):
+def test_a_price_in_dollars_has_no_another_currency_beside_it(merchant, wine):
     record(merchant, seen("100.00"))
     assert standing() == ("100.00", "", None)
     assert len(published()[0]["body"]) == 9
@@ -131,7 +131,7 @@ def test_the_same_price_is_unchanged_however_the_rate_moved(merchant, wine):
     assert Offer.objects.get().seen_at == NOW + DAY
 
 
-def test_and_needs_no_rate_at_all(merchant, wine):
+def test_an_unchanged_price_needs_no_rate(merchant, wine):
     load_rates("2026-03-14", USD="1.10")
     record(merchant, euros("100.00"))
     assert record(merchant, euros("100.00", NOW + 20 * DAY)) == [PriceVerdict.UNCHANGED]
@@ -145,7 +145,7 @@ def test_another_price_is_a_change_at_the_rate_of_its_own_day(merchant, wine):
     assert standing() == ("118.80", "EUR", "99.00")
 
 
-def test_who_begins_to_ask_in_other_money_for_the_same_dollars_changes_no_price(merchant, wine):
+def test_a_new_currency_with_the_same_dollar_value_is_not_a_price_change(merchant, wine):
     load_rates("2026-03-14", USD="1.10")
     record(merchant, seen("110.00"))
     assert record(merchant, euros("100.00", NOW + HOUR)) == [PriceVerdict.UNCHANGED]
@@ -153,7 +153,7 @@ def test_who_begins_to_ask_in_other_money_for_the_same_dollars_changes_no_price(
     assert record(merchant, euros("100.00", NOW + 2 * HOUR)) == [PriceVerdict.UNCHANGED]
 
 
-def test_a_jump_is_one_in_the_merchants_own_money(merchant, wine):
+def test_a_jump_is_one_in_the_merchants_own_currency(merchant, wine):
     """Where the money is the same, no rate can make a price suspect, nor hide that it is."""
     load_rates("2026-03-14", USD="1.10", TRY="40")
     record(merchant, euros("1000.00", currency="TRY"))
@@ -186,7 +186,7 @@ def test_what_has_no_rate_is_held_with_the_reason_and_released_when_the_rate_com
     assert not HeldPrice.objects.exists()
 
 
-def test_all_that_waited_is_recorded_in_its_order_and_the_last_stands(merchant, wine):
+def test_held_prices_are_released_in_order_and_the_last_wins(merchant, wine):
     for hours, price in enumerate(["100.00", "90.00", "90.00", "100.00", "100.00"]):
         record(merchant, euros(price, NOW + hours * HOUR))
     record(merchant, euros("95.00", NOW + 3.5 * HOUR))
@@ -216,7 +216,7 @@ def test_a_nightly_feed_without_a_rate_holds_each_price_once(merchant, wine):
     assert (held.occurred_at, held.seen_at) == (NOW, NOW + 4 * DAY)
 
 
-def test_what_came_after_it_stands_and_the_released_one_is_late(merchant, wine):
+def test_a_price_released_after_a_newer_one_is_late(merchant, wine):
     record(merchant, euros("100.00"))
     record(merchant, seen("150.00", NOW + HOUR))
     load_rates("2026-03-14", USD="1.10")
@@ -254,7 +254,7 @@ def test_a_person_releases_it_at_the_last_rate_however_old(merchant, wine):
     assert published()[0]["attributes"] == {"request_id": "r", "released_by": "7"}
 
 
-def test_without_any_rate_not_even_a_person_can(merchant, wine):
+def test_an_operator_cannot_release_a_price_without_any_rate(merchant, wine):
     record(merchant, euros("100.00", currency="GEL"))
     outcome = release_held_prices.release(held_id=HeldPrice.objects.get().pk, by="7", now=NOW)
     assert outcome.verdict is PriceVerdict.NO_RATE
@@ -295,7 +295,7 @@ def test_the_command_releases_what_waited(tmp_path, capsys, merchant, wine):
     assert "Published prices that waited for a rate: 0." in load(tmp_path, capsys)
 
 
-def test_a_bad_file_is_told_with_its_line_and_loads_nothing(tmp_path, capsys):
+def test_an_invalid_file_loads_nothing_and_the_error_names_the_line(tmp_path, capsys):
     with pytest.raises(CommandError, match="line 3, USD: 'x' is not an exchange rate"):
         load(tmp_path, capsys, "Date,USD\n2026-03-12,1.1\n2026-03-13,x\n")
     with pytest.raises(CommandError, match="No such file"):

@@ -48,7 +48,7 @@ def test_a_price_that_a_person_vouches_for_is_never_held(minutes, verdict):
     assert rules.decide(seen("18900.00", NOW + minutes * MINUTE), STANDING, hold_factor=None) is verdict
 
 
-def test_being_seen_again_moves_nothing_but_the_time_of_being_seen():
+def test_a_repeated_price_changes_only_seen_at():
     later = rules.confirm_offer(STANDING, seen("189.00", NOW + 90 * MINUTE))
     assert later == OfferState(Decimal("189.00"), NOW, NOW + 90 * MINUTE, "evt_1", NOW)
     assert rules.confirm_offer(STANDING, seen("189.00", NOW + MINUTE)) == STANDING
@@ -65,7 +65,7 @@ def replayed(observations):
     return standing
 
 
-def test_in_all_720_orders_of_six_observations_the_latest_price_stands():
+def test_the_latest_price_wins_in_all_720_orders_of_six_observations():
     prices = ["189.00", "154.00", "189.00", "189.00", "160.00", "154.00"]
     six = [seen(price, NOW + number * MINUTE) for number, price in enumerate(prices)]
     for order in permutations(six):
@@ -101,7 +101,7 @@ def euros(price, minutes, dollars=None):
         (seen("1100.01", NOW + 61 * MINUTE), PriceVerdict.HELD),
     ],
 )
-def test_the_verdict_where_the_merchant_asks_in_other_money(observation, verdict):
+def test_the_verdict_where_the_merchant_asks_in_another_currency(observation, verdict):
     assert rules.decide(observation, IN_EUROS, hold_factor=FACTOR) is verdict
 
 
@@ -120,12 +120,12 @@ def test_the_verdict_about_a_price_of_what_was_withdrawn(price, minutes, verdict
     assert rules.decide(seen(price, NOW + minutes * MINUTE), GONE, hold_factor=FACTOR) is verdict
 
 
-def test_a_withdrawal_that_is_older_than_what_was_said_since_changes_nothing():
+def test_a_stale_withdrawal_changes_nothing():
     assert rules.withdraw_offer(STANDING, at=NOW + 59 * MINUTE, now=NOW) == STANDING
     assert rules.withdraw_offer(STANDING, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at == NOW + 60 * MINUTE
 
 
-def test_said_again_it_is_withdrawn_since_the_first_time_and_a_price_from_between_is_late():
+def test_a_repeated_withdrawal_keeps_its_first_time_and_makes_prices_in_between_late():
     again = rules.withdraw_offer(GONE, at=NOW + 90 * MINUTE, now=NOW)
     assert again.withdrawn_at == NOW + 70 * MINUTE
     assert rules.decide(seen("154.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.STALE

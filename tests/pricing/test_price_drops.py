@@ -82,7 +82,7 @@ def test_each_run_replaces_the_list() -> None:
     assert [row[0] for row in found()] == ["wn_2"]
 
 
-def test_the_list_has_a_most(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_list_has_a_maximum_length(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(price_drops, "MAX_DROPS", 2)
     for number in range(4):
         fell(str(number), "100.00", str(50 + number))

@@ -104,7 +104,7 @@ def test_a_feed_that_repeats_a_suspect_price_every_night_is_held_once(merchant, 
     assert sorted(HeldPrice.objects.values_list("price_usd", flat=True)) == [Decimal("0.10"), Decimal(18900)]
 
 
-def test_one_wine_twice_in_a_batch_is_judged_in_the_order_of_time(merchant, wine):
+def test_two_prices_of_a_wine_in_a_batch_are_applied_in_time_order(merchant, wine):
     outcomes = record(merchant, seen("150.00", NOW + 2 * HOUR), seen("160.00", NOW + HOUR), seen("189.00", NOW))
     assert [outcome.verdict for outcome in outcomes] == [PriceVerdict.APPLIED] * 3
     bodies = [message["body"] for message in published()]

@@ -54,7 +54,7 @@ def test_a_secret_is_random_and_kept_sealed(merchant):
     assert lets_in(other)
 
 
-def test_a_secret_the_sender_made_is_taken(merchant):
+def test_a_secret_the_sender_made_is_accepted(merchant):
     kept, text = make(merchant, text=GIVEN)
     assert text == GIVEN
     assert encryption.unseal(kept.sealed) == b"a merchant's own secret!"
@@ -72,7 +72,7 @@ def test_a_secret_the_sender_made_is_taken(merchant):
         ("whsec_" + base64.b64encode(b"x" * 65).decode(), "24 to 64 bytes. This one has 65"),
     ],
 )
-def test_what_is_no_secret_is_refused_in_words(merchant, text, complaint):
+def test_an_invalid_secret_is_refused_with_a_reason(merchant, text, complaint):
     with pytest.raises(ValueError, match=complaint):
         make(merchant, text=text)
     assert not SigningSecret.objects.exists()
@@ -139,7 +139,7 @@ def test_the_command_takes_a_shops_secret(merchant, monkeypatch):
     assert encryption.unseal(SigningSecret.objects.get(kind="woocommerce").sealed) == made.encode()
 
 
-def test_the_command_refuses_in_words(merchant, monkeypatch):
+def test_the_command_explains_its_errors(merchant, monkeypatch):
     with pytest.raises(CommandError, match="There is no merchant mch_nobody"):
         run("create_signing_secret", "mch_nobody")
     with pytest.raises(CommandError, match="use at least 1"):
@@ -209,7 +209,7 @@ def test_a_secret_is_shown_once_when_it_is_made_in_the_admin(client, merchant):
     assert text not in LogEntry.objects.get().get_change_message()
 
 
-def test_a_given_secret_is_taken_in_the_admin_and_never_shown(client, merchant):
+def test_a_given_secret_is_accepted_in_the_admin_and_never_shown(client, merchant):
     staff(client, "view_signingsecret", "add_signingsecret")
     assert GIVEN not in add(client, merchant, secret=GIVEN).content.decode()
     assert lets_in(GIVEN)
@@ -219,7 +219,7 @@ def test_a_given_secret_is_taken_in_the_admin_and_never_shown(client, merchant):
     assert SigningSecret.objects.count() == 2
 
 
-def test_a_shops_secret_is_taken_in_the_admin_and_counted_by_itself(client, merchant):
+def test_a_shops_secret_is_accepted_in_the_admin_and_counted_by_itself(client, merchant):
     make(merchant)
     make(merchant)
     staff(client, "view_signingsecret", "add_signingsecret")

@@ -60,7 +60,7 @@ def test_a_schema_has_the_fields_that_are_published(type_: str) -> None:
 
 
 @pytest.mark.parametrize("type_", [OFFER_WITHDRAWN, OFFER_RETURNED])
-def test_of_an_offer_that_ends_or_returns_the_schema_says_what_is_published_and_what_the_code_relies_on(
+def test_availability_schemas_match_what_is_published_and_parsed(
     type_: str,
 ) -> None:
     schema = MESSAGES[type_]
@@ -92,7 +92,7 @@ def test_of_an_offer_that_ends_or_returns_the_schema_says_what_is_published_and_
     }
 
 
-def test_every_message_that_somebody_receives_has_a_schema() -> None:
+def test_every_subscribed_message_type_has_a_schema() -> None:
     assert {type_ for route in ROUTES for type_ in route.message_types} == set(MESSAGES)
 
 
@@ -111,7 +111,7 @@ NOT_IN_SCHEMA = [("occurred_at", "2024-02-30T00:00:00Z")]  # a pattern knows no 
 
 
 @pytest.mark.parametrize(("name", "value"), [(name, value) for name, values in WRONG.items() for value in values])
-def test_what_the_code_refuses_is_not_of_the_schema(name: str, value: Any) -> None:
+def test_the_schema_refuses_what_the_code_refuses(name: str, value: Any) -> None:
     body = {**BODY, name: value}
     assert not reads(body)
     assert is_valid(body) == ((name, value) in NOT_IN_SCHEMA)
@@ -139,7 +139,7 @@ def test_any_price_that_can_be_published_is_of_the_schema(cents: int) -> None:
         {**BODY, "type": LATE_PRICE_OBSERVED},
     ],
 )
-def test_the_reader_of_events_finds_what_is_not_of_the_schema(body: dict[str, Any]) -> None:
+def test_the_event_check_finds_schema_violations(body: dict[str, Any]) -> None:
     published.check(NewMessage(type=PRICE_CHANGED, key="wn_1", body=BODY))
     with pytest.raises(jsonschema_rs.ValidationError):
         published.check(NewMessage(type=PRICE_CHANGED, key="wn_1", body=body))
@@ -167,7 +167,7 @@ def test_the_schema_is_released_or_the_failure_says_what_changed_and_what_to_do(
 
 
 @pytest.mark.parametrize("type_", MESSAGES)
-def test_no_release_breaks_what_the_one_before_promised_unless_its_first_number_says_so(type_: str) -> None:
+def test_breaking_changes_need_a_major_version(type_: str) -> None:
     releases = released(type_)
     for old, new in pairwise(releases):
         broken = [change.description for change in changes(old, new) if change.breaking]
