@@ -2,7 +2,7 @@
 
 from decimal import Decimal
 
-from winecellar.demo.report.verify import AlertModel, ExpectedEmail, PriceEvent, expected_emails
+from winecellar.demo.report.alert_model import AlertModel, ExpectedEmail, PriceEvent, expected_emails
 
 QUENBY, MARROWBY = "mch_082", "mch_014"
 

@@ -6,10 +6,8 @@ from decimal import Decimal
 import pytest
 
 from winecellar.demo.data.market import Quote
+from winecellar.demo.report.alert_model import AlertModel, ExpectedEmail, PriceEvent
 from winecellar.demo.report.verify import (
-    AlertModel,
-    ExpectedEmail,
-    PriceEvent,
     RunStatistics,
     format_statistics,
     format_verdict,
@@ -37,6 +35,7 @@ def verify(*, published=(DROP, RISE), emails=(), superseded=(), acknowledged=("e
         acknowledged=acknowledged,
         published=published,
         superseded=set(superseded),
+        recorded={},
         further_fall=Decimal("0.05"),
         emails=emails,
     )

@@ -6,11 +6,10 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
-from typing import Any
 
 from django.db.models import Count, QuerySet
 
-from alerts.events import ALERT_CREATED
+from alerts.events import ALERT_CREATED, SEND_ALERT_EMAIL
 from alerts.models import Alert, Decision, Notification
 from alerts.rules import SUPERSEDED
 from jobs.lib.database import now
@@ -20,7 +19,7 @@ from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED
 from pricing.models import Merchant, Offer
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import MarketListing
-from winecellar.demo.report.verify import AlertModel, ExpectedEmail, PriceEvent
+from winecellar.demo.report.alert_model import NEVER, AlertModel, ExpectedEmail, PriceEvent, RecordedNotification
 
 
 @dataclass(frozen=True)
@@ -47,7 +46,7 @@ def take_snapshot() -> SiteSnapshot:
     merchant_ids = dict(Merchant.objects.values_list("name", "pk"))
     last_emails = {
         email.alert_id: (merchant_ids.get(email.merchant_name, ""), email.new_price)
-        for email in Notification.objects.order_by("alert_id", "-id").distinct("alert_id")
+        for email in Notification.objects.filter(withdrawn=False).order_by("alert_id", "-id").distinct("alert_id")
     }
     at = now()
     return SiteSnapshot(
@@ -97,19 +96,19 @@ def is_alive(kind: str, *, since: datetime) -> bool:
 def price_events_since(since: datetime) -> list[PriceEvent]:
     """Returns the price changes, withdrawals and returns published since, in order, whoever sent them.
 
-    Leaves out returns at another price, since a price change of their own says the same.
+    Leaves out returns at another price, since each has a price change of its own.
     """
     types = (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED)
     rows = LoggedMessage.objects.filter(published_at__gte=since, type__in=types).order_by("id")
-    messages = rows.values_list("event_id", "type", "body").iterator()
-    return [_price_event(event_id, type_, body) for event_id, type_, body in messages if "price_event_id" not in body]
+    return [_price_event(message) for message in rows.iterator() if "price_event_id" not in message.body]
 
 
-def _price_event(event_id: str, type_: str, body: dict[str, Any]) -> PriceEvent:
+def _price_event(message: LoggedMessage) -> PriceEvent:
+    body, is_return = message.body, message.type == OFFER_RETURNED
     price = None
-    if type_ != OFFER_WITHDRAWN:
-        price = Decimal(str(body["price_usd" if type_ == OFFER_RETURNED else "new_price_usd"]))
-    return PriceEvent(event_id, body["wine_id"], body["merchant_id"], price, is_return=type_ == OFFER_RETURNED)
+    if message.type != OFFER_WITHDRAWN:
+        price = Decimal(str(body["price_usd" if is_return else "new_price_usd"]))
+    return PriceEvent(message.event_id, body["wine_id"], body["merchant_id"], price, is_return, message.published_at)
 
 
 def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[ExpectedEmail]:
@@ -121,6 +120,27 @@ def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[Expecte
         reason=SUPERSEDED,
     )
     return {ExpectedEmail(*ids) for ids in decisions.values_list("alert_id", "event_id")}
+
+
+def notifications_since(since: datetime, alert_ids: Collection[int]) -> dict[ExpectedEmail, RecordedNotification]:
+    """Returns the notifications whose email commands were published since, withdrawn ones included."""
+    commands = LoggedMessage.objects.filter(published_at__gte=since, type=SEND_ALERT_EMAIL)
+    ledger = ProcessedMessage.objects.filter(event_id__in=commands.values("event_id"))
+    acks = dict(ledger.values_list("event_id", "processed_at"))
+    # Not `settled_at`: it is taken before the check reads the prices, so the check can see a later event.
+    acked_at = {
+        pk: acks.get(command.event_id, NEVER)
+        for command in commands
+        for pk in (command.body["notification_id"], *command.body.get("also", ()))
+    }
+    merchant_ids = dict(Merchant.objects.values_list("name", "pk"))
+    return {
+        ExpectedEmail(row.alert_id, row.event_id): RecordedNotification(
+            offer=None if row.withdrawn else (merchant_ids.get(row.merchant_name, ""), row.new_price),
+            acked_at=acked_at[row.pk],
+        )
+        for row in Notification.objects.filter(pk__in=acked_at, alert_id__in=alert_ids)
+    }
 
 
 def acked_since(since: datetime) -> dict[str, int]:

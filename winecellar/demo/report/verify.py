@@ -3,12 +3,20 @@
 from __future__ import annotations
 
 import math
-from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 
+from winecellar.demo.report.alert_model import (
+    AlertModel,
+    ExpectedEmail,
+    PriceEvent,
+    Prices,
+    RecordedNotification,
+    expected_emails,
+)
 from winecellar.demo.stubs.mail_store import ReceivedEmail
 from winecellar.demo.traffic import AcceptedQuote, Totals
 
@@ -25,6 +33,7 @@ class VerificationResult:
     sent_twice: list[ExpectedEmail]
     unpublished: list[str]
     superseded: int
+    withdrawn: int
 
     @property
     def is_success(self) -> bool:
@@ -34,10 +43,11 @@ class VerificationResult:
 def verify_emails(
     *,
     alerts: Sequence[AlertModel],
-    prices: Mapping[tuple[str, str], Decimal],
+    prices: Prices,
     acknowledged: Collection[str],
     published: Sequence[PriceEvent],
     superseded: Collection[ExpectedEmail],
+    recorded: Mapping[ExpectedEmail, RecordedNotification],
     further_fall: Decimal,
     emails: Sequence[ReceivedEmail],
 ) -> VerificationResult:
@@ -47,7 +57,12 @@ def verify_emails(
     published     every price event in order, those of other senders included
     """
     expected = expected_emails(
-        alerts=alerts, prices=prices, events=published, superseded=superseded, further_fall=further_fall
+        alerts=alerts,
+        prices=prices,
+        events=published,
+        superseded=superseded,
+        recorded=recorded,
+        further_fall=further_fall,
     )
     event_ids = {event.event_id for event in published}
     alert_ids = {alert.id for alert in alerts}
@@ -63,6 +78,7 @@ def verify_emails(
         sent_twice=[email for email, count in received.items() if count > 1],
         unpublished=sorted(set(acknowledged) - event_ids),
         superseded=len(superseded),
+        withdrawn=sum(1 for notification in recorded.values() if notification.offer is None),
     )
 
 
@@ -161,6 +177,8 @@ def format_verdict(
             if result.superseded == 1
             else f" {result.superseded} times, a newer price replaced the old one before it was checked."
         )
+    if result.withdrawn:
+        verdict += f" Notifications withdrawn because the price changed before sending: {result.withdrawn}."
     return True, [verdict]
 
 
@@ -170,121 +188,3 @@ def _describe(email: ExpectedEmail, alert_names: Mapping[int, str], accepted: Ac
         return text
     price, accepted_at = accepted[email.event_id]
     return f"{text}: ${price.quote.new:,.2f} from {price.quote.merchant_id}, accepted {accepted_at:%H:%M:%S.%f} UTC"
-
-
-# --- A model of the alerts, independent of the product ----------------------------------------------------------
-
-# It implements what the pages promise. An armed alert emails when a price reaches its target, and is then disarmed. A
-# disarmed alert emails again if a price is a further step below the last emailed one. It is armed again once no offer
-# that it covers is at or below the target. An offer that returns at the price it had counts as a price, unless the last
-# email was about that price of that merchant. Cooldowns are not modelled; the demo has none.
-Prices = Mapping[tuple[str, str], Decimal]  # (wine id, merchant id) → price
-
-
-@dataclass(frozen=True, slots=True)
-class PriceEvent:
-    """A published price change. Without a price the offer was withdrawn; `is_return`: it is back at its old price."""
-
-    event_id: str
-    wine_id: str
-    merchant_id: str
-    price_usd: Decimal | None
-    is_return: bool = False
-
-
-@dataclass(frozen=True, slots=True)
-class ExpectedEmail:
-    alert_id: int
-    event_id: str
-
-
-@dataclass(slots=True)
-class AlertModel:
-    """An alert's state. `merchant_id` None: any merchant. `last_email` is the merchant id and price it was about."""
-
-    id: int
-    wine_id: str
-    merchant_id: str | None
-    target: Decimal
-    is_armed: bool
-    last_email: tuple[str, Decimal] | None = None
-    owner: str = ""
-
-    def apply(self, event: PriceEvent, prices: Prices, further_fall: Decimal) -> bool:
-        """Updates the state after an event. Returns whether the alert emails about it."""
-        price = event.price_usd
-        if self.is_armed:
-            if price is None or price > self.target:
-                return False
-            self.is_armed = False
-            if event.is_return and self.last_email == (event.merchant_id, price):
-                return False
-        elif not self._is_target_met(prices):
-            self.is_armed = True
-            return False
-        elif price is None or self.last_email is None or price > self.last_email[1] * (1 - further_fall):
-            return False
-        self.last_email = (event.merchant_id, price)
-        return True
-
-    def covers(self, merchant_id: str) -> bool:
-        return self.merchant_id in (None, merchant_id)
-
-    def _is_target_met(self, prices: Prices) -> bool:
-        return any(
-            price <= self.target
-            for (wine_id, merchant_id), price in prices.items()
-            if wine_id == self.wine_id and self.covers(merchant_id)
-        )
-
-
-def expected_emails(
-    *,
-    alerts: Iterable[AlertModel],
-    prices: Prices,
-    events: Iterable[PriceEvent],
-    further_fall: Decimal,
-    superseded: Collection[ExpectedEmail] = (),
-) -> list[ExpectedEmail]:
-    """Returns the emails that these events cause, in order.
-
-    prices        the offers before the first event
-    further_fall  the share by which a price must be below the last emailed one
-    superseded    the (alert, event) pairs that the product skipped because a newer price of the offer had come. They
-                  are skipped here too, but only if there is such a price.
-    """
-    events = list(events)
-    replaced = _replaced_events(events)
-    skipped = {email for email in superseded if email.event_id in replaced}
-    current = dict(prices)
-    by_wine: dict[str, list[AlertModel]] = defaultdict(list)
-    for alert in alerts:
-        by_wine[alert.wine_id].append(replace(alert))  # a copy, since `apply` changes it
-    expected: list[ExpectedEmail] = []
-    emailed: set[tuple[str, str]] = set()  # a person gets one email about an event, however many alerts it meets
-    for event in events:
-        if event.price_usd is None:
-            current.pop((event.wine_id, event.merchant_id), None)
-        else:
-            current[event.wine_id, event.merchant_id] = event.price_usd
-        for alert in by_wine[event.wine_id]:
-            email = ExpectedEmail(alert.id, event.event_id)
-            if not alert.covers(event.merchant_id) or email in skipped:
-                continue
-            if alert.apply(event, current, further_fall) and (alert.owner, event.event_id) not in emailed:
-                expected.append(email)
-                if alert.owner:
-                    emailed.add((alert.owner, event.event_id))
-    return expected
-
-
-def _replaced_events(events: Iterable[PriceEvent]) -> set[str]:
-    """Returns the events that a later one of the same offer replaced."""
-    latest: dict[tuple[str, str], str] = {}
-    replaced = set()
-    for event in events:
-        offer = (event.wine_id, event.merchant_id)
-        if offer in latest:
-            replaced.add(latest[offer])
-        latest[offer] = event.event_id
-    return replaced

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 import time
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from django.conf import settings
@@ -190,7 +191,6 @@ class Demo:
 
     def _report(self, before: queries.SiteSnapshot, seconds: float, pending_deliveries: int) -> int:
         """Prints the statistics and whether every expected email arrived. Returns the exit code."""
-        alerts = queries.unchanged_alerts(before)
         accepted = self._counters.accepted()
         statistics = verify.RunStatistics(
             seconds=seconds,
@@ -203,15 +203,7 @@ class Demo:
             dead_letters=queries.dead_letters_since(before.at),
             errors=list(self._counters.errors),
         )
-        result = verify.verify_emails(
-            alerts=alerts,
-            prices=before.prices,
-            acknowledged=accepted,
-            published=queries.price_events_since(before.at),
-            superseded=queries.superseded_since(before.at, [alert.id for alert in alerts]),
-            further_fall=settings.ALERT_FURTHER_FALL,
-            emails=self._emails,
-        )
+        result = verify_run(before, acknowledged=accepted, emails=self._emails)
         self._output.print()
         for line in verify.format_statistics(statistics):
             self._output.print(line)
@@ -235,3 +227,21 @@ class Demo:
         finally:  # also if the output is a closed pipe
             self._process.stop(may_wait=lambda: not self._stop.urgent)
         self._output.print("Stopped.", "dim")
+
+
+def verify_run(
+    before: queries.SiteSnapshot, *, acknowledged: Collection[str], emails: Sequence[ReceivedEmail]
+) -> verify.VerificationResult:
+    """Reads what happened since the snapshot and compares it with the emails received."""
+    alerts = queries.unchanged_alerts(before)
+    alert_ids = [alert.id for alert in alerts]
+    return verify.verify_emails(
+        alerts=alerts,
+        prices=before.prices,
+        acknowledged=acknowledged,
+        published=queries.price_events_since(before.at),
+        superseded=queries.superseded_since(before.at, alert_ids),
+        recorded=queries.notifications_since(before.at, alert_ids),
+        further_fall=settings.ALERT_FURTHER_FALL,
+        emails=emails,
+    )
