@@ -112,7 +112,7 @@ def test_the_doctor_reports_the_age_of_the_last_backup(settings: Any, tmp_path: 
     older.touch()
     newer.touch()
     (found,) = check_backup()
-    assert (found.level, found.says.startswith("the last one is 5 h")) == (FindingLevel.OK, True)
+    assert (found.level, found.message.startswith("the last one is 5 h")) == (FindingLevel.OK, True)
     newer.unlink()
     assert_names(check_backup, FindingLevel.WARN, "3 d 18 h old", str(older))
 
@@ -123,7 +123,7 @@ def test_a_restore_takes_the_newest_backup_and_asks_for_confirmation(
     settings.BACKUP_FOLDER = tmp_path
     restored: list[Path] = []
     monkeypatch.setattr(restore, "restore_backup", restored.append)
-    with pytest.raises(CommandError, match=r"There is no backup in BACKUP_FOLDER\. Name the file\."):
+    with pytest.raises(CommandError, match=r"There is no backup in BACKUP_FOLDER\. Specify a file\."):
         call_command("restore")
     newest = tmp_path / "winecellar-2026-01-02-030000.dump"
     for name in (newest.name, "winecellar-2026-01-01-030000.dump", "winecellar-before-upgrade.dump"):

@@ -126,7 +126,7 @@ def test_a_web_server_logs_the_cause_of_an_outage_once_and_its_end_once(
     assert outages(caplog) == ["unavailable", "available"]
 
 
-def test_a_database_that_only_answers_questions_is_no_end_of_an_outage(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_read_only_database_does_not_end_an_outage(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO)
     form = {"login": "alice@cellar.example", "password": "wrong"}
     with connection.cursor() as cursor:

@@ -54,9 +54,11 @@ def worst(check: Check) -> Finding:
 
 
 def assert_names(check: Check, level: FindingLevel, *words: str) -> None:
-    found = [finding for finding in check() if finding.level == level and all(word in finding.says for word in words)]
-    assert found, [finding.says for finding in check()]
-    assert all(finding.do for finding in found)
+    found = [
+        finding for finding in check() if finding.level == level and all(word in finding.message for word in words)
+    ]
+    assert found, [finding.message for finding in check()]
+    assert all(finding.remedy for finding in found)
 
 
 @pytest.fixture(autouse=True)
@@ -77,7 +79,7 @@ def well(settings: Any, tmp_path: Path) -> None:
         Process.objects.update_or_create(kind=kind, owner="host:1", defaults={"started_at": now, "beat_at": now})
 
 
-def test_of_a_deployment_that_is_well_nothing_is_said(well: None) -> None:
+def test_a_healthy_deployment_has_no_problems(well: None) -> None:
     findings = run_checks()
     assert [finding for finding in findings if finding.level != FindingLevel.OK] == []
     assert len({finding.check for finding in findings}) >= 17, "everything was looked at"
@@ -182,7 +184,7 @@ def test_of_a_deployment_that_is_well_nothing_is_said(well: None) -> None:
         value if isinstance(value, str) and value.startswith(("ALTER", "DELETE", "SET", "UPD", "INS")) else ""
     ),
 )
-def test_what_is_broken_in_the_database_is_named(
+def test_database_problems_are_reported(
     well: None, check: Check, how: str, mend: str, level: FindingLevel, words: tuple[str, ...]
 ) -> None:
     assert worst(check).level == FindingLevel.OK, worst(check)
@@ -202,13 +204,13 @@ def test_connections_that_run_out_are_named(well: None, monkeypatch: pytest.Monk
 
 
 @COMMITS
-def test_a_role_that_may_too_much_or_too_little_is_named(well: None, roles: None, settings: Any) -> None:
+def test_excess_and_missing_rights_are_reported(well: None, roles: None, settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
     assert worst(database.check_grants).level == FindingLevel.OK, worst(database.check_grants)
     web, read = role_name(PREFIX, Role.WEB), role_name(PREFIX, Role.READ)
     sql(f"GRANT DELETE ON jobs_audit TO {web}", f"REVOKE SELECT ON pricing_wine FROM {read}")
     assert_names(database.check_grants, FindingLevel.FAIL, f"{web} has too many rights (DELETE) on jobs_audit")
-    assert_names(database.check_grants, FindingLevel.FAIL, f"{read} has missing rights (SELECT) on pricing_wine")
+    assert_names(database.check_grants, FindingLevel.FAIL, f"{read} is missing rights (SELECT) on pricing_wine")
     make_roles(PREFIX)
     assert worst(database.check_grants).level == FindingLevel.OK
 
@@ -279,7 +281,7 @@ def test_tables_in_a_schema_that_the_role_does_not_use_are_no_reason_to_migrate(
 
 
 @COMMITS
-def test_a_month_that_nobody_made_is_named(well: None) -> None:
+def test_a_missing_monthly_partition_is_reported(well: None) -> None:
     following = (timezone.now().replace(day=1) + timedelta(days=32)).strftime("%Y_%m")
     with broken(f"DROP TABLE jobs_message_{following}", "SELECT jobs_make_months(3)"):
         assert_names(queue.check_message_partitions, FindingLevel.FAIL, "no partition for the next month")
@@ -294,7 +296,7 @@ def test_processes_that_are_silent_or_never_ran_are_named(well: None, settings: 
     assert_names(queue.check_processes, FindingLevel.FAIL, "No worker is running", "no emails are sent")
 
 
-def test_a_subscription_that_is_paused_narrowed_or_nobodys_is_named(well: None) -> None:
+def test_paused_outdated_and_orphaned_subscriptions_are_reported(well: None) -> None:
     Subscription.objects.filter(name="price-history").update(paused_at=timezone.now())
     Subscription.objects.filter(name="search-index").update(message_types=[])
     Subscription.objects.create(name="of-old-code", message_types=["x"], ordered=False, partitions=250)
@@ -305,7 +307,7 @@ def test_a_subscription_that_is_paused_narrowed_or_nobodys_is_named(well: None) 
         assert_names(
             queue.check_subscriptions,
             FindingLevel.WARN,
-            "messages of the subscription of-old-code",
+            "subscription of-old-code has no handler",
         )
     finally:
         Subscription.objects.filter(name="of-old-code").delete()
@@ -313,7 +315,7 @@ def test_a_subscription_that_is_paused_narrowed_or_nobodys_is_named(well: None) 
         sync_after_migrate()
 
 
-def test_work_that_nobody_takes_and_an_open_incident_are_named(well: None) -> None:
+def test_overdue_messages_and_open_incidents_are_reported(well: None) -> None:
     assert worst(queue.check_oldest_delivery).level == FindingLevel.OK
     long_ago = timezone.now() - timedelta(hours=1)
     subscription = Subscription.objects.get(name="price-history")
@@ -335,18 +337,18 @@ def test_work_that_nobody_takes_and_an_open_incident_are_named(well: None) -> No
     )
     Incident.objects.create(alarm="queue-growing", subject="price-history", severity="warn", cause=cause, **times)
     (finding,) = queue.check_incidents()
-    assert (finding.level, finding.says) == (FindingLevel.WARN, "queue-late, price-history: 3 wait")
+    assert (finding.level, finding.message) == (FindingLevel.WARN, "queue-late, price-history: 3 wait")
 
 
 @pytest.mark.parametrize("url", [None, f"http://127.0.0.1:{CLOSED_PORT}/"], ids=["mail server", "API"])
-def test_mail_that_nobody_takes_is_named(settings: Any, url: str | None) -> None:
+def test_an_unreachable_email_provider_is_reported(settings: Any, url: str | None) -> None:
     settings.EMAIL_BACKEND = environment.SMTP_BACKEND if url is None else "jobs.email.backends.ResendBackend"
     settings.EMAIL_HOST, settings.EMAIL_PORT = "127.0.0.1", CLOSED_PORT
     settings.ANYMAIL = {"RESEND_API_URL": url} if url else {}
     assert_names(environment.check_email, FindingLevel.FAIL, "127.0.0.1 cannot be reached")
 
 
-def test_a_replica_that_is_none_and_one_that_is_away_are_named(well: None, settings: Any) -> None:
+def test_replicas_that_are_unavailable_or_not_standbys_are_reported(well: None, settings: Any) -> None:
     settings.REPLICAS = {"default": connections.settings["default"]}
     assert_names(environment.check_replicas, FindingLevel.FAIL, "default is not a standby")
 
@@ -357,12 +359,12 @@ def test_a_package_that_is_not_the_pinned_one_is_named(settings: Any, tmp_path: 
     assert_names(environment.check_packages, FindingLevel.WARN, "(pinned: 1.0)", "no-such-thing missing")
 
 
-def test_a_deployments_settings_are_looked_at(settings: Any) -> None:
+def test_production_settings_are_checked(settings: Any) -> None:
     settings.PRODUCTION, settings.STAFF_NEED_SECOND_FACTOR = True, False
     assert_names(environment.check_settings, FindingLevel.FAIL, "accounts.E001")
 
 
-def test_without_a_database_the_rest_is_still_looked_at(well: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_checks_run_without_a_database(well: None, monkeypatch: pytest.MonkeyPatch) -> None:
     from django.db import OperationalError
 
     def away() -> None:
@@ -372,15 +374,15 @@ def test_without_a_database_the_rest_is_still_looked_at(well: None, monkeypatch:
         patch.setattr(connection, "ensure_connection", away)
         findings = run_checks()
     (finding,) = [each for each in findings if each.check == "database"]
-    assert "connection refused" in finding.says
+    assert "connection refused" in finding.message
     assert {each.check for each in findings} >= {"settings", "packages", "mail"}
 
 
 @COMMITS
-def test_a_part_that_cannot_be_looked_at_hides_no_other(well: None) -> None:
+def test_a_crashing_check_does_not_stop_the_others(well: None) -> None:
     with broken("ALTER TABLE jobs_process RENAME TO jobs_proces", "ALTER TABLE jobs_proces RENAME TO jobs_process"):
         findings = run_checks()
-    assert any(each.check == "doctor" and "queue.check_processes" in each.says for each in findings)
+    assert any(each.check == "doctor" and "queue.check_processes" in each.message for each in findings)
     assert any(each.check == "incidents" for each in findings)
 
 
@@ -388,11 +390,11 @@ def test_a_part_that_cannot_be_looked_at_hides_no_other(well: None) -> None:
     ("levels", "code_"),
     [([FindingLevel.OK], 0), ([FindingLevel.OK, FindingLevel.WARN], 2), ([FindingLevel.WARN, FindingLevel.FAIL], 1)],
 )
-def test_the_exit_code_says_how_bad_it_is(levels: list[FindingLevel], code_: int) -> None:
+def test_the_exit_code_reflects_the_worst_finding(levels: list[FindingLevel], code_: int) -> None:
     assert exit_code([Finding("x", level, "", "") for level in levels]) == code_
 
 
-def test_the_command_tells_people_and_programs_and_changes_nothing(well: None) -> None:
+def test_the_command_prints_text_or_json_and_changes_nothing(well: None) -> None:
     out = StringIO()
     with read_only(), pytest.raises(SystemExit) as ended:
         call_command("doctor", "--json", stdout=out)

@@ -44,7 +44,7 @@ def proxy(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
     return added
 
 
-def test_a_site_behind_a_proper_proxy_is_well(proxy: dict[str, str]) -> None:
+def test_a_site_behind_a_correct_proxy_is_healthy(proxy: dict[str, str]) -> None:
     assert worst(site.check_proxy).level == FindingLevel.OK, worst(site.check_proxy)
 
 
@@ -69,7 +69,7 @@ def test_a_web_server_that_writes_to_a_standby_is_named(proxy: dict[str, str], m
 
 def test_another_site_at_this_address_is_named(proxy: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(site, "sign_proxy_request", lambda: "signed:with:another-key")
-    assert_names(site.check_proxy, FindingLevel.FAIL, "another SECRET_KEY")
+    assert_names(site.check_proxy, FindingLevel.FAIL, "a different SECRET_KEY")
 
 
 def test_strangers_learn_nothing_about_the_proxy() -> None:
@@ -121,15 +121,13 @@ def test_a_certificate_that_browsers_refuse_is_named(settings: Any, untrusted_po
         ("ALLOWED_HOSTS", ["localhost", "*.cellar.example"], FindingLevel.WARN, "*.cellar.example"),
     ],
 )
-def test_an_address_at_which_nobody_finds_the_site_is_named(
-    settings: Any, name: str, value: object, level: FindingLevel, words: str
-) -> None:
+def test_a_wrong_site_url_is_reported(settings: Any, name: str, value: object, level: FindingLevel, words: str) -> None:
     assert worst(site.check_site_url).level == FindingLevel.OK
     setattr(settings, name, value)
     assert_names(site.check_site_url, level, words)
 
 
-def test_incidents_that_nobody_hears_of_are_named(settings: Any) -> None:
+def test_missing_incident_recipients_are_reported(settings: Any) -> None:
     assert worst(site.check_alarm_receivers).level == FindingLevel.OK
     settings.EMAIL_URL = ""
     assert_names(site.check_alarm_receivers, FindingLevel.WARN, "EMAIL_URL")

@@ -25,7 +25,7 @@ WRONG = {
     "BEHIND_TLS_PROXY": ("ture", "true or false"),
     "BIND": ("8000", "host and a port"),
     "DATABASE_REPLICA_URLS": ("standby-1:5432", "postgres://"),
-    "DATABASE_ROLES": ("winecellar_web,winecellar_worker", "beginning"),
+    "DATABASE_ROLES": ("winecellar_web,winecellar_worker", "prefix"),
     "DATABASE_URL": ("postgres://me:pass/word@db.example/winecellar", "port"),
     "DIGEST_CHUNK": ("0", "1 or more"),
     "EMAIL_URL": ("mail.example:587", "smtp://"),
@@ -160,7 +160,7 @@ def test_spaces_between_hosts_and_a_small_log_level_do_no_harm(deploy: Any) -> N
     assert (found["ALLOWED_HOSTS"], found["_level"]) == (["cellar.example", "www.cellar.example"], "DEBUG")
 
 
-def test_other_sites_of_the_domain_are_left_alone_unless_one_says_so(deploy: Any) -> None:
+def test_hsts_for_subdomains_is_opt_in(deploy: Any) -> None:
     names = ("SECURE_HSTS_SECONDS", "SECURE_HSTS_INCLUDE_SUBDOMAINS", "SECURE_HSTS_PRELOAD")
     found = deploy()
     assert [found[name] for name in names] == [31_536_000, False, False]

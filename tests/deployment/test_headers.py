@@ -52,7 +52,7 @@ def test_a_deployments_cookies_are_for_this_host_over_tls_alone(deployed: dict[s
 
 
 @pytest.mark.django_db
-def test_a_page_comes_with_all_that_a_browser_should_hold_to(deployed: dict[str, Any], settings: Any) -> None:
+def test_pages_have_all_security_headers(deployed: dict[str, Any], settings: Any) -> None:
     for name_, value in deployed.items():
         if name_.startswith("SECURE_"):
             setattr(settings, name_, value)
@@ -69,7 +69,7 @@ def test_a_page_comes_with_all_that_a_browser_should_hold_to(deployed: dict[str,
 
 
 @pytest.mark.django_db
-def test_what_somebody_signed_in_sees_is_kept_by_nobody() -> None:
+def test_signed_in_pages_are_not_cached() -> None:
     wine()
     client = Client()
     assert "no-store" not in client.get("/wines/wn_4417").headers.get("Cache-Control", "")
@@ -79,7 +79,7 @@ def test_what_somebody_signed_in_sees_is_kept_by_nobody() -> None:
 
 
 @pytest.mark.django_db
-def test_where_to_write_about_a_hole_is_said_where_one_looks(settings: Any) -> None:
+def test_security_txt_names_the_contact(settings: Any) -> None:
     assert Client().get("/.well-known/security.txt").status_code == 404
     settings.SECURITY_CONTACT = "security@cellar.example"
     said = Client().get("/.well-known/security.txt").content.decode()
@@ -87,7 +87,7 @@ def test_where_to_write_about_a_hole_is_said_where_one_looks(settings: Any) -> N
 
 
 @pytest.mark.django_db(transaction=True)
-def test_a_web_servers_statement_ends(roles: None) -> None:
+def test_web_statements_time_out(roles: None) -> None:
     web = role_name(PREFIX, Role.WEB)
     ((options,),) = rows(
         "SELECT setconfig FROM pg_db_role_setting s JOIN pg_roles r ON r.oid = s.setrole WHERE rolname = %s", web

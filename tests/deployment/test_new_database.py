@@ -14,7 +14,7 @@ from winecellar.deployment.new_database import FILE, create_tables
 REMEDY = "a migration has changed: run `python -m tests.new_database`"
 
 
-def test_the_file_is_that_of_the_migrations_as_they_are() -> None:
+def test_the_file_matches_the_current_migrations() -> None:
     text = FILE.read_text()
     migrations = re.findall(r"^    '(\w+\.\w+)',?$", text, re.MULTILINE)
     assert len(migrations) > 100

@@ -143,13 +143,13 @@ def test_operators_pages_are_read_with_the_web_servers_role(acting: As, page: st
 
 
 @COMMITS
-def test_an_operator_makes_a_projection_anew_with_the_admins_role(acting: As) -> None:
+def test_an_operator_rebuilds_a_projection_with_the_admin_role(acting: As) -> None:
     with acting(Role.ADMIN), price_history.compare_with_log(wines=None) as found:
         assert not found.any
 
 
 @COMMITS
-def test_a_worker_makes_months_and_stages_through_their_owner(acting: As) -> None:
+def test_a_worker_creates_partitions_and_staging_tables_through_owner_functions(acting: As) -> None:
     month = f"jobs_message_{timezone.now():%Y_%m}"
     rows_of(f"DROP TABLE IF EXISTS {month}")  # its messages were the tests'
     with acting(Role.WORKER):
@@ -202,14 +202,14 @@ PEOPLE = (Role.WEB, Role.WORKER, Role.ADMIN, Role.READ)
         (Role.READ, "DELETE FROM pricing_wine"),
     ],
 )
-def test_what_is_not_its_work_is_refused(acting: As, who: Role, statement: str) -> None:
+def test_roles_cannot_exceed_their_rights(acting: As, who: Role, statement: str) -> None:
     with acting(who), pytest.raises(DatabaseError) as refused, transaction.atomic(), connection.cursor() as cursor:
         cursor.execute(statement)
     assert getattr(refused.value.__cause__, "sqlstate", None) == "42501", refused.value
 
 
 @COMMITS
-def test_a_month_that_ended_of_late_is_dropped_by_nobody_whatever_time_is_asked_for(acting: As) -> None:
+def test_recent_partitions_are_never_dropped(acting: As) -> None:
     ((old, late),) = rows(
         "SELECT to_char(now() - interval '90 days', 'YYYY_MM'), to_char(now() - interval '1 month', 'YYYY_MM')"
     )
@@ -226,7 +226,7 @@ def test_a_month_that_ended_of_late_is_dropped_by_nobody_whatever_time_is_asked_
 
 
 @COMMITS
-def test_a_table_that_nobody_has_thought_of_is_the_processes_to_use_and_hidden_from_readers(acting: As) -> None:
+def test_a_table_without_a_rule_is_open_to_processes_and_hidden_from_readers(acting: As) -> None:
     """Made by its owner, as a migration makes it: nobody edits a list."""
     try:
         with acting(Role.OWNER):
@@ -307,7 +307,7 @@ def test_making_the_roles_again_changes_nothing(acting: As) -> None:
     assert ("jobs_audit",) in rows(TABLES)
 
 
-def test_every_table_is_of_an_app_that_roles_py_knows_and_every_rule_is_of_a_table(db: None) -> None:
+def test_every_table_has_a_rule_and_every_rule_matches_a_table(db: None) -> None:
     tables = [table for (table,) in rows(TABLES)]
     assert [table for table in tables if find_rule(table) is None] == []
     assert [rule.tables for rule in RULES if not any(find_rule(table) is rule for table in tables)] == []

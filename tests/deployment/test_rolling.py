@@ -171,7 +171,7 @@ def releases(old: Path, url: str, tmp_path: Path) -> Iterator[tuple[Release, Rel
             process.wait()
 
 
-def test_while_a_release_follows_the_other_no_price_is_refused_lost_or_taken_twice(
+def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(
     releases: tuple[Release, Release], url: str, processes: Processes
 ) -> None:
     before, after = releases

@@ -131,7 +131,7 @@ def lines(caplog: pytest.LogCaptureFixture) -> pytest.LogCaptureFixture:
     return caplog
 
 
-def test_signing_in_and_what_opens_an_account_is_logged_by_number(
+def test_sign_ins_and_credential_changes_are_logged_by_user_id(
     lines: pytest.LogCaptureFixture,
 ) -> None:
     alice = person("alice")
@@ -155,7 +155,7 @@ def test_signing_in_and_what_opens_an_account_is_logged_by_number(
     assert not any(secret in told for secret in (PASSWORD, WRONG, alice.email))
 
 
-def test_nobody_writes_a_line_of_their_own_into_the_log() -> None:
+def test_requests_cannot_forge_log_lines() -> None:
     """As production writes it: whatever is in a field, an event is one line of JSON."""
     program = (
         "from winecellar.config.log_config import configure_logging; import structlog\n"

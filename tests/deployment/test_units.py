@@ -31,7 +31,7 @@ def seconds(unit: str) -> int:
 
 
 @pytest.mark.parametrize("unit", SERVICES, ids=lambda unit: unit.name)
-def test_a_unit_starts_what_there_is_as_nobody_in_particular(unit: Path) -> None:
+def test_a_unit_runs_an_existing_command_as_an_unprivileged_user(unit: Path) -> None:
     said = lines(unit)
     (command,) = said["ExecStart"]
     assert command.startswith(PYTHON)
@@ -47,7 +47,7 @@ def test_a_unit_starts_what_there_is_as_nobody_in_particular(unit: Path) -> None
         assert said[hardening] == ["yes"], hardening
 
 
-def test_a_process_that_is_told_to_stop_has_longer_than_it_asks_for() -> None:
+def test_stop_timeouts_are_longer_than_graceful_shutdowns() -> None:
     grace = settings.WORKER_GRACE.total_seconds()
     for unit in ("winecellar.service", "winecellar-worker@.service"):
         assert seconds(unit) > grace + settings.WORKER_WATCHDOG.total_seconds()

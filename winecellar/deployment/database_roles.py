@@ -14,11 +14,11 @@ from enum import StrEnum
 from typing import Any
 
 from django.conf import settings
-from django.db import connection, transaction
+from django.db import transaction
 from django.db.utils import ProgrammingError
 from psycopg import sql
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database import execute, fetch_tuples, fetch_value
 
 
 class Role(StrEnum):
@@ -45,33 +45,34 @@ class TableRule:
     """Rights on the tables whose whole name matches. `admin` has those of web and worker too."""
 
     tables: str
-    why: str
+    reason: str
     web: str = EVERYTHING
     worker: str = EVERYTHING
     admin: str = NOTHING
     read: str = NOTHING
 
-    def of(self, role: Role) -> str:
-        return {Role.WEB: self.web, Role.WORKER: self.worker, Role.ADMIN: self.admin, Role.READ: self.read}[role]
-
 
 # The first match counts.
 RULES = (
-    TableRule("jobs_audit|jobs_message", "what was done and said is never rewritten", web=APPEND, worker=APPEND),
+    TableRule(
+        "jobs_audit|jobs_message", "The audit log and the message log are append-only.", web=APPEND, worker=APPEND
+    ),
     TableRule(
         "django_migrations|django_content_type",
-        "follows the code, by migrate",
+        "Only migrations write these.",
         web=READ_ONLY,
         worker=READ_ONLY,
         read=READ_ONLY,
     ),
     # Purging locks rows, which requires the right to update some column.
-    TableRule("processed_messages", "only who acks writes the ledger", web=READ_ONLY, worker=LEDGER, read=READ_ONLY),
-    TableRule("jobs_(lock|process|breaker|rate)", "only who works holds locks", web=READ_ONLY, read=READ_ONLY),
-    TableRule("jobs_(redrive|deadletter)", "letters hold what merchants and people sent"),
+    TableRule("processed_messages", "Only workers ack messages.", web=READ_ONLY, worker=LEDGER, read=READ_ONLY),
+    TableRule(
+        "jobs_(lock|process|breaker|rate)", "Only workers update their shared state.", web=READ_ONLY, read=READ_ONLY
+    ),
+    TableRule("jobs_(redrive|deadletter)", "Dead letters can contain private data of merchants and users."),
     TableRule(
         "pricing_(pricehistory|availability)",
-        "appended from the log; only an operator makes it anew",
+        "Workers append to the history. Only operators can rebuild it.",
         web=READ_ONLY,
         worker=APPEND,
         admin="UPDATE, DELETE",
@@ -79,7 +80,7 @@ RULES = (
     ),
     TableRule(
         "pricing_removedprice",
-        "only an operator removes a price",
+        "Only operators can remove a price.",
         web=READ_ONLY,
         worker=READ_ONLY,
         admin="INSERT, DELETE, UPDATE",
@@ -87,41 +88,51 @@ RULES = (
     ),
     TableRule(
         "pricing_(dailyprice|biggestdrop|winedocument|searchword)",
-        "projections, made by their consumers",
+        "Only workers update projections.",
         web=READ_ONLY,
         read=READ_ONLY,
     ),
-    TableRule("pricing_(picture|fetchhost)", "only workers fetch pictures", web=READ_ONLY, read=READ_ONLY),
+    TableRule("pricing_(picture|fetchhost)", "Only workers fetch pictures.", web=READ_ONLY, read=READ_ONLY),
     TableRule(
         "pricing_winepicture",
-        "only workers fetch pictures; gone with its wine",
+        "Only workers fetch pictures. The web server deletes these rows when it deletes a wine.",
         web="SELECT, DELETE",
         read=READ_ONLY,
     ),
     TableRule(
         "pricing_(feedkey|signingsecret)",
-        "only the web server knows merchants by them; workers see who has one",
+        "Only the web server authenticates merchants. Workers only see which merchants have credentials.",
         worker="SELECT (merchant_id)",
     ),
-    TableRule("pricing_feedrate", "only the web server counts requests", worker=NOTHING),
-    TableRule("pricing_(rawbody|feedanswer|cataloguepiece|stage_.*)", "what merchants sent, as it came"),
+    TableRule("pricing_feedrate", "Only the web server counts requests.", worker=NOTHING),
+    TableRule("pricing_(rawbody|feedanswer|cataloguepiece|stage_.*)", "Merchants' raw requests and files are private."),
     TableRule(
-        "account_emailaddress", "no alert before it is confirmed; only the web server confirms it", worker=READ_ONLY
+        "account_emailaddress",
+        "Only the web server confirms addresses. Workers check the confirmation before sending alerts.",
+        worker=READ_ONLY,
     ),
-    TableRule("mfa_authenticator|account_.*", "only the web server signs people in", worker=NOTHING),
-    TableRule("accounts_session", "whoever reads them learns who is signed in", worker="SELECT (expire_date), DELETE"),
+    TableRule("mfa_authenticator|account_.*", "Only the web server signs users in.", worker=NOTHING),
+    TableRule("accounts_session", "Sessions reveal who is signed in.", worker="SELECT (expire_date), DELETE"),
     TableRule(
         "accounts_user",
-        "workers write emails to people, and no more",
+        "Workers only read the columns that emails need.",
         # Adding an alert locks the row, which requires the right to update some column.
         worker="SELECT (id, email, name, is_active, time_zone, currency), UPDATE (currency)",
     ),
-    TableRule("django_(admin_log|session)|auth_.*|accounts_user_.*", "who may do what, and did", worker=NOTHING),
-    TableRule("cellars_(night|nightprice)", "made by the night's run", web=READ_ONLY, read=READ_ONLY),
-    TableRule("cellars_valuation(lines)?", "made by the night's run; gone with its cellar", web="SELECT, DELETE"),
+    TableRule(
+        "django_(admin_log|session)|auth_.*|accounts_user_.*",
+        "Workers do not need permissions, sessions or the admin log.",
+        worker=NOTHING,
+    ),
+    TableRule("cellars_(night|nightprice)", "Only the nightly valuation writes these.", web=READ_ONLY, read=READ_ONLY),
+    TableRule(
+        "cellars_valuation(lines)?",
+        "Only the nightly valuation writes these. The web server deletes them when it deletes a cellar.",
+        web="SELECT, DELETE",
+    ),
     # The defaults for web and worker; these rules decide what the read-only role sees.
-    TableRule("(pricing|jobs)_.*", "wines, prices and the queue are no secret", read=READ_ONLY),
-    TableRule("(accounts|alerts|cellars|purchases|auth|django)_.*", "people, and what is theirs"),
+    TableRule("(pricing|jobs)_.*", "Wines, prices and the queue are not confidential.", read=READ_ONLY),
+    TableRule("(accounts|alerts|cellars|purchases|auth|django)_.*", "These contain personal data."),
 )
 # Functions that run with the owner's rights, and who may call them. All roles may call the others.
 OWNERS_FUNCTIONS = {
@@ -142,6 +153,12 @@ SECRET_COLUMN = re.compile(r"(?:^|_)(?:password|secret|sha256|sealed|session_dat
 def find_rule(table: str) -> TableRule | None:
     """Returns the rule for a table; None if the default applies."""
     return next((rule for rule in RULES if re.fullmatch(rule.tables, table)), None)
+
+
+def declared_rights(table: str, role: Role) -> str:
+    """Returns the rights of a role other than the owner, in the syntax of GRANT."""
+    rule = find_rule(table) or TableRule(table, "The default.")
+    return {Role.WEB: rule.web, Role.WORKER: rule.worker, Role.ADMIN: rule.admin, Role.READ: rule.read}[role]
 
 
 def role_name(prefix: str, role: Role) -> str:
@@ -178,24 +195,20 @@ def make_roles(prefix: str) -> list[str]:
     Must run as a superuser, or as the database's owner with CREATEROLE. New roles can log in, but have no password.
     """
     created = []
-    with transaction.atomic(), connection.cursor() as cursor:
+    with transaction.atomic():
         for role in Role:
-            cursor.execute("SELECT FROM pg_roles WHERE rolname = %s", [role_name(prefix, role)])
-            if cursor.fetchone() is None:
-                _run(cursor, "CREATE ROLE {} LOGIN", role_name(prefix, role))
+            if not fetch_tuples("SELECT FROM pg_roles WHERE rolname = %s", [role_name(prefix, role)]):
+                _run("CREATE ROLE {} LOGIN", role_name(prefix, role))
                 created.append(role_name(prefix, role))
         owner = role_name(prefix, Role.OWNER)
-        _run(cursor, "GRANT {}, {} TO {}", *(role_name(prefix, each) for each in (*PROCESSES, Role.ADMIN)))
-        _run(cursor, "GRANT {} TO CURRENT_USER", owner)
-        _run(cursor, "GRANT USAGE, CREATE ON SCHEMA public TO {}", owner)
-        cursor.execute(NOT_YET_OWNED, {"owner": owner})
-        for kind, object_name, arguments in cursor.fetchall():
+        _run("GRANT {}, {} TO {}", *(role_name(prefix, each) for each in (*PROCESSES, Role.ADMIN)))
+        _run("GRANT {} TO CURRENT_USER", owner)
+        _run("GRANT USAGE, CREATE ON SCHEMA public TO {}", owner)
+        for kind, object_name, arguments in fetch_tuples(NOT_YET_OWNED, {"owner": owner}):
             signature = sql.SQL(f"({arguments})") if kind == "FUNCTION" else sql.SQL("")
             statement = sql.SQL("ALTER {} {}{} OWNER TO {}")
-            cursor.execute(
-                statement.format(sql.SQL(kind), sql.Identifier(object_name), signature, sql.Identifier(owner))  # type: ignore[arg-type]
-            )
-        _restrict_access(cursor, prefix)
+            execute(statement.format(sql.SQL(kind), sql.Identifier(object_name), signature, sql.Identifier(owner)))
+        _restrict_access(prefix)
         grant_rights(prefix)
     _allow_statistics(prefix)
     return created
@@ -206,28 +219,25 @@ def grant_rights(prefix: str, *, only_add_to: Collection[str] = ()) -> None:
 
     Revokes no rights on the tables `only_add_to`.
     """
-    with transaction.atomic(), connection.cursor() as cursor:
+    with transaction.atomic():
         owner = role_name(prefix, Role.OWNER)
         process_roles = [role_name(prefix, role) for role in PROCESSES]
         for objects, rights in (("TABLES", EVERYTHING), ("SEQUENCES", "USAGE, SELECT")):
             default = (
                 f"ALTER DEFAULT PRIVILEGES FOR ROLE {{}} IN SCHEMA public GRANT {rights} ON {objects} TO {{}}, {{}}"
             )
-            _run(cursor, default, owner, *process_roles)
-        _run(cursor, "GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA public TO {}, {}", *process_roles)
-        cursor.execute(ATTEMPT_SEQUENCES)
-        for (sequence,) in cursor.fetchall():
-            _run(cursor, "GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
-        cursor.execute(TABLES)
-        for (table,) in cursor.fetchall():
-            _grant_table(cursor, prefix, table, only_add=table in only_add_to)
-        cursor.execute(PARTITIONS)
-        for (partition,) in cursor.fetchall():
+            _run(default, owner, *process_roles)
+        _run("GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA public TO {}, {}", *process_roles)
+        for (sequence,) in fetch_tuples(ATTEMPT_SEQUENCES):
+            _run("GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
+        for (table,) in fetch_tuples(TABLES):
+            _grant_table(prefix, table, only_add=table in only_add_to)
+        for (partition,) in fetch_tuples(PARTITIONS):
             for role in (*PROCESSES, Role.ADMIN, Role.READ):
-                _run(cursor, "REVOKE ALL ON {} FROM {}", partition, role_name(prefix, role))
+                _run("REVOKE ALL ON {} FROM {}", partition, role_name(prefix, role))
         for function, roles in OWNERS_FUNCTIONS.items():
             for role in roles:
-                _run(cursor, f"GRANT EXECUTE ON FUNCTION {function} TO {{}}", role_name(prefix, role))
+                _run(f"GRANT EXECUTE ON FUNCTION {function} TO {{}}", role_name(prefix, role))
 
 
 _tables_before_migrate: set[str] = set()
@@ -245,52 +255,45 @@ def grant_after_migrate(**_: Any) -> None:
     older_tables = frozenset(_tables_before_migrate)
     _tables_before_migrate.clear()
     prefix = settings.DATABASE_ROLES
-    with connection.cursor() as cursor:
-        cursor.execute(
-            "SELECT count(*) = %s AND bool_or(rolname = %s AND pg_has_role(oid, 'MEMBER')"
-            "   AND (SELECT relowner FROM pg_class WHERE oid = to_regclass('jobs_audit')) = oid)"
-            " FROM pg_roles WHERE rolname = ANY(%s)",
-            [len(Role), role_name(prefix, Role.OWNER), [role_name(prefix, role) for role in Role]],
-        )
-        (is_owner,) = cursor.fetchone()
-        cursor.execute(
-            "SELECT bool_and(to_regprocedure(f) IS NOT NULL) FROM unnest(%s::text[]) f", [list(OWNERS_FUNCTIONS)]
-        )
-        (has_functions,) = cursor.fetchone()  # False after migrating backwards
+    is_owner = fetch_value(
+        "SELECT count(*) = %s AND bool_or(rolname = %s AND pg_has_role(oid, 'MEMBER')"
+        "   AND (SELECT relowner FROM pg_class WHERE oid = to_regclass('jobs_audit')) = oid)"
+        " FROM pg_roles WHERE rolname = ANY(%s)",
+        [len(Role), role_name(prefix, Role.OWNER), [role_name(prefix, role) for role in Role]],
+    )
+    has_functions = fetch_value(
+        "SELECT bool_and(to_regprocedure(f) IS NOT NULL) FROM unnest(%s::text[]) f", [list(OWNERS_FUNCTIONS)]
+    )  # False after migrating backwards
     if is_owner and has_functions:
         grant_rights(prefix, only_add_to=older_tables)
 
 
-def _grant_table(cursor: Any, prefix: str, table: str, *, only_add: bool) -> None:
-    rule = find_rule(table)
+def _grant_table(prefix: str, table: str, *, only_add: bool) -> None:
     for role in (*PROCESSES, Role.ADMIN, Role.READ):
-        rights = rule.of(role) if rule else EVERYTHING if role in PROCESSES else ""
+        rights = declared_rights(table, role)
         if not only_add:
-            _run(cursor, "REVOKE ALL ON {} FROM {}", table, role_name(prefix, role))
+            _run("REVOKE ALL ON {} FROM {}", table, role_name(prefix, role))
         if rights:
-            _run(cursor, f"GRANT {rights} ON {{}} TO {{}}", table, role_name(prefix, role))
+            _run(f"GRANT {rights} ON {{}} TO {{}}", table, role_name(prefix, role))
 
 
-def _restrict_access(cursor: Any, prefix: str) -> None:
+def _restrict_access(prefix: str) -> None:
     """Lets only our roles connect, only the owner create tables, and limits the web server's statements."""
-    cursor.execute("SELECT current_database()")
-    (database,) = cursor.fetchone()
-    _run(cursor, "REVOKE ALL ON DATABASE {} FROM PUBLIC", database)
-    _run(cursor, "REVOKE CREATE ON SCHEMA public FROM PUBLIC")
+    database = fetch_value("SELECT current_database()")
+    _run("REVOKE ALL ON DATABASE {} FROM PUBLIC", database)
+    _run("REVOKE CREATE ON SCHEMA public FROM PUBLIC")
     for role in Role:
-        _run(cursor, "GRANT CONNECT ON DATABASE {} TO {}", database, role_name(prefix, role))
-        _run(cursor, "GRANT USAGE ON SCHEMA public TO {}", role_name(prefix, role))
+        _run("GRANT CONNECT ON DATABASE {} TO {}", database, role_name(prefix, role))
+        _run("GRANT USAGE ON SCHEMA public TO {}", role_name(prefix, role))
     for role in (Role.WORKER, Role.OWNER):  # rebuilt projections are compared in temporary tables
-        _run(cursor, "GRANT TEMPORARY ON DATABASE {} TO {}", database, role_name(prefix, role))
+        _run("GRANT TEMPORARY ON DATABASE {} TO {}", database, role_name(prefix, role))
     web_limit = int(settings.WEB_STATEMENT_LIMIT.total_seconds() * 1000)
     _run(
-        cursor,
         f"ALTER ROLE {{}} IN DATABASE {{}} SET statement_timeout = {web_limit}",
         role_name(prefix, Role.WEB),
         database,
     )
     _run(
-        cursor,
         "ALTER ROLE {} IN DATABASE {} SET default_transaction_read_only = on",
         role_name(prefix, Role.READ),
         database,
@@ -300,9 +303,9 @@ def _restrict_access(cursor: Any, prefix: str) -> None:
 def _allow_statistics(prefix: str) -> None:
     """Allows metrics to name the session that blocks vacuum. Skipped without the right to grant it."""
     for role in (Role.WEB, Role.WORKER, Role.READ):
-        with suppress(ProgrammingError), transaction.atomic(), connection.cursor() as cursor:
-            _run(cursor, "GRANT pg_read_all_stats TO {}", role_name(prefix, role))
+        with suppress(ProgrammingError), transaction.atomic():
+            _run("GRANT pg_read_all_stats TO {}", role_name(prefix, role))
 
 
-def _run(cursor: Any, statement: str, *names: str) -> None:
-    cursor.execute(sql.SQL(statement).format(*map(sql.Identifier, names)))  # type: ignore[arg-type]
+def _run(statement: str, *names: str) -> None:
+    execute(sql.SQL(statement).format(*map(sql.Identifier, names)))

@@ -20,7 +20,7 @@ class MigrationDifference:
 
 
 def compare_migrations() -> MigrationDifference:
-    """Does not use the executor's plan, which assumes that the dependencies of applied migrations are applied."""
+    """Compares by name. The executor's plan would assume that the dependencies of applied migrations are applied."""
     loader = MigrationLoader(connection)
     ours = {app.label for app in apps.get_app_configs()}
     applied, known = set(loader.applied_migrations), set(loader.graph.nodes)
@@ -31,7 +31,7 @@ def compare_migrations() -> MigrationDifference:
 
 
 def explain_database_error(error: Error) -> str | None:
-    """Returns what a command says when the database does not answer or is not migrated; None for other errors."""
+    """Returns the message for a database that does not answer or is not migrated; None for other errors."""
     if connection_is_lost(error):
         return f"The database does not answer: {describe_error(error)}. Check DATABASE_URL and the database server."
     if tables_are_missing(error) and (missing := compare_migrations().missing):

@@ -23,9 +23,9 @@ from winecellar.deployment.database_roles import Role, make_roles, role_name
 
 
 def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifeline: int | None = None) -> int:
-    """Runs the named programs, by default all, until the process is told to stop. Returns the exit code.
+    """Runs the named programs, by default all, until a signal stops them. Returns the exit code.
 
-    Updates the tables before. Starts and stops the embedded Postgres, unless it runs or DATABASE_URL names another.
+    Migrates first. Starts and stops the embedded Postgres, unless it runs or DATABASE_URL names another.
     `first` are other programs, which start before those of the site and stop after them.
     """
     programs = [Program(name, run) for name, run in PROGRAMS.items() if name in names or not names]
@@ -99,7 +99,7 @@ class SupervisedArbiter(Arbiter):
         self._heartbeat = heartbeat
 
     def manage_workers(self) -> None:
-        """Called once a second."""
+        """Sends a heartbeat. gunicorn calls this once a second."""
         if not self._heartbeat.beat():
             raise StopIteration  # as after SIGTERM
         super().manage_workers()

@@ -1,6 +1,6 @@
-"""Checks a deployment without changing anything, and says how to fix each problem. Runs as `manage.py doctor`.
+"""Checks a deployment without changing anything, and explains how to fix each problem. Runs as `manage.py doctor`.
 
-What the database role of DATABASE_URL may not see is a note, not a problem. docs/runbooks and docs/upgrade.md refer to
+A check that the database role is not allowed to run gives a note. docs/runbooks and docs/upgrade.md refer to
 the names of its findings.
 """
 
@@ -56,11 +56,14 @@ def run_checks() -> list[Finding]:
     try:
         connection.ensure_connection()
     except Error as error:
-        do = "Check DATABASE_URL, that the server is running, and that its pg_hba.conf allows this host."
-        return [*findings, fail("database", f"The database does not answer: {describe_error(error)}.", do)]
+        remedy = "Check DATABASE_URL, that the server is running, and that its pg_hba.conf allows this host."
+        return [*findings, fail("database", f"The database does not answer: {describe_error(error)}.", remedy)]
     findings += _run(BEFORE_MIGRATE)
     if any(finding.check == "migrations" and finding.level == FindingLevel.FAIL for finding in findings):
-        return [*findings, note("schema", "Tables, queue and processes are not checked before that.", "Run it again.")]
+        return [
+            *findings,
+            note("schema", "Tables, queue and processes were not checked.", "Fix the migrations, then run this again."),
+        ]
     return findings + _run(AFTER_MIGRATE)
 
 
@@ -75,10 +78,10 @@ def _run_check(check: Check) -> Iterator[Finding]:
         yield from check()
     except Exception as error:
         if sqlstate(error) == INSUFFICIENT_PRIVILEGE:
-            do = "To check it, run this with the DATABASE_URL of the role that owns the tables."
-            yield note("rights", f"Not checked with this database role ({name}): {describe_error(error)}.", do)
+            remedy = "To check it, run this with the DATABASE_URL of the role that owns the tables."
+            yield note("rights", f"Not checked with this database role ({name}): {describe_error(error)}.", remedy)
             return
-        says = f"The check {name} failed: {type(error).__name__}: {describe_error(error)}"
+        message = f"The check {name} failed: {type(error).__name__}: {describe_error(error)}"
         yield fail(
-            "doctor", says, "Fix the other problems and run this again. If the error remains, report it as a bug."
+            "doctor", message, "Fix the other problems and run this again. If the error remains, report it as a bug."
         )

@@ -39,14 +39,14 @@ REMEDIES = {
 def check_settings() -> Iterator[Finding]:
     """Runs the system checks, as `manage.py check --deploy` does."""
     found = [
-        message
-        for message in checks.run_checks(include_deployment_checks=settings.PRODUCTION)
-        if message.id not in COVERED and not message.is_silenced()
+        issue
+        for issue in checks.run_checks(include_deployment_checks=settings.PRODUCTION)
+        if issue.id not in COVERED and not issue.is_silenced()
     ]
-    for message in found:
-        level = fail if message.level >= checks.ERROR else warn
-        do = message.hint or REMEDIES.get(message.id or "", "See “System check framework” in Django's documentation.")
-        yield level("settings", f"{message.id}: {message.msg}", str(do))
+    for issue in found:
+        level = fail if issue.level >= checks.ERROR else warn
+        remedy = issue.hint or REMEDIES.get(issue.id or "", "See “System check framework” in Django's documentation.")
+        yield level("settings", f"{issue.id}: {issue.msg}", str(remedy))
     if not settings.PRODUCTION:
         yield ok("settings", "fine for development. To check a deployment, set WINECELLAR_ENV=production")
     elif not found:
@@ -74,8 +74,8 @@ def check_packages() -> Iterator[Finding]:
         if installed != pin["version"]:
             wrong.append(f"{pin['name']} {installed} (pinned: {pin['version']})")
     if wrong:
-        do = "Run pip install --require-hashes -r requirements.txt in this virtualenv."
-        yield warn("packages", f"These versions differ from the tested ones: {', '.join(wrong)}.", do)
+        remedy = "Run pip install --require-hashes -r requirements.txt in this virtualenv."
+        yield warn("packages", f"These versions differ from the tested ones: {', '.join(wrong)}.", remedy)
     else:
         yield ok("packages", "the tested versions")
 
@@ -93,8 +93,8 @@ def check_email() -> Iterator[Finding]:
         yield from _check_sender()
     if not settings.EMAIL_URL or (settings.EMAIL_BACKEND != SMTP_BACKEND and not api):
         if settings.PRODUCTION:
-            do = f"Set it, for example EMAIL_URL={email_url.EXAMPLE} (docs/mail.md)."
-            yield fail("mail", "EMAIL_URL names no mail server or provider, so no alert emails are sent.", do)
+            remedy = f"Set it, for example EMAIL_URL={email_url.EXAMPLE} (docs/mail.md)."
+            yield fail("mail", "EMAIL_URL names no mail server or provider, so no alert emails are sent.", remedy)
         else:
             yield ok("mail", "not sent, which is fine in development")
         return
@@ -102,21 +102,23 @@ def check_email() -> Iterator[Finding]:
     try:
         _connect_to_api(api) if api else _connect_to_mail_server()
     except smtplib.SMTPAuthenticationError:
-        yield fail("mail", f"{host} refused the user name or password. Emails wait.", "Correct EMAIL_URL.")
+        yield fail("mail", f"{host} refused the user name or password. Emails stay queued.", "Correct EMAIL_URL.")
     except (OSError, smtplib.SMTPException) as error:
-        says = f"{host} cannot be reached: {type(error).__name__}. Alert emails wait, for up to a day."
-        yield fail("mail", says, "Check EMAIL_URL and the firewall (docs/mail.md).")
+        message = f"{host} cannot be reached: {type(error).__name__}. Alert emails stay queued for up to a day."
+        yield fail("mail", message, "Check EMAIL_URL and the firewall (docs/mail.md).")
     else:
         yield ok("mail", f"{host} answers")
 
 
 def _check_sender() -> Iterator[Finding]:
     address = parseaddr(settings.MAIL_FROM)[1]
-    do = "Set it, for example MAIL_FROM=Winecellar <alerts@cellar.example>, with a domain of yours."
+    remedy = "Set it, for example MAIL_FROM=Winecellar <alerts@cellar.example>, using your own domain."
     if not address or address.endswith(f"@{DEFAULT_DOMAIN}"):
-        yield fail("mail-from", "MAIL_FROM is not set. Mail servers refuse emails without a sender of yours.", do)
+        yield fail(
+            "mail-from", "MAIL_FROM is not set. Mail servers refuse emails that are not from your domain.", remedy
+        )
     elif "@" not in address:
-        yield warn("mail-from", "MAIL_FROM has no domain, so most mail servers refuse our emails.", do)
+        yield warn("mail-from", "MAIL_FROM has no domain, so most mail servers refuse our emails.", remedy)
     else:
         yield ok("mail-from", address)
 
@@ -142,20 +144,20 @@ def check_backup() -> Iterator[Finding]:
     """Reports the age of the last backup. Only files of `manage.py backup` are found."""
     backups = find_backups()
     if not backups:
-        do = "Run manage.py backup every night. If you back up the database in another way, ignore this."
-        yield note("backup", f"There is no backup in {settings.BACKUP_FOLDER}.", do)
+        remedy = "Run manage.py backup every night. If you back up the database in another way, ignore this."
+        yield note("backup", f"There is no backup in {settings.BACKUP_FOLDER}.", remedy)
         return
     path, saved_at = list(backups.items())[-1]
     age = datetime.now(UTC) - saved_at
     if age > settings.BACKUP_OLD_AFTER:
-        do = "Run manage.py backup, and find out why it no longer runs every night."
-        yield warn("backup", f"The last backup is {span(age)} old: {path}.", do)
+        remedy = "Run manage.py backup, and find out why it no longer runs every night."
+        yield warn("backup", f"The last backup is {span(age)} old: {path}.", remedy)
     else:
         yield ok("backup", f"the last one is {span(age)} old: {path}")
 
 
 def check_replicas() -> Iterator[Finding]:
-    """Checks that each replica answers and keeps up. Pages do without one that does not, so this only warns."""
+    """Checks that each replica answers and keeps up. Pages fall back to the primary, so this only warns."""
     for alias in settings.REPLICAS:
         try:
             with connections[alias].cursor() as cursor:
@@ -165,17 +167,21 @@ def check_replicas() -> Iterator[Finding]:
                 )
                 standby, behind = cursor.fetchone()
         except Error as error:
-            why = "is unavailable" if is_unavailable(error) else f"fails ({type(error).__name__})"
-            do = "Start the server, or remove it from DATABASE_REPLICA_URLS."
-            yield warn("replicas", f"{alias} {why}: {describe_error(error)}. Pages use the primary meanwhile.", do)
+            message = f"{alias} failed ({type(error).__name__}): {describe_error(error)}."
+            if is_unavailable(error):
+                message = f"{alias} is unavailable: {describe_error(error)}."
+            remedy = "Start the server, or remove it from DATABASE_REPLICA_URLS."
+            yield warn("replicas", f"{message} Pages use the primary meanwhile.", remedy)
             continue
         limit = settings.REPLICA_MAX_LAG.total_seconds()
         if not standby:
-            do = "Remove it from DATABASE_REPLICA_URLS. After a failover, use it in DATABASE_URL."
-            yield fail("replicas", f"{alias} is not a standby server, so pages may show another database.", do)
+            remedy = "Remove it from DATABASE_REPLICA_URLS. After a failover, use it in DATABASE_URL."
+            yield fail("replicas", f"{alias} is not a standby server, so pages may show another database.", remedy)
         elif behind is not None and behind > limit:
-            says = f"{alias} is {behind:.0f} s behind, and the limit is {limit:.0f} s. Pages use the primary meanwhile."
-            yield warn("replicas", says, "Find what delays it: SELECT * FROM pg_stat_replication; on the primary.")
+            message = (
+                f"{alias} is {behind:.0f} s behind, and the limit is {limit:.0f} s. Pages use the primary meanwhile."
+            )
+            yield warn("replicas", message, "Find what delays it: SELECT * FROM pg_stat_replication; on the primary.")
         else:
             yield ok("replicas", f"{alias} is up to date")
     if not settings.REPLICAS:

@@ -1,9 +1,9 @@
-"""The findings of the doctor's checks. Pure."""
+"""Defines the findings of the doctor's checks. Pure."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from enum import StrEnum
 
 
@@ -23,27 +23,27 @@ class Finding:
 
     check: str
     level: FindingLevel
-    says: str
-    do: str = ""
+    message: str
+    remedy: str = ""
 
     def as_json(self) -> dict[str, str]:
-        return {name: str(value) for name, value in asdict(self).items()}
+        return {"check": self.check, "level": self.level.value, "says": self.message, "do": self.remedy}
 
 
-def ok(check: str, says: str) -> Finding:
-    return Finding(check, FindingLevel.OK, says)
+def ok(check: str, message: str) -> Finding:
+    return Finding(check, FindingLevel.OK, message)
 
 
-def note(check: str, says: str, do: str) -> Finding:
-    return Finding(check, FindingLevel.NOTE, says, do)
+def note(check: str, message: str, remedy: str) -> Finding:
+    return Finding(check, FindingLevel.NOTE, message, remedy)
 
 
-def warn(check: str, says: str, do: str) -> Finding:
-    return Finding(check, FindingLevel.WARN, says, do)
+def warn(check: str, message: str, remedy: str) -> Finding:
+    return Finding(check, FindingLevel.WARN, message, remedy)
 
 
-def fail(check: str, says: str, do: str) -> Finding:
-    return Finding(check, FindingLevel.FAIL, says, do)
+def fail(check: str, message: str, remedy: str) -> Finding:
+    return Finding(check, FindingLevel.FAIL, message, remedy)
 
 
 def exit_code(findings: Sequence[Finding]) -> int:

@@ -13,23 +13,22 @@ from jobs.models import Delivery, Process, ScheduledJob, Subscription
 from jobs.queue.batches import SEQUENCES
 from jobs.scheduler.job import load_schedule
 from jobs.subscriptions import load_routes
-from winecellar.deployment.doctor.database import query
 from winecellar.deployment.doctor.finding import Finding, fail, ok, warn
 
 
 def check_message_partitions() -> Iterator[Finding]:
     # Web servers and workers may not read a single partition, but all may see its statistics.
-    ((ready, strays),) = query(
+    ((ready, strays),) = database.fetch_tuples(
         "SELECT to_regclass('jobs_message_' || to_char(now() AT TIME ZONE 'UTC' + interval '1 month', 'YYYY_MM'))"
         " IS NOT NULL, pg_relation_size('jobs_message_default') > 0"
         " AND pg_stat_get_live_tuples('jobs_message_default'::regclass) > 0"
     )
     if not ready:
-        says = "The message log has no partition for the next month. Its messages would be slow to delete."
-        yield fail("message-log", says, "Run manage.py run_job message-months, and check that a scheduler runs.")
+        message = "The message log has no partition for the next month. Its messages would be slow to delete."
+        yield fail("message-log", message, "Run manage.py run_job message-months, and check that a scheduler runs.")
     if strays:
-        says = "The message log has messages outside the monthly partitions, which slow it down."
-        yield warn("message-log", says, "Run manage.py run_job message-months, or wait until the schedule runs it.")
+        message = "The message log has messages outside the monthly partitions, which slow it down."
+        yield warn("message-log", message, "Run manage.py run_job message-months, or wait until the schedule runs it.")
     if ready and not strays:
         yield ok("message-log", "the partition for the next month exists")
 
@@ -37,28 +36,28 @@ def check_message_partitions() -> Iterator[Finding]:
 def check_subscriptions() -> Iterator[Finding]:
     rows = {row.name: row for row in Subscription.objects.all()}
     routes = load_routes()
-    wrong = False
+    has_problem = False
     for name, route in routes.items():
         row = rows.get(name)
         if row is None or sorted(row.message_types) != sorted(route.message_types):
-            wrong = True
-            says = f"{name} differs between database and code, so it misses messages."
-            yield fail("subscriptions", says, "Run manage.py migrate.")
+            has_problem = True
+            message = f"{name} differs between database and code, so it misses messages."
+            yield fail("subscriptions", message, "Run manage.py migrate.")
         elif row.paused_at:
-            wrong = True
-            do = f"To resume it, run manage.py subscriptions resume {name}."
-            says = f"{name} has been paused since {row.paused_at:%Y-%m-%d %H:%M} UTC. Its messages wait."
-            yield warn("subscriptions", says, do)
+            has_problem = True
+            remedy = f"To resume it, run manage.py subscriptions resume {name}."
+            message = f"{name} has been paused since {row.paused_at:%Y-%m-%d %H:%M} UTC. Its messages stay queued."
+            yield warn("subscriptions", message, remedy)
     for name in sorted(set(rows) - set(routes)):
-        wrong = True
-        do = f"Deploy the code for it, or run manage.py subscriptions remove {name}."
-        says = f"No code processes the messages of the subscription {name}, which pile up."
-        yield warn("subscriptions", says, do)
+        has_problem = True
+        remedy = f"Deploy the code for it, or run manage.py subscriptions remove {name}."
+        message = f"The subscription {name} has no handler, so its messages pile up."
+        yield warn("subscriptions", message, remedy)
     if (partitions := sum(row.partitions for row in rows.values())) > SEQUENCES:
-        wrong = True
-        says = f"There are {partitions} partitions. Above {SEQUENCES}, a message that hangs may be retried forever."
-        yield warn("subscriptions", says, "Use fewer, with manage.py subscriptions repartition.")
-    if not wrong:
+        has_problem = True
+        message = f"There are {partitions} partitions. Above {SEQUENCES}, a message that hangs may be retried forever."
+        yield warn("subscriptions", message, "Use fewer, with manage.py subscriptions repartition.")
+    if not has_problem:
         yield ok("subscriptions", f"{len(routes)}, all up to date")
 
 
@@ -76,20 +75,20 @@ def check_processes() -> Iterator[Finding]:
     for kind, (name, command, effect) in PROCESSES.items():
         beat = beats.get(kind)
         if beat is None or now - beat > settings.PROCESS_SILENT_AFTER:
-            said = (
+            message = (
                 f"No {name} is running"
                 if beat is None
                 else f"The last {name} stopped responding at {beat:%Y-%m-%d %H:%M} UTC"
             )
-            yield fail("processes", f"{said}. {effect}.", f"Start manage.py {command} (systemd unit in deploy/).")
+            yield fail("processes", f"{message}. {effect}.", f"Start manage.py {command} (systemd unit in deploy/).")
         else:
             yield ok("processes", f"a {name} is running")
     jobs = set(load_schedule())
     known = set(ScheduledJob.objects.filter(retired_at=None).values_list("name", flat=True))
     if jobs != known:
         differ = ", ".join(sorted(jobs ^ known))
-        says = f"Scheduled jobs in the database differ from the code, and do not run as declared: {differ}."
-        yield fail("schedule", says, "Run manage.py migrate.")
+        message = f"Scheduled jobs in the database differ from the code, and do not run as declared: {differ}."
+        yield fail("schedule", message, "Run manage.py migrate.")
     else:
         yield ok("schedule", f"{len(jobs)} jobs, all up to date")
 
@@ -99,16 +98,16 @@ def check_oldest_delivery() -> Iterator[Finding]:
     waiting = Delivery.objects.filter(visible_at__lt=database.now()).aggregate(since=Min("published_at"))["since"]
     if waiting is not None and database.now() - waiting > settings.ALERT_PROMISE:
         minutes = (database.now() - waiting).total_seconds() / 60
-        do = "Check that workers are running (systemd unit in deploy/), then read their log and docs/queue.md."
-        yield fail("queue", f"A message has been waiting for {minutes:.0f} minutes, so alert emails are late.", do)
+        remedy = "Check that workers are running (systemd unit in deploy/), then read their log and docs/queue.md."
+        yield fail("queue", f"A message has been waiting for {minutes:.0f} minutes, so alert emails are late.", remedy)
     else:
-        yield ok("queue", "no message waits too long")
+        yield ok("queue", "no message is overdue")
 
 
 def check_incidents() -> Iterator[Finding]:
     open_now = open_incidents().order_by("opened_at")
     for incident in open_now:
-        do = "Run manage.py incidents. It names the runbook."
-        yield warn("incidents", f"{incident.alarm}, {incident.subject}: {incident.summary}", do)
+        remedy = "Run manage.py incidents. It names the runbook."
+        yield warn("incidents", f"{incident.alarm}, {incident.subject}: {incident.summary}", remedy)
     if not open_now:
         yield ok("incidents", "no open incidents")

@@ -1,4 +1,4 @@
-"""Checks how the site is reached: its address, the proxy in front of it, static files, and who hears of incidents."""
+"""Checks how the site is reached: its address, the proxy in front of it, static files, and incident recipients."""
 
 from __future__ import annotations
 
@@ -26,25 +26,25 @@ def check_site_url() -> Iterator[Finding]:
     if not settings.PRODUCTION:
         yield ok("site-url", f"{settings.SITE_URL}, which is fine in development")
         return
-    host, wrong = urlsplit(settings.SITE_URL).hostname or "cellar.example", False
+    host, has_problem = urlsplit(settings.SITE_URL).hostname or "cellar.example", False
     if not settings.SITE_URL:
-        wrong = True
-        do = "Set it, for example SITE_URL=https://cellar.example"
-        yield fail("site-url", "SITE_URL is not set, so links in emails do not work.", do)
+        has_problem = True
+        remedy = "Set it, for example SITE_URL=https://cellar.example"
+        yield fail("site-url", "SITE_URL is not set, so links in emails do not work.", remedy)
     if not validate_host(host, settings.ALLOWED_HOSTS):
-        wrong = True
-        do = f"Set ALLOWED_HOSTS={','.join([*filter(HOST.fullmatch, settings.ALLOWED_HOSTS), host])}"
-        yield fail("site-url", f"ALLOWED_HOSTS does not contain {host}, so every page there answers 400.", do)
+        has_problem = True
+        remedy = f"Set ALLOWED_HOSTS={','.join([*filter(HOST.fullmatch, settings.ALLOWED_HOSTS), host])}"
+        yield fail("site-url", f"ALLOWED_HOSTS does not contain {host}, so every page there answers 400.", remedy)
     for entry in settings.ALLOWED_HOSTS:
         if not HOST.fullmatch(entry):
-            wrong = True
-            do = "Write the host alone in ALLOWED_HOSTS, or .cellar.example for all subdomains."
-            yield warn("site-url", f"ALLOWED_HOSTS has an entry that no request matches: {entry}.", do)
+            has_problem = True
+            remedy = "Write the host alone in ALLOWED_HOSTS, or .cellar.example for all subdomains."
+            yield warn("site-url", f"ALLOWED_HOSTS has an entry that no request matches: {entry}.", remedy)
     if settings.SITE_URL.startswith("http://"):
-        wrong = True
-        do = f"Set SITE_URL=https://{settings.SITE_URL.removeprefix('http://')}"
-        yield warn("site-url", "SITE_URL begins with http://, so keys in links of emails can be read on the way.", do)
-    if not wrong:
+        has_problem = True
+        remedy = f"Set SITE_URL=https://{settings.SITE_URL.removeprefix('http://')}"
+        yield warn("site-url", "SITE_URL begins with http://, so links in emails can be intercepted.", remedy)
+    if not has_problem:
         yield ok("site-url", settings.SITE_URL)
 
 
@@ -57,27 +57,29 @@ def check_proxy() -> Iterator[Finding]:
         yield ok("proxy", "not needed in development" if not settings.PRODUCTION else "see site-url")
         return
     try:
-        arrived = _ask_site()
+        report = _fetch_proxy_report()
     except ssl.SSLError as error:
-        do = "Renew or complete the certificate in the proxy. For an authority of your own, set SSL_CERT_FILE."
-        yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}: {error.reason}.", do)
+        remedy = "Renew or complete the certificate in the proxy. For a private CA, set SSL_CERT_FILE."
+        yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}: {error.reason}.", remedy)
         return
     except ConnectionError as error:
         yield from _check_settings()
-        do = "If browsers cannot open it either, check the DNS, the proxy and SITE_URL."
-        yield note("proxy", f"Not checked from this host: {settings.SITE_URL} {error}.", do)
+        remedy = "If browsers cannot open it either, check the DNS, the proxy and SITE_URL."
+        yield note("proxy", f"Not checked from this host: {error}", remedy)
         return
     except ValueError as error:
-        do = "Check that the web server runs, that the proxy sends requests to it, and that both use one SECRET_KEY."
-        yield fail("proxy", f"{settings.SITE_URL} {error}.", do)
+        remedy = (
+            "Check that the web server runs, that the proxy sends requests to it, and that both use one SECRET_KEY."
+        )
+        yield fail("proxy", str(error), remedy)
         return
-    yield from _judge(arrived)
+    yield from _check_proxy_report(report)
 
 
-def _ask_site() -> dict[str, Any]:
+def _fetch_proxy_report() -> dict[str, Any]:
     """Raises SSLError, ConnectionError if no server answers, and ValueError if another one does."""
     if f".{urlsplit(settings.SITE_URL).hostname}".endswith(RESERVED):
-        raise ConnectionError("is the address of an example")
+        raise ConnectionError(f"{settings.SITE_URL} is an example address.")
     try:
         response = urllib3.request(
             "GET",
@@ -92,39 +94,41 @@ def _ask_site() -> dict[str, Any]:
             (each for each in error.args if isinstance(each, ssl.SSLError)), ssl.SSLError(0, str(error))
         ) from None
     except urllib3.exceptions.HTTPError as error:
-        raise ConnectionError(f"cannot be reached ({type(error).__name__})") from None
+        raise ConnectionError(f"{settings.SITE_URL} cannot be reached ({type(error).__name__}).") from None
     if response.status != 200:
-        raise ValueError(f"answers {response.status} instead of 200, so people cannot use the site")
+        raise ValueError(f"{settings.SITE_URL} answers {response.status} instead of 200, so the site is unavailable.")
     try:
-        arrived: dict[str, Any] = json.loads(response.data)
+        report: dict[str, Any] = json.loads(response.data)
     except ValueError:
-        raise ValueError("is answered by another site, or by a web server with another SECRET_KEY") from None
-    return arrived
+        raise ValueError(f"{settings.SITE_URL} serves another site, or uses a different SECRET_KEY.") from None
+    return report
 
 
-def _judge(arrived: dict[str, Any]) -> Iterator[Finding]:
-    """`arrived` is from the web server, whose settings may differ from those of this process."""
-    wrong = False
-    if settings.SITE_URL.startswith("https://") and not arrived["is_secure"]:
-        wrong = True
-        says = "The web server mistakes HTTPS requests for plain HTTP, so pages redirect to themselves forever."
-        do = "Set BEHIND_TLS_PROXY=true and restart the web server."
-        if arrived["forwarded_proto"] is None:
-            do = "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/sizing.md)."
-        yield fail("proxy", says, do)
-    proxies, trusted = arrived["forwarded_for"], arrived["trusted_proxies"]
-    if proxies != trusted or (arrived["forwarded_proto"] and not proxies):
-        wrong = True
-        says = f"TRUSTED_PROXY_COUNT is {trusted}, and the number of proxies that add to X-Forwarded-For is {proxies}."
-        do = f"Set TRUSTED_PROXY_COUNT={proxies} and restart the web server."
+def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
+    """Checks the report of the web server, whose settings may differ from those of this process."""
+    has_problem = False
+    if settings.SITE_URL.startswith("https://") and not report["is_secure"]:
+        has_problem = True
+        message = "The web server mistakes HTTPS requests for plain HTTP, so pages redirect to themselves forever."
+        remedy = "Set BEHIND_TLS_PROXY=true and restart the web server."
+        if report["forwarded_proto"] is None:
+            remedy = "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/sizing.md)."
+        yield fail("proxy", message, remedy)
+    proxies, trusted = report["forwarded_for"], report["trusted_proxies"]
+    if proxies != trusted or (report["forwarded_proto"] and not proxies):
+        has_problem = True
+        message = (
+            f"TRUSTED_PROXY_COUNT is {trusted}, and the number of proxies that add to X-Forwarded-For is {proxies}."
+        )
+        remedy = f"Set TRUSTED_PROXY_COUNT={proxies} and restart the web server."
         if not proxies:
-            do = "Let the proxy add the visitor's address to X-Forwarded-For, and set TRUSTED_PROXY_COUNT=1."
-        yield warn("proxy", f"{says} Visitors share one limit of sign-ins, or can avoid it.", do)
-    if not arrived["accepts_changes"]:
-        wrong = True
-        says = "The web server's database is unavailable or accepts no changes, so nobody can sign in."
-        yield fail("proxy", says, "Name the primary in the DATABASE_URL of the web server, and check that it runs.")
-    if not wrong:
+            remedy = "Let the proxy add the visitor's address to X-Forwarded-For, and set TRUSTED_PROXY_COUNT=1."
+        yield warn("proxy", f"{message} Visitors share one sign-in rate limit, or can bypass it.", remedy)
+    if not report["accepts_changes"]:
+        has_problem = True
+        message = "The web server's database is unavailable or accepts no changes, so nobody can sign in."
+        yield fail("proxy", message, "Point the web server's DATABASE_URL at the primary, and check that it runs.")
+    if not has_problem:
         yield ok("proxy", f"{settings.SITE_URL} answers, and knows the visitor's address")
 
 
@@ -132,12 +136,14 @@ def _check_settings() -> Iterator[Finding]:
     """Checks only the settings when the site is unreachable. gunicorn always trusts a proxy on its own host."""
     is_proxy_elsewhere = not settings.WEB_BIND.startswith(("127.", "localhost", "[::1]", "unix:"))
     if is_proxy_elsewhere and not settings.BEHIND_TLS_PROXY and settings.SECURE_SSL_REDIRECT:
-        says = "BEHIND_TLS_PROXY is not set, so behind a proxy on another host pages redirect to themselves forever."
-        yield warn("proxy", says, "Set BEHIND_TLS_PROXY=true, and let the proxy send X-Forwarded-Proto.")
+        message = "BEHIND_TLS_PROXY is not set, so behind a proxy on another host pages redirect to themselves forever."
+        yield warn("proxy", message, "Set BEHIND_TLS_PROXY=true, and let the proxy send X-Forwarded-Proto.")
     if settings.BEHIND_TLS_PROXY and not settings.ALLAUTH_TRUSTED_PROXY_COUNT:
-        says = "TRUSTED_PROXY_COUNT is not set, so all visitors seem to have the proxy's address and share one limit."
-        do = "Set it to the number of your proxies that add to X-Forwarded-For, for example TRUSTED_PROXY_COUNT=1"
-        yield warn("proxy", says, do)
+        message = (
+            "TRUSTED_PROXY_COUNT is not set, so all visitors seem to have the proxy's address and share one limit."
+        )
+        remedy = "Set it to the number of your proxies that add to X-Forwarded-For, for example TRUSTED_PROXY_COUNT=1"
+        yield warn("proxy", message, remedy)
 
 
 # --- Static files -----------------------------------------------------------------------------------------------------
@@ -147,22 +153,22 @@ def check_static_files() -> Iterator[Finding]:
     if not settings.PRODUCTION or settings.STATIC_ROOT is None:
         yield ok("static-files", "served from the code, which is fine in development")
         return
-    do = "Run manage.py collectstatic and restart the web server."
+    remedy = "Run manage.py collectstatic and restart the web server."
     if not (settings.STATIC_ROOT / "staticfiles.json").is_file():
-        says = f"{settings.STATIC_ROOT} has no collected files, so browsers cannot cache styles and scripts."
-        yield warn("static-files", says, do)
+        message = f"{settings.STATIC_ROOT} has no collected files, so browsers cannot cache styles and scripts."
+        yield warn("static-files", message, remedy)
         return
     root = settings.STATIC_ROOT
     outdated = [name for name, source in _sources() if not _is_same(source, root / name)]
     if outdated:
-        says = f"{len(outdated)} files in {settings.STATIC_ROOT} are of another release, such as {outdated[0]}."
-        yield warn("static-files", f"{says} Pages look wrong.", do)
+        message = f"{len(outdated)} files in {settings.STATIC_ROOT} are from another release, such as {outdated[0]}."
+        yield warn("static-files", f"{message} Pages look wrong.", remedy)
     else:
         yield ok("static-files", f"collected in {settings.STATIC_ROOT}")
 
 
 def _sources() -> Iterator[tuple[str, Path]]:
-    """Yields each static file once, from the folder that counts."""
+    """Yields each static file once, from the first folder that has it."""
     names = set()
     for finder in finders.get_finders():
         for name, storage in finder.list([]):
@@ -180,19 +186,19 @@ def _is_same(source: Path, collected: Path) -> bool:
 
 def check_alarm_receivers() -> Iterator[Finding]:
     if not settings.PRODUCTION:
-        yield ok("alarms", "need no receiver in development")
+        yield ok("alarms", "no recipient needed in development")
         return
     receivers = [*settings.ALARM_MAIL_TO, settings.ALARM_WEBHOOK_URL, settings.MONITOR_PING_URL]
     if not any(receivers):
-        says = "ALARM_MAIL_TO is not set, so nobody is notified of incidents, such as emails that are late."
-        yield warn("alarms", says, "Set it, for example ALARM_MAIL_TO=ops@cellar.example")
+        message = "ALARM_MAIL_TO is not set, so nobody is notified of incidents, such as emails that are late."
+        yield warn("alarms", message, "Set it, for example ALARM_MAIL_TO=ops@cellar.example")
         return
     if settings.ALARM_MAIL_TO and not settings.EMAIL_URL:
         yield warn("alarms", "ALARM_MAIL_TO is set, but no emails can be sent without EMAIL_URL.", "Set EMAIL_URL.")
         return
     without_domain = [each for each in settings.ALARM_MAIL_TO if "@" not in parseaddr(each)[1]]
     if without_domain:
-        says = f"ALARM_MAIL_TO has addresses without a domain, which most mail servers refuse: {without_domain[0]}."
-        yield note("alarms", says, "Write whole addresses, for example ALARM_MAIL_TO=ops@cellar.example")
+        message = f"ALARM_MAIL_TO has addresses without a domain, which most mail servers refuse: {without_domain[0]}."
+        yield note("alarms", message, "Use full addresses, for example ALARM_MAIL_TO=ops@cellar.example")
         return
     yield ok("alarms", f"incidents are reported to {', '.join(filter(None, receivers))}")

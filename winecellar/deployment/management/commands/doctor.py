@@ -43,6 +43,6 @@ class Command(BaseCommand):
             FindingLevel.WARN: self.style.WARNING,
             FindingLevel.FAIL: self.style.ERROR,
         }
-        self.stdout.write(f"{style[finding.level](MARK[finding.level])} {finding.check:<17}{finding.says}")
-        if finding.do:
-            self.stdout.write(f"{'':24}→ {finding.do}")
+        self.stdout.write(f"{style[finding.level](MARK[finding.level])} {finding.check:<17}{finding.message}")
+        if finding.remedy:
+            self.stdout.write(f"{'':24}→ {finding.remedy}")

@@ -24,7 +24,7 @@ class Command(migrate.Command):
 
     def add_arguments(self, parser: CommandParser) -> None:
         super().add_arguments(parser)
-        parser.add_argument("--all-migrations", action="store_true", help="run them all in a new database as well")
+        parser.add_argument("--all-migrations", action="store_true", help="run every migration, even in a new database")
 
     def handle(self, *args: Any, **options: Any) -> None:
         is_plain = not any(options[name] for name in ("all_migrations", "app_label", "plan", "check_unapplied", "fake"))

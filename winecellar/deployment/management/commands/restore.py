@@ -19,7 +19,7 @@ class Command(BaseCommand):
     def handle(self, *, file: Path | None, no_input: bool, **_: Any) -> None:
         path = file or next(reversed(find_backups()), None)
         if path is None:
-            raise CommandError("There is no backup in BACKUP_FOLDER. Name the file.")
+            raise CommandError("There is no backup in BACKUP_FOLDER. Specify a file.")
         if not no_input and not sys.stdin.isatty():
             raise CommandError("Add --no-input to restore without confirmation.")
         if not no_input and not _confirm(path):

@@ -11,12 +11,12 @@ from winecellar.deployment.serve import PROGRAMS, WebApplication, serve
 
 class Command(BaseCommand):
     help = (
-        "Run the whole site: web server, worker, scheduler and monitor. Updates the database first, restarts what dies,"
-        " and stops with SIGTERM or Ctrl-C. Without DATABASE_URL, it uses a Postgres of its own."
+        "Run the whole site: web server, worker, scheduler and monitor. Updates the database first, restarts crashed"
+        " programs, and stops with SIGTERM or Ctrl-C. Without DATABASE_URL, it uses the embedded Postgres."
     )
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("programs", nargs="*", help=f"run only these of {', '.join(PROGRAMS)} (default: all)")
+        parser.add_argument("programs", nargs="*", help=f"the programs to run: {', '.join(PROGRAMS)} (default: all)")
 
     def handle(self, *, programs: list[str], **_: Any) -> None:
         if unknown := set(programs) - set(PROGRAMS):
