@@ -98,7 +98,7 @@ class Cluster:
 
     @property
     def bin(self) -> Path:
-        """The folder of this version's programs. Raises NotInstalledError.
+        """Returns the folder of this version's programs. Raises NotInstalledError.
 
         Does not import the package, which is slow and prints warnings.
         """
@@ -175,7 +175,7 @@ class Cluster:
         shutil.rmtree(self.data, ignore_errors=True)
         self.data.mkdir(mode=0o700)
         self._prepare_for_other_user(self.data)
-        # C.UTF-8 is fast, knows letters, and is the same on every machine.
+        # C.UTF-8 is fast, handles non-ASCII text, and is the same on every machine.
         self._run("initdb", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8", "-U", SUPERUSER, "-D", self.data)
 
     def _write_settings(self) -> None:
@@ -209,7 +209,7 @@ class Cluster:
                 raise RuntimeError(f"{program} failed ({done.returncode}):\n{output.read()}{tail}")
 
     def _prepare_for_other_user(self, folder: Path) -> None:
-        """If we are root, gives the server's user access to its programs and makes it the owner of `folder`."""
+        """Gives the server's user access to its programs and makes it the owner of `folder`, when running as root."""
         folder.mkdir(parents=True, exist_ok=True, mode=0o700)
         user = _server_user()
         if user is None:

@@ -116,7 +116,7 @@ class BodyOnDemand:
 
 
 def on_starting(server: Any) -> None:
-    """Ends the server if a setting is wrong, before each of its workers would say so.
+    """Stops the server if a setting is invalid, so that the error appears once instead of once per worker.
 
     Another process reads the settings. This one must not load our code, or a reload would not find the new one.
     """

@@ -1,4 +1,4 @@
-"""Adds what the product knows to the queue's pages and alarms."""
+"""Adds the site's details and health checks to the queue's pages and alarms."""
 
 from alerts import hooks as alert_hooks
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks

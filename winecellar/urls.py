@@ -60,7 +60,7 @@ urlpatterns = [
     path("", include("winecellar.purchases.urls")),
     path("admin/", admin.site.urls),
     path(".well-known/security.txt", security_txt),
-    # As people type them.
+    # Addresses that visitors often guess.
     path("signup", moved("account_signup")),
     path("login", moved("account_login")),
     path("feeds", RedirectView.as_view(pattern_name="feeds-described", permanent=True)),

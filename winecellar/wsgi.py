@@ -1,4 +1,4 @@
-"""The WSGI application: `gunicorn winecellar.wsgi`."""
+"""Defines the WSGI application: `gunicorn winecellar.wsgi`."""
 
 import os
 import sys

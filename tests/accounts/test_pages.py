@@ -9,7 +9,7 @@ from tests.accounts.conftest import PASSWORD
 from tests.cast import alert, person, with_app
 from tests.pages.html import Page
 from winecellar.accounts import checks, emails, labels
-from winecellar.accounts.emails import ALLAUTH_EMAILS, NOTICES
+from winecellar.accounts.labels import ALLAUTH_EMAILS, NOTICES
 from winecellar.accounts.models import User
 
 FOR_STRANGERS = [

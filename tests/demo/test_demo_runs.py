@@ -119,7 +119,8 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
         for name in ("prices sent", "accepted", "events", "processed", "emails", "duplicates")
     )
     assert sent == accepted >= events > 50
-    assert acked == 4 * events + emails
+    withdrawn = sum(map(int, re.findall(r"before sending: ([0-9]+)", output)))
+    assert emails <= acked - 4 * events <= emails + withdrawn, "withdrawn notifications can share a command"
     assert emails >= 1
     assert duplicates >= 1
     assert re.search(r"price to email +p50 [0-9,]+ ms, p99 [0-9,]+ ms", output)

@@ -52,7 +52,7 @@ def test_nightly_refresh_is_one_line():
 
 def test_confirmed_and_held_prices_are_marked():
     lines = format_batch(batch(price("189.00", None, "unchanged"), price("9000.00", None, "held")))
-    assert [line.details for line in lines] == ["$189.00 unchanged", "$9,000.00 held for a check"]
+    assert [line.details for line in lines] == ["$189.00 unchanged", "$9,000.00 held for review"]
 
 
 def test_email_line_has_the_time_since_the_202():

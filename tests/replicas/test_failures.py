@@ -67,7 +67,7 @@ def test_a_replica_that_was_restarted_is_met_with_a_new_connection(
 
 
 @pytest.mark.parametrize("visitor", ["as_alice", "stranger"])
-def test_a_replica_that_dies_in_the_middle_of_a_page_does_not_show(
+def test_a_page_falls_back_to_the_primary_when_the_replica_dies(
     replica: Standby, look: Look, visitor: str, request: pytest.FixtureRequest
 ) -> None:
     client: Client = request.getfixturevalue(visitor)
@@ -86,7 +86,7 @@ def test_a_replica_that_dies_in_the_middle_of_a_page_does_not_show(
 
 
 @pytest.mark.soak
-def test_a_replica_that_lacks_what_the_code_asks_for_does_not_show(
+def test_a_page_falls_back_to_the_primary_when_the_replicas_schema_is_old(
     replica: Standby, stranger: Client, look: Look
 ) -> None:
     """A migration that it has not replayed yet."""
@@ -133,7 +133,7 @@ def paused(replica: Standby) -> Iterator[Standby]:
     replica.ask("SELECT pg_wal_replay_resume()")
 
 
-def test_a_replica_that_stands_still_is_left_when_it_is_too_old(
+def test_a_stalled_replica_is_skipped_once_it_is_stale(
     paused: Standby, stranger: Client, look: Look, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     Wine.objects.filter(pk="wn_4417").update(name="Ch. Brand New")

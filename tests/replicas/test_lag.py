@@ -13,7 +13,7 @@ STEPS = st.lists(
 
 
 @given(STEPS)
-def test_what_is_young_has_all_that_is_older_than_the_limit_and_what_is_late_lacks_some_of_it(
+def test_a_fresh_replica_has_all_commits_older_than_the_limit_and_a_stale_one_does_not(
     steps: list[tuple[float, int, float]],
 ) -> None:
     lag, now, written, replayed = ReplicaLagEstimate(), 0.0, 0, 0
@@ -26,26 +26,26 @@ def test_what_is_young_has_all_that_is_older_than_the_limit_and_what_is_late_lac
         lag.mark(written, now)
         status = lag.check(replayed=replayed, now=now, limit=LIMIT)
         lacks = [at for at, position in commits if now - at > LIMIT and position > replayed]
-        if status is LagStatus.YOUNG:
+        if status is LagStatus.FRESH:
             assert not lacks
-        if status is LagStatus.LATE:
+        if status is LagStatus.STALE:
             assert lacks
 
 
-def test_a_replica_that_keeps_up_is_young_and_one_that_stands_still_is_late_at_the_limit() -> None:
+def test_a_stalled_replica_becomes_stale_at_the_limit() -> None:
     lag = ReplicaLagEstimate()
     statuses = {}
     for second in range(100):
         lag.mark(position=second, at=second)
         statuses[second] = lag.check(replayed=min(second, 10), now=second, limit=LIMIT)
-    assert {statuses[second] for second in range(41)} == {LagStatus.YOUNG}
-    assert {statuses[second] for second in range(42, 100)} == {LagStatus.LATE}
+    assert {statuses[second] for second in range(41)} == {LagStatus.FRESH}
+    assert {statuses[second] for second in range(42, 100)} == {LagStatus.STALE}
 
 
-def test_after_a_quiet_night_the_first_page_does_not_know_and_the_second_does() -> None:
+def test_after_an_idle_period_the_lag_is_unknown_until_the_second_page() -> None:
     lag = ReplicaLagEstimate()
     lag.mark(1, 0.0)
-    assert lag.check(replayed=1, now=0.0, limit=LIMIT) is LagStatus.YOUNG
+    assert lag.check(replayed=1, now=0.0, limit=LIMIT) is LagStatus.FRESH
     lag.mark(9, 30_000.0)
     assert lag.check(replayed=8, now=30_000.0, limit=LIMIT) is LagStatus.UNKNOWN
-    assert lag.check(replayed=9, now=30_001.0, limit=LIMIT) is LagStatus.YOUNG
+    assert lag.check(replayed=9, now=30_001.0, limit=LIMIT) is LagStatus.FRESH

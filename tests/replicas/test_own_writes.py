@@ -77,7 +77,7 @@ def test_once_the_replica_has_replayed_the_write_it_is_read_from_again(
     assert "$123.45" in listed.text
 
 
-def test_whoever_is_not_signed_in_is_remembered_too(replica: Standby, stranger: Client, look: Look) -> None:
+def test_anonymous_visitors_see_their_own_writes_too(replica: Standby, stranger: Client, look: Look) -> None:
     assert look(stranger, "/wines/wn_4417").on_replica
     replica.delay("5min")
     Wine.objects.filter(pk="wn_4417").update(name="Ch. Brand New")
@@ -97,7 +97,7 @@ def test_a_page_that_writes_while_it_reads_goes_on_with_the_primary(
     assert cookie["max-age"] > settings.REPLICA_MAX_LAG.total_seconds()
 
 
-def test_with_a_replica_a_page_costs_one_short_question_more(
+def test_a_replica_adds_one_short_query_per_page(
     replica: Standby, as_alice: Client, stranger: Client, look: Look
 ) -> None:
     look(as_alice, "/alerts")
@@ -121,7 +121,7 @@ def test_what_programs_send_gets_no_cookie(replica: Standby, stranger: Client) -
     assert middleware.COOKIE not in stranger.cookies
 
 
-def test_a_cookie_that_somebody_made_up_counts_for_nothing(replica: Standby, stranger: Client, look: Look) -> None:
+def test_a_forged_cookie_is_ignored(replica: Standby, stranger: Client, look: Look) -> None:
     stranger.cookies[middleware.COOKIE] = f"{2**64}:made-up"
     assert look(stranger, "/wines/wn_4417").on_replica
 

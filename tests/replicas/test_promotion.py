@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, dat
 
 
 @pytest.mark.soak
-def test_a_replica_that_was_promoted_is_none_any_more(replica: Standby, stranger: Client, look: Look) -> None:
+def test_a_promoted_replica_is_no_longer_used(replica: Standby, stranger: Client, look: Look) -> None:
     assert look(stranger, "/wines/wn_4417").on_replica
     replica.promote()
     Wine.objects.filter(pk="wn_4417").update(name="Ch. Brand New")

@@ -1,6 +1,6 @@
-"""People and groups in the admin. Only superusers change staff accounts, and whatever gives anybody rights.
+"""Registers users and groups in the admin. Only superusers can change staff accounts or grant permissions.
 
-Nobody gains rights from their own, and whoever is affected by a change gets an email. An address that an administrator
+Staff cannot extend their own permissions, and each affected user gets an email. An address that an administrator
 enters still has to be confirmed by its owner.
 """
 
@@ -28,7 +28,7 @@ RIGHTS = ("is_staff", "is_superuser", "groups", "user_permissions")
 # The fields whose changes are emailed to the person, with their names in the email.
 NOTIFIED_FIELDS = {
     "email": "email address",
-    "is_active": "whether the account is open",
+    "is_active": "account status",
     "is_staff": "access to the admin site",
     "is_superuser": "superuser rights",
     "groups": "groups",
@@ -60,7 +60,7 @@ class PersonChangeForm(UserChangeForm):  # type: ignore[type-arg]
 
 
 class PersonPasswordForm(AdminPasswordChangeForm):  # type: ignore[type-arg]
-    """Sets somebody's password. Like a reset by the owner, it locks an intruder out."""
+    """Sets a user's password. Like a reset by the owner, it locks an intruder out."""
 
     def save(self, commit: bool = True) -> User:
         user: User = self.user

@@ -1,4 +1,4 @@
-"""A Django cache in Postgres that all processes and hosts share. It counts attempts and remembers used codes.
+"""Implements a Django cache in Postgres, shared by all processes and hosts, for rate limits and used codes.
 
 Each operation is one statement, and `add` is atomic. The clock is the database's. Values are JSON, since reading them
 back must not be able to run code. The table is UNLOGGED, so a crash of the database forgives a few attempts. Each write
@@ -11,9 +11,8 @@ import json
 from typing import Any
 
 from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
-from django.db import connection
 
-from jobs.lib.database import execute
+from jobs.lib.database import execute, fetch_tuples
 
 READ = """
 SELECT value FROM accounts_cacheentry WHERE key = %s AND (expires_at IS NULL OR expires_at > clock_timestamp())
@@ -49,24 +48,22 @@ class SharedCache(BaseCache):
         self._write(WRITE, key, value, timeout, version)
 
     def get(self, key: Any, default: Any = None, version: int | None = None) -> Any:
-        with connection.cursor() as cursor:
-            cursor.execute(READ, [self.make_and_validate_key(key, version=version)])
-            row = cursor.fetchone()
-        return default if row is None else json.loads(row[0])
+        rows = fetch_tuples(READ, [self.make_and_validate_key(key, version=version)])
+        return json.loads(rows[0][0]) if rows else default
 
     def touch(self, key: Any, timeout: Any = DEFAULT_TIMEOUT, version: int | None = None) -> bool:
-        return _execute(TOUCH, [self._seconds(timeout), self.make_and_validate_key(key, version=version)]) == 1
+        return execute(TOUCH, [self._seconds(timeout), self.make_and_validate_key(key, version=version)]) == 1
 
     def delete(self, key: Any, version: int | None = None) -> bool:
         cache_key = self.make_and_validate_key(key, version=version)
-        return _execute("DELETE FROM accounts_cacheentry WHERE key = %s", [cache_key]) == 1
+        return execute("DELETE FROM accounts_cacheentry WHERE key = %s", [cache_key]) == 1
 
     def clear(self) -> None:
-        _execute("DELETE FROM accounts_cacheentry")
+        execute("DELETE FROM accounts_cacheentry")
 
     def _write(self, sql: str, key: Any, value: Any, timeout: Any, version: int | None) -> int:
         cache_key = self.make_and_validate_key(key, version=version)
-        return _execute(sql, {"key": cache_key, "value": json.dumps(value), "seconds": self._seconds(timeout)})
+        return execute(sql, {"key": cache_key, "value": json.dumps(value), "seconds": self._seconds(timeout)})
 
     def _seconds(self, timeout: Any) -> float | None:
         """Returns None for a value without expiry: in SQL, now plus NULL is NULL."""
@@ -75,9 +72,4 @@ class SharedCache(BaseCache):
 
 def delete_expired() -> int:
     """Returns how many entries it deleted."""
-    return _execute("DELETE FROM accounts_cacheentry WHERE expires_at <= clock_timestamp()")
-
-
-def _execute(sql: str, params: Any = None) -> int:
-    """Returns how many rows the statement changed."""
-    return execute(sql, params)
+    return execute("DELETE FROM accounts_cacheentry WHERE expires_at <= clock_timestamp()")

@@ -1,4 +1,4 @@
-"""System checks for deployments: insecure settings that `manage.py check --deploy` reports."""
+"""Reports insecure settings in `manage.py check --deploy`."""
 
 from collections.abc import Iterable
 from typing import Any

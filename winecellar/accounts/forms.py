@@ -1,4 +1,4 @@
-"""The forms about accounts: allauth's forms with our fields and error messages."""
+"""Extends allauth's forms with our fields and error messages."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def address_field(autocomplete: str = "email", label: str = "Email") -> forms.Em
             "invalid": "Enter a valid email address, such as anna@example.com.",
         },
     )
-    not_ascii = "Use an email address without accents or special letters."
+    not_ascii = "Use an email address without accents or special characters."
     field.validators.append(RegexValidator(r"\A[\x00-\x7f]*\Z", not_ascii, code="not_ascii"))
     return field
 
@@ -187,10 +187,10 @@ class EraseForm(forms.Form):
         return password
 
 
-class CodeOfKnownDevice(BaseAuthenticateForm):
-    """Counts wrong codes from a known device apart, as the adapter does with wrong passwords.
+class KnownDeviceCodeForm(BaseAuthenticateForm):
+    """Counts wrong codes from a known device separately, as the adapter does with wrong passwords.
 
-    Otherwise somebody who has learned the password could lock the owner out with wrong codes.
+    Otherwise an attacker who knows the password could lock the owner out with wrong codes.
     """
 
     def __init__(self, *args: Any, **options: Any) -> None:
@@ -213,11 +213,11 @@ class CodeOfKnownDevice(BaseAuthenticateForm):
         raise get_second_factor_adapter().validation_error("incorrect_code")
 
 
-class CodeForm(CodeOfKnownDevice, AuthenticateForm):
+class CodeForm(KnownDeviceCodeForm, AuthenticateForm):
     pass
 
 
-class ConfirmCodeForm(CodeOfKnownDevice, ReauthenticateByCodeForm):
+class ConfirmCodeForm(KnownDeviceCodeForm, ReauthenticateByCodeForm):
     pass
 
 

@@ -1,4 +1,9 @@
-"""The texts of messages and errors about accounts, by allauth's names. Other messages of allauth are not shown."""
+"""Defines the texts of account emails, messages and errors. Messages of allauth without a text here are not shown."""
+
+from dataclasses import dataclass, replace
+from datetime import timedelta
+
+from django.conf import settings
 
 MESSAGES = {
     "account/messages/email_confirmed.txt": "Thanks, {email} is confirmed. We’ll send your alerts there.",
@@ -37,3 +42,170 @@ SIGN_IN_TO_CHANGE_ADDRESS = "Sign in to confirm your new email address."
 ADMIN_NEEDS_A_SECOND_FACTOR = "Set up two-step sign-in to open the admin."
 ADMIN_CANNOT_BE_ERASED = "You’re an administrator. Ask another administrator to remove your access first."
 ERASED = "Your account was deleted."
+
+# --- Emails ---------------------------------------------------------------------------------------------------------
+
+CONFIRM_LIFETIME = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS)
+RESET_LIFETIME = timedelta(seconds=settings.PASSWORD_RESET_TIMEOUT)
+IGNORE = "Didn’t ask for this? Just ignore this email."
+NOT_YOU = "Not you? Reset your password. That signs everyone else out."
+
+
+@dataclass(frozen=True)
+class AccountEmail:
+    """The text of one email. `text` may name values of the context in braces.
+
+    `link` is the button's target: a key of the context or of PAGES. `lifetime`: how long to try to send the email.
+    """
+
+    subject: str
+    text: str
+    button: str
+    link: str
+    footer: str
+    lifetime: timedelta = CONFIRM_LIFETIME
+
+
+PAGES = {
+    "reset": "account_reset_password",
+    "sign_up": "account_signup",
+    "account": "account",
+    "alerts": "alerts",
+    "channels": "notification-settings",
+}
+
+CONFIRM_ADDRESS = AccountEmail(
+    subject="Confirm your email address",
+    text="Please confirm your email address, so that we can send you alerts.",
+    button="Confirm email address",
+    link="activate_url",
+    footer=f"The link works once, within {CONFIRM_LIFETIME.days} days. {IGNORE}",
+)
+
+# By allauth's name for the email.
+ALLAUTH_EMAILS = {
+    "account/email/email_confirmation": CONFIRM_ADDRESS,
+    "account/email/email_confirmation_signup": replace(
+        CONFIRM_ADDRESS, text="Thanks for signing up for Winecellar. Please confirm your email address."
+    ),
+    "account/email/account_already_exists": AccountEmail(
+        subject="You already have an account",
+        text="You already have a Winecellar account with this email address. Sign in with your password, or reset it.",
+        button="Reset password",
+        link="reset",
+        footer="Didn’t try to sign up? Just ignore this email.",
+    ),
+    "account/email/unknown_account": AccountEmail(
+        subject="There is no account with this email address",
+        text="You asked to reset your Winecellar password, but there is no account with this email address. "
+        "Did you sign up with a different address?",
+        button="Sign up",
+        link="sign_up",
+        footer=IGNORE,
+    ),
+    "account/email/password_reset_key": AccountEmail(
+        subject="Reset your password",
+        text="Use this link to choose a new password for your Winecellar account.",
+        button="Reset password",
+        link="password_reset_url",
+        footer=f"The link works once, within {RESET_LIFETIME.total_seconds() / 60:.0f} minutes. {IGNORE}",
+        lifetime=RESET_LIFETIME,
+    ),
+    "account/email/password_changed": AccountEmail(
+        subject="Your password was changed",
+        text="Your Winecellar password was changed. You’re signed out on all other devices.",
+        button="Reset password",
+        link="reset",
+        footer="Not you? Reset your password now.",
+    ),
+    "account/email/password_reset": AccountEmail(
+        subject="Your password was changed",
+        text="Your Winecellar password was reset. You’re signed out on all devices. If you use chat "
+        "notifications, webhooks or a feed link, turn them on again.",
+        button="Open settings",
+        link="channels",
+        footer="Not you? Someone else can read your email. Secure your mailbox, then reset your password.",
+    ),
+    "account/email/email_changed": AccountEmail(
+        subject="Your email address was changed",
+        text="Your Winecellar account has a new email address. We no longer send alerts to this one.",
+        button="Open account",
+        link="account",
+        footer="Not you? Reply to this email right away.",
+    ),
+    "account/email/email_deleted": AccountEmail(
+        subject="Your email address stays the same",
+        text="The change to your Winecellar email address was canceled.",
+        button="Open account",
+        link="account",
+        footer=NOT_YOU,
+    ),
+    "mfa/email/totp_activated": AccountEmail(
+        subject="Two-step sign-in is on",
+        text="You now need a code from your authenticator app to sign in to Winecellar.",
+        button="Open account",
+        link="account",
+        footer=NOT_YOU,
+    ),
+    "mfa/email/totp_deactivated": AccountEmail(
+        subject="Two-step sign-in is off",
+        text="You now only need your password to sign in to Winecellar.",
+        button="Open account",
+        link="account",
+        footer=NOT_YOU,
+    ),
+    "mfa/email/recovery_codes_generated": AccountEmail(
+        subject="You have new recovery codes",
+        text="You have new recovery codes for your Winecellar account. The old ones no longer work.",
+        button="Open account",
+        link="account",
+        footer=NOT_YOU,
+    ),
+}
+
+# Sent by our own code.
+NOTICES = {
+    "address_change_requested": AccountEmail(
+        subject="Your email address is about to change",
+        text="The email address of your Winecellar account will change to {new_email} once you click the link we sent "
+        "there.",
+        button="Reset password",
+        link="reset",
+        footer="Not you? Reset your password now. That cancels the change and signs everyone else out.",
+    ),
+    "channel_added": AccountEmail(
+        subject="New channel for your alerts",
+        text="{channel} now receives your Winecellar alerts.",
+        button="Open settings",
+        link="channels",
+        footer="Not you? Remove it and change your password.",
+    ),
+    "feed_link_created": AccountEmail(
+        subject="You have a new feed link",
+        text="You created a link to your Winecellar alerts for a feed reader. Anyone with the link can read them.",
+        button="Open settings",
+        link="channels",
+        footer="Not you? Remove the link and change your password.",
+    ),
+    "alert_requested": AccountEmail(
+        "Activate your alert for {wine}",
+        "You asked us to email you about the price of {wine}. Activate the alert to start.",
+        "Activate alert",
+        "activate_url",
+        f"The link works for {CONFIRM_LIFETIME.days} days. {IGNORE}",
+    ),
+    "wine_retired": AccountEmail(
+        subject="A wine in your alerts is no longer listed",
+        text="We no longer list {wine}, so your alerts for it have ended.",
+        button="See my alerts",
+        link="alerts",
+        footer="You can delete alerts you no longer need.",
+    ),
+    "changed_by_administrator": AccountEmail(
+        subject="An administrator changed your account",
+        text="An administrator changed these settings in your Winecellar account: {changes}.",
+        button="Open account",
+        link="account",
+        footer="Didn’t expect this? Reply to this email.",
+    ),
+}

@@ -1,4 +1,4 @@
-"""People, the emails about accounts that wait to be sent, and the cache. Session is in sessions.py.
+"""Defines users, queued account emails and cache entries. Session is in sessions.py.
 
 Whether an address is confirmed is stored in allauth's EmailAddress. Its primary row is the person's address.
 """
@@ -32,7 +32,7 @@ class UserManager(BaseUserManager["User"]):
         return user
 
     def create_superuser(self, email: str, password: str | None = None, **fields: Any) -> "User":
-        """The address counts as confirmed, since only operators can run commands on the server."""
+        """Creates a superuser with a confirmed address, since only operators can run commands on the server."""
         return self.create_user(email, password, confirmed=True, is_staff=True, is_superuser=True, **fields)
 
     def get_by_natural_key(self, username: str | None) -> "User":

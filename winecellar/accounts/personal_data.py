@@ -1,7 +1,7 @@
 """Exports and erases everything that belongs to a person.
 
-The tables are found through the foreign keys of the models, so that none is forgotten. A key's on_delete says whose the
-row is: with CASCADE it is the person's; with SET_NULL it only mentions them. Books that must be kept are in between: a
+The tables are found through the foreign keys of the models, so that none is forgotten. A key's on_delete shows who owns
+the row: with CASCADE the person does; with SET_NULL it only mentions them. Accounting records are in between: a
 model with KEPT_WHEN_ERASED is exported, and keeps its rows without the person when the account is erased.
 """
 
@@ -30,7 +30,7 @@ from winecellar.accounts.models import User
 
 log = structlog.get_logger(__name__)
 # Rows that are deleted with a person and yet are not theirs, with the reason.
-NOT_PERSONAL: dict[type[Model], str] = {LogEntry: "says who did what in the admin: the site's record, not a person's"}
+NOT_PERSONAL: dict[type[Model], str] = {LogEntry: "The admin's audit log belongs to the site, not to a user."}
 # Columns with credentials, by model. The export leaves them out.
 SECRETS = {
     "accounts.User": {"password"},
@@ -185,7 +185,7 @@ def erase_account(*, user: User) -> None:
     """Erases an account with everything that belongs to it, in one transaction.
 
     Raises EraseRefusedError for staff, and User.DoesNotExist. A person who once worked in the admin stays as a number
-    without a name or an address, since the admin's log says who did what. No email follows, but one that is just being
+    without a name or an address, since the admin's log shows who did what. No email follows, but one that is just being
     handed to the mail server may still arrive. Locks what the ERASURE_STEPS of other apps lock, then the person, then
     their rows in the order of their ids.
     """

@@ -1,4 +1,4 @@
-"""The scheduled job `account-leftovers`: deletes expired sessions, emails with expired links and counts of attempts."""
+"""Deletes expired sessions, account emails and rate limit counters (the account-leftovers job)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Second factors: how allauth stores them, and the admin site, which staff may only use with one."""
+"""Encrypts the secrets of second factors, and requires a second factor for the admin."""
 
 from __future__ import annotations
 

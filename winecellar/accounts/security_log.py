@@ -37,5 +37,5 @@ def _log_event(event: str, user: Any = None, **_: Any) -> None:
 
 
 def _log_failure(**_: Any) -> None:
-    """Does not log the account: the user may have typed their password in the wrong field."""
+    """Logs a failure without the account: the user may have typed their password in the wrong field."""
     log.warning("account.sign_in_failed")

@@ -1,6 +1,6 @@
 """Changes accounts. Each function is one transaction, which also publishes the messages that follow from the change.
 
-So an email exists exactly if the change that it is about was committed. Functions lock the person first, then their
+So an email exists if and only if the change that it is about was committed. Functions lock the person first, then their
 other rows in the order of their ids.
 """
 
@@ -30,7 +30,7 @@ def lock_user(user_id: int) -> User:
 
 
 def publish_address_confirmed(*, user_id: int) -> None:
-    """Call it in the transaction that confirms an account's first address."""
+    """Publishes `user.address_confirmed`. Call it in the transaction that confirms an account's first address."""
     publish([NewMessage(type=ADDRESS_CONFIRMED, key=f"user:{user_id}", body={"user_id": user_id})])
 
 

@@ -1,4 +1,4 @@
-"""Signing up, in and out, and the pages about one's own account. allauth looks the pages up by these names."""
+"""Defines the URLs for signing up, in and out, and for account pages. allauth looks the pages up by these names."""
 
 from allauth.account import views as allauth
 from allauth.mfa.base import views as second_factor

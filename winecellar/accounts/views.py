@@ -1,6 +1,6 @@
-"""The pages about one's own account. Most are allauth's views with our forms and templates; here are the others.
+"""Serves the account pages for which allauth's views with our forms and templates are not enough.
 
-No address contains a person's id, so there is no page of another person to request.
+No URL contains a user id, so users cannot request each other's pages.
 """
 
 from __future__ import annotations
@@ -165,7 +165,7 @@ def _show_link_message(request: HttpRequest, address: EmailAddress, *, is_sent: 
 @never_cache
 @require_safe
 def export_data(request: HttpRequest) -> HttpResponseBase:
-    """Downloads all of one's data. Asks for the password first, since the file holds everything in one place."""
+    """Downloads the user's data. Asks for the password first, since the file holds everything in one place."""
     response = StreamingHttpResponse(
         personal_data.export(person=_get_user(request), now=timezone.now()),
         content_type="application/json; charset=utf-8",

@@ -53,4 +53,4 @@ def _check_ports(url: str) -> None:
     hosts = unquote(urlsplit(url).netloc).rpartition("@")[2].split(",")
     with_port = [host for host in hosts if host.rpartition("]")[2].rpartition(":")[2].isdigit()]
     if with_port and len(with_port) != len(hosts):
-        raise ValueError("Name a port for each of the hosts, or for none of them.")
+        raise ValueError("Specify a port for all hosts or for none.")

@@ -26,14 +26,14 @@ PROVIDERS = {
         "api.postmarkapp.com",
     ),
 }
-# Emails a second that a provider accepts from a new account. The others publish no limit.
+# Emails per second that a provider accepts from a new account. The others publish no limit.
 RATE_LIMITS = {"resend": 2.0}
 EXAMPLE = "smtp://user:password@mail.example:587/?tls=true"
 SMTP = {"django.core.mail.backends.smtp.EmailBackend": "jobs.email.backends.SmtpBackend"}
 
 
 def rate_limit(url: str) -> float:
-    """Returns how many emails a second the provider accepts from a new account; 0 for no limit."""
+    """Returns how many emails per second the provider accepts from a new account; 0 for no limit."""
     parts = urlsplit(url)
     return 0.0 if parts.hostname else RATE_LIMITS.get(parts.scheme, 0.0)
 
@@ -93,7 +93,7 @@ def _read_tls(url: str) -> bool | None:
     if values not in (["true"], ["false"]):
         raise ValueError(f"tls={','.join(values)} is neither tls=true nor tls=false.")
     if values == ["true"] and "ssl" in urlsplit(url).scheme:
-        raise ValueError("smtp+ssl:// has TLS from the first byte; tls=true is for smtp://.")
+        raise ValueError("smtp+ssl:// always uses TLS. Use tls=true only with smtp://.")
     if values == ["false"] and "tls" in urlsplit(url).scheme:
         raise ValueError("smtp+tls:// and tls=false contradict each other.")
     return values == ["true"]

@@ -61,7 +61,7 @@ class Environment:
         while value is not None and value.startswith("$"):
             other = value.lstrip("$")
             if other in seen or other not in os.environ:
-                raise ValueError("A value that begins with $ names another variable, and there is none of that name.")
+                raise ValueError("A value that begins with $ refers to another variable, but that variable is not set.")
             seen.add(other)
             value = os.environ[other]
         return value
@@ -114,7 +114,7 @@ class Environment:
         return self.read(name, parse, default=default, example=f"{default or 10:g}")
 
     def parts(self, name: str, parse: Callable[[list[str]], list[T]], *, default: list[T], example: str) -> list[T]:
-        """Returns what is between commas, without spaces around it."""
+        """Returns the items of a comma-separated list, without surrounding spaces."""
 
         def parse_parts(value: str) -> list[T]:
             found = [part.strip() for part in value.split(",") if part.strip()]
@@ -129,7 +129,7 @@ class Environment:
 def parse_hosts(hosts: list[str]) -> list[str]:
     """Refuses a list in which no entry can match. `manage.py doctor` names single entries that cannot."""
     if not any(map(HOST.fullmatch, hosts)):
-        raise ValueError("Name hosts without https://, port and path, separated by commas.")
+        raise ValueError("Must be host names without https://, port or path, separated by commas.")
     return hosts
 
 
@@ -165,7 +165,7 @@ def parse_email_addresses(addresses: list[str]) -> list[str]:
 
 def parse_contact(text: str) -> str:
     if text and "@" not in text and "://" not in text:
-        raise ValueError("Must be an email address or the address of a page.")
+        raise ValueError("Must be an email address or a URL.")
     return text
 
 
@@ -179,7 +179,7 @@ def parse_folder(text: str) -> Path:
 def parse_role_prefix(prefix: str) -> str:
     """Refuses a prefix that would make names longer than Postgres keeps, or that is a URL or a list of roles."""
     if not re.fullmatch(r"[^\s,;:/@]{1,56}", prefix):
-        raise ValueError("Must be the beginning of the roles' names, of 1 to 56 letters, digits and _.")
+        raise ValueError("Must be a prefix for role names: 1 to 56 letters, digits or underscores.")
     return prefix
 
 

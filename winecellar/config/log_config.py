@@ -40,7 +40,7 @@ def mask_keys(_logger: Any, _method: str, line: str) -> str:
     return mask_link_keys(line)
 
 
-def _is_no_503(record: logging.LogRecord) -> bool:
+def _is_not_503(record: logging.LogRecord) -> bool:
     return getattr(record, "status_code", None) != 503
 
 
@@ -64,7 +64,7 @@ def configure_logging(*, json: bool, level: str) -> None:
                 }
             },
             # The cause of an outage is logged once, and each request has a line of its own.
-            "filters": {"not_unavailable": {"()": CallbackFilter, "callback": _is_no_503}},
+            "filters": {"not_unavailable": {"()": CallbackFilter, "callback": _is_not_503}},
             "handlers": {"stderr": {"class": "logging.StreamHandler", "formatter": "structlog"}},
             "root": {"handlers": ["stderr"], "level": level},
             # Django's "Bad Request: /path" lines repeat our own request lines. At DEBUG the other two log template

@@ -38,7 +38,7 @@ def read_options(program: str, arguments: Sequence[str]) -> argparse.Namespace:
 def positive(text: str) -> float:
     number = float(text)
     if not 0 < number < float("inf"):
-        raise argparse.ArgumentTypeError("must be above 0")
+        raise argparse.ArgumentTypeError("must be greater than 0")
     return number
 
 

@@ -295,7 +295,7 @@ class SimulatedMerchant(threading.Thread):
 
 
 def _match_results(merchant_id: str, batch: Sequence[QueuedQuote], response: FeedResponse) -> AcceptedBatch:
-    """The results have the order of the request's prices."""
+    """Pairs the request's prices with the response's results, which have the same order."""
     prices = tuple(
         AcceptedQuote(queued.quote, result.get("event_id") if result["applied"] else None, result.get("reason"))
         for queued, result in zip(batch, response.body["results"], strict=True)

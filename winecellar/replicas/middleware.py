@@ -94,7 +94,7 @@ def _read_cookie(request: HttpRequest) -> int:
 
 
 def _set_cookie(response: HttpResponse) -> None:
-    """Must be called after the request's transactions have ended."""
+    """Stores the primary's log position. Call it after the request's transactions have ended."""
     try:
         position = primary_position()
     except AnyDatabaseError:

@@ -22,7 +22,7 @@ from jobs.lib.database import fetch_value, sqlstate
 
 log = structlog.get_logger(__name__)
 
-# NULL for a server that was promoted, which is no replica any more.
+# NULL for a server that was promoted, and is no longer a replica.
 REPLAYED = b"SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() - '0/0' END"
 # The insert position includes commits that are not flushed yet, as with synchronous_commit = off.
 WRITTEN = "SELECT pg_current_wal_insert_lsn() - '0/0'"
@@ -31,7 +31,7 @@ RECOVERY_CONFLICT = "40001"  # the query needed rows that the primary has remove
 
 
 def primary_position() -> int:
-    """Returns the primary's current log position, which is behind all finished commits: 1 query."""
+    """Returns the primary's current log position, which includes all finished commits: 1 query."""
     return int(fetch_value(WRITTEN))
 
 
@@ -40,8 +40,8 @@ class NoAnswerInTimeError(OperationalError):
 
 
 class LagStatus(Enum):
-    YOUNG = "young"  # has everything that was committed `limit` seconds ago
-    LATE = "late"  # lacks some of it
+    FRESH = "fresh"  # has everything that was committed `limit` seconds ago
+    STALE = "stale"  # lacks some of it
     UNKNOWN = "unknown"
 
 
@@ -57,19 +57,19 @@ class ReplicaLagEstimate:
         self._marks.append((position, at))
 
     def check(self, *, replayed: int, now: float, limit: float) -> LagStatus:
-        is_late = False
+        is_stale = False
         while self._marks:
             position, at = self._marks[0]
             if position <= replayed:
                 self._as_of = at
             elif now - at > limit:
-                is_late = True
+                is_stale = True
             else:
                 break
             self._marks.popleft()
         if self._as_of is not None and now - self._as_of <= limit:
-            return LagStatus.YOUNG
-        return LagStatus.LATE if is_late else LagStatus.UNKNOWN
+            return LagStatus.FRESH
+        return LagStatus.STALE if is_stale else LagStatus.UNKNOWN
 
 
 class Replica:
@@ -90,7 +90,7 @@ class Replica:
 
         Asks it once and within time limits. After a failure it returns False for a while without asking.
         """
-        if not self._should_ask():
+        if not self._should_query():
             return False
         self._mark_position()
         try:
@@ -109,8 +109,8 @@ class Replica:
         if sqlstate(error) != RECOVERY_CONFLICT:
             self._pause(type(error).__name__)
 
-    def _should_ask(self) -> bool:
-        """After a failure one thread tries again, and the others wait for its result."""
+    def _should_query(self) -> bool:
+        """Returns whether to query the replica. After a failure only one thread retries; the others skip it."""
         with self._lock:
             now = self._clock()
             if now < self._retry_at:
@@ -150,16 +150,16 @@ class Replica:
             limit = settings.REPLICA_MAX_LAG.total_seconds()
             lag = self._lag.check(replayed=replayed, now=self._clock(), limit=limit)
             self._retry_at = -float("inf")
-            if lag is LagStatus.LATE:
+            if lag is LagStatus.STALE:
                 self._set_unused("lags")
-            elif lag is LagStatus.YOUNG:
+            elif lag is LagStatus.FRESH:
                 self.unused_because = ""
                 if self._was_reported:
                     self._was_reported = False
                     log.info("replica.available", replica=self.alias)
             else:
                 self.unused_because = self.unused_because or UNKNOWN_LAG
-        return lag is LagStatus.YOUNG
+        return lag is LagStatus.FRESH
 
     def _pause(self, reason: str) -> None:
         with self._lock:

@@ -36,7 +36,7 @@ class ReadRouting:
 
     @property
     def replica(self) -> Replica | None:
-        """The replica that the request has read from."""
+        """Returns the replica that the request has read from."""
         return self._candidate if self._candidate is not None and self._alias == self._candidate.alias else None
 
     def alias(self) -> str:
@@ -53,7 +53,7 @@ class ReadRouting:
     def watch_for_writes(
         self, execute: Callable[..., Any], sql: str, params: Any, many: bool, context: dict[str, Any]
     ) -> Any:
-        """An execute wrapper for the primary's connection. Statements that are not clearly reads count as writes."""
+        """Detects writes on the primary's connection. Statements that are not clearly reads count as writes."""
         start = sql.lstrip(" \n(")[:9].upper()
         if not start.startswith(READ_STATEMENTS) or (start.startswith("WITH") and WRITES.search(sql)):
             self.has_written = True

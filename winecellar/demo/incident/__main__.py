@@ -21,7 +21,7 @@ def main() -> int:
     port = parser.parse_args().port
     stop = StopRequest()
     stop.install()
-    os.environ.pop("DATABASE_URL", None)  # the walkthrough empties its database, so it must not be somebody's own
+    os.environ.pop("DATABASE_URL", None)  # the walkthrough empties its database, so it must not use a real one
     os.environ.update(WINECELLAR_PG_NAME="demo-incident", STAFF_NEED_SECOND_FACTOR="false", LOG_LEVEL="CRITICAL")
     os.environ["SITE_URL"] = f"http://127.0.0.1:{port}"  # for the links in the email
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")

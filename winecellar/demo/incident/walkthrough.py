@@ -82,7 +82,7 @@ class Walkthrough:
             f"  Feed adapter 4.1 has a bug: for 20 minutes, {MESSAGES} events of mch_082 have no new_price_usd."
         )
         publish_broken_events(Merchant.objects.get(pk="mch_082"), count=MESSAGES)
-        self._wait_until(lambda: DeadLetter.objects.count() == len(FAILING) * MESSAGES, "all are dead-lettered")
+        self._wait_until(lambda: DeadLetter.objects.count() == len(FAILING) * MESSAGES, "dead-lettering")
         self.output.print(f"  {len(FAILING)} subscriptions cannot process them. Each has {MESSAGES} dead letters now.")
         self.output.print("\n  Follow the steps below, or do them yourself while this program waits for Enter:")
         self.output.print_field("in the admin", f"{self.admin} as {OPERATOR.email}, password {OPERATOR.password}")
@@ -100,9 +100,9 @@ class Walkthrough:
     def diagnose(self) -> None:
         self._print_title("Diagnose, without changing anything")
         self._run_command("groups")
-        letter = DeadLetter.objects.filter(subscription_name="price-history").earliest("id")
-        self.output.print(f"\n  One of them in the admin: {self.admin}{letter.pk}/change/")
-        for field in selectors.load_details(letter, now=timezone.now()).fields:
+        dead_letter = DeadLetter.objects.filter(subscription_name="price-history").earliest("id")
+        self.output.print(f"\n  One of them in the admin: {self.admin}{dead_letter.pk}/change/")
+        for field in selectors.load_details(dead_letter, now=timezone.now()).fields:
             if field.wrong:
                 self.output.print(f"    {field.name}: {field.wrong}. Expected: {field.wanted}. Actual: {field.found}")
 
@@ -114,7 +114,7 @@ class Walkthrough:
         self._print_title("Adapter 4.2 is deployed: read the original requests again, and redrive")
         self._run_command("readapt", *SELECTED, "--dry-run")
         self._run_command("readapt", *SELECTED, "--by", ON_CALL, "--note", "adapter 4.2 reads new_price_usd")
-        self._wait_until(lambda: not Redrive.objects.filter(ended_at=None).exists(), "the redrive ends")
+        self._wait_until(lambda: not Redrive.objects.filter(ended_at=None).exists(), "redrive")
         for redrive in Redrive.objects.order_by("pk"):
             self._run_command("progress", str(redrive.pk))
         prices, undecided = PriceHistory.objects.count(), DeadLetter.objects.filter(waits_from__isnull=False).count()
@@ -143,9 +143,9 @@ class Walkthrough:
     def _print_indented(self, text: str) -> None:
         self.output.print(indent(text.rstrip(), "    "))
 
-    def _wait_until(self, condition: Callable[[], bool], description: str) -> None:
+    def _wait_until(self, condition: Callable[[], bool], step: str) -> None:
         if not self.waiting.until(condition, seconds=STEP_SECONDS, interval=0.2):
-            raise FailedError(f"Not done within {STEP_SECONDS:.0f} seconds: {description}.")
+            raise FailedError(f"The step “{step}” did not finish within {STEP_SECONDS:.0f} seconds.")
 
     def _print_title(self, text: str) -> None:
         if sys.stdin.isatty() and sys.stdout.isatty():

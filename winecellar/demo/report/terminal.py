@@ -63,7 +63,7 @@ def _details(price: AcceptedQuote) -> tuple[str, str]:
     """Returns the price's change and the style to print it in."""
     old, new = price.quote.old, price.quote.new
     if price.reason == "held":
-        return f"${new:,.2f} held for a check", "dim"
+        return f"${new:,.2f} held for review", "dim"
     if price.event_id is None:
         return f"${new:,.2f} unchanged", "dim"
     percent = (new - old) / old * 100
@@ -71,7 +71,7 @@ def _details(price: AcceptedQuote) -> tuple[str, str]:
 
 
 def format_email(email: ReceivedEmail, accepted_at: datetime | None) -> EventLine:
-    """`accepted_at` is the time of the price's 202; None for an email that no price of this run caused."""
+    """Returns an email's line. `accepted_at` is the time of its price's 202; None if this run did not send it."""
     if accepted_at is None:
         details = "first check"
     else:
@@ -138,7 +138,7 @@ class LiveScreen:
 
 
 def _table(title: str, subject: tuple[str, int], party: tuple[str, int], details: tuple[str, int]) -> Table:
-    """`subject` and `party` are (heading, share of the free width), `details` is (heading, width)."""
+    """Creates a table. `subject` and `party` are (heading, share of the free width), `details` is (heading, width)."""
     table = Table(title=title, title_justify="left", title_style="bold", expand=True, box=None, header_style="dim")
     table.add_column("UTC", style="dim", no_wrap=True, width=8)
     for heading, ratio in (subject, party):

@@ -119,14 +119,14 @@ def format_statistics(run: RunStatistics) -> list[str]:
     acked = ", ".join(f"{name} {count:,}" for name, count in run.acked.items())
     rows = [
         ("prices sent", totals.sent, f"in {totals.requests:,} requests"),
-        ("accepted", totals.accepted, f"{totals.unchanged:,} unchanged, {totals.held} held for a check"),
+        ("accepted", totals.accepted, f"{totals.unchanged:,} unchanged, {totals.held} held for review"),
         ("events", totals.events, "price changes, each published once"),
         ("processed", sum(run.acked.values()), acked),
         ("emails", run.emails, ""),
         ("duplicates", totals.duplicates, f"recognized, of {totals.retries} requests sent twice on purpose"),
     ]
     if totals.waits or totals.lost_answers:
-        rows.append(("retried later", totals.waits, f"and {totals.lost_answers} after a lost answer"))
+        rows.append(("retried later", totals.waits, f"and {totals.lost_answers} after a lost response"))
     lines = [f"In {run.seconds:.0f} seconds (seed {run.seed})"]
     lines += [f"  {name:<18}{count:>7,}   {explanation}".rstrip() for name, count, explanation in rows]
     if run.latencies:
@@ -154,7 +154,7 @@ def format_verdict(
         )
         for email in emails
     ]
-    problems += [f"Accepted, but missing in the message log: {event_id}" for event_id in result.unpublished]
+    problems += [f"Accepted, but missing from the message log: {event_id}" for event_id in result.unpublished]
     problems += [f"Dead letter: {line}" for line in run.dead_letters]
     problems += [f"Refused by the feed: {error}" for error in run.errors]
     totals = run.totals

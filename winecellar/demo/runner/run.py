@@ -163,7 +163,7 @@ class Demo:
         self._traffic.finish()
 
     def _check_shop(self, site: Site) -> bool:
-        """Has the followed shop's prices read from time to time. Returns False, as `_show_news` does."""
+        """Queues a check of the followed shop when one is due. Returns False, as `_show_news` does."""
         if time.monotonic() >= self._check_shop_at:
             self._check_shop_at += SECONDS_BETWEEN_CHECKS
             services.check_now(source=PriceSource(pk=site.shop))

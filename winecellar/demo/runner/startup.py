@@ -9,7 +9,6 @@ import secrets
 import socket
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import datetime
 
 from django.utils import timezone
 
@@ -76,14 +75,14 @@ class SiteStarter:
         services.follow(source=source, now=timezone.now())
         self._wait_for("worker", lambda: pending_deliveries() == 0)
         self._report("Followed shop", shop_address)
-        self._wait_for_heartbeat("scheduler", started_at)
+        self._wait_for("scheduler", lambda: is_alive("scheduler", since=started_at))
         self._report("Scheduler", f"runs {len(load_schedule())} jobs")
-        self._wait_for_heartbeat("watchman", started_at)
+        self._wait_for("monitor", lambda: is_alive("watchman", since=started_at))
         self._report("Monitor", "checks processes, queue and database")
         return Site(port, address, mail_address, feed_keys, source.pk)
 
     def wait_for_web_server(self, port: int) -> None:
-        """It starts when the tables are up to date."""
+        """Waits for the web server, which starts once the tables are up to date."""
         self._wait_for("web server", lambda: _is_site_up(port), seconds=TABLES_SECONDS)
         self._report("Web server", f"on port {port}")
 
@@ -98,7 +97,7 @@ class SiteStarter:
         logs = [self._process.folder / name for name in ("mail.jsonl", "mail.keys.jsonl", "money.jsonl")]
         for log in logs:
             log.unlink(missing_ok=True)
-        mail = {"--smtp-port": smtp_port, "--api-port": api_port, "--web-port": mailbox_port, "--log": logs[0]}
+        mailbox = {"--smtp-port": smtp_port, "--api-port": api_port, "--web-port": mailbox_port, "--log": logs[0]}
         payments = {
             **{"--port": payments_port, "--log": logs[2]},
             **{"--report-to": f"{address}/payments/reports", "--secret": secret},
@@ -108,7 +107,10 @@ class SiteStarter:
         self._waiting.check()
         self._process.start(
             "winecellar.demo.runner.site",
-            *(json.dumps([f"{name}={value}" for name, value in options.items()]) for options in (mail, payments, shop)),
+            *(
+                json.dumps([f"{name}={value}" for name, value in options.items()])
+                for options in (mailbox, payments, shop)
+            ),
             environment={
                 "BIND": f"{HOST}:{port}",
                 "PAYMENTS_URL": f"stripe://sk_test_here@{HOST}:{payments_port}?tls=false",
@@ -132,16 +134,13 @@ class SiteStarter:
         loaded = f"{added.past_prices:,} past prices loaded" if added.offers else "already loaded"
         self._report("Catalogue", f"{wines} wines, {merchants} merchants, {offers} offers, {loaded}")
 
-    def _wait_for_heartbeat(self, kind: str, since: datetime) -> None:
-        self._wait_for(kind, lambda: is_alive(kind, since=since))
-
     def _wait_for(self, name: str, is_ready: Callable[[], bool], *, seconds: float = READY_SECONDS) -> None:
         if not self._waiting.until(is_ready, seconds=seconds, interval=0.1):
             raise NotReadyError(f"The {name} was not ready after {seconds:.0f} seconds. {self._process.tail()}")
 
 
 def follow_demo_shop(address: str) -> PriceSource:
-    """Has our shop's list read, and forgets the shops of earlier runs that had another address."""
+    """Queues a check of the demo's shop, and stops following those of earlier runs at other addresses."""
     now = timezone.now()
     for old in PriceSource.objects.filter(address__startswith=f"http://{HOST}:").exclude(address=address):
         services.stop(source=old, now=now)

@@ -58,7 +58,7 @@ class SmtpHandler:
     async def handle_DATA(self, server: SMTP, session: Session, envelope: Envelope) -> str:  # noqa: N802
         if self._should_fail():
             await asyncio.sleep(BROWNOUT_HANG_SECONDS)
-            return "451 come again later"
+            return "451 try again later"
         content = envelope.content or b""
         self._mailbox.add(
             content if isinstance(content, bytes) else content.encode(),
@@ -139,7 +139,7 @@ def main(arguments: list[str]) -> int:
             )
         )
     except OSError as error:
-        print(f"The mail sink cannot listen: {error}", file=sys.stderr)
+        print(f"The mail server cannot listen: {error}", file=sys.stderr)
         return 2
     return 0
 

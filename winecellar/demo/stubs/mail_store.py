@@ -220,13 +220,12 @@ def list_page(emails: Sequence[StoredEmail], count: int) -> str:
         f"<span class=soft>to {escape(', '.join(email.recipients))}</span> · {_time(email)}</a></li>\n"
         for email in emails
     )
-    kept = f" (newest {len(emails)} shown)" if len(emails) < count else ""
-    summary = (
-        f"{count} since the demo started{kept}." if count else "No emails yet. New ones appear here automatically."
-    )
+    summary = f"{count} since the demo started." if count else "No emails yet. New ones appear here automatically."
+    if len(emails) < count:
+        summary = f"{count} since the demo started (newest {len(emails)} shown)."
     return _page(
         "Emails",
-        f"<h1>Emails</h1>\n<p class=soft>Emails of this demo. None of them left this machine. {summary}</p>\n"
+        f"<h1>Emails</h1>\n<p class=soft>The demo’s emails stay on this machine. {summary}</p>\n"
         + (f"<ul>\n{rows}</ul>" if emails else ""),
         f'<meta http-equiv="refresh" content="{REFRESH_SECONDS}">',
     )

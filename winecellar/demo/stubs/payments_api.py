@@ -192,7 +192,7 @@ class _PaymentsApiHandler(StubHandler):
         if stored.digest != digest:
             return self._respond_json(400, {"error": {"type": "idempotency_error", "message": "another request's key"}})
         if stored.response is None:
-            error = {"type": "idempotency_error", "code": "idempotency_key_in_use", "message": "still at work"}
+            error = {"type": "idempotency_error", "code": "idempotency_key_in_use", "message": "still in progress"}
             return self._respond_json(409, {"error": error})
         return self._respond_json(*stored.response, {"Idempotent-Replayed": "true"})
 
@@ -221,7 +221,7 @@ class _PaymentsApiHandler(StubHandler):
     def _card_page(self, pk: str, params: Document, *, submitted: bool) -> None:
         session = self.server.bank.sessions.get(pk)
         if session is None:
-            return self._page(404, "<p>There is no such page.</p>")
+            return self._page(404, "<p>Page not found.</p>")
         if not submitted or params.get("card") not in CARDS:
             buttons = "".join(
                 f'<p><button name="card" value="{digits}">{html.escape(name)}, ending in {digits}</button></p>'
@@ -237,14 +237,14 @@ class _PaymentsApiHandler(StubHandler):
         return self._redirect(session["success_url"])
 
     def _bank_page(self, pk: str, params: Document, *, submitted: bool) -> None:
-        """3-D Secure: the buyer confirms or refuses the payment and returns to the shop."""
+        """Simulates 3-D Secure: the buyer confirms or refuses the payment and returns to the shop."""
         intent = self.server.bank.intents.get(pk)
         if intent is None or intent["status"] != "requires_action":
             return self._page(404, "<p>There is nothing to confirm.</p>")
         if not submitted:
             buttons = (
                 '<p><button name="answer" value="yes">Confirm the payment</button></p>'
-                '<p><button name="answer" value="no">Refuse it</button></p>'
+                '<p><button name="answer" value="no">Decline the payment</button></p>'
             )
             return self._page(200, f'<h1>Simulated bank</h1><form method="post">{buttons}</form>')
         return_url = intent["next_action"]["redirect_to_url"]["return_url"]

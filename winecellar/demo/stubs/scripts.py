@@ -58,7 +58,7 @@ class Behaviour:
 
     @property
     def has_effect(self) -> bool:
-        """Whether the provider carries out the request, whatever the client learns."""
+        """Returns whether the provider carries out the request, whatever the client learns."""
         return self.status is None and self.kind not in {"hang", "reset"}
 
 

@@ -32,7 +32,7 @@ from winecellar.demo.stubs.scripts import Behaviour, EmailScript, StubHandler, S
 
 SYSTEMS = ("shopify", "woocommerce", "pages", "feed")
 PICTURES = Path(__file__).resolve().parents[2] / "static" / "bottles"
-SHOPIFY_MOST, WOOCOMMERCE_MOST = 250, 100  # products on a page
+SHOPIFY_PAGE_LIMIT, WOOCOMMERCE_PAGE_LIMIT = 250, 100  # products on a page
 DRIP_SECONDS = 0.2
 JSON, HTML = "application/json", "text/html; charset=utf-8"
 
@@ -181,7 +181,7 @@ def _answer_shopify(shop: LocalShop, path: str, query: Mapping[str, str]) -> Ans
         return _to_json({"name": shop.name, "currency": shop.currency, "published_products_count": count})
     if not re.fullmatch(r"(/collections/[\w-]+)?/products\.json", path):
         return NOT_FOUND
-    limit, page = min(int(query.get("limit", 30)), SHOPIFY_MOST), int(query.get("page", 1))
+    limit, page = min(int(query.get("limit", 30)), SHOPIFY_PAGE_LIMIT), int(query.get("page", 1))
     if limit * page > 25_000:
         return _to_json({"errors": "Page * Limit exceeds the 25000 limit."}, 400)
     wanted = shop.bottles[limit * (page - 1) : limit * page]
@@ -231,7 +231,7 @@ def _answer_woocommerce(shop: LocalShop, path: str, query: Mapping[str, str]) ->
     if path != "/wp-json/wc/store/v1/products":
         return NOT_FOUND
     per_page, page = int(query.get("per_page", 10)), int(query.get("page", 1))
-    if not 1 <= per_page <= WOOCOMMERCE_MOST:
+    if not 1 <= per_page <= WOOCOMMERCE_PAGE_LIMIT:
         return _to_json({"code": "rest_invalid_param", "message": "Invalid parameter(s): per_page"}, 400)
     products = list(_variations(shop) if query.get("type") == "variation" else _woocommerce_products(shop))
     headers = {"X-WP-Total": str(len(products)), "X-WP-TotalPages": str(-(-len(products) // per_page))}
@@ -419,7 +419,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--port", type=int, default=0)
     parser.add_argument("--system", choices=SYSTEMS, default=SYSTEMS[0])
     parser.add_argument("--name", default="Corner Cellars")
-    parser.add_argument("--changes", type=float, default=0.0, help="change a price every so many seconds")
+    parser.add_argument("--changes", type=float, default=0.0, help="seconds between price changes")
     parser.add_argument("--script", default="", help="how the shop answers, for example 429:30*2")
     options = parser.parse_args(arguments)
     shop = LocalShop(options.system, demo_bottles(), name=options.name, port=options.port, script=options.script)

@@ -11,10 +11,10 @@ from winecellar.accounts.personal_data import EraseRefusedError, erase_account
 
 
 class Command(BaseCommand):
-    help = "Erase accounts again that a restored backup brought back (docs/runbooks/gdpr-erasure.md)."
+    help = "Erase deleted accounts again after restoring a backup (docs/runbooks/gdpr-erasure.md)."
 
     def add_arguments(self, parser: CommandParser) -> None:
-        parser.add_argument("numbers", nargs="*", help="the accounts' numbers; without any, they are read from stdin")
+        parser.add_argument("numbers", nargs="*", help="account numbers (default: read from stdin)")
         parser.add_argument(
             "--restored-to",
             required=True,
