@@ -115,7 +115,7 @@ def _offer_changes(cases: Sequence[DeadLetterMessage]) -> dict[int, tuple[dateti
             continue  # a late price does not change the offer
         wine, merchant, at = body.get("wine_id"), body.get("merchant_id"), _time(body.get("occurred_at"))
         if isinstance(wine, str) and isinstance(merchant, str) and at:
-            events[case.letter_id] = ((wine, merchant), at)
+            events[case.id] = ((wine, merchant), at)
     if not events:
         return {}
     wines = {wine for (wine, _), _ in events.values()}

@@ -37,7 +37,7 @@ SCHEDULE = [
         catch_up=CatchUp.each(7), heartbeat=NIGHTLY, time_limit=60 * MINUTE),
     # Creates the weekly digest for each user with an alert or a cellar. Only the latest missed Monday is caught up,
     # because older digests are out of date.
-    Job("weekly-digest", "0 8 * * 1", partial(generate.run, worths=weekly_cellar_values, drinks=drink_reminders),
+    Job("weekly-digest", "0 8 * * 1", partial(generate.run, cellar_values=weekly_cellar_values, drinks=drink_reminders),
         lock_ttl=MINUTE, overlap=SKIP, catch_up=CatchUp.latest(), heartbeat=7 * 24 * HOUR + 2 * HOUR,
         time_limit=60 * MINUTE),
     # Summarizes the last day's alerts for users who chose a daily email, at 8 AM in their time zone.

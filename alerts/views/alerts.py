@@ -127,7 +127,7 @@ def render_wine_page(request: HttpRequest, page: WinePage, **context: Any) -> Ht
         "form": page.form,
         "my_alerts": own_alerts,
         "suggestions": [compare_target(steps, target) for target in suggest_targets(steps)],
-        "standing": price_summaries([wine.pk], now=prices.until)[wine.pk],
+        "summary": price_summaries([wine.pk], now=prices.until)[wine.pk],
         "range": chosen,
         "ranges": RANGES,
         "chart": draw(line_steps, since=line.since, until=line.until, target=target) if line_steps else None,

@@ -14,8 +14,8 @@ from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
 from tests.alerts.test_matching import first_check
 from tests.cast import NOW, alert, merchant, wine
+from winecellar.demo.report.alert_model import AlertModel, expected_emails
 from winecellar.demo.report.queries import price_events_since
-from winecellar.demo.report.verify import AlertModel, expected_emails
 
 pytestmark = pytest.mark.django_db(transaction=True)
 MINUTE = timedelta(minutes=1)

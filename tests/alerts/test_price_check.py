@@ -24,7 +24,7 @@ from jobs.dead_letters import services as dead_letters
 from jobs.dead_letters.filters import Selection
 from jobs.errors import UnknownOutcomeError
 from jobs.models import Breaker, DeadLetter, Delivery
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker import external_consumer
 from jobs.worker.worker import drain
 from pricing.models import Offer
@@ -286,7 +286,7 @@ def test_an_email_that_was_dead_lettered_has_the_price_of_the_day_it_is_redriven
     provider.before = None
     done = dead_letters.redrive(
         selection=Selection(subscription="notification-delivery"),
-        kind=LetterDecision.REDRIVE,
+        kind=DeadLetterDecision.REDRIVE,
         by="on-call",
         note="the provider is back",
         now=timezone.now(),

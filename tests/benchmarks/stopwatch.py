@@ -24,8 +24,8 @@ DJANGO = "Django and middleware"
 WEB = {
     "django.core.handlers.wsgi.WSGIHandler.__call__": DJANGO,
     "pricing.feeds.views.authenticate": "checking key and rate, reading the offer",
-    "pricing.feeds.http.get_headers": "parsing and validating",
-    "pricing.feeds.intake.take": "deciding",
+    "pricing.feeds.views._headers": "parsing and validating",
+    "pricing.feeds.intake.accept": "deciding",
     "pricing.feeds.intake.write_price": "writing",
     "django.db.backends.base.base.BaseDatabaseWrapper.cursor": "writing",  # the bare view
     "django.http.response.HttpResponse.__init__": DJANGO,

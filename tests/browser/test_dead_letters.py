@@ -151,7 +151,7 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
     dora.clicks(dora.main.locator("tbody th a").first)
     dora.sees("new_price_usd required; currency 'USD ' not ISO-4217")
     expect(dora.main.locator("tr.dl-wrong", has_text="new_price_usd")).to_contain_text("missing")
-    dora.sees(f"{MESSAGES} of them in this subscription")
+    dora.sees(f"This subscription has {MESSAGES} of them")
 
     # Said, assigned, and one put aside for somebody who is not here.
     cole = by("cole")

@@ -12,7 +12,7 @@ from playwright.sync_api import Browser
 
 from alerts.digest import content as digest_content
 from alerts.digest import handler as digest_handler
-from alerts.email import message as email_message
+from alerts.email import handler as email_handler
 from alerts.models import Alert, Digest, Notification
 from pricing.models import Wine
 from winecellar.accounts import emails as accounts_emails
@@ -47,7 +47,7 @@ def alert() -> str:
         merchant_name=LONG,
         occurred_at=datetime(2026, 3, 14, 9, 13, tzinfo=UTC),
     )
-    return html_of(email_message.compose(told))
+    return html_of(email_handler.compose(told))
 
 
 def digest() -> str:
@@ -56,7 +56,7 @@ def digest() -> str:
         drop_count=2,
         fired=[digest_content.SentAlert(1, LONG, "JPY", RICH, RICH, LONG)],
         fired_count=2,
-        close=[digest_content.NearlyThere(1, LONG, "EUR", RICH, RICH - 1)],
+        close=[digest_content.NearTarget(1, LONG, "EUR", RICH, RICH - 1)],
         cellar=digest_content.CellarChange("USD", RICH * 100, RICH),
     )
     return html_of(

@@ -13,7 +13,7 @@ from axe_playwright_python.base import AXE_SCRIPT
 from django.urls import URLPattern, URLResolver, get_resolver
 from playwright.sync_api import Page
 
-from alerts.digest.content import CellarChange, DigestDrop, NearlyThere, SentAlert, Week, to_json
+from alerts.digest.content import CellarChange, DigestDrop, NearTarget, SentAlert, Week, to_json
 from alerts.email.unsubscribe import Scope, UnsubscribeRequest, make_token
 from alerts.models import Channel
 from tests.browser.conftest import Visit
@@ -129,7 +129,7 @@ def a_digest(site: Site, user_id: int) -> int:
         drop_count=2,
         fired=[SentAlert(1, "Ch. Montrose 2016", "USD", Decimal(154), Decimal(160), "Merchant X")],
         fired_count=1,
-        close=[NearlyThere(1, "Ch. Montrose 2016", "EUR", Decimal(154), Decimal(150))],
+        close=[NearTarget(1, "Ch. Montrose 2016", "EUR", Decimal(154), Decimal(150))],
         cellar=CellarChange("USD", Decimal(1_200), Decimal(1_100)),
     )
     made = site.ask(

@@ -24,7 +24,7 @@ from django.utils import timezone
 
 from jobs.dead_letters import services
 from jobs.dead_letters.filters import Selection, fingerprint
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from tests.chaos.cluster import DATABASE
 from tests.chaos.fill import MERCHANTS, WINES, SiteData, wine_id
 from tests.chaos.history import History
@@ -319,7 +319,7 @@ def redrive_once(scene: FaultContext, by: str) -> list[int] | None:
     try:
         done = services.redrive(
             selection=Selection(fingerprint=MENDABLE),
-            kind=LetterDecision.REDRIVE,
+            kind=DeadLetterDecision.REDRIVE,
             by=by,
             note="mended",
             now=timezone.now(),

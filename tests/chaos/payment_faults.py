@@ -19,7 +19,7 @@ from tests.chaos.plan import Strike
 from tests.chaos.site import send_signal
 from winecellar.purchases import services
 from winecellar.purchases.models import Purchase
-from winecellar.purchases.state_machine import NEEDS_PERSON, Event, PurchaseRefusedError, PurchaseState
+from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError, PurchaseState
 
 WAITS = 8.0  # seconds to wait for a purchase in progress
 TRIES = 20
@@ -30,7 +30,7 @@ UNDER_WAY = Purchase.objects.exclude(asked_at=None).filter(
     state__in=[PurchaseState.CHARGING, PurchaseState.ASKING, PurchaseState.LAPSED]
 )
 REFUNDED = Purchase.objects.filter(state=PurchaseState.REFUNDED)
-FOR_A_PERSON = Purchase.objects.filter(state__in=[state.value for state in NEEDS_PERSON])
+FOR_A_PERSON = Purchase.objects.filter(state__in=[state.value for state in NEEDS_OPERATOR])
 
 
 def payments(scene: FaultContext, strike: Strike) -> None:

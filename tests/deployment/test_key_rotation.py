@@ -16,7 +16,7 @@ from django.core.management import call_command
 from django.test import Client
 
 from alerts.channels import services, telegram
-from alerts.models import Alert, Channel, MailWish
+from alerts.models import Alert, Channel, EmailPreference
 from jobs.worker.worker import drain
 from tests.accounts.conftest import link_in, mail_to
 from tests.alerts.test_telegram import TOKEN, key_on_page, sends
@@ -97,7 +97,7 @@ def test_unsubscribe_links_work_for_ever(
     for link in links:
         assert Client().post(link, {"List-Unsubscribe": "One-Click"}).status_code == 200
     assert Alert.objects.get().state == "paused"
-    assert MailWish.objects.get().alerts_off_at
+    assert EmailPreference.objects.get().alerts_off_at
 
 
 def activate_alert() -> Callable[[], bool]:

@@ -37,5 +37,5 @@ def test_djangos_own_pool_is_refused_in_words_that_say_what_to_do(value: str) ->
 
 @pytest.mark.parametrize("url", ["postgres://u:p@a,b:5433/w", "postgres://u:p@a:5432,b/w"])
 def test_ports_for_some_of_the_hosts_are_refused_in_words(url: str) -> None:
-    with pytest.raises(ValueError, match="Name a port for each of the hosts, or for none"):
+    with pytest.raises(ValueError, match="Specify a port for all hosts or for none"):
         read(url)

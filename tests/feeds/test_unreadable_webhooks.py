@@ -10,7 +10,7 @@ from django.utils import timezone
 from jobs.dead_letters import dry_run, redrive, services
 from jobs.dead_letters.filters import Selection
 from jobs.models import DeadLetter
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.queue import maintenance
 from pricing.feeds import credentials
 from pricing.feeds.errors import UNREADABLE_CODES
@@ -187,8 +187,8 @@ def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypat
     """Re-adapting what never was a message makes listings and events of its own; redriving it as it is cannot be."""
     send("shopify", shopify_product(shopify_variant(11, "12,50")), {})
     one = Selection(subscription="feed-intake")
-    as_is = dry_run.check_selection(one, kind=LetterDecision.REDRIVE, now=timezone.now())
-    still = dry_run.check_selection(one, kind=LetterDecision.READAPT, now=timezone.now())
+    as_is = dry_run.check_selection(one, kind=DeadLetterDecision.REDRIVE, now=timezone.now())
+    still = dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now())
     assert (as_is.would_pass, still.would_pass) == (0, 0)
     assert "the message could not be published" in as_is.summary
     assert "the request still cannot be read" in still.summary
@@ -200,9 +200,9 @@ def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypat
         return broken(headers, document, **given)
 
     monkeypatch.setattr(shopify, "adapt", mended)
-    assert dry_run.check_selection(one, kind=LetterDecision.READAPT, now=timezone.now()).would_pass == 1
+    assert dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now()).would_pass == 1
     run = services.redrive(
-        selection=one, kind=LetterDecision.READAPT, by="x", note="mended", now=timezone.now()
+        selection=one, kind=DeadLetterDecision.READAPT, by="x", note="mended", now=timezone.now()
     ).redrive
     redrive.step(run.pk)
     redrive.step(run.pk)

@@ -15,7 +15,7 @@ from jobs.dead_letters.filters import Selection, siblings
 from jobs.dead_letters.services import ActionRefusedError, ConfirmationNeededError
 from jobs.incidents import monitor
 from jobs.models import DeadLetter, Delivery, Incident
-from jobs.models.dead_letters import AuditEntry, LetterDecision, Redrive
+from jobs.models.dead_letters import AuditEntry, DeadLetterDecision, Redrive
 from jobs.worker.worker import drain
 from pricing.models import Offer, PriceHistory, Wine
 from pricing.offers.rules import PriceObservation
@@ -81,9 +81,9 @@ def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: 
 
     # Decide: as they are all would fail again; from their raw bodies all but three pass.
     near = siblings("mch_082", letter.dead_lettered_at, timedelta(minutes=20))
-    as_is = dry_run.check_selection(near, kind=LetterDecision.REDRIVE, now=timezone.now())
+    as_is = dry_run.check_selection(near, kind=DeadLetterDecision.REDRIVE, now=timezone.now())
     assert (as_is.total, as_is.would_pass) == (count, 0)
-    readapted = dry_run.check_selection(near, kind=LetterDecision.READAPT, now=timezone.now())
+    readapted = dry_run.check_selection(near, kind=DeadLetterDecision.READAPT, now=timezone.now())
     assert readapted.summary == (
         f"{count - 3} of {count} would pass now. 3 would fail again: 2 because the request has no price for this wine, "
         "and 1 because the original request has been deleted."
@@ -102,7 +102,9 @@ def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: 
     )
 
     # Redrive: a row of history for each, and the three wait with their reason.
-    run = finish(services.redrive(selection=near, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive)
+    run = finish(
+        services.redrive(selection=near, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
+    )
     assert (run.state, run.counts) == (Redrive.State.DONE, {"applied": count - 3, "refused": 3})
     assert PriceHistory.objects.count() == count - 3
     assert set(PriceHistory.objects.values_list("event_id", flat=True)) == set(malformed[3:])
@@ -131,11 +133,11 @@ def test_a_redrive_sends_the_missing_email_once(malformed: list[str]) -> None:
     waiting = alert("160.00", wine=wine)
     drain(["alert-matching"])
     both = Selection(event_id=malformed[20])
-    assert dry_run.check_selection(both, kind=LetterDecision.READAPT, now=timezone.now()).subscriptions == {
+    assert dry_run.check_selection(both, kind=DeadLetterDecision.READAPT, now=timezone.now()).subscriptions == {
         "price-history": 1,
         "alert-matching": 1,
     }
-    run = services.redrive(selection=both, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
+    run = services.redrive(selection=both, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
     finish(run, "price-history", "alert-matching")
     assert [n.event_id for n in Notification.objects.filter(alert=waiting)] == [malformed[20]]
     assert PriceHistory.objects.filter(event_id=malformed[20]).count() == 1, "each consumer got its own, once"
@@ -143,8 +145,8 @@ def test_a_redrive_sends_the_missing_email_once(malformed: list[str]) -> None:
 
 def test_a_redrive_before_the_fix_is_refused_and_re_adapting_is_offered(malformed: list[str]) -> None:
     with pytest.raises(services.UselessRedriveError, match="25 would fail again: new_price_usd required"):
-        services.redrive(selection=HISTORY, kind=LetterDecision.REDRIVE, now=timezone.now(), **ON_CALL)
-    helpful = services.alternatives(HISTORY, kind=LetterDecision.REDRIVE)
+        services.redrive(selection=HISTORY, kind=DeadLetterDecision.REDRIVE, now=timezone.now(), **ON_CALL)
+    helpful = services.alternatives(HISTORY, kind=DeadLetterDecision.REDRIVE)
     assert [action.name for action in helpful] == ["readapt", "discard", "quarantine"]
     assert DeadLetter.objects.filter(waits_from__isnull=False).count() == FEW
     assert not Delivery.objects.filter(subscription__name="price-history").exists()
@@ -155,7 +157,7 @@ def test_the_redrive_subscription_runs_a_redrive_in_the_background(malformed: li
         selection=Selection(
             ids=tuple(DeadLetter.objects.filter(event_id__in=malformed[10:15]).values_list("pk", flat=True))
         ),
-        kind=LetterDecision.READAPT,
+        kind=DeadLetterDecision.READAPT,
         now=timezone.now(),
         **ON_CALL,
     )
@@ -171,15 +173,17 @@ def test_letters_that_the_ledger_has_as_applied_are_suppressed(malformed: list[s
     with connection.cursor() as cursor:
         cursor.execute("INSERT INTO processed_messages VALUES ('price-history', %s)", [malformed[15]])
     one = Selection(event_id=malformed[15])
-    assert dry_run.check_selection(one, kind=LetterDecision.READAPT, now=timezone.now()).in_ledger == 1
-    run = finish(services.redrive(selection=one, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive)
+    assert dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now()).in_ledger == 1
+    run = finish(
+        services.redrive(selection=one, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
+    )
     assert run.counts == {"suppressed": 1}
     assert not PriceHistory.objects.exists()
 
 
 def test_repeated_and_competing_decisions_have_one_effect(malformed: list[str]) -> None:
-    first = services.redrive(selection=HISTORY, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL)
-    again = services.redrive(selection=HISTORY, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL)
+    first = services.redrive(selection=HISTORY, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL)
+    again = services.redrive(selection=HISTORY, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL)
     other = services.discard(selection=HISTORY, by="somebody else", note="noise", now=timezone.now())
     assert (len(first.ids), len(again.ids), len(other.ids)) == (FEW, 0, 0)
     finish(first.redrive)
@@ -189,7 +193,7 @@ def test_repeated_and_competing_decisions_have_one_effect(malformed: list[str]) 
 
 
 def test_the_unsent_letters_of_a_stopped_redrive_are_undecided_again(malformed: list[str]) -> None:
-    run = services.redrive(selection=HISTORY, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
+    run = services.redrive(selection=HISTORY, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
     assert run is not None
     redrive.step(run.pk)
     assert services.stop(redrive_id=run.pk, now=timezone.now(), **ON_CALL)
@@ -206,12 +210,12 @@ def test_letters_older_than_the_ledger_need_a_confirmation(malformed: list[str])
     old = DeadLetter.objects.filter(event_id__in=malformed[10:12])
     old.update(published_at=timezone.now() - timedelta(days=8))
     selection = Selection(ids=tuple(old.values_list("pk", flat=True)))
-    assert dry_run.check_selection(selection, kind=LetterDecision.READAPT, now=timezone.now()).old == 2
+    assert dry_run.check_selection(selection, kind=DeadLetterDecision.READAPT, now=timezone.now()).old == 2
     with pytest.raises(ConfirmationNeededError, match="2 of these messages are older than 7 days"):
-        services.redrive(selection=selection, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL)
+        services.redrive(selection=selection, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL)
     assert old.filter(waits_from__isnull=False).count() == 2, "nothing was decided"
     services.redrive(
-        selection=selection, kind=LetterDecision.READAPT, told="support, by phone", now=timezone.now(), **ON_CALL
+        selection=selection, kind=DeadLetterDecision.READAPT, told="support, by phone", now=timezone.now(), **ON_CALL
     )
     entry = AuditEntry.objects.filter(letter_ids__contains=list(selection.ids), action="readapt").get()
     assert entry.details["told"] == "support, by phone"
@@ -220,13 +224,15 @@ def test_letters_older_than_the_ledger_need_a_confirmation(malformed: list[str])
 def test_superseded_letters_are_counted_and_can_be_discarded(malformed: list[str]) -> None:
     Offer.objects.filter(wine="wn_7020").update(occurred_at=timezone.now(), event_id="evt_newer")
     chosen = Selection(ids=tuple(DeadLetter.objects.filter(event_id__in=malformed[20:22]).values_list("pk", flat=True)))
-    assert dry_run.check_selection(chosen, kind=LetterDecision.READAPT, now=timezone.now()).superseded == 1
+    assert dry_run.check_selection(chosen, kind=DeadLetterDecision.READAPT, now=timezone.now()).superseded == 1
     done = services.discard_superseded(selection=chosen, now=timezone.now(), **ON_CALL)
     assert (len(done.ids), done.left_out) == (1, 1)
-    assert DeadLetter.objects.get(event_id=malformed[20]).decision == LetterDecision.SUPERSEDED
+    assert DeadLetter.objects.get(event_id=malformed[20]).decision == DeadLetterDecision.SUPERSEDED
     assert DeadLetter.objects.get(event_id=malformed[21]).decision == ""
     Offer.objects.filter(wine="wn_7021").update(occurred_at=timezone.now(), event_id="evt_newer")
-    run = finish(services.redrive(selection=chosen, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive)
+    run = finish(
+        services.redrive(selection=chosen, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
+    )
     assert run.counts == {"older": 1}, "it is history now, and was told apart"
 
 
@@ -240,7 +246,7 @@ def test_discarding_superseded_letters_of_a_filter_without_letters_changes_no_ot
 def test_a_rebuild_of_the_price_history_counts_each_redriven_price_once(malformed: list[str]) -> None:
     from jobs.queue.maintenance import applied_messages
 
-    finish(services.redrive(selection=HISTORY, kind=LetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive)
+    finish(services.redrive(selection=HISTORY, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive)
     with applied_messages("price-history", None) as count:
         assert count == FEW - 3
     with applied_messages("alert-matching", None) as count:

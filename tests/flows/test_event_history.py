@@ -12,7 +12,7 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
 from alerts.channels import services
-from alerts.email.message import message_id
+from alerts.email.handler import message_id
 from alerts.models import Alert, Channel, Decision, Notification
 from jobs.event_history import selectors
 from jobs.models import Delivery
@@ -68,7 +68,7 @@ def test_the_page_shows_merchant_raw_body_consumers_decision_and_email(emailed: 
         f"Email {sent.pk} about alert {sent.alert_id}: sent",
         "send_alert_email",
         "notification-delivery",
-        "What this page cannot show",
+        "Limits of this history",
     ):
         assert words in text, words
     assert "alice@" not in text, "whose alert it is does not belong here"
@@ -133,7 +133,7 @@ def test_the_number_of_queries_does_not_depend_on_the_matching_alerts(settings: 
         assert any("alerts_decision" in each["sql"] and "LIMIT 11" in each["sql"] for each in captured)
     assert counts[0] == counts[1] <= 25
     assert "Only the first ones are shown" in text
-    assert "30 messages, of which the first 10 are shown" in text
+    assert "Showing the first 10 of 30 messages" in text
 
 
 def test_a_retried_webhook_post_is_part_of_the_history(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.django_db(transaction=True)
 STATEMENTS = {
     "partitions with work": ready.READY_PARTITIONS,
     "ack": leases.ACK,
-    "watched wines": context.WATCHED_WINES,
+    "watched wines": context.WINES_WITH_ALERTS,
     "offers": context.OFFERS,
     "last prices": context.LAST_PRICES,
     "windows of new lows": context.LOW_WINDOWS,

@@ -17,9 +17,9 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersE
 from pricing.catalogues.row_source import interpret
 from pricing.feeds import formats
 from pricing.feeds.errors import FeedError
+from pricing.feeds.formats import parse_json
 from pricing.feeds.shops import shopify, woocommerce
 from pricing.feeds.shops.common import UnknownTopicError
-from pricing.feeds.strict_json import parse
 from pricing.listings.bottle_sizes import UnclearSizeError, read_packing
 from pricing.listings.details import (
     InvalidCodeError,
@@ -116,11 +116,11 @@ def _binary_event(body: bytes) -> object:
 
 def _shopify(body: bytes) -> object:
     headers = {shopify.TOPIC: "products/update", shopify.TRIGGERED: "2026-03-14T09:12:04.5Z"}
-    return shopify.adapt(headers, parse(body), currency="USD", now=NOW)
+    return shopify.adapt(headers, parse_json(body), currency="USD", now=NOW)
 
 
 def _woo(body: bytes) -> object:
-    return woocommerce.adapt({woocommerce.TOPIC: "product.updated"}, parse(body), currency="EUR", now=NOW)
+    return woocommerce.adapt({woocommerce.TOPIC: "product.updated"}, parse_json(body), currency="EUR", now=NOW)
 
 
 def _catalogue(name: str, file_format: str = "") -> Callable[[bytes], object]:

@@ -117,7 +117,7 @@ def test_a_delayed_message_waits_and_its_key_waits_behind_it(send: Any) -> None:
 
 def test_raising_the_partitions_moves_the_backlog_and_keeps_every_keys_order(send: Any) -> None:
     send(*["a", "b", "c", "d", "e"] * 10)
-    assert "50 waiting messages were moved" in run("repartition", "strict", "32")
+    assert "Moved 50 waiting messages" in run("repartition", "strict", "32")
     send(*["a", "b", "c", "d", "e"] * 10)
     parts = {part for (part,) in Delivery.objects.filter(subscription=subscription()).values_list("part")}
     assert max(parts) >= 4

@@ -19,7 +19,7 @@ from jobs.lib import tracing
 from jobs.lib.database import now
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, LoggedMessage
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.outbox import follow_up, publish
 from jobs.worker.worker import drain
 from tests.jobs import routes
@@ -169,7 +169,7 @@ def test_retry_burial_and_redrive_leave_the_context_and_every_attempt_is_linked_
     letter = DeadLetter.objects.get()
     assert letter.attributes["traceparent"] == said
     run = services.redrive(
-        selection=Selection(ids=(letter.pk,)), kind=LetterDecision.REDRIVE, by="b", note="n", now=now()
+        selection=Selection(ids=(letter.pk,)), kind=DeadLetterDecision.REDRIVE, by="b", note="n", now=now()
     ).redrive
     assert run is not None
     redrive.step(run.pk)

@@ -18,7 +18,7 @@ from django.db import Error as DatabaseError
 from django.db import connection, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from alerts.email import message as email_message
+from alerts.email import handler as email_handler
 from jobs import outbox
 from jobs.dead_letters import redrive, store
 from jobs.messages import Message
@@ -496,14 +496,14 @@ MUTATIONS = [
         "letters that are decided are taken again",
         "I7",
         redrives.a_letter_is_decided_once_however_often_somebody_asks,
-        edit_source(store, "lock_letters", "undecided=undecided", "undecided=False"),
+        edit_source(store, "lock_dead_letters", "undecided=undecided", "undecided=False"),
     ),
     Mutation(
         "redrive forgets what it has sent",
         "I7",
         redrives.a_letter_is_sent_once_however_many_steps_there_are,
         edit_source(
-            redrive, "_send", "store.save_outcomes(run.pk, became, superseded=superseded & bodies.keys())", "pass"
+            redrive, "_send", "store.save_outcomes(run.pk, outcomes, superseded=superseded & bodies.keys())", "pass"
         ),
     ),
     Mutation(
@@ -538,6 +538,6 @@ MUTATIONS = [
         "email key per attempt instead of per crossing",
         "I3",
         around.each_try_of_a_mail_has_the_same_message_id,
-        replace_attribute(email_message, "message_id", lambda notification: f"<{uuid4()}@winecellar.example>"),
+        replace_attribute(email_handler, "message_id", lambda notification: f"<{uuid4()}@winecellar.example>"),
     ),
 ]

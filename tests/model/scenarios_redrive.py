@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from jobs.dead_letters import redrive, services
 from jobs.dead_letters.filters import Selection
-from jobs.models.dead_letters import DeadLetter, LetterDecision, Redrive, RedriveOutcome
+from jobs.models.dead_letters import DeadLetter, DeadLetterDecision, Redrive, RedriveOutcome
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.lanes import turn
 from tests.jobs.sessions import Open, elsewhere
@@ -45,7 +45,7 @@ def _bury_one(*, receives: int = 1) -> str:
 
 def _decide() -> Redrive | None:
     return services.redrive(
-        selection=ALL, kind=LetterDecision.REDRIVE, by="on-call", note="mended", stop_share=1, now=timezone.now()
+        selection=ALL, kind=DeadLetterDecision.REDRIVE, by="on-call", note="mended", stop_share=1, now=timezone.now()
     ).redrive
 
 

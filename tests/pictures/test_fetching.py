@@ -9,7 +9,7 @@ from django.db import connection, transaction
 
 from jobs.errors import NotInTransactionError
 from pricing.fetching.client import MAX_REDIRECTS, Download, FetchError, fetch
-from pricing.fetching.hosts import HostBusyError, take_turn
+from pricing.fetching.hosts import HostBusyError, lease_host
 from pricing.models import FetchHost
 from tests.pictures.shop import Shop, open_shop
 
@@ -69,7 +69,7 @@ def test_the_pause_grows_while_a_host_fails(shop: Shop, settings: Any) -> None:
     pauses = []
     for _ in range(4):
         FetchHost.objects.update(free_at="2026-01-01T00:00Z", next_start_at="2026-01-01T00:00Z")
-        with pytest.raises(FetchError, match="answered 503"):
+        with pytest.raises(FetchError, match="HTTP 503"):
             get(url)
         pauses.append(wait_for(url) > timedelta(hours=1.9) and round(wait_for(url) / timedelta(hours=1)))
     assert FetchHost.objects.get().failures == 4
@@ -81,7 +81,7 @@ def test_the_pause_grows_while_a_host_fails(shop: Shop, settings: Any) -> None:
 
 
 def test_a_missing_page_is_no_failure_of_its_host(shop: Shop) -> None:
-    with pytest.raises(FetchError, match="answered 404"):
+    with pytest.raises(FetchError, match="HTTP 404"):
         get(shop.url("/none"))
     assert FetchHost.objects.get().failures == 0
 
@@ -99,7 +99,7 @@ def test_a_worker_that_died_does_not_block_the_host(shop: Shop, settings: Any) -
 
     url = shop.shows("/", b"here")
     settings.FETCH_TURN_LIMIT = timedelta(0)
-    take_turn(read_url(url, allow_http=True))
+    lease_host(read_url(url, allow_http=True))
     settings.FETCH_TURN_LIMIT = timedelta(minutes=1)
     assert get(url).body == b"here"
 
@@ -192,7 +192,7 @@ def test_robots_txt_has_to_allow_what_no_merchant_sent_us(shop: Shop, rules: str
 
 def test_a_host_that_cannot_show_its_robots_txt_allows_nothing_for_now(shop: Shop) -> None:
     shop.shows("/robots.txt", status=503)
-    with pytest.raises(FetchError, match=r"robots\.txt could not be read\. The server answered 503"):
+    with pytest.raises(FetchError, match=r"robots\.txt could not be read\. The site is unavailable \(HTTP 503\)"):
         get(shop.shows("/", b"here"), obeys_robots=True)
     assert shop.paths == ["/robots.txt"]
 
@@ -209,7 +209,7 @@ def test_a_price_list_goes_before_pictures_that_wait_in_line(shop: Shop, setting
     url = shop.shows("/", b"here")
     get(url)
     assert [wait_for(url) for _ in range(20)][-1] > timedelta(seconds=20)
-    assert get(url, obeys_robots=True, goes_first=True).body == b"here"
+    assert get(url, obeys_robots=True, priority=True).body == b"here"
 
 
 def test_nothing_is_fetched_in_a_transaction(shop: Shop) -> None:

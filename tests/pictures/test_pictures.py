@@ -91,8 +91,8 @@ def test_a_picture_is_fetched_once(shop: Shop) -> None:
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
-        ({"status": 404}, "The server answered 404. There is nothing at this address."),
-        ({"status": 500}, "The server answered 500. It has a problem."),
+        ({"status": 404}, "The page was not found (HTTP 404)."),
+        ({"status": 500}, "The site is unavailable (HTTP 500)."),
         ({"body": b"<html>"}, "not a JPEG"),
         ({"body": bottle_photo()[:2_000]}, "broken"),
     ],
@@ -122,7 +122,7 @@ def test_a_changed_url_is_fetched_at_once_and_the_old_picture_stays_until_then(s
     old = state().picture_id
     offer(shop.url("/missing.jpg"))
     fetch_pictures()
-    assert (state().picture_id, state().error) == (old, "The server answered 404. There is nothing at this address.")
+    assert (state().picture_id, state().error) == (old, "The page was not found (HTTP 404).")
     offer(shop.shows("/new.jpg", bottle_photo(colour="#225511")))
     fetch_pictures()
     assert state().picture_id not in (None, old)

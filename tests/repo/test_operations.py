@@ -13,11 +13,11 @@ from django.core.management import get_commands, load_command_class
 
 from jobs import default_settings
 from jobs.incidents import monitor, runbook_pages
-from jobs.incidents.prometheus_rules import render
 from jobs.incidents.runbooks import all_alarms, runbook_path
+from jobs.management.commands.prometheus_rules import render
 from jobs.metrics import prometheus
 from jobs.metrics.calculations import ArrivalHistory
-from jobs.metrics.postgres import Holder, ReplicaLag, Server, TableStatistics
+from jobs.metrics.postgres import ReplicaLag, Server, TableStatistics, VacuumBlocker
 from jobs.metrics.snapshot import DEAD_LETTER_AGES, JobHeartbeat, MetricsSnapshot
 from jobs.models import Breaker, Incident, Process
 from tests.jobs.metrics.test_calculations import MINUTE, NOW, of, partition
@@ -69,7 +69,7 @@ def a_full_reading() -> MetricsSnapshot:
     batch = {"subscription": "s", "part": 0, "messages": 1, "seconds": 1.0}
     facts = {"memory_bytes": 1, "quiet_seconds": 0.5, "batches": [batch]}
     server = Server(
-        Holder("session", 7, "", "active", MINUTE, 1, "SELECT ?"), [TableStatistics("t", 1, 1)], 0.0, 1, 100, 0,
+        VacuumBlocker("session", 7, "", "active", MINUTE, 1, "SELECT ?"), [TableStatistics("t", 1, 1)], 0.0, 1, 100, 0,
         [ReplicaLag("r", 0.0, 0)],
     )  # fmt: skip
     late = Incident(alarm="queue-late", subject="s", title="s is late", severity="page", opened_at=NOW)
@@ -77,7 +77,7 @@ def a_full_reading() -> MetricsSnapshot:
         now=NOW, counted_at=NOW, is_sampled=True, subscriptions=[s], unsubscribed={"t": 1},
         processes=[Process(kind="worker", owner="h:1", started_at=NOW, beat_at=NOW, facts=facts)],
         jobs=[JobHeartbeat("j", NOW, NOW, MINUTE, NOW, None)],
-        away=[Breaker(name="mail", opened_at=NOW)], incidents=[late], server=server,
+        open_breakers=[Breaker(name="mail", opened_at=NOW)], incidents=[late], server=server,
     )  # fmt: skip
 
 

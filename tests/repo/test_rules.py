@@ -64,6 +64,7 @@ def test_only_one_module_speaks_sql_to_the_schedules_tables() -> None:
 
 
 PURE = [
+    "pricing/labels.py",
     *("jobs/metrics/calculations.py", "jobs/metrics/counters.py", "jobs/labels.py"),
     "jobs/incidents/alarms.py",
     *("jobs/lib/time_format.py", "jobs/scheduler/cron.py", "jobs/scheduler/rules.py", "jobs/incidents/rules.py"),
@@ -138,7 +139,7 @@ def test_what_is_called_pure_imports_no_django() -> None:
 @pytest.mark.parametrize(
     "name",
     [
-        *("formats", "strict_json"),
+        "formats",
         *(f"shops/{name}" for name in ("common", "shopify", "woocommerce")),
     ],
 )

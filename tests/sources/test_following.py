@@ -16,7 +16,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.selectors import load_details
 from jobs.event_history.selectors import load_event_history
 from jobs.models import DeadLetter, Delivery
-from jobs.models.dead_letters import LetterDecision
+from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker.worker import drain
 from pricing.catalogues import files, importer
 from pricing.exchange_rates import list_currencies
@@ -386,7 +386,7 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
     assert "See the dead letters" in condition.summary
     dead_letters.redrive(
         selection=Selection(ids=(letter.pk,)),
-        kind=LetterDecision.REDRIVE,
+        kind=DeadLetterDecision.REDRIVE,
         by="on-call",
         note="fixed",
         now=timezone.now(),

@@ -108,10 +108,10 @@ def _load_candidates(listings: Collection[ListingDetails]) -> list[Any]:
 
 
 def _match(listing: ListingDetails, candidates: Candidates) -> Match | None:
-    exact = match(listing, candidates, unsaid_size_ml=None)
+    exact = match(listing, candidates, default_size_ml=None)
     if exact or not listing.packing or listing.packing.size_ml == BOTTLE_ML:
         return exact
-    return match(replace(listing, packing=Packing(1, BOTTLE_ML), gtin=""), candidates, unsaid_size_ml=None)
+    return match(replace(listing, packing=Packing(1, BOTTLE_ML), gtin=""), candidates, default_size_ml=None)
 
 
 def _make_listing(bottle: BottleIdentity) -> ListingDetails:

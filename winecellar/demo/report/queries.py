@@ -116,7 +116,7 @@ def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[Expecte
     decisions = Decision.objects.filter(
         alert_id__in=alert_ids,
         decided_at__gte=since,
-        outcome=Decision.Outcome.NOT_MAILED,
+        outcome=Decision.Outcome.NOT_EMAILED,
         reason=SUPERSEDED,
     )
     return {ExpectedEmail(*ids) for ids in decisions.values_list("alert_id", "event_id")}
