@@ -1,4 +1,4 @@
-"""The errors that handlers raise to classify a failure. Any other error is retried a limited number of times."""
+"""Defines the errors with which handlers classify a failure. Any other error is retried a limited number of times."""
 
 
 class PermanentError(Exception):
@@ -42,7 +42,7 @@ class UnknownOutcomeError(TransientError):
     It is tried again a few times after a pause, and then dead-lettered for an operator.
     """
 
-    most_receives = 3
+    max_receives = 3
 
     def __init__(self, reason: str, *, retry_after: float = 60.0) -> None:
         super().__init__(reason, retry_after=retry_after, may_have_happened=True)

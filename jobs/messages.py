@@ -1,4 +1,4 @@
-"""Messages: the body is the contract between apps, the attributes are metadata of the transport."""
+"""Defines messages: the body is the contract between apps, the attributes are metadata of the transport."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _LENGTH = (_TIME_BITS + _RANDOM_BITS) // 5
 TRACEPARENT = "traceparent"  # the attribute with the trace context
 NO_TRACE: Mapping[str, str] = MappingProxyType({})
 # Attributes that messages which follow from this one do not inherit.
-OF_ITSELF = frozenset({"only_for", "readapted_from", "caused_by"})
+NOT_INHERITED = frozenset({"only_for", "readapted_from", "caused_by"})
 
 
 def new_event_id() -> str:

@@ -17,7 +17,7 @@ from django.db.backends.utils import CursorWrapper
 from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction, run
-from jobs.messages import OF_ITSELF, NewMessage, dumps
+from jobs.messages import NOT_INHERITED, NewMessage, dumps
 from jobs.queue import ready
 
 log = structlog.get_logger(__name__)
@@ -93,5 +93,5 @@ def follow_up(cause: Mapping[str, str], *, caused_by: str) -> dict[str, str]:
 
     `caused_by` is the id of the first event. The event history finds all consequences by it.
     """
-    passed = {name: value for name, value in tracing.inherited(cause).items() if name not in OF_ITSELF}
+    passed = {name: value for name, value in tracing.inherited(cause).items() if name not in NOT_INHERITED}
     return {**passed, "caused_by": caused_by}

@@ -56,9 +56,9 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 def pytest_collection_finish() -> None:
     """Excludes all that is loaded by now from garbage collection."""
-    from jobs.lib.processes import keep_what_is_loaded
+    from jobs.lib.processes import freeze_loaded_objects
 
-    keep_what_is_loaded()
+    freeze_loaded_objects()
     gc.enable()
 
 

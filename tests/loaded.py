@@ -181,7 +181,7 @@ def main() -> None:
     from django.core import checks
     from django.core.management import BaseCommand
 
-    from jobs.lib.processes import keep_what_is_loaded
+    from jobs.lib.processes import freeze_loaded_objects
     from jobs.scheduler.job import load_schedule
 
     import_module("jobs.management.commands.run_worker")
@@ -189,7 +189,7 @@ def main() -> None:
     BaseCommand.requires_system_checks = []  # the checks have just run, and take each command half a second
     load_schedule.cache_clear()  # the tests' schedule depends on variables that are read later
     sys.modules.pop(settings.SCHEDULE)
-    keep_what_is_loaded()
+    freeze_loaded_objects()
     serve(socket.socket(fileno=int(sys.argv[1])))
 
 

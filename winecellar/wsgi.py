@@ -9,7 +9,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.wsgi import get_wsgi_application
 from django.utils.http import parse_header_parameters
 
-from jobs.lib.processes import keep_what_is_loaded
+from jobs.lib.processes import freeze_loaded_objects
 from winecellar import embedded_postgres
 
 CANNOT_START = 4  # gunicorn stops when a worker exits with it, and otherwise tries again
@@ -21,7 +21,7 @@ try:
 except (ImproperlyConfigured, embedded_postgres.NotInstalledError) as error:
     sys.stderr.write(f"{error}\n")
     sys.exit(CANNOT_START)
-keep_what_is_loaded()
+freeze_loaded_objects()
 
 
 def application(environ: dict[str, Any], start_response: Callable[..., Any]) -> Iterable[bytes]:

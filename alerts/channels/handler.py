@@ -220,13 +220,13 @@ def perform(task: Task) -> ChannelResult:
         case ChannelResult():
             return task
         case PushMessage():
-            with tracing.outside("push"):
+            with tracing.client_span("push"):
                 is_delivered = apprise_services.send(task.address, title=task.title, text=task.text)
             if is_delivered:
                 return ChannelResult(AttemptResult.DELIVERED, labels.SERVICE_ACCEPTED)
             return ChannelResult(AttemptResult.FAILED, labels.SERVICE_REFUSED)
     try:
-        with tracing.outside("POST", **{"http.request.method": "POST"}):
+        with tracing.client_span("POST", **{"http.request.method": "POST"}):
             response = safe_http.post(
                 task.url, task.body, task.headers, seconds=settings.CHANNEL_TIMEOUT.total_seconds()
             )

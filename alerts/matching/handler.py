@@ -47,7 +47,7 @@ from alerts.rules import (
     decide_on_withdrawal,
 )
 from jobs.lib.database import pipelined
-from jobs.lib.processes import uncollected
+from jobs.lib.processes import gc_disabled
 from jobs.messages import Message
 from pricing.events import PriceChanged
 
@@ -91,7 +91,7 @@ def _match_alerts(events: Sequence[Event], attributes: Mapping[str, Mapping[str,
     alert_ids = find_alerts(
         lowest_prices=context.lowest_new_prices(), wine_ids=context.offer_events, first_checks=context.first_checks
     )
-    with pipelined(), uncollected():
+    with pipelined(), gc_disabled():
         for rows in lock_alerts(alert_ids, now=now):
             decided, last_emails = find_decided(rows, context.decided_events), _load_last_emails(rows, context)
             writer = DecisionWriter(now, attributes)

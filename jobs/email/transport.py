@@ -45,7 +45,7 @@ def send_email(email: EmailMessage) -> bool:
     """Returns True when the provider has accepted the email. Raises the error that its answer means."""
     connection = _open_connection()
     try:
-        with tracing.outside("hand over mail"):
+        with tracing.client_span("hand over mail"):
             accepted = connection.send_messages([email])
     except Exception as error:
         _close_connection()

@@ -1,4 +1,4 @@
-"""Operations for migrations of all apps."""
+"""Provides operations for the migrations of all apps."""
 
 from __future__ import annotations
 

@@ -242,7 +242,7 @@ class Supervisor:
 
     def run(self) -> int:
         """Returns the exit code: 0 if all programs ended well after they were told to stop."""
-        keep_what_is_loaded()
+        freeze_loaded_objects()
         while not self._is_stopping:
             for child in self._children:
                 child.keep_running([self._wake_reader, self._wake_writer, *self._pipes()])
@@ -390,7 +390,7 @@ class Heartbeat:
 
 
 @contextmanager
-def uncollected() -> Iterator[None]:
+def gc_disabled() -> Iterator[None]:
     """Turns the garbage collector off for a limited amount of work that creates very many small objects.
 
     All threads wait while it goes through them. Threads that do this at once leave the collector as it was.
@@ -404,7 +404,7 @@ def uncollected() -> Iterator[None]:
             gc.enable()
 
 
-def keep_what_is_loaded() -> None:
+def freeze_loaded_objects() -> None:
     """Exempts the loaded code from garbage collection. Call it once, when a long-running process is ready."""
     gc.collect()
     gc.freeze()

@@ -1,4 +1,4 @@
-"""Signs and reads what a link says, for links that work without signing in. Every such link of ours is made here.
+"""Signs and verifies the data in all links that work without signing in.
 
 People follow links from emails that are years old. So a link survives the replacement of SECRET_KEY: it is read with
 each key in SECRET_KEY_FALLBACKS, and with the `old_keys` of a signer whose links never expire.

@@ -16,7 +16,8 @@ from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from opentelemetry import trace
 from opentelemetry.context import Context
-from opentelemetry.trace import Link, SpanContext, SpanKind, StatusCode, TraceFlags, TraceState
+from opentelemetry.trace import Link, SpanKind, StatusCode
+from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
 from jobs.messages import NO_TRACE, TRACEPARENT, Message, NewMessage
 
@@ -24,13 +25,14 @@ TRACESTATE = "tracestate"  # the attribute with the rest of the trace context
 TRACE_CONTEXT = (TRACEPARENT, TRACESTATE)
 ROOT = Context()  # the context of a span without a parent
 SYSTEM = "jobs"  # the name of our messaging system in the semantic conventions
-MOST_LINKS = 128  # of one span, which is the SDK's default limit
-LONGEST_STATE = 512
+MAX_LINKS = 128  # of one span, which is the SDK's default limit
+MAX_STATE_LENGTH = 512
 ID, COUNT = "messaging.message.id", "messaging.batch.message_count"
 
 _FORMAT = re.compile(r"(?!ff)[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})")
 _STATE_FORMAT = re.compile(r"[\x20-\x7e]+")
 
+_propagator = TraceContextTextMapPropagator()
 _tracer: trace.Tracer | None = None  # None without an SDK: no spans are made
 # The trace context of the current request's sender. Without an SDK, our messages carry it.
 _sender: ContextVar[Mapping[str, str]] = ContextVar("sender", default=NO_TRACE)
@@ -54,14 +56,14 @@ def set_up() -> None:
 def use(provider: trace.TracerProvider | None) -> None:
     """Makes spans with this provider, or no spans if it is None or would drop them."""
     global _tracer  # noqa: PLW0603  (one flag per process, so that tracing costs nothing while it is off)
-    mute = provider is None or isinstance(provider, trace.ProxyTracerProvider | trace.NoOpTracerProvider)
-    _tracer = None if mute or provider is None else provider.get_tracer("jobs")
+    is_off = provider is None or isinstance(provider, trace.ProxyTracerProvider | trace.NoOpTracerProvider)
+    _tracer = None if is_off or provider is None else provider.get_tracer("jobs")
 
 
 def _sdk(exporter: str) -> trace.TracerProvider:
     """Returns the SDK's provider, which sends spans by OTLP over HTTP. The SDK reads its OTEL_… variables itself."""
     if exporter != "otlp":
-        raise ImproperlyConfigured(f"OTEL_TRACES_EXPORTER is {exporter!r}; it may be otlp or none.")
+        raise ImproperlyConfigured(f"OTEL_TRACES_EXPORTER is {exporter!r}. Set it to otlp or none.")
     try:
         from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter  # noqa: PLC0415
         from opentelemetry.sdk.resources import Resource  # noqa: PLC0415
@@ -84,7 +86,7 @@ def parse_context(traceparent: str | None, tracestate: str | None = None) -> Map
     """Returns the headers of a request as attributes, or nothing if they are not well-formed."""
     if not traceparent or not _FORMAT.fullmatch(traceparent):
         return NO_TRACE
-    if tracestate and len(tracestate) <= LONGEST_STATE and _STATE_FORMAT.fullmatch(tracestate):
+    if tracestate and len(tracestate) <= MAX_STATE_LENGTH and _STATE_FORMAT.fullmatch(tracestate):
         return {TRACEPARENT: traceparent, TRACESTATE: tracestate}
     return {TRACEPARENT: traceparent}
 
@@ -101,17 +103,10 @@ def log_fields(attributes: Mapping[str, str]) -> dict[str, str]:
     return {"trace_id": found} if found else {}
 
 
-def _written(context: SpanContext) -> dict[str, str]:
-    said = {TRACEPARENT: f"00-{context.trace_id:032x}-{context.span_id:016x}-{context.trace_flags:02x}"}
-    return {**said, TRACESTATE: context.trace_state.to_header()} if context.trace_state else said
-
-
-def _read(attributes: Mapping[str, str]) -> SpanContext | None:
-    found = _FORMAT.fullmatch(attributes.get(TRACEPARENT, ""))
-    if found is None:
-        return None
-    state = TraceState.from_header([attributes[TRACESTATE]]) if TRACESTATE in attributes else None
-    return SpanContext(int(found[1], 16), int(found[2], 16), True, TraceFlags(int(found[3], 16)), state)
+def _to_attributes(span: trace.Span) -> dict[str, str]:
+    attributes: dict[str, str] = {}
+    _propagator.inject(attributes, trace.set_span_in_context(span, ROOT))
+    return attributes
 
 
 def inherited(attributes: Mapping[str, str]) -> Mapping[str, str]:
@@ -127,8 +122,7 @@ def with_trace(attributes: Mapping[str, str]) -> dict[str, str]:
         return dict(attributes)
     if _tracer is None:
         return {**_sender.get(), **attributes}
-    context = trace.get_current_span().get_span_context()
-    return {**_written(context), **attributes} if context.is_valid else dict(attributes)
+    return {**_to_attributes(trace.get_current_span()), **attributes}
 
 
 # --- Publishing ------------------------------------------------------------------------------------------------
@@ -142,16 +136,16 @@ def send(messages: Sequence[NewMessage]) -> AbstractContextManager[Mapping[str, 
 @contextmanager
 def _send(tracer: trace.Tracer, messages: Sequence[NewMessage]) -> Iterator[Mapping[str, str]]:
     # A message that already has a trace context keeps it. The span that sends it links to it.
-    brought = [(message.event_id, message.attributes) for message in messages if TRACEPARENT in message.attributes]
+    with_context = [(message.event_id, message.attributes) for message in messages if TRACEPARENT in message.attributes]
     destination = _destination(message.type for message in messages)
     with tracer.start_as_current_span(
         f"send {destination}" if destination else "send",
         kind=SpanKind.PRODUCER,
-        attributes=_about("send", "send", destination, [message.event_id for message in messages]),
-        links=_links(brought),
+        attributes=_span_attributes("send", "send", destination, [message.event_id for message in messages]),
+        links=_links(with_context),
         record_exception=False,
     ) as span:
-        yield _written(span.get_span_context())
+        yield _to_attributes(span)
 
 
 def _destination(types: Iterable[str]) -> str:
@@ -160,33 +154,34 @@ def _destination(types: Iterable[str]) -> str:
     return all_types.pop() if len(all_types) == 1 else ""
 
 
-def _about(operation: str, kind: str, destination: str, event_ids: Sequence[str]) -> dict[str, Any]:
+def _span_attributes(operation: str, kind: str, destination: str, event_ids: Sequence[str]) -> dict[str, Any]:
     """Returns a span's attributes according to the semantic conventions for messaging."""
-    about: dict[str, Any] = {
+    attributes: dict[str, Any] = {
         "messaging.system": SYSTEM,
         "messaging.operation.name": operation,
         "messaging.operation.type": kind,
     }
     if destination:
-        about["messaging.destination.name"] = destination
+        attributes["messaging.destination.name"] = destination
     if len(event_ids) == 1:
-        about[ID] = event_ids[0]
+        attributes[ID] = event_ids[0]
     else:
-        about[COUNT] = len(event_ids)
-    return about
+        attributes[COUNT] = len(event_ids)
+    return attributes
 
 
 def _links(published: Sequence[tuple[str, Mapping[str, str]]]) -> list[Link]:
     """Returns a link to each span that published some of these messages, with the message's id or their number."""
-    of_span: dict[tuple[str, str], list[str]] = {}
+    by_span: dict[tuple[str, str], list[str]] = {}
     for event_id, attributes in published:
-        said = (attributes.get(TRACEPARENT, ""), attributes.get(TRACESTATE, ""))
-        if said[0] and (said in of_span or len(of_span) < MOST_LINKS):
-            of_span.setdefault(said, []).append(event_id)
+        key = (attributes.get(TRACEPARENT, ""), attributes.get(TRACESTATE, ""))
+        if key[0] and (key in by_span or len(by_span) < MAX_LINKS):
+            by_span.setdefault(key, []).append(event_id)
     links = []
-    for (parent, state), event_ids in of_span.items():
-        context = _read({TRACEPARENT: parent, TRACESTATE: state} if state else {TRACEPARENT: parent})
-        if context is not None:
+    for (parent, state), event_ids in by_span.items():
+        publisher = _propagator.extract({TRACEPARENT: parent, TRACESTATE: state}, ROOT)
+        context = trace.get_current_span(publisher).get_span_context()
+        if context.is_valid:
             one = len(event_ids) == 1
             name, value = (ID, event_ids[0]) if one else (COUNT, len(event_ids))
             links.append(Link(context, {name: value}))
@@ -208,7 +203,7 @@ def settle(subscription: str, messages: Sequence[Message]) -> AbstractContextMan
     return NO_SPAN if _tracer is None else _consume(_tracer, "settle", subscription, messages)
 
 
-def performing(subscription: str, message: Message, perform: Callable[[Any], Any]) -> Callable[[Any], Any]:
+def wrap_perform(subscription: str, message: Message, perform: Callable[[Any], Any]) -> Callable[[Any], Any]:
     """Returns `perform`, wrapped in a span. It runs in a thread that has no current span."""
     tracer = _tracer
     if tracer is None:
@@ -223,7 +218,7 @@ def performing(subscription: str, message: Message, perform: Callable[[Any], Any
 
 @contextmanager
 def _consume(tracer: trace.Tracer, operation: str, subscription: str, messages: Sequence[Message]) -> Iterator[None]:
-    about = _about(
+    attributes = _span_attributes(
         operation,
         operation,
         _destination(message.type for message in messages),
@@ -234,12 +229,12 @@ def _consume(tracer: trace.Tracer, operation: str, subscription: str, messages: 
             f"{operation} {subscription}",
             context=ROOT,
             kind=SpanKind.CONSUMER,
-            attributes={**about, "messaging.destination.subscription.name": subscription},
+            attributes={**attributes, "messaging.destination.subscription.name": subscription},
             links=_links(_attributes(messages)),
             record_exception=False,
             set_status_on_exception=False,
         ) as span,
-        _failing(span),
+        _record_errors(span),
     ):
         yield
 
@@ -257,7 +252,7 @@ def _attributes(messages: Sequence[Message]) -> list[tuple[str, Mapping[str, str
 
 
 @contextmanager
-def _failing(span: trace.Span) -> Iterator[None]:
+def _record_errors(span: trace.Span) -> Iterator[None]:
     """Records an error by its class only, because its text may contain personal data."""
     try:
         yield
@@ -270,20 +265,20 @@ def _failing(span: trace.Span) -> Iterator[None]:
 # --- Other spans -------------------------------------------------------------------------------------------------
 
 
-def outside(name: str, **attributes: str) -> AbstractContextManager[None]:
+def client_span(name: str, **attributes: str) -> AbstractContextManager[None]:
     """Wraps an exchange with another service, such as sending an email, in a span."""
-    return NO_SPAN if _tracer is None else _plain(_tracer, name, SpanKind.CLIENT, None, attributes)
+    return NO_SPAN if _tracer is None else _span(_tracer, name, SpanKind.CLIENT, None, attributes)
 
 
 def scheduled(job: str, slot: str, attempt: int) -> AbstractContextManager[None]:
     """Wraps one attempt at a slot of a scheduled job in a root span."""
     if _tracer is None:
         return NO_SPAN
-    return _plain(_tracer, f"run {job}", SpanKind.INTERNAL, ROOT, {"job.slot": slot, "job.attempt": attempt})
+    return _span(_tracer, f"run {job}", SpanKind.INTERNAL, ROOT, {"job.slot": slot, "job.attempt": attempt})
 
 
 @contextmanager
-def _plain(
+def _span(
     tracer: trace.Tracer, name: str, kind: SpanKind, context: Context | None, attributes: Mapping[str, Any]
 ) -> Iterator[None]:
     with (
@@ -295,7 +290,7 @@ def _plain(
             record_exception=False,
             set_status_on_exception=False,
         ) as span,
-        _failing(span),
+        _record_errors(span),
     ):
         yield
 
@@ -306,7 +301,7 @@ class RequestSpan:
     def __init__(self, span: trace.Span | None = None) -> None:
         self._span = span
 
-    def answered(self, method: str, route: str | None, status: int) -> None:
+    def record_response(self, method: str, route: str | None, status: int) -> None:
         """Records the response. `route` is the URL's pattern, as its parts may be secret, or None."""
         if self._span is None:
             return
@@ -319,27 +314,26 @@ class RequestSpan:
             self._span.set_attribute("error.type", str(status))
 
 
-_UNSEEN = RequestSpan()
+_UNTRACED = RequestSpan()
 
 
 def request(method: str, traceparent: str | None, tracestate: str | None) -> AbstractContextManager[RequestSpan]:
     """Wraps a request in a child span of its sender's. Without an SDK, it keeps the sender's context for messages."""
     if _tracer is None and not traceparent:
-        return nullcontext(_UNSEEN)
+        return nullcontext(_UNTRACED)
     return _request(_tracer, method, parse_context(traceparent, tracestate))
 
 
 @contextmanager
-def _request(tracer: trace.Tracer | None, method: str, said: Mapping[str, str]) -> Iterator[RequestSpan]:
+def _request(tracer: trace.Tracer | None, method: str, sender: Mapping[str, str]) -> Iterator[RequestSpan]:
     if tracer is None:
-        token = _sender.set(said)
+        token = _sender.set(sender)
         try:
-            yield _UNSEEN
+            yield _UNTRACED
         finally:
             _sender.reset(token)
         return
-    parent = _read(said)
-    context = trace.set_span_in_context(trace.NonRecordingSpan(parent), ROOT) if parent else ROOT
+    context = _propagator.extract(sender, ROOT)
     attributes = {"http.request.method": method}
     with tracer.start_as_current_span(
         method, context=context, kind=SpanKind.SERVER, attributes=attributes, record_exception=False

@@ -1,11 +1,12 @@
-"""The queue's SQL. Applications publish with jobs/outbox.py, which writes messages and their deliveries. Read on here:
+"""Holds the queue's SQL. Start with jobs/outbox.py, which publishes messages and their deliveries, and read on here:
 
-batches      takes messages whose effects are written to our Postgres; the open transaction is their lease
-leases       claims messages whose effects happen outside it, and acknowledges them
-settle       puts failed deliveries back, dead-letters them, and queues dead letters again
-ready        tells workers which partitions have work
-rates        keeps the rates at which workers may handle it
-maintenance  changes subscriptions, replays the log, creates its months, and deletes old rows
+batches         takes messages whose effects are written to our Postgres; the open transaction is their lease
+leases          claims messages whose effects happen outside it, and acknowledges them
+settle          puts failed deliveries back, dead-letters them, and queues dead letters again
+ready           notifies workers of the partitions that have work
+starting_marks  finds where a new worker starts to scan them
+rates           keeps the rates at which workers may handle them
+maintenance     changes subscriptions, replays the log, creates its months, and deletes old rows
 """
 
 from typing import NamedTuple

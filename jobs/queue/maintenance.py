@@ -139,10 +139,10 @@ def remove(*, name: str) -> int:
         subscription = Subscription.objects.get(name=name)
         removed = execute("DELETE FROM jobs_delivery WHERE subscription_id = %s", [subscription.pk])
         subscription.delete()
-    # Apart, because a redrive locks its letters before it writes deliveries.
+    # Apart, because a redrive locks its dead letters before it writes deliveries.
     sent = DeadLetter.objects.filter(subscription_name=name, outcome=RedriveOutcome.SENT).values_list("pk", flat=True)
-    if letters := list(sent):
-        store.refuse(dict.fromkeys(letters, "its subscription was removed"))
+    if dead_letters := list(sent):
+        store.refuse(dict.fromkeys(dead_letters, "its subscription was removed"))
     log.info("subscription.removed", subscription=name, waiting=removed)
     return removed
 

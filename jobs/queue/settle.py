@@ -113,7 +113,7 @@ class DeadLetterDetails:
 
 
 def dead_letter(held: HeldDeliveries, consumer: str, message: Message, details: DeadLetterDetails) -> int | None:
-    """Moves a delivery to the dead letters. Returns the letter's id, or None if the delivery was no longer ours."""
+    """Moves a delivery to the dead letters. Returns its id there, or None if the delivery was no longer ours."""
     with connection.cursor() as cursor:
         cursor.execute(
             DEAD_LETTER,
@@ -169,32 +169,32 @@ def _as_parameters(details: DeadLetterDetails) -> dict[str, Any]:
 # Makes a new delivery for the subscription that dead-lettered the message. Its id is new, so that no worker's low-water
 # mark has passed it, and it has a receive count of its own. `writer` gives the transaction its id first, as publishing
 # does. With a corrected body, it is a new message in the log, for this subscription alone. A message that is in the
-# ledger was applied and is not sent again. The caller makes sure that each letter is sent once.
+# ledger was applied and is not sent again. The caller makes sure that each dead letter is sent once.
 REDRIVE = """
 WITH writer AS MATERIALIZED (SELECT pg_current_xact_id() AS xid),
-letter AS MATERIALIZED (
-    SELECT l.id AS letter_id, l.subscription_name, l.message_id, l.published_at, l.event_id, l.message_type, l.key,
-           l.attributes, s.id AS subscription_id, s.partitions, s.salt, r.body, r.body IS NOT NULL AS anew
-    FROM writer, jsonb_to_recordset(%(letters)s::jsonb) AS r (id bigint, body jsonb)
+chosen AS MATERIALIZED (
+    SELECT l.id AS dead_letter_id, l.subscription_name, l.message_id, l.published_at, l.event_id, l.message_type, l.key,
+           l.attributes, s.id AS subscription_id, s.partitions, s.salt, r.body, r.body IS NOT NULL AS is_corrected
+    FROM writer, jsonb_to_recordset(%(dead_letters)s::jsonb) AS r (id bigint, body jsonb)
     JOIN jobs_deadletter l ON l.id = r.id
     JOIN jobs_subscription s ON s.name = l.subscription_name
     WHERE NOT EXISTS (
         SELECT FROM processed_messages p WHERE p.consumer_name = l.subscription_name AND p.event_id = l.event_id)
 ),
-anew AS (
+corrected AS (
     INSERT INTO jobs_message (event_id, type, key, body, attributes)
     SELECT event_id, message_type, key, body,
-           attributes || jsonb_build_object('only_for', subscription_name, 'readapted_from', letter_id::text)
-    FROM letter WHERE anew ORDER BY letter_id
-    RETURNING id, published_at, (attributes ->> 'readapted_from')::bigint AS letter_id
+           attributes || jsonb_build_object('only_for', subscription_name, 'readapted_from', dead_letter_id::text)
+    FROM chosen WHERE is_corrected ORDER BY dead_letter_id
+    RETURNING id, published_at, (attributes ->> 'readapted_from')::bigint AS dead_letter_id
 ),
 routed AS (
-    SELECT letter.letter_id, letter.subscription_id, letter.partitions, letter.event_id,
-           coalesce(anew.id, letter.message_id) AS message_id,
-           coalesce(anew.published_at, letter.published_at) AS published_at,
-           CASE letter.salt WHEN 1 THEN letter.key
-                ELSE letter.key || '#' || coalesce(anew.id, letter.message_id) %% letter.salt END AS key
-    FROM letter LEFT JOIN anew USING (letter_id) WHERE letter.message_id IS NOT NULL
+    SELECT chosen.dead_letter_id, chosen.subscription_id, chosen.partitions, chosen.event_id,
+           coalesce(corrected.id, chosen.message_id) AS message_id,
+           coalesce(corrected.published_at, chosen.published_at) AS published_at,
+           CASE chosen.salt WHEN 1 THEN chosen.key
+                ELSE chosen.key || '#' || coalesce(corrected.id, chosen.message_id) %% chosen.salt END AS key
+    FROM chosen LEFT JOIN corrected USING (dead_letter_id) WHERE chosen.message_id IS NOT NULL
 ),
 delivery AS (
     INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
@@ -202,18 +202,18 @@ delivery AS (
     FROM routed ORDER BY message_id
     RETURNING subscription_id, part
 )
-SELECT (SELECT coalesce(array_agg(letter_id), '{}') FROM routed),
+SELECT (SELECT coalesce(array_agg(dead_letter_id), '{}') FROM routed),
        (SELECT coalesce(jsonb_agg(DISTINCT jsonb_build_array(subscription_id, part)), '[]')::text FROM delivery)
 """
 
 
-def redrive(letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[int], list[Partition]]:
+def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[int], list[Partition]]:
     """Queues dead letters again, each with a corrected body or with None for its own.
 
-    Returns the letters that were sent (the others are in the ledger) and the partitions that got any.
+    Returns the dead letters that were sent (the others are in the ledger) and the partitions that got any.
     """
-    rows = [{"id": id_, "body": body} for id_, body in letters.items()]
-    [(sent, partitions)] = fetch_tuples(REDRIVE, {"letters": dumps(rows)})
+    rows = [{"id": id_, "body": body} for id_, body in dead_letters.items()]
+    [(sent, partitions)] = fetch_tuples(REDRIVE, {"dead_letters": dumps(rows)})
     return set(sent), [Partition(*each) for each in json.loads(partitions)]
 
 

@@ -1,4 +1,4 @@
-"""A circuit breaker that all workers share. It has a row for each service that we depend on, such as email.
+"""Keeps the circuit breakers that all workers share: one row for each service that we depend on, such as email.
 
 closed     all effects may start
 open       none may start until `probe_at`: a random wait around 5, 10, 20 … seconds, at most a minute
@@ -82,8 +82,8 @@ class BreakerRow:
             if token is not None and token == self.probe_token:
                 return self._with_wait(now, retry_after, uniform)
             # This effect started before the circuit opened, so only its `retry_after` matters.
-            asked = max(self.probe_at or now, now + retry_after)
-            return replace(self, last_failed_at=now, probe_at=asked if retry_after else self.probe_at)
+            later = max(self.probe_at or now, now + retry_after)
+            return replace(self, last_failed_at=now, probe_at=later if retry_after else self.probe_at)
         is_forgotten = self.last_failed_at is not None and now - self.last_failed_at > settings.BREAKER_MEMORY
         state = BreakerRow() if is_forgotten else self
         state = replace(state, failed=state.failed + 1, last_failed_at=now)._with_limited_counts()
@@ -113,7 +113,7 @@ class BreakerRow:
 COLUMNS = tuple(field.name for field in fields(BreakerRow))
 READ = f"SELECT clock_timestamp(), {', '.join(COLUMNS)}, reason FROM jobs_breaker WHERE name = %s"  # noqa: S608
 WRITE = f"UPDATE jobs_breaker SET reason = %s, {', '.join(f'{c} = %s' for c in COLUMNS)} WHERE name = %s"  # noqa: S608
-MAKE = "INSERT INTO jobs_breaker (name) VALUES (%s) ON CONFLICT DO NOTHING"
+CREATE = "INSERT INTO jobs_breaker (name) VALUES (%s) ON CONFLICT DO NOTHING"
 
 
 class CircuitState(Enum):
@@ -210,7 +210,7 @@ def _read(name: str, *, lock: bool = False) -> tuple[datetime, BreakerRow, str]:
         cursor.execute(sql, [name])
         row = cursor.fetchone()
         if row is None and lock:
-            cursor.execute(MAKE, [name])
+            cursor.execute(CREATE, [name])
             cursor.execute(sql, [name])
             row = cursor.fetchone()
         if row is None:

@@ -267,7 +267,7 @@ class ExternalExecutor:
             if task is None:
                 settled.append((message, None))
             elif task is not _FAILED:
-                perform = tracing.performing(self.route.name, message, self.handler.perform)
+                perform = tracing.wrap_perform(self.route.name, message, self.handler.perform)
                 start_at = next(start_times)
                 future = self._pool.submit(self._perform, perform, task, message.id, start_at)
                 self._running[future] = (claim, message)

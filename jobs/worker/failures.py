@@ -135,7 +135,7 @@ def settle_failure(
     decision = retry or decide(
         kind,
         receive_count=message.receive_count,
-        max_receives=min(settings.MAX_RECEIVES, getattr(error, "most_receives", settings.MAX_RECEIVES)),
+        max_receives=min(settings.MAX_RECEIVES, getattr(error, "max_receives", settings.MAX_RECEIVES)),
         base=settings.RETRY_BACKOFF_BASE.total_seconds(),
         retry_after=shortest_wait(error),
         uniform=random.uniform,
@@ -204,15 +204,15 @@ def dead_letter(
 
 
 def dead_letter_unpublished(consumer: str, message: NewMessage, error: BaseException) -> int:
-    """Makes a dead letter of input that could not become a message, and returns the letter's id.
+    """Makes a dead letter of input that could not become a message, and returns its id.
 
     Call it in the transaction that stores the input. `consumer` is the name of the code that tried.
     """
     # The input is wrong, not our code, so there is no traceback.
     details = _details(consumer, message, error, cause=DeadLetter.Cause.PERMANENT, traceback="", receives=1)
-    letter_id = settle.dead_letter_unpublished(consumer, message, details)
+    dead_letter_id = settle.dead_letter_unpublished(consumer, message, details)
     log.warning("message.dead_lettered", consumer=consumer, event_id=message.event_id, key=message.key)
-    return letter_id
+    return dead_letter_id
 
 
 def _details(

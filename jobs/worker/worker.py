@@ -18,7 +18,7 @@ from typing import Any
 import structlog
 from django.conf import settings
 
-from jobs.lib.processes import Heartbeat, keep_what_is_loaded, process_name
+from jobs.lib.processes import Heartbeat, freeze_loaded_objects, process_name
 from jobs.metrics.reporter import KIND, MetricsReporter
 from jobs.queue import Partition
 from jobs.queue.maintenance import ensure_subscriptions
@@ -117,7 +117,7 @@ class Worker:
         ]
         for thread in threads:
             thread.start()
-        keep_what_is_loaded()
+        freeze_loaded_objects()
         self._heartbeat.beat()  # the supervisor expects one each second from now on
         log.info("worker.started", subscriptions=sorted(r.name for g in self._groups for r in g.subscriptions.values()))
         self._work(threads)

@@ -26,7 +26,7 @@ from django.utils import timezone
 
 from jobs.errors import LeaseLostError
 from jobs.lib.database import close_connection
-from jobs.lib.processes import uncollected
+from jobs.lib.processes import gc_disabled
 from jobs.messages import Message
 from jobs.outbox import publish
 from pricing.catalogues import diff, files, report, row_source, staging
@@ -91,10 +91,10 @@ def run(*, file_id: int, now: datetime, seconds: float | None = None, progress: 
 def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress: Progress = lambda _: None) -> bool:
     """Does the next step of an import and updates `file`. Returns whether there are more steps."""
     if file.status == Status.READING:
-        with uncollected():
+        with gc_disabled():
             _stage_rows(file, prefetcher, progress)
     elif file.cursor < file.rows:
-        with uncollected():
+        with gc_disabled():
             _apply_next(file, prefetcher, now)
     elif file.absent is None:
         _find_absent(file)

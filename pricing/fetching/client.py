@@ -162,7 +162,7 @@ def _request(
 ) -> DownloadResponse:
     """Sends one request. If the host fails, releases its lease with a longer pause."""
     try:
-        with tracing.outside("GET", **{"http.request.method": "GET"}):
+        with tracing.client_span("GET", **{"http.request.method": "GET"}):
             response = safe_http.get(url, headers, seconds=seconds, most_bytes=most_bytes)
     except safe_http.TooLongError as error:
         raise FetchError(str(error)) from error

@@ -68,7 +68,9 @@ def _measure(count: int) -> None:
         for first in range(there + 1, count + 1, 50_000):
             cursor.execute(FILL, [first, min(first + 49_999, count)])
         if there < count:
-            print(f"{count - there:,} letters buried in {time.perf_counter() - began:.0f} s, their tally included")
+            print(
+                f"{count - there:,} dead letters written in {time.perf_counter() - began:.0f} s, their tally included"
+            )
         cursor.execute("VACUUM ANALYZE jobs_deadletter, jobs_deadletter_tally")
         cursor.execute(
             "SELECT count(*), max(id) FROM jobs_deadletter_tally, (SELECT max(id) AS id FROM jobs_deadletter) l"

@@ -232,7 +232,7 @@ def promise(scale: float) -> float:
         mails = [json.loads(line) for line in log.read_text().splitlines()]
     accepted = {event_id: at for each in sent for event_id, at in each.events.items()}
     waits = [datetime.fromisoformat(mail["received_at"]).timestamp() - accepted[mail["event_id"]] for mail in mails]
-    due, buried = (
+    due, dead_lettered = (
         server.execute(sql, site.DATABASE)[0][0]
         for sql in (
             "SELECT count(*) FROM alerts_notification WHERE state <> 'unwanted'",
@@ -242,12 +242,13 @@ def promise(scale: float) -> float:
     found = figures(sent)
     print(
         f"promise: {found['count']:,.0f} prices in {seconds:.0f} s with two brownouts of {seconds / 3:.0f} s; "
-        f"{due} mails due, {len({mail['message_id'] for mail in mails})} came, {buried} buried; from 202 to mail "
+        f"{due} mails due, {len({mail['message_id'] for mail in mails})} came, "
+        f"{dead_lettered} dead-lettered; from 202 to mail "
         f"p50 {percentile(waits, 0.5):.1f} s, p99 {percentile(waits, 0.99):.1f} s, longest {max(waits):.1f} s "
         f"(bar: {PROMISE_SECONDS:.0f}); the feed's p99 {found['p99']:.1f} ms\n",
         flush=True,
     )
-    if buried or due != len({mail["message_id"] for mail in mails}):
+    if dead_lettered or due != len({mail["message_id"] for mail in mails}):
         raise RuntimeError("a mail that was due did not come")
     return max(waits)
 

@@ -176,14 +176,14 @@ def torn_transactions(story: ClientHistory, facts: FinalState) -> list[str]:
 
 def unprocessed_messages(story: ClientHistory, facts: FinalState) -> list[str]:
     """I1: every subscription applied or dead-lettered each of its messages."""
-    buried = defaultdict(set)
+    dead_lettered = defaultdict(set)
     for letter in facts.letters:
-        buried[letter.subscription].add(letter.event_id)
+        dead_lettered[letter.subscription].add(letter.event_id)
     found = []
     for name, types in facts.types.items():
-        settled = facts.ledger.get(name, set()) | buried[name]
+        settled = facts.ledger.get(name, set()) | dead_lettered[name]
         found += [
-            f"{name}: {e} is neither applied nor buried"
+            f"{name}: {e} is neither applied nor dead-lettered"
             for e, m in facts.log.items()
             if m.type in types and e not in settled
         ]
@@ -216,13 +216,13 @@ def double_effects(story: ClientHistory, facts: FinalState) -> list[str]:
 
 def effects_out_of_order(story: ClientHistory, facts: FinalState) -> list[str]:
     """I5: the effects of each key are in the order of publication. Dead letters do not block their key."""
-    buried = {letter.event_id for letter in facts.letters}
+    dead_lettered = {letter.event_id for letter in facts.letters}
     found = []
     for name, effects in facts.effects.items():
         last: dict[str, tuple[int, str]] = {}
         for effect in effects:
             logged = facts.log.get(effect.event_id)
-            if logged is None or effect.event_id in buried or (effect.seq is None and name == OWN):
+            if logged is None or effect.event_id in dead_lettered or (effect.seq is None and name == OWN):
                 continue
             before = last.get(effect.key)
             if before and before[0] > logged.message_id:
@@ -325,22 +325,24 @@ def describe_error(kind: str, letter: FinalDeadLetter) -> str:
         return f"failed with {', '.join(sorted(strange))}"
     if silent:
         right = letter.cause == "worker_crash" and letter.receive_count == MAX_RECEIVES and own[-1][1] == "LeaseExpired"
-        return "" if right else f"stopped responding and was buried as {letter.cause} after {letter.receive_count}"
+        return (
+            "" if right else f"stopped responding and was dead-lettered as {letter.cause} after {letter.receive_count}"
+        )
     if not natural:
-        return f"takes its worker along, and was buried with {letter.error_class}"
+        return f"takes its worker along, and was dead-lettered with {letter.error_class}"
     if letter.cause != cause or own[-1][1] not in natural:
-        return f"was buried as {letter.cause} with {own[-1][1]}"
+        return f"was dead-lettered as {letter.cause} with {own[-1][1]}"
     if cause == "permanent" and sum(error in natural for _, error in own) != 1:
         return "was tried again, though it can never succeed"
     if cause != "permanent" and letter.receive_count != MAX_RECEIVES:
-        return f"was buried after {letter.receive_count} receives"
+        return f"was dead-lettered after {letter.receive_count} receives"
     return ""
 
 
 def unexpected_dead_letters(story: ClientHistory, facts: FinalState) -> list[str]:
     """I7: no other message is a dead letter."""
     return [
-        f"{letter.subscription}: {letter.event_id} was buried as {letter.cause}: {letter.error_class}"
+        f"{letter.subscription}: {letter.event_id} was dead-lettered as {letter.cause}: {letter.error_class}"
         for letter in facts.letters
         if letter.event_id not in story.poison
     ]

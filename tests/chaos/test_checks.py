@@ -186,7 +186,7 @@ def lose_alert(story: ClientHistory, facts: FinalState) -> None:
     facts.alerts = set()
 
 
-def bury_innocent(story: ClientHistory, facts: FinalState) -> None:
+def dead_letter_innocent(story: ClientHistory, facts: FinalState) -> None:
     facts.letters = [WELL, FinalDeadLetter(2, "price-history", "w1", "exhausted", "OperationalError", 5)]
 
 
@@ -329,7 +329,7 @@ def decide_by_nobody(story: ClientHistory, facts: FinalState) -> None:
         (mail_long_after, "emails to deleted accounts"),
         (lose_alert, "alerts lost"),
         (count_wrongly, "poison with a wrong count or cause"),
-        (bury_innocent, "harmless messages dead-lettered"),
+        (dead_letter_innocent, "harmless messages dead-lettered"),
         (redrive_to_nowhere, "redrives not applied once, or not on the audit log"),
         (redrive_twice, "redrives not applied once, or not on the audit log"),
         (redrive_unseen, "redrives not applied once, or not on the audit log"),
@@ -416,7 +416,7 @@ CRASH = "WorkerCrashError"
 
 
 @pytest.mark.parametrize(
-    ("kind", "buried", "is_right"),
+    ("kind", "dead_lettered", "is_right"),
     [
         ("permanent", letter("permanent", "PermanentError", 1, "PermanentError"), True),
         ("permanent", letter("permanent", "PermanentError", 2, LEASE, "PermanentError"), True),
@@ -437,5 +437,5 @@ CRASH = "WorkerCrashError"
         ("memory", letter("exhausted", "MemoryError", 5, *["MemoryError"] * 5), False),
     ],
 )
-def test_a_letter_is_held_to_what_its_poison_does(kind: str, buried: FinalDeadLetter, is_right: bool) -> None:
-    assert (describe_error(kind, buried) == "") is is_right
+def test_a_letter_is_held_to_what_its_poison_does(kind: str, dead_lettered: FinalDeadLetter, is_right: bool) -> None:
+    assert (describe_error(kind, dead_lettered) == "") is is_right

@@ -23,14 +23,14 @@ from jobs.queue.batches import ScanResult
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs import routes
 from tests.jobs.conftest import rows
-from tests.jobs.lanes import lane, partition
+from tests.jobs.consumers import make_consumer, partition
 from tests.soak import SOAK
 
 WORKERS, PUBLISHERS, MESSAGES = 8, 4, 1_600 if SOAK else 400
 DEADLINE = 300
 
 
-class UngatedFrontier(PartitionTracker):
+class UngatedTracker(PartitionTracker):
     """The planted bug: the oldest id seen becomes the mark at once, whoever may still commit below it."""
 
     def record_scan(self, partition: Partition, scan: ScanResult, *, claimed: int, **_: object) -> bool:
@@ -69,7 +69,7 @@ def worker(seed: int, partitions: PartitionTracker, done: Callable[[], bool], co
             time.sleep(source.random() * 0.03)
         routes.record_effects(messages)
 
-    ours = lane("strict", handler, partitions)
+    ours = make_consumer("strict", handler, partitions)
     below = "SELECT count(*) FROM jobs_delivery WHERE subscription_id = %s AND part = %s AND id < %s"
     while not done():
         ours.poller.poll(now=True)
@@ -87,7 +87,7 @@ def worker(seed: int, partitions: PartitionTracker, done: Callable[[], bool], co
 
 def run_history(settings: Any, keys: int) -> dict[str, int]:
     settings.RETRY_BACKOFF_BASE = timedelta(milliseconds=20)
-    settings.MAX_RECEIVES = 1_000  # crashes and pauses are frequent here; what is tested is order, not burial
+    settings.MAX_RECEIVES = 1_000  # crashes and pauses are frequent here; what is tested is order, not dead-lettering
     with connection.cursor() as cursor:
         cursor.execute("DROP TABLE IF EXISTS test_key")
         cursor.execute("CREATE TABLE test_key (key text PRIMARY KEY, seq int NOT NULL DEFAULT 0)")
@@ -140,16 +140,16 @@ def test_every_keys_effects_are_in_publication_order_once_and_none_is_lost(
 
 
 @pytest.mark.django_db(transaction=True)
-@pytest.mark.parametrize(("make_frontier", "in_order"), [(PartitionTracker, True), (UngatedFrontier, False)])
+@pytest.mark.parametrize(("make_tracker", "in_order"), [(PartitionTracker, True), (UngatedTracker, False)])
 def test_a_mark_that_believes_its_first_look_overtakes_a_late_commit(
-    queue_db: None, make_frontier: Callable[[], PartitionTracker], in_order: bool
+    queue_db: None, make_tracker: Callable[[], PartitionTracker], in_order: bool
 ) -> None:
     """A draws a low id for key k and commits late; meanwhile others commit and are handled; then k goes on.
 
     The gated mark keeps k's order; the planted bug must be seen by this test, or it tests nothing.
     """
     Subscription.objects.update(partitions=1)
-    ours = lane("strict", partitions=make_frontier())
+    ours = make_consumer("strict", partitions=make_tracker())
     drawn, commit = threading.Event(), threading.Event()
 
     def send(key: str, seq: int) -> None:

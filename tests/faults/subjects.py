@@ -131,9 +131,9 @@ def route(
     def whole() -> Any:
         in_ledger = ProcessedMessage.objects.filter(consumer_name=name).count()
         left = Delivery.objects.filter(subscription__name=name).count()
-        buried = DeadLetter.objects.filter(subscription_name=name).exclude(outcome="applied").count()
+        dead_lettered = DeadLetter.objects.filter(subscription_name=name).exclude(outcome="applied").count()
         # The number of turns depends on where the work was interrupted.
-        return state(), bool(in_ledger) if turns else in_ledger, left, buried
+        return state(), bool(in_ledger) if turns else in_ledger, left, dead_lettered
 
     def one_partition() -> None:
         ensure_subscriptions()

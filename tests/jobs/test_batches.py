@@ -24,7 +24,7 @@ from jobs.worker import failures
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, rows
-from tests.jobs.lanes import lane, turn
+from tests.jobs.consumers import make_consumer, turn
 from tests.jobs.sessions import Open, elsewhere
 
 SWITCHES = ["hashjoin", "mergejoin", "nestloop", "material", "indexscan", "bitmapscan", "hashagg", "sort", "seqscan"]
@@ -223,7 +223,7 @@ def test_a_crashed_batch_is_handled_in_one_turn_while_another_consumer_is_busy(s
     """The other one may download a shop's price list for minutes."""
     ids = send(*"abcdefgh")
     die(6)
-    consumer = lane("strict")
+    consumer = make_consumer("strict")
     consumer.partitions.mark_ready([partition()])
     with consumer.isolation.shared(0):
         consumer.run_once()
@@ -235,7 +235,7 @@ def test_after_its_second_crash_a_message_waits_until_no_other_consumer_is_busy(
 ) -> None:
     monkeypatch.setattr("jobs.worker.database_consumer.ISOLATION_WAIT_SECONDS", 0)
     ids = send("a", "b")
-    consumer = lane("strict")
+    consumer = make_consumer("strict")
     die()
     consumer._handle_batch(partition())  # charges the crash
     assert events(die(suspect_crashes=SHARED)) == ids[:1]

@@ -180,13 +180,13 @@ def test_a_publisher_in_the_middle_of_its_transaction_is_waited_for_and_one_that
     assert len(effects()) == 2
 
 
-def test_a_frontier_that_has_moved_on_still_finds_what_was_moved_into_its_partition(send: Any) -> None:
+def test_a_tracker_that_has_moved_on_still_finds_what_was_moved_into_its_partition(send: Any) -> None:
     (group,), pk = groups(["strict"], 1, lambda: False), subscription().pk
-    (lane,) = group.consumers
+    (consumer,) = group.consumers
 
     def work() -> None:
         group.poller.poll(now=True)
-        while not lane.run_once():
+        while not consumer.run_once():
             pass
 
     deadline = time.monotonic() + 60

@@ -47,7 +47,7 @@ def test_an_effect_already_in_the_ledger_is_not_performed_again(send: Any) -> No
     assert not Delivery.objects.exists()
 
 
-def test_a_failing_effect_is_retried_and_a_permanent_one_is_buried_while_the_others_go_on(send: Any) -> None:
+def test_a_failing_effect_is_retried_and_a_permanent_one_is_dead_lettered_while_the_others_go_on(send: Any) -> None:
     ids = send(*"abcd", type_="do_outside")
 
     def fail_some(task: Any) -> None:
@@ -71,8 +71,8 @@ def test_a_failing_effect_is_retried_and_a_permanent_one_is_buried_while_the_oth
 
 
 @pytest.fixture
-def lane(send: Any) -> Iterator[ExternalConsumer]:
-    """The lane of the subscription, as a worker has it; it does not wait but writes down for how long it would."""
+def consumer(send: Any) -> Iterator[ExternalConsumer]:
+    """The consumer of the subscription, as a worker has it; it does not wait but writes down for how long it would."""
     (group,) = groups(["outside"], 1, lambda: False)
     (made,) = group.consumers
     assert isinstance(made, ExternalConsumer)
@@ -81,66 +81,66 @@ def lane(send: Any) -> Iterator[ExternalConsumer]:
 
 
 @pytest.fixture
-def rests(lane: ExternalConsumer, monkeypatch: pytest.MonkeyPatch) -> list[float]:
+def pauses(consumer: ExternalConsumer, monkeypatch: pytest.MonkeyPatch) -> list[float]:
     asked: list[float] = []
-    monkeypatch.setattr(lane.partitions, "pause", asked.append)
+    monkeypatch.setattr(consumer.partitions, "pause", asked.append)
     return asked
 
 
-def step(lane: ExternalConsumer) -> None:
-    lane.poller.poll(now=True)
-    lane.run_once()
+def step(consumer: ExternalConsumer) -> None:
+    consumer.poller.poll(now=True)
+    consumer.run_once()
 
 
 def test_what_comes_alone_is_claimed_at_once_and_what_follows_it_closely_waits_for_more(
-    send: Any, lane: ExternalConsumer, rests: list[float], settings: Any
+    send: Any, consumer: ExternalConsumer, pauses: list[float], settings: Any
 ) -> None:
     settings.EXTERNAL_CLAIM_INTERVAL = timedelta(hours=1)
     send("a", type_="do_outside")
-    step(lane)
-    assert (lane.claimed, rests) == (1, [])
+    step(consumer)
+    assert (consumer.claimed, pauses) == (1, [])
     send("a", "a", type_="do_outside")
-    step(lane)
-    assert lane.claimed == 1
+    step(consumer)
+    assert consumer.claimed == 1
     assert len(effects()) == 1, "nothing that is done waits with it"
-    assert 3_500 < rests[0] <= 3_600
-    lane._next_claim = 0.0  # the hour is over
-    step(lane)
-    assert lane.claimed == 3
+    assert 3_500 < pauses[0] <= 3_600
+    consumer._next_claim = 0.0  # the hour is over
+    step(consumer)
+    assert consumer.claimed == 3
 
 
 def test_after_a_claim_that_was_full_the_next_one_does_not_wait(
-    send: Any, lane: ExternalConsumer, rests: list[float], settings: Any
+    send: Any, consumer: ExternalConsumer, pauses: list[float], settings: Any
 ) -> None:
     settings.EXTERNAL_CLAIM_INTERVAL = timedelta(hours=1)
     settings.EXTERNAL_SETTLE_TOGETHER = timedelta(seconds=30)
     send(*"aaaaaaaaa", type_="do_outside")  # one partition, and room for 4
     for claimed in (4, 8, 9):
-        step(lane)
-        assert lane.claimed == claimed
-    assert rests == []
+        step(consumer)
+        assert consumer.claimed == claimed
+    assert pauses == []
 
 
 def test_what_is_done_soon_is_settled_together(
-    send: Any, lane: ExternalConsumer, settings: Any, monkeypatch: pytest.MonkeyPatch
+    send: Any, consumer: ExternalConsumer, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     settings.EXTERNAL_SETTLE_TOGETHER = timedelta(seconds=30)
     settled: list[int] = []
-    settle = lane.executor._settle
+    settle = consumer.executor._settle
 
     def counted(claim: Any, pairs: Any) -> None:
         settled.append(len(pairs))
         settle(claim, pairs)
 
-    monkeypatch.setattr(lane.executor, "_settle", counted)
+    monkeypatch.setattr(consumer.executor, "_settle", counted)
     routes.perform_with.append(lambda task: sleep(0.05))  # what a quick provider takes
     send(*"aaaa", type_="do_outside")
-    step(lane)
-    step(lane)
+    step(consumer)
+    step(consumer)
     assert settled == [4]
 
 
-def test_one_that_takes_long_does_not_hold_up_the_others(send: Any, lane: ExternalConsumer) -> None:
+def test_one_that_takes_long_does_not_hold_up_the_others(send: Any, consumer: ExternalConsumer) -> None:
     ids = send(*"aaaa", type_="do_outside")
     answered = Event()
     routes.perform_with.append(lambda task: task["seq"] == 2 and answered.wait(30))
@@ -148,7 +148,7 @@ def test_one_that_takes_long_does_not_hold_up_the_others(send: Any, lane: Extern
         deadline = monotonic() + 30
         while len(effects()) < 3:
             assert monotonic() < deadline
-            step(lane)
+            step(consumer)
         assert sorted(effects()) == sorted([ids[0], *ids[2:]])
     finally:
         answered.set()

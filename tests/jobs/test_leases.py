@@ -84,7 +84,7 @@ def test_a_lease_that_ran_out_says_whose_it_was_while_that_is_known(send: Any) -
     assert [failure.get("worker") for failure in json.loads(failures)] == ["host:1", None, None]
 
 
-@pytest.mark.parametrize("way", ["ack", "put_back", "bury", "renew"])
+@pytest.mark.parametrize("way", ["ack", "put_back", "dead_letter", "renew"])
 def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None:
     send("a", type_="do_outside")
     zombie = claim()
@@ -98,7 +98,7 @@ def test_no_statement_of_a_lost_lease_touches_a_row(send: Any, way: str) -> None
                 assert leases.ack(zombie, "outside", [message]) == (0, set())
         case "put_back":
             assert settle.put_back(zombie, [message]) == 0
-        case "bury":
+        case "dead_letter":
             assert (
                 settle.dead_letter(zombie, "outside", message, settle.DeadLetterDetails("permanent", "E", "r", "", 1))
                 is None

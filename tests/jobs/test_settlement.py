@@ -128,14 +128,14 @@ def test_a_transient_failure_goes_back_and_only_its_own_key_waits(send: Any) -> 
     assert effects() == [ids[1], ids[3], ids[0], ids[2]]
 
 
-def test_an_unknown_failure_is_retried_and_buried_at_the_fifth_receive(send: Any) -> None:
+def test_an_unknown_failure_is_retried_and_dead_lettered_at_the_fifth_receive(send: Any) -> None:
     (bad, later) = send("a", "a")
     fail_on([bad], ValueError("boom"))
     for receive in range(1, 6):
         make_visible()
         drain(["strict"])
-        buried = DeadLetter.objects.filter(event_id=bad)
-        assert buried.exists() is (receive == 5)
+        dead_lettered = DeadLetter.objects.filter(event_id=bad)
+        assert dead_lettered.exists() is (receive == 5)
     letter = DeadLetter.objects.get()
     assert (letter.cause, letter.receive_count) == ("exhausted", 5)
     assert [failure["receive"] for failure in letter.failures] == [1, 2, 3, 4, 5]

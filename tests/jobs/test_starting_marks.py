@@ -7,7 +7,7 @@ from jobs.models import Delivery, Subscription
 from jobs.queue import starting_marks
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects
-from tests.jobs.lanes import lane, partition
+from tests.jobs.consumers import make_consumer, partition
 from tests.jobs.sessions import Open, elsewhere
 from tests.processes.conftest import wait_until
 
@@ -18,7 +18,7 @@ def new_consumer(send):
     Subscription.objects.update(partitions=1)
     send("a", "b", "c")
     drain(["strict"])
-    consumer = lane("strict")
+    consumer = make_consumer("strict")
     consumer.poller.needs_starting_marks = True
     return consumer
 

@@ -47,7 +47,7 @@ def traceparent(event_id: str) -> str:
 
 def test_without_an_sdk_no_span_is_made_and_no_trace_is_minted(send: Publish) -> None:
     assert tracing.process("strict", []) is tracing.NO_SPAN
-    assert tracing.performing("outside", None, len) is len  # type: ignore[arg-type]
+    assert tracing.wrap_perform("outside", None, len) is len  # type: ignore[arg-type]
     (event_id,) = send("a")
     assert LoggedMessage.objects.get(event_id=event_id).attributes == {}
 
@@ -95,7 +95,7 @@ def test_each_consumers_span_is_a_root_with_a_link_to_the_span_that_published(
     send: Publish, spans: RecordedSpans
 ) -> None:
     (event_id,) = send("a")
-    with tracing.outside("whatever the worker was about"):
+    with tracing.client_span("whatever the worker was about"):
         drain()
     sent = spans.one("send thing.happened")
     assert traceparent(event_id) == format_traceparent(sent)
@@ -154,7 +154,7 @@ def test_a_message_that_brings_its_own_context_keeps_it_and_the_span_that_sends_
     assert traceparent(other) == format_traceparent(sent)
 
 
-def test_retry_burial_and_redrive_leave_the_context_and_every_attempt_is_linked_to_the_same_span(
+def test_retry_dead_lettering_and_redrive_leave_the_context_and_every_attempt_is_linked_to_the_same_span(
     send: Publish, spans: RecordedSpans
 ) -> None:
     (event_id,) = send("a")
@@ -239,7 +239,7 @@ def test_a_scheduled_run_is_a_root_and_what_it_publishes_descends_from_it(schedu
 
 
 def test_log_lines_name_the_trace_and_span_they_were_written_in(spans: RecordedSpans) -> None:
-    with tracing.outside("an exchange"):
+    with tracing.client_span("an exchange"):
         line = tracing.add_ids(None, "info", {"event": "x"})
     context = spans.one("an exchange").get_span_context()
     assert line == {"event": "x", "trace_id": f"{context.trace_id:032x}", "span_id": f"{context.span_id:016x}"}

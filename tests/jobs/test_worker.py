@@ -24,10 +24,10 @@ def test_threads_that_end_while_they_are_waited_for_are_not_missed() -> None:
 
 def test_a_thread_that_hangs_is_named_when_the_time_is_over_and_signs_of_life_go_on_meanwhile() -> None:
     over = threading.Event()
-    hung = threading.Thread(target=over.wait, name="lane-1")
+    hung = threading.Thread(target=over.wait, name="consumer-1")
     hung.start()
     signs: list[bool] = []
-    assert join([hung], 0.01, lambda: signs.append(True)) == ["lane-1"]
+    assert join([hung], 0.01, lambda: signs.append(True)) == ["consumer-1"]
     assert signs
     over.set()
     hung.join()

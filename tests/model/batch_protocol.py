@@ -210,22 +210,23 @@ class Batches(Publishing):
         row = next((row for row in w.rows if (row.sub, row.id) == (taken.sub, taken.id) and row.visible), None)
         if worker.half:
             return Step(
-                f"worker {number} buries the other half", self._with(self._bury(w, taken, half=2), number, idle)
+                f"worker {number} dead-letters the other half",
+                self._with(self._dead_letter(w, taken, half=2), number, idle),
             )
         if row is None or self._is_locked(w, worker.sub):
             return Step(f"worker {number} leaves {names([taken])} to another", self._with(w, number, idle))
         if worker.permanent or row.receives + 1 >= self.max_receives:
-            if self.broken in (PlantedBug.BURY_DELETES_FIRST, PlantedBug.BURY_INSERTS_FIRST):
-                half = self._with(self._bury(w, row, half=1), number, worker._replace(half=True))
-                return Step(f"worker {number} half buries {row.id}", half)
-            buried = self.with_letter(self._without(w, row), row)
-            return Step(f"worker {number} buries {row.id}", self._with(buried, number, idle))
+            if self.broken in (PlantedBug.DEAD_LETTER_DELETES_FIRST, PlantedBug.DEAD_LETTER_INSERTS_FIRST):
+                half = self._with(self._dead_letter(w, row, half=1), number, worker._replace(half=True))
+                return Step(f"worker {number} half dead-letters {row.id}", half)
+            dead_lettered = self.with_letter(self._without(w, row), row)
+            return Step(f"worker {number} dead-letters {row.id}", self._with(dead_lettered, number, idle))
         count = row._replace(receives=row.receives + 1, handed=row.handed + 1, visible=False, suspect=False)
         back = w._replace(rows=tuple(count if each == row else each for each in w.rows))
         return Step(f"worker {number} puts back {row.id}", self._with(back, number, idle))
 
-    def _bury(self, w: World, row: Row, *, half: int) -> World:
-        deletes = (half == 1) == (self.broken is PlantedBug.BURY_DELETES_FIRST)
+    def _dead_letter(self, w: World, row: Row, *, half: int) -> World:
+        deletes = (half == 1) == (self.broken is PlantedBug.DEAD_LETTER_DELETES_FIRST)
         return self._without(w, row) if deletes else self.with_letter(w, row)
 
     @staticmethod
@@ -239,8 +240,12 @@ class Batches(Publishing):
         for number in range(self.workers):
             worker = self._of(w, number)
             if worker.half:
-                more = {PlantedBug.DELETION_FIRST: 1, PlantedBug.BURY_DELETES_FIRST: 1, PlantedBug.EFFECT_FIRST: -1}
-                more |= {PlantedBug.BURY_INSERTS_FIRST: -1}
+                more = {
+                    PlantedBug.DELETION_FIRST: 1,
+                    PlantedBug.DEAD_LETTER_DELETES_FIRST: 1,
+                    PlantedBug.EFFECT_FIRST: -1,
+                }
+                more |= {PlantedBug.DEAD_LETTER_INSERTS_FIRST: -1}
                 for row in worker.taken:
                     count[worker.sub][row.message] += more.get(self.broken, 0) if self.broken else 0
         return count

@@ -95,9 +95,9 @@ class Leases(Publishing):
             return Step(f"worker {number} {what} {held.id}", self._with(after, number, rest), broken=rule)
 
         gone = w._replace(rows=tuple(each for each in w.rows if each != row))
-        buried = self.with_letter(gone, held)
+        dead_lettered = self.with_letter(gone, held)
         if held.receives > self.max_receives:
-            yield end("buries", buried, PlantedBug.BURY_WITHOUT_TOKEN)
+            yield end("dead-letters", dead_lettered, PlantedBug.DEAD_LETTER_WITHOUT_TOKEN)
             return
         if held.message == self.poison:
             yield Step(f"message {self.poison} kills worker {number}", self._leave(w, number))
@@ -107,7 +107,9 @@ class Leases(Publishing):
         acked = applied._replace(ledger=applied.ledger | {entry})
         yield end("acks", acked, PlantedBug.ACK_WITHOUT_TOKEN, broken)
         if self.permanent or (self.transient and held.receives == self.max_receives):
-            yield end("fails and buries", buried, PlantedBug.BURY_WITHOUT_TOKEN)._replace(fault=True)
+            yield end("fails and dead-letters", dead_lettered, PlantedBug.DEAD_LETTER_WITHOUT_TOKEN)._replace(
+                fault=True
+            )
         if self.transient and held.receives < self.max_receives and row is not None:
             back = self._changed(w, row._replace(holder=NOBODY, visible=False))
             yield end("fails and puts back", back, PlantedBug.PUT_BACK_WITHOUT_TOKEN)._replace(fault=True)

@@ -25,7 +25,7 @@ from jobs.queue.batches import Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs.conftest import rows
-from tests.jobs.lanes import lane
+from tests.jobs.consumers import make_consumer
 from tests.model.redriving import redrive
 from tests.model.reference import OK, PERMANENT, TRANSIENT, UNKNOWN, Reference
 
@@ -117,7 +117,7 @@ class QueueMachine(RuleBasedStateMachine):
         for consumer in CONSUMERS:
             batches.clear_attempt(Partition(self.subscriptions[consumer], 0))
         self.reference = Reference({"strict", "second"}, settings.MAX_RECEIVES)
-        self.frontiers = (PartitionTracker(), PartitionTracker())  # for two workers
+        self.trackers = (PartitionTracker(), PartitionTracker())  # for two workers
         self.published: list[tuple[str, str, str]] = []  # (event, key, type) in publication order
         self.late: tuple[str, str, list[str]] | None = None  # key, type and events of the open transaction
         self.redriven: Counter[tuple[str, str]] = Counter()
@@ -165,7 +165,7 @@ class QueueMachine(RuleBasedStateMachine):
         assert sorted((names[s], e) for _, s, e, _ in found) == sorted((c, e) for c in wanted for e in events)
         for id_, subscription, event, key in found:
             self.reference.add(id_, names[subscription], event, key)
-            for partitions in self.frontiers:
+            for partitions in self.trackers:
                 assert id_ >= partitions.low_water_mark(Partition(subscription, 0)), (
                     "a mark has passed a delivery that appeared"
                 )
@@ -184,7 +184,7 @@ class QueueMachine(RuleBasedStateMachine):
         consumer = self.offered(which)
         partition = Partition(self.subscriptions[consumer], 0)
         fates = {d.event: data.draw(FATES, label=d.event) for d in self.reference.next(consumer, batch)}
-        ours = lane(consumer, handler(consumer, fates), self.frontiers[pick], batch=1_000)
+        ours = make_consumer(consumer, handler(consumer, fates), self.trackers[pick], batch=1_000)
         ours.poller._controls = {partition.subscription: Subscription(batch=batch)}
         ours._handle_batch(partition, suspect_crashes=ISOLATED)
         self.reference.turn(consumer, batch, fates)
@@ -220,7 +220,7 @@ class QueueMachine(RuleBasedStateMachine):
             batches.clear_attempt(scan.partition)
             return
         assert [message.id for message in taken.messages] == self.reference.die(consumer, batch)
-        self.frontiers = (self.frontiers[0], PartitionTracker())
+        self.trackers = (self.trackers[0], PartitionTracker())
         COUNTS["deaths"] += bool(taken.messages)
 
     # --- Time, and an operator ----------------------------------------------------------------------------------

@@ -88,14 +88,14 @@ EFFECT = "self.handler(fresh)"
 FRESH = "fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)"
 
 
-def _bury_in_two(*, delete_first: bool) -> Callable[..., int | None]:
+def _dead_letter_in_two(*, delete_first: bool) -> Callable[..., int | None]:
     """Splits the statement into two that commit separately. The row is kept in memory between them."""
     insert = replace_text(settle.DEAD_LETTER, "DELETE FROM jobs_delivery d", "SELECT * FROM kept d").replace(
         "    RETURNING *\n", ""
     )
 
-    def bury(
-        hold: settle.HeldDeliveries, consumer: str, message: Message, burial: settle.DeadLetterDetails
+    def dead_letter(
+        hold: settle.HeldDeliveries, consumer: str, message: Message, details: settle.DeadLetterDetails
     ) -> int | None:
         parameters = {
             "subscription": hold.partition.subscription,
@@ -104,7 +104,7 @@ def _bury_in_two(*, delete_first: bool) -> Callable[..., int | None]:
             "token": hold.token,
             "consumer": consumer,
             "received": message.receive_count,
-            **settle._as_parameters(burial),
+            **settle._as_parameters(details),
         }
         where = "WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = %(id)s"
         with connection.cursor() as cursor:
@@ -116,7 +116,7 @@ def _bury_in_two(*, delete_first: bool) -> Callable[..., int | None]:
             cursor.execute("DROP TABLE kept")
         return 1
 
-    return bury
+    return dead_letter
 
 
 def _write_after_commit(*statement: Any) -> None:
@@ -162,10 +162,10 @@ KNOWN = """    WHERE NOT EXISTS (
         SELECT FROM processed_messages p WHERE p.consumer_name = l.subscription_name AND p.event_id = l.event_id)
 """
 FORGOTTEN = """forgotten AS (
-    DELETE FROM processed_messages p USING letter
-    WHERE (p.consumer_name, p.event_id) = (letter.subscription_name, letter.event_id)
+    DELETE FROM processed_messages p USING chosen
+    WHERE (p.consumer_name, p.event_id) = (chosen.subscription_name, chosen.event_id)
 ),
-anew AS ("""
+corrected AS ("""
 
 
 # Splits a step into two transactions: the first half commits early.
@@ -220,9 +220,9 @@ MUTATIONS = [
         edit_sql(batches, "min(id) FILTER (WHERE crashes > 0) AS suspect", "NULL::bigint AS suspect", *TAKES),
     ),
     Mutation(
-        "suspect taken beside other lanes",
+        "suspect taken beside other consumers",
         "I7",
-        taking.a_suspect_waits_for_a_lane_that_is_alone,
+        taking.a_suspect_waits_for_a_consumer_that_is_alone,
         edit_sql(batches, "AND crashes <= %(suspect_crashes)s", "AND %(suspect_crashes)s > 0", *TAKES),
     ),
     # One transaction
@@ -275,16 +275,16 @@ MUTATIONS = [
         ),
     ),
     Mutation(
-        "bury as two transactions, delete first",
+        "dead-lettering as two transactions, delete first",
         "I1",
         taking.a_worker_may_die_at_any_statement,
-        replace_attribute(settle, "dead_letter", _bury_in_two(delete_first=True)),
+        replace_attribute(settle, "dead_letter", _dead_letter_in_two(delete_first=True)),
     ),
     Mutation(
-        "bury as two transactions, insert first",
+        "dead-lettering as two transactions, insert first",
         "I1",
         taking.a_worker_may_die_at_any_statement,
-        replace_attribute(settle, "dead_letter", _bury_in_two(delete_first=False)),
+        replace_attribute(settle, "dead_letter", _dead_letter_in_two(delete_first=False)),
     ),
     # Leases
     Mutation(
@@ -314,7 +314,7 @@ MUTATIONS = [
     Mutation(
         "who stopped responding twice claimed in company",
         "I7",
-        leasing.who_fell_silent_twice_waits_for_a_lane_that_is_alone,
+        leasing.who_fell_silent_twice_waits_for_a_consumer_that_is_alone,
         edit_sql(leases, "AND receive_count <= %(suspect_crashes)s", "AND %(suspect_crashes)s > 0", "CLAIM"),
     ),
     Mutation(
@@ -371,9 +371,9 @@ MUTATIONS = [
         edit_sql(leases, "     AND d.lease_token = h.token\n", "", "RENEW"),
     ),
     Mutation(
-        "bury without token",
+        "dead-lettering without token",
         "I6",
-        leasing.a_sleepers_burial_touches_nothing,
+        leasing.a_sleepers_dead_lettering_touches_nothing,
         edit_sql(settle, "ELSE d.lease_token = %(token)s END", "ELSE TRUE END", "DEAD_LETTER"),
     ),
     # Publishing
@@ -469,7 +469,7 @@ MUTATIONS = [
         "operators' redrive clears the ledger",
         "I3",
         redrives.a_letter_whose_event_was_applied_meanwhile_changes_nothing,
-        _all(edit_sql(settle, KNOWN, "", "REDRIVE"), edit_sql(settle, "anew AS (\n", f"{FORGOTTEN}\n", "REDRIVE")),
+        _all(edit_sql(settle, KNOWN, "", "REDRIVE"), edit_sql(settle, "corrected AS (\n", f"{FORGOTTEN}\n", "REDRIVE")),
     ),
     Mutation(
         "operators' redrive does not ask the ledger",
@@ -483,7 +483,7 @@ MUTATIONS = [
         redrives.a_redriven_letter_has_all_its_receives_again,
         _all(
             edit_sql(settle, "l.attributes, s.id", "l.attributes, l.receive_count, s.id", "REDRIVE"),
-            edit_sql(settle, "letter.event_id,\n", "letter.event_id, letter.receive_count,\n", "REDRIVE"),
+            edit_sql(settle, "chosen.event_id,\n", "chosen.event_id, chosen.receive_count,\n", "REDRIVE"),
             edit_sql(
                 settle, "event_id, key)\n    SELECT sub", "event_id, key, receive_count)\n    SELECT sub", "REDRIVE"
             ),

@@ -83,19 +83,19 @@ class Reference:
         fate = OK if entry in self.ledger else fates.get(delivery.event, OK)
         receives = delivery.receives + 1
         if receives > self.max_receives:
-            self.bury(delivery, "worker_crash", self.max_receives)
+            self.dead_letter(delivery, "worker_crash", self.max_receives)
         elif fate == OK:
             del self.deliveries[delivery.id]
             if entry not in self.ledger:
                 self.ledger.add(entry)
                 self.effects.append(entry)
         elif fate == PERMANENT or receives == self.max_receives:
-            self.bury(delivery, PERMANENT if fate == PERMANENT else "exhausted", receives)
+            self.dead_letter(delivery, PERMANENT if fate == PERMANENT else "exhausted", receives)
         else:
             delivery.receives, delivery.visible, delivery.suspect = receives, False, False
             delivery.failures += 1
 
-    def bury(self, delivery: Delivery, cause: str, receives: int) -> None:
+    def dead_letter(self, delivery: Delivery, cause: str, receives: int) -> None:
         del self.deliveries[delivery.id]
         self.letters.append(Letter(delivery.consumer, delivery.event, cause, receives, delivery.failures + 1))
 

@@ -14,7 +14,7 @@ from jobs.queue import ISOLATED, SHARED, batches
 from jobs.queue.batches import Batch, Scan
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.jobs.lanes import lane, partition, turn
+from tests.jobs.consumers import make_consumer, partition, turn
 from tests.jobs.sessions import Open, elsewhere
 from tests.model import redriving
 from tests.model.stage import (
@@ -78,7 +78,7 @@ def a_message_that_kills_its_workers_is_dead_lettered() -> None:
     (event,) = send("a")
     for _ in range(settings.MAX_RECEIVES):
         check_promise([m.event_id for m in die("loose").messages] == [event], "I7: it is not handed out five times")
-        lane("loose")._handle_batch(partition("loose"))  # charges the crash
+        make_consumer("loose")._handle_batch(partition("loose"))  # charges the crash
     turn("loose")
     check_promise(effects() == [], "I7: it runs at its sixth receive")
     check_promise(
@@ -99,21 +99,21 @@ def who_has_failed_is_not_taken_for_dead() -> None:
 def what_a_dead_worker_had_in_hand_comes_one_by_one() -> None:
     send("a", "b", "c")
     die("loose")
-    lane("loose")._handle_batch(partition("loose"))
+    make_consumer("loose")._handle_batch(partition("loose"))
     with transaction.atomic():
         taken = _take("loose")
         transaction.set_rollback(True)
     check_promise(len(taken.messages) == 1, "I7: a killer's batch-mates are charged for it: suspects come together")
 
 
-def a_suspect_waits_for_a_lane_that_is_alone() -> None:
+def a_suspect_waits_for_a_consumer_that_is_alone() -> None:
     send("a")
     for _ in range(2):
         die("loose")
-        lane("loose")._handle_batch(partition("loose"))  # charges the crash
-    crashes = lane("loose")._handle_batch(partition("loose"), suspect_crashes=SHARED)
-    check_promise(effects() == [], "I7: what another lane has in hand is charged for a killer time after time")
-    check_promise(crashes == 2, "I8: nobody learns that something waits for a lane to be alone")
+        make_consumer("loose")._handle_batch(partition("loose"))  # charges the crash
+    crashes = make_consumer("loose")._handle_batch(partition("loose"), suspect_crashes=SHARED)
+    check_promise(effects() == [], "I7: what another consumer has in hand is charged for a killer time after time")
+    check_promise(crashes == 2, "I8: nobody learns that something waits for a consumer to be alone")
     turn("loose")
     check_promise(len(effects()) == 1, "I8: it never goes")
 
@@ -229,14 +229,14 @@ def the_mark_moves_on_all_the_same() -> None:
 # --- Redrive --------------------------------------------------------------------------------------------------------
 
 
-def _bury_one(*, receives: int = 1) -> tuple[str, int]:
+def _dead_letter_one(*, receives: int = 1) -> tuple[str, int]:
     """Creates a dead letter with this receive count. Returns the ids of the event and the letter."""
     (event,) = send("a")
     for receive in range(1, receives + 1):
         make_visible()
         turn("loose", failing(event, permanent() if receive == receives else transient()))
     letter = DeadLetter.objects.get(event_id=event)
-    check_promise(letter.receive_count == receives, "the scenario itself: it is buried at that receive")
+    check_promise(letter.receive_count == receives, "the scenario itself: it is dead-lettered at that receive")
     return event, letter.pk
 
 
@@ -246,7 +246,7 @@ def _redrive(letter: int) -> None:
 
 
 def a_redrive_of_what_was_applied_changes_nothing() -> None:
-    event, letter = _bury_one()
+    event, letter = _dead_letter_one()
     for _ in range(2):
         _redrive(letter)
         empty("loose")
@@ -256,16 +256,16 @@ def a_redrive_of_what_was_applied_changes_nothing() -> None:
 
 
 def a_redriven_message_has_all_its_receives_again() -> None:
-    event, letter = _bury_one(receives=settings.MAX_RECEIVES)
+    event, letter = _dead_letter_one(receives=settings.MAX_RECEIVES)
     _redrive(letter)
     check_promise(delivery(event) == (0, None, True), "I7: it starts with the old receive count")
     empty("loose")
-    check_promise(effects() == [event], "I7: it is buried again without having run")
+    check_promise(effects() == [event], "I7: it is dead-lettered again without having run")
 
 
 def a_redriven_message_is_seen_by_every_worker() -> None:
     partitions = PartitionTracker()
-    event, letter = _bury_one()
+    event, letter = _dead_letter_one()
     ((old,),) = rows("SELECT last_value FROM jobs_delivery_id")
     check_promise(move_mark_past(partitions, "loose", old), "I8: the mark stays behind")
     _redrive(letter)

@@ -82,14 +82,14 @@ def what_a_silent_worker_held_comes_back_one_by_one() -> None:
     check_promise(len(claim(batch=1, suspect_crashes=ISOLATED).messages) == 1, "I8: a suspect never comes")
 
 
-def who_fell_silent_twice_waits_for_a_lane_that_is_alone() -> None:
+def who_fell_silent_twice_waits_for_a_consumer_that_is_alone() -> None:
     _send("a")
     for suspects in (0, SHARED):
         check_promise(len(claim(suspect_crashes=suspects).messages) == 1, "the scenario itself: handed out twice")
         make_visible()
     beside = claim(suspect_crashes=SHARED)
-    check_promise(not beside.messages, "I7: what another lane has in hand is charged for a killer time after time")
-    check_promise(beside.suspect_crashes == 2, "I8: nobody learns that something waits for a lane to be alone")
+    check_promise(not beside.messages, "I7: what another consumer has in hand is charged for a killer time after time")
+    check_promise(beside.suspect_crashes == 2, "I8: nobody learns that something waits for a consumer to be alone")
 
 
 def a_worker_whose_clock_is_wrong_takes_no_live_lease() -> None:
@@ -155,6 +155,6 @@ def a_sleepers_renewal_touches_nothing() -> None:
     _by_a_sleeper(lambda held: leases.renew([(held, held.messages[0])]), "a renewal")
 
 
-def a_sleepers_burial_touches_nothing() -> None:
-    burial = settle.DeadLetterDetails("permanent", "Error", "reason", "", 1)
-    _by_a_sleeper(lambda held: settle.dead_letter(held, "outside", held.messages[0], burial), "a burial")
+def a_sleepers_dead_lettering_touches_nothing() -> None:
+    details = settle.DeadLetterDetails("permanent", "Error", "reason", "", 1)
+    _by_a_sleeper(lambda held: settle.dead_letter(held, "outside", held.messages[0], details), "a dead-lettering")

@@ -14,7 +14,7 @@ from jobs.dead_letters import redrive, services
 from jobs.dead_letters.filters import Selection
 from jobs.models.dead_letters import DeadLetter, DeadLetterDecision, Redrive, RedriveOutcome
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.jobs.lanes import turn
+from tests.jobs.consumers import turn
 from tests.jobs.sessions import Open, elsewhere
 from tests.model.stage import (
     check_promise,
@@ -32,13 +32,13 @@ from tests.model.stage import (
 ALL = Selection(subscription="loose")
 
 
-def _bury_one(*, receives: int = 1) -> str:
+def _dead_letter_one(*, receives: int = 1) -> str:
     (event,) = send("a")
     for receive in range(1, receives + 1):
         make_visible()
         turn("loose", failing(event, permanent() if receive == receives else transient()))
     check_promise(
-        DeadLetter.objects.get().receive_count == receives, "the scenario itself: it is buried at that receive"
+        DeadLetter.objects.get().receive_count == receives, "the scenario itself: it is dead-lettered at that receive"
     )
     return event
 
@@ -74,7 +74,7 @@ def _queued() -> int:
 
 def a_letter_whose_event_was_applied_meanwhile_changes_nothing() -> None:
     """A replay applied the event before the operator decided."""
-    event = _bury_one()
+    event = _dead_letter_one()
     rows(
         "INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)"
         " SELECT s.id, 0, m.id, m.published_at, m.event_id, m.key"
@@ -90,16 +90,16 @@ def a_letter_whose_event_was_applied_meanwhile_changes_nothing() -> None:
 
 
 def a_redriven_letter_has_all_its_receives_again() -> None:
-    event = _bury_one(receives=settings.MAX_RECEIVES)
+    event = _dead_letter_one(receives=settings.MAX_RECEIVES)
     _step(_decided())
     check_promise(delivery(event) == (0, None, True), "I7: it starts with the old receive count")
     empty("loose")
-    check_promise(effects() == [event], "I7: it is buried again without having run")
+    check_promise(effects() == [event], "I7: it is dead-lettered again without having run")
 
 
 def a_letter_is_decided_once_however_often_somebody_asks() -> None:
     """An operator clicks twice, or two operators use the same page."""
-    _bury_one()
+    _dead_letter_one()
     for _ in range(2):
         if run := _decide():
             _step(run)
@@ -108,7 +108,7 @@ def a_letter_is_decided_once_however_often_somebody_asks() -> None:
 
 def a_letter_is_sent_once_however_many_steps_there_are() -> None:
     """The command is delivered again while its messages wait in the queue."""
-    _bury_one()
+    _dead_letter_one()
     run = _decided()
     _step(run)
     _step(run)
@@ -117,7 +117,7 @@ def a_letter_is_sent_once_however_many_steps_there_are() -> None:
 
 def a_letter_is_sent_once_by_two_steps_at_once() -> None:
     """The command's lease expired while its first worker was in the middle of a step."""
-    _bury_one()
+    _dead_letter_one()
     run = _decided()
     with elsewhere() as first, elsewhere() as second:
         begun = Open(first, lambda: redrive.step(run.pk))
@@ -140,7 +140,7 @@ def whoever_redrives_may_die_at_any_statement() -> None:
         while died:
             number += 1
             reset()
-            event = _bury_one()
+            event = _dead_letter_one()
             run = _decided()
             died = dies_at(number, when, partial(redrive.step, run.pk))
             where = f"after a death {when} statement {number}"

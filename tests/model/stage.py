@@ -19,7 +19,7 @@ from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
 from tests.faults.crash import Points, count_points
 from tests.jobs.conftest import make_visible, rows
-from tests.jobs.lanes import partition, turn
+from tests.jobs.consumers import partition, turn
 from tests.jobs.routes import record_effects
 from tests.jobs.sessions import Answer, elsewhere
 from tests.model.planting import replace_text

@@ -14,7 +14,7 @@ from jobs.worker.partitions import PartitionTracker
 from jobs.worker.worker import drain, groups
 from tests.jobs import routes
 from tests.jobs.conftest import effects, queue_db, rows, send
-from tests.jobs.lanes import turn
+from tests.jobs.consumers import turn
 from tests.model.stage import failing, in_other_session, permanent, reset
 
 __all__ = ["queue_db", "send"]
@@ -56,14 +56,14 @@ def test_a_handler_that_outstays_its_time_limit_is_charged_for_it(send: Any, set
     send("a", type_="do_loosely")
     routes.before_effect.append(lambda messages: wait_until_the_server_hangs_up())
     (group,) = groups(["loose"], 1, lambda: False)
-    lane, lost = group.consumers[0], False
+    consumer, lost = group.consumers[0], False
     for _ in range(12):
         try:
             if lost:
-                lane.recover()
+                consumer.recover()
                 lost = False
             group.poller.poll(now=True)
-            lane.run_once()
+            consumer.run_once()
         except Exception:
             lost = True
             connection.close()

@@ -16,15 +16,15 @@ class PlantedBug(StrEnum):
     LEDGER_FIRST = "ledger row written before the effect"
     LEDGER_MISSING = "no ledger row"
     LEDGER_BY_MESSAGE_ONLY = "ledger keyed by message only"
-    BURY_DELETES_FIRST = "bury as two transactions, delete first"
-    BURY_INSERTS_FIRST = "bury as two transactions, insert first"
+    DEAD_LETTER_DELETES_FIRST = "dead-lettering as two transactions, delete first"
+    DEAD_LETTER_INSERTS_FIRST = "dead-lettering as two transactions, insert first"
     # Leases
     CLAIM_UNCOUNTED = "claim without receive_count + 1"
     CLAIM_SUSPECTS_TOGETHER = "suspects claimed together"
     CLAIM_BY_WORKERS_CLOCK = "reclaim by the worker's clock"
     ACK_WITHOUT_TOKEN = "ack without token"
     PUT_BACK_WITHOUT_TOKEN = "put back without token"
-    BURY_WITHOUT_TOKEN = "bury without token"
+    DEAD_LETTER_WITHOUT_TOKEN = "dead-lettering without token"
     # Publishing
     OUTBOX_ON_COMMIT = "outbox insert via on_commit"
     SAID_BEFORE_COMMIT = "202 sent before COMMIT"

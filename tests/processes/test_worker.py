@@ -53,7 +53,7 @@ def test_an_unknown_subscription_is_refused_in_words(queue_db: None, processes: 
 
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("fault", ["exit", "segfault", "loop", "recursion", "memory", "sys.exit"])
-def test_a_message_that_kills_its_worker_is_buried_after_five_receives_and_its_mates_are_not(
+def test_a_message_that_kills_its_worker_is_dead_lettered_after_five_receives_and_its_mates_are_not(
     send: Any, processes: Processes, fault: str
 ) -> None:
     """The supervisor restarts the worker as often as it dies. No other message of the batch may be lost or
@@ -63,7 +63,7 @@ def test_a_message_that_kills_its_worker_is_buried_after_five_receives_and_its_m
     (killer,) = send("d", fault=fault)
     after = send("a", "b", "c")
     worker = processes.worker("strict", QUEUE_FAULTS="1", **UNDER_TEST)
-    wait_until(lambda: DeadLetter.objects.exists() and not left(), what="the killer is buried, the rest done")
+    wait_until(lambda: DeadLetter.objects.exists() and not left(), what="the killer is dead-lettered, the rest done")
     letter = DeadLetter.objects.get()
     assert (letter.event_id, letter.receive_count, letter.cause) == (killer, 5, "worker_crash")
     assert sorted(effects()) == sorted(before + after)
@@ -80,7 +80,7 @@ def test_a_message_that_kills_its_worker_is_buried_after_five_receives_and_its_m
     ("mates", "killers"),
     [("thing.happened", "thing.happened"), ("do_outside", "do_outside"), ("do_outside", "thing.happened")],
 )
-def test_what_another_lane_had_in_hand_when_a_message_killed_the_worker_is_charged_twice_at_most(
+def test_what_another_consumer_had_in_hand_when_a_message_killed_the_worker_is_charged_twice_at_most(
     send: Any, processes: Processes, mates: str, killers: str
 ) -> None:
     """The message is being processed at each death. After the second death the killer runs alone in the process."""
@@ -88,7 +88,7 @@ def test_what_another_lane_had_in_hand_when_a_message_killed_the_worker_is_charg
     (mate,) = send(first, type_=mates, fault="nap")
     (killer,) = send(second, type_=killers, fault="segfault")
     processes.worker("strict", "outside", QUEUE_FAULTS="1", **UNDER_TEST)
-    wait_until(lambda: DeadLetter.objects.exists() and effects(), what="one is buried, the other done")
+    wait_until(lambda: DeadLetter.objects.exists() and effects(), what="one is dead-lettered, the other done")
     assert list(DeadLetter.objects.values_list("event_id", "receive_count", "cause")) == [(killer, 5, "worker_crash")]
     ((event_id, receives),) = rows("SELECT event_id, receive_count FROM test_effect")
     assert (event_id, receives <= 3) == (mate, True), f"the mate was handed out {receives} times"

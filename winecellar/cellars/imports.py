@@ -18,7 +18,7 @@ from django.conf import settings
 from django.db import connection, transaction
 from django.utils import timezone
 
-from jobs.lib.processes import uncollected
+from jobs.lib.processes import gc_disabled
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
 from pricing.listings.matching import Match, MatchedBy
@@ -80,7 +80,7 @@ def preview(
     *, cellar: Cellar, file_name: str, content: bytes, options: ImportOptions = DETECT_ALL, now: datetime
 ) -> Import:
     """Stores a file and its report until the user decides. Replaces the last preview. Raises ImportRefusedError."""
-    with uncollected():
+    with gc_disabled():
         plan = _make_plan(cellar, content, options)
     links = [[*bottle, match.wine_id, match.by.value] for bottle, match in plan.wines.items()]
     with transaction.atomic():
@@ -105,7 +105,7 @@ def apply(*, cellar: Cellar, import_id: int, now: datetime, accepted: Collection
     `accepted` are the indexes of the guesses that are right; None accepts all. Raises Import.DoesNotExist, also for
     other users' imports, and ImportRefusedError.
     """
-    with uncollected(), transaction.atomic():
+    with gc_disabled(), transaction.atomic():
         # Of two imports at the same time, the later one sees the bottles of the first.
         Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
         import_ = Import.objects.select_for_update().get(pk=import_id, cellar=cellar)

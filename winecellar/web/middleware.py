@@ -62,7 +62,7 @@ class RequestIdMiddleware:
             tracing.request(str(request.method), *trace_headers) as traced,
         ):
             response = self.get_response(request)
-            traced.answered(str(request.method), _route(request), response.status_code)
+            traced.record_response(str(request.method), _route(request), response.status_code)
             # Without the query, which may have search terms or keys in it.
             log.info(
                 "request",

@@ -7,7 +7,7 @@ from django.db import Error
 
 from jobs.lib import database
 from jobs.lib import processes as jobs_processes
-from jobs.lib.processes import keep_what_is_loaded
+from jobs.lib.processes import freeze_loaded_objects
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.scheduler import RunProcesses, Scheduler
 
@@ -23,7 +23,7 @@ class Command(BaseCommand):
 
     def handle(self, *, heartbeat: jobs_processes.Heartbeat | None = None, **_: Any) -> None:
         stop = jobs_processes.StopSignal()
-        keep_what_is_loaded()
+        freeze_loaded_objects()
         processes = RunProcesses(limit=settings.SCHEDULER_RUNS_AT_ONCE)
         scheduler = Scheduler(load_schedule(), processes, owner=jobs_processes.process_name())
         opened = False

@@ -1,4 +1,4 @@
-"""A worker's lane for one subscription, driven turn by turn."""
+"""A worker's consumer for one subscription, driven turn by turn."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def partition(name: str) -> Partition:
     return Partition(Subscription.objects.get(name=name).pk, 0)
 
 
-def lane(
+def make_consumer(
     name: str, handler: Apply = record_effects, partitions: PartitionTracker | None = None, **route: Any
 ) -> DatabaseConsumer:
     """`route`: what is to be other than it is declared."""
@@ -32,6 +32,6 @@ def turn(
     name: str, handler: Apply = record_effects, partitions: PartitionTracker | None = None, *, batch: int = 20
 ) -> int:
     """One turn at the partition, alone in its process; returns how many were applied."""
-    ours = lane(name, handler, partitions, batch=batch)
+    ours = make_consumer(name, handler, partitions, batch=batch)
     ours._handle_batch(partition(name), suspect_crashes=ISOLATED)
     return ours.applied

@@ -1,4 +1,4 @@
-"""A lane that small batches keep busy rests between them; what comes alone, again or in full batches does not wait."""
+"""A consumer pauses between small batches. Single messages, retries and full batches do not wait."""
 
 from typing import Any
 
@@ -19,13 +19,13 @@ def play(batches: int, *, took: float, every: float | None = None) -> tuple[floa
     return now, found
 
 
-def test_a_lane_that_is_never_done_works_for_its_share_of_the_time() -> None:
+def test_a_consumer_that_is_never_done_works_for_its_share_of_the_time() -> None:
     seconds, found = play(2_000, took=0.01)
     assert found[0] == 0
     assert 2_000 * 0.01 / seconds == pytest.approx(SMALL_BATCH_SHARE, rel=0.05)
 
 
-def test_what_leaves_it_time_enough_is_never_held_up() -> None:
+def test_a_slow_stream_is_never_delayed() -> None:
     assert not any(play(500, took=0.01, every=0.01 / SMALL_BATCH_SHARE)[1])
 
 
@@ -35,7 +35,7 @@ def test_the_first_of_many_are_handled_at_once() -> None:
     assert 0.01 * first >= SMALL_BATCH_CREDIT - 0.01
 
 
-def test_a_batch_that_takes_long_is_not_paid_for_by_a_long_rest() -> None:
+def test_a_slow_batch_does_not_cause_a_long_pause() -> None:
     assert max(play(50, took=5.0)[1]) <= LONGEST_COUNTED / SMALL_BATCH_SHARE
 
 

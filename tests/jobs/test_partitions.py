@@ -56,12 +56,12 @@ def test_a_look_past_blocked_keys_moves_no_mark() -> None:
     assert partitions.low_water_mark(P) < 500
 
 
-def test_a_partition_is_held_by_one_lane_at_a_time_and_is_not_forgotten_when_announced_meanwhile() -> None:
+def test_a_partition_is_held_by_one_consumer_at_a_time_and_is_not_forgotten_when_announced_meanwhile() -> None:
     partitions = PartitionTracker()
     partitions.mark_ready([P])
     assert partitions.acquire() == P
     partitions.mark_ready([P])
-    assert partitions.acquire() is None, "another lane has it"
+    assert partitions.acquire() is None, "another consumer has it"
     partitions.release(P, has_more=False)
     assert partitions.acquire() == P, "it was announced while it was held"
 
@@ -102,7 +102,7 @@ def test_what_was_learnt_of_a_server_is_not_believed_of_the_next_whose_ids_begin
     server = partitions.server
     partitions.reset()
     assert partitions.low_water_mark(P) == 0
-    for xmin, xid in ((60, 80), (80, 90)):  # a lane that had claimed from the old one says it only now
+    for xmin, xid in ((60, 80), (80, 90)):  # a consumer that had claimed from the old one says it only now
         partitions.record_scan(
             P, ScanResult(seen=5, blocked_keys=None, first_id=100, xmin=xmin, xid=xid), claimed=5, server=server
         )
@@ -113,7 +113,7 @@ def test_what_was_learnt_of_a_server_is_not_believed_of_the_next_whose_ids_begin
     assert partitions.low_water_mark(P) == 7
 
 
-def test_a_notification_about_the_partitions_of_others_wakes_no_lane(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_notification_about_the_partitions_of_others_wakes_no_consumer(monkeypatch: pytest.MonkeyPatch) -> None:
     partitions = PartitionTracker()
     partitions.restrict({2}, {})
     monkeypatch.setattr(partitions._work, "notify", lambda count: pytest.fail("for nothing"))

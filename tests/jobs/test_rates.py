@@ -16,9 +16,9 @@ from jobs.worker.external_consumer import ExternalConsumer
 from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
-from tests.jobs.test_external import lane, step
+from tests.jobs.test_external import consumer, step
 
-__all__ = ["lane"]
+__all__ = ["consumer"]
 
 
 def test_starts_are_reserved_one_after_the_other_by_all_who_share_a_provider(queue_db: None) -> None:
@@ -28,21 +28,21 @@ def test_starts_are_reserved_one_after_the_other_by_all_who_share_a_provider(que
 
 
 def test_an_effect_begins_when_its_turn_comes(
-    send: Any, lane: ExternalConsumer, monkeypatch: pytest.MonkeyPatch
+    send: Any, consumer: ExternalConsumer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(lane.executor, "handler", replace(lane.executor.handler, per_second=4.0))
+    monkeypatch.setattr(consumer.executor, "handler", replace(consumer.executor.handler, per_second=4.0))
     monkeypatch.setattr(rates, "reserve_starts", lambda name, count, rate: 0.1)
     begun: list[float] = []
     routes.perform_with.append(lambda task: begun.append(monotonic()))
     send("a", "a", type_="do_outside")
     before = monotonic()
     while len(effects()) < 2:
-        step(lane)
+        step(consumer)
     assert min(begun) >= before + 0.1
     assert max(begun) >= before + 0.1 + 1 / 4
 
 
-def test_an_effect_that_only_waits_for_an_answer_makes_room_for_others(send: Any, lane: ExternalConsumer) -> None:
+def test_an_effect_that_only_waits_for_an_answer_makes_room_for_others(send: Any, consumer: ExternalConsumer) -> None:
     """As many as there are slots wait for ever; the fifth is done all the same."""
     ids = send(*"aaaaa", type_="do_outside")
     answered = Event()
@@ -55,7 +55,7 @@ def test_an_effect_that_only_waits_for_an_answer_makes_room_for_others(send: Any
     routes.perform_with.append(wait_for_answer)
     try:
         while effects() != ids[4:]:
-            step(lane)
+            step(consumer)
     finally:
         answered.set()
 

@@ -1,4 +1,4 @@
-"""Who may work at once in a process, and that a message which kills it is blamed alone."""
+"""The isolation lock lets a consumer work alone, so that a crash is charged to the right message."""
 
 import threading
 
@@ -7,7 +7,7 @@ import pytest
 from jobs.worker.consumers import IsolationLock
 
 
-def test_many_share_and_one_is_alone():
+def test_the_lock_is_shared_by_many_or_held_exclusively_by_one():
     isolation = IsolationLock()
     assert isolation.acquire_shared(0)
     assert isolation.acquire_shared(0)
@@ -23,7 +23,7 @@ def test_many_share_and_one_is_alone():
     assert isolation.acquire_shared(0)
 
 
-def test_whoever_wants_to_be_alone_goes_before_those_who_come_to_share():
+def test_an_exclusive_waiter_goes_before_shared_ones():
     isolation = IsolationLock()
     assert isolation.acquire_shared(0)
     alone = threading.Event()
@@ -39,7 +39,7 @@ def test_whoever_wants_to_be_alone_goes_before_those_who_come_to_share():
     assert isolation.acquire_shared(0)
 
 
-def test_a_failed_block_leaves():
+def test_a_failed_block_releases_the_lock():
     isolation = IsolationLock()
     for enter in (isolation.shared, isolation.exclusive):
         with pytest.raises(ZeroDivisionError), enter(0) as may:
