@@ -109,12 +109,12 @@ class SuppressionAdmin(ReadOnlyAdmin):
 
 @admin.register(Channel)
 class ChannelAdmin(ReadOnlyAdmin):
-    list_display = ("id", "user", "kind", "shown", "told_at", "given_up", "off_at", "off_because")
+    list_display = ("id", "user", "kind", "shown", "last_delivery_at", "given_up", "off_at", "off_because")
     list_filter = ("kind", ("off_at", admin.EmptyFieldListFilter))
     list_select_related = ("user",)
     search_fields = ("user__email", "shown")
     fields = (
-        *("user", "kind", "shown", "created_at", "told_at", "retry_at", "given_up", "off_at", "off_because"),
+        *("user", "kind", "shown", "created_at", "last_delivery_at", "retry_at", "given_up", "off_at", "off_because"),
         *("signature", "old_secret_until"),
     )
 

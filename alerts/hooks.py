@@ -17,7 +17,6 @@ from jobs.hooks import FoundEvent, LoggedEvent, Note, Section
 from jobs.labels import count_of
 from pricing.amounts import format_money
 
-HINT = "the Message-ID or number of an email"
 NOT_KEPT = "When an alert or its owner’s account is deleted, its decisions and notifications are deleted too."
 MESSAGE_ID = re.compile(r"<?alert-[0-9]+\.([^@<>\s]+)@[^<>\s]+>?")
 NOTIFICATION_ID = re.compile(r"(?:notification|e?mail)?[ #]*([0-9]{1,18})", re.IGNORECASE)

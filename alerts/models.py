@@ -303,7 +303,9 @@ class Channel(models.Model):
         null=True, help_text="Until then, notifications are signed with the old secret too."
     )
     created_at = models.DateTimeField(db_default=Now())
-    told_at = models.DateTimeField("last delivery at", null=True, help_text="When it last accepted a notification.")
+    last_delivery_at = models.DateTimeField(
+        null=True, db_column="told_at", help_text="When it last accepted a notification."
+    )
     retry_at = models.DateTimeField(null=True, help_text="The next attempt after a failure.")
     given_up = models.PositiveSmallIntegerField(
         "failed in a row", default=0, help_text="The last notifications that could not be delivered."

@@ -180,7 +180,7 @@ class EventHistoryHooks:
     sections            message → its consequences
     find                text → events that match it
     search_attributes   message attributes to search among the newest messages
-    search_hint         what people can search for, besides event ids and trace ids
+    search_hint         a sentence about what people can search for besides event, trace and request ids
     limitations         what the history does not contain
     """
 

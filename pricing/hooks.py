@@ -18,7 +18,7 @@ from jobs.admin.base import change_url
 from jobs.hooks import DeadLetterMessage, Fact, FoundEvent, LoggedEvent, RawSource, ReadaptError
 from jobs.lib.time_format import utc
 from jobs.messages import NewMessage
-from pricing import exchange_rates
+from pricing import exchange_rates, labels
 from pricing.catalogues.row_source import read_excerpt
 from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED, parse_number, parse_time
 from pricing.feeds import formats, raw_requests
@@ -36,16 +36,6 @@ MAX_NUMBER_LENGTH = 18
 PRICES = (PRICE_CHANGED, LATE_PRICE_OBSERVED)
 FROM_MERCHANTS = (*PRICES, OFFER_WITHDRAWN, OFFER_RETURNED, intake.UNREADABLE)
 NOT_A_REQUEST = ReadaptError("it comes from a price list, which is only read as a whole", is_final=True)
-RESEND_ONE = "Current prices may lack this change, so ask the merchant to send the current prices again."
-RESEND_SEVERAL = "Current prices may lack these changes, so ask the merchant to send the current prices again."
-MISSED_ONE = (
-    "Current prices are not affected, but {subscriptions} will miss this change. The merchant does not have to send it "
-    "again: later prices are processed as usual."
-)
-MISSED_SEVERAL = (
-    "Current prices are not affected, but {subscriptions} will miss these changes. The merchant does not have to send "
-    "them again: later prices are processed as usual."
-)
 
 
 def merchant_of(message_type: str, body: Any) -> str:
@@ -101,9 +91,9 @@ def describe_loss(cases: Sequence[DeadLetterMessage]) -> str:
     times = _offer_changes(current)
     is_single = len(cases) == 1
     if len(times) < len(current) or any(changed_at < at for changed_at, at in times.values()):
-        return RESEND_ONE if is_single else RESEND_SEVERAL
+        return labels.RESEND_ONE if is_single else labels.RESEND_SEVERAL
     subscriptions = get_text_list(sorted({case.subscription for case in cases}), "and")
-    return (MISSED_ONE if is_single else MISSED_SEVERAL).format(subscriptions=subscriptions)
+    return (labels.MISSED_ONE if is_single else labels.MISSED_SEVERAL).format(subscriptions=subscriptions)
 
 
 def _offer_changes(cases: Sequence[DeadLetterMessage]) -> dict[int, tuple[datetime, datetime]]:
@@ -240,8 +230,7 @@ def reprocess_webhook(case: DeadLetterMessage, now: datetime) -> None:
 
 # --- Event history ----------------------------------------------------------------------------------------------
 
-SOUGHT = ("merchant_delivery_id",)
-HINT = "a wine ID (wn_…), a merchant’s own ID of a request or event"
+SEARCH_ATTRIBUTES = ("merchant_delivery_id",)
 # Attributes that are shown as they are, with their labels.
 ATTRIBUTE_LABELS = {
     "merchant_delivery_id": "Merchant’s ID",

@@ -15,6 +15,16 @@ ROW_COUNTS = {
     "kept": "without a price, sold out, or not a wine that we list",
     "rejected": "not readable",
 }
+# The same counts in the description of the API.
+ROW_COUNT_DESCRIPTIONS = {
+    "changed": "Rows with a new price, which is now online.",
+    "unchanged": "Rows with the same price as before.",
+    "stale": "Rows that are older than a price that we already have. We add them to the history.",
+    "held": "Rows with an unusual price, or a currency without an exchange rate. We check these first.",
+    "unmatched": "Rows that are not matched to a wine yet. We check these.",
+    "kept": "Rows that have no price, are sold out, or are not a wine that we list.",
+    "rejected": "Rows that we could not read.",
+}
 # By the keys of `import_catalogue --dry-run --json`.
 DRY_RUN_COUNTS = {
     "read": "rows read",
@@ -169,3 +179,16 @@ HTTP_OTHER_ERROR = "The site sent an unexpected response (HTTP {status})."
 
 def describe_http_error(status: int) -> str:
     return HTTP_ERRORS.get(status, HTTP_SERVER_ERROR if status >= 500 else HTTP_OTHER_ERROR).format(status=status)
+
+
+# What is lost if dead letters are discarded.
+RESEND_ONE = "Current prices may lack this change, so ask the merchant to send the current prices again."
+RESEND_SEVERAL = "Current prices may lack these changes, so ask the merchant to send the current prices again."
+MISSED_ONE = (
+    "Current prices are not affected, but {subscriptions} will miss this change. The merchant does not have to send it "
+    "again: later prices are processed as usual."
+)
+MISSED_SEVERAL = (
+    "Current prices are not affected, but {subscriptions} will miss these changes. The merchant does not have to send "
+    "them again: later prices are processed as usual."
+)

@@ -24,8 +24,11 @@ EVENT_HISTORY = EventHistoryHooks(
     origin=lambda message: list(pricing_hooks.event_origin(message)),
     sections=alert_hooks.event_sections,
     find=lambda text: [*alert_hooks.find_events(text), *pricing_hooks.find_events(text)],
-    search_attributes=pricing_hooks.SOUGHT,
-    search_hint=f"{pricing_hooks.HINT}, or {alert_hooks.HINT}",
+    search_attributes=pricing_hooks.SEARCH_ATTRIBUTES,
+    search_hint=(
+        "You can also enter a wine ID (wn_…), a merchant’s own ID of a request or event, or the Message-ID or number "
+        "of an email."
+    ),
     limitations=[*pricing_hooks.retention_notes(), alert_hooks.NOT_KEPT],
 )
 HEALTH_CHECKS = [incident_checks.HEALTH_CHECK, silence.HEALTH_CHECK, sources_handler.HEALTH_CHECK]

@@ -215,7 +215,7 @@ ROUTES = [
         ordered=False,
         partitions=2,
         batch=settings.PICTURES_AT_ONCE,
-        promise=settings.PICTURE_FETCH_PATIENCE,
+        promise=settings.PICTURE_QUEUE_TIMEOUT,
         check=pictures_handler.check,
     ),
     # Reads the price lists of the shops that we follow. A large shop has many pages, with a pause after each.

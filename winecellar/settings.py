@@ -145,7 +145,7 @@ PICTURE_MAX_BYTES = 10_000_000  # print-quality photos are about 5 MB
 PICTURES_AT_ONCE = 4  # downloads per worker process, each from a different host and with a database connection
 # Pictures queued per host: as many as can be fetched in the five minutes until the job runs again.
 PICTURES_PER_HOST = 100
-PICTURE_FETCH_PATIENCE = timedelta(days=1)  # a queued picture is queued again if it is not fetched within this time
+PICTURE_QUEUE_TIMEOUT = timedelta(days=1)  # a queued picture is queued again if it is not fetched within this time
 # Delays after consecutive failures; the last one repeats. A wrong URL is rarely corrected within an hour.
 PICTURE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1), timedelta(days=7))
 PICTURE_REFRESH = timedelta(days=30)  # merchants sometimes replace a picture without changing its URL

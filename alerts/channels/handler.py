@@ -293,8 +293,8 @@ def _apply(
             retry = delivery_command(delivery.pk, channel.pk, follow_up(message.attributes, caused_by=cause))
             publish([retry], delay=timedelta(seconds=delay))
         case DeliveryEnd(is_delivered=True):
-            channel.told_at, channel.retry_at, channel.given_up = now, None, 0
-            channel.save(update_fields=["told_at", "retry_at", "given_up"])
+            channel.last_delivery_at, channel.retry_at, channel.given_up = now, None, 0
+            channel.save(update_fields=["last_delivery_at", "retry_at", "given_up"])
             _settle(delivery, State.DELIVERED, now)
         case DeliveryEnd(off_because=off_because):
             _settle(delivery, State.GIVEN_UP, now)

@@ -113,8 +113,8 @@ def send_pending(now: datetime) -> int:
                 "notification.failed", incident=notice.incident_id, way=notice.way, error=type(error).__name__
             )
             continue
-        Notice.objects.filter(pk=notice.pk).update(told_at=Now(), telling_until=None)
-        Incident.objects.filter(pk=notice.incident_id, told_at=None).update(told_at=Now())
+        Notice.objects.filter(pk=notice.pk).update(notified_at=Now(), sending_until=None)
+        Incident.objects.filter(pk=notice.incident_id, notified_at=None).update(notified_at=Now())
         sent += 1
     return sent
 
@@ -124,14 +124,14 @@ def _claim(now: datetime) -> list[Notice]:
 
     An email that could not be sent until the incident was over is left out: the one about its end says everything.
     """
-    free = Q(telling_until=None) | Q(telling_until__lt=now)
+    free = Q(sending_until=None) | Q(sending_until__lt=now)
     with time_limited(settings.MONITORING_TIME_LIMIT):
-        unsent = Notice.objects.filter(told_at=None)
+        unsent = Notice.objects.filter(notified_at=None)
         unsent.filter(way=Notice.Way.EMAIL, incident__closed_at__isnull=False).exclude(turn=Notice.Turn.CLOSED).delete()
         rows = unsent.select_for_update(skip_locked=True, of=("self",)).select_related("incident")
         notices = list(rows.filter(free).order_by("id")[:100])
         claimed_until = now + timedelta(seconds=CLAIM_SECONDS)
-        Notice.objects.filter(pk__in=[notice.pk for notice in notices]).update(telling_until=claimed_until)
+        Notice.objects.filter(pk__in=[notice.pk for notice in notices]).update(sending_until=claimed_until)
     return notices
 
 

@@ -195,10 +195,10 @@ def add_outage(outage: Condition, *, now: datetime) -> None:
         known = Incident.objects.filter(alarm=outage.alarm, subject=outage.subject, closed_at=None)
         if not known.update(last_true_at=now):
             incident = build_incident(outage, now)
-            incident.opened_at = incident.told_at = now
+            incident.opened_at = incident.notified_at = now
             incident.save()
             notifications.create_notices(incident, Notice.Turn.OPENED)
-            incident.notices.update(told_at=now)
+            incident.notices.update(notified_at=now)
 
 
 # --- Decisions of operators -------------------------------------------------------------------------------------

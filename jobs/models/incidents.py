@@ -37,8 +37,12 @@ class Incident(models.Model):
     acknowledged_by = models.TextField(blank=True)
     closed_at = models.DateTimeField(null=True)
     resolved_by = models.TextField(blank=True, default="", db_default="", help_text="Empty if it ended by itself.")
-    told_at = models.DateTimeField("notified at", null=True, help_text="When the first notification was sent.")
-    telling_until = models.DateTimeField(null=True, help_text="Until then a process is sending the notification.")
+    notified_at = models.DateTimeField(
+        null=True, db_column="told_at", help_text="When the first notification was sent."
+    )
+    sending_until = models.DateTimeField(
+        null=True, db_column="telling_until", help_text="Until then a process is sending the notification."
+    )
 
     class Meta:
         db_table = "jobs_incident"
@@ -57,10 +61,14 @@ class Incident(models.Model):
                 condition=Q(acknowledged_at=None, acknowledged_by="")
                 | (Q(acknowledged_at__isnull=False, opened_at__isnull=False) & ~Q(acknowledged_by="")),
             ),
-            models.CheckConstraint(name="jobs_incident_told", condition=Q(told_at=None) | Q(opened_at__isnull=False)),
+            models.CheckConstraint(
+                name="jobs_incident_told", condition=Q(notified_at=None) | Q(opened_at__isnull=False)
+            ),
         )
         indexes = (
-            models.Index(name="jobs_incident_untold", fields=["opened_at"], condition=Q(told_at=None, closed_at=None)),
+            models.Index(
+                name="jobs_incident_untold", fields=["opened_at"], condition=Q(notified_at=None, closed_at=None)
+            ),
         )
 
     def __str__(self) -> str:
@@ -95,14 +103,16 @@ class Notice(models.Model):
     turn = models.CharField(max_length=12, choices=Turn)
     way = models.CharField(max_length=7, choices=Way)
     at = models.DateTimeField(help_text="When the incident changed.")
-    told_at = models.DateTimeField(null=True)
-    telling_until = models.DateTimeField(null=True, help_text="Until then a process is sending it.")
+    notified_at = models.DateTimeField(null=True, db_column="told_at")
+    sending_until = models.DateTimeField(
+        null=True, db_column="telling_until", help_text="Until then a process is sending it."
+    )
 
     class Meta:
         db_table = "jobs_notice"
         ordering = ("id",)
         constraints = (models.UniqueConstraint(name="jobs_notice_once", fields=("incident", "turn", "way")),)
-        indexes = (models.Index(name="jobs_notice_untold", fields=["id"], condition=models.Q(told_at=None)),)
+        indexes = (models.Index(name="jobs_notice_untold", fields=["id"], condition=models.Q(notified_at=None)),)
 
     def __str__(self) -> str:
         return f"{self.incident}: {self.turn} by {self.way}"

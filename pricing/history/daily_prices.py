@@ -6,7 +6,7 @@ high of the best price during the day. daily_store.py stores the rows.
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right, insort
+from bisect import bisect_left, insort
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, date, timedelta
@@ -137,15 +137,6 @@ class PriceSummary:
 
     def high(self, period: int) -> Decimal | None:
         return max(self._prices(period, "high"), default=None)
-
-    def close_on(self, day: date) -> Decimal | None:
-        """Returns the price at the end of that day."""
-        index = bisect_right(self.days, day, key=lambda each: each.day)
-        return self.days[index - 1].close if index else None
-
-    @property
-    def week_ago(self) -> Decimal | None:
-        return self.close_on(self.today - timedelta(days=WEEK))
 
     def spans(self) -> list[PeriodRange]:
         return [PeriodRange(label, self.low(days), self.high(days)) for label, days in PERIODS]

@@ -104,7 +104,7 @@ def queue_due_pictures(run: Run) -> None:
                 "last": last,
                 "busy": [*busy, *(host for host, count in per_host.items() if count >= settings.PICTURES_PER_HOST)],
                 "per_host": settings.PICTURES_PER_HOST,
-                "timeout": settings.PICTURE_FETCH_PATIENCE,
+                "timeout": settings.PICTURE_QUEUE_TIMEOUT,
             }
             rows = fetch_all(QUEUE_DUE, parameters)
             publish([fetch_command(row.wine_id, row.url) for row in rows])

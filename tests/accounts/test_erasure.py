@@ -159,11 +159,14 @@ def test_a_former_administrator_stays_in_the_admin_log_as_a_number(alice: User) 
     everything_of(alice)
     kind = ContentType.objects.get_for_model(User)
     LogEntry.objects.create(user=alice, content_type=kind, object_id="7", object_repr="x", action_flag=ADDITION)
+    User.objects.update(time_zone="Europe/Berlin", currency="EUR", is_superuser=True)
+    alice.refresh_from_db()
     personal_data.erase_account(user=alice)
     assert LogEntry.objects.get().user_id == alice.pk
     assert rows_of(alice.pk) == {}
     left = User.objects.get(pk=alice.pk)
     assert (left.name, left.email, left.is_active) == ("", f"erased-{alice.pk}@invalid", False)
+    assert (left.time_zone, left.currency, left.is_superuser) == ("", "", False)
     assert not left.has_usable_password()
     assert mails() == []
 

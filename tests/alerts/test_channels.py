@@ -79,7 +79,7 @@ def test_a_notification_arrives_as_a_signed_cloud_event_and_by_email(receiver: R
     assert told["data"]["alert_url"] == f"https://cellar.example/alerts/{watch.pk}"
     assert (get_delivery().state, get_delivery().tries, len(mail.outbox)) == ("taken", 1, 1)
     channel.refresh_from_db()
-    assert channel.told_at is not None
+    assert channel.last_delivery_at is not None
 
 
 def test_the_schema_allows_one_delivery_per_alert_event_and_channel(receiver: Receiver) -> None:

@@ -133,7 +133,8 @@ def test_missing_incident_recipients_are_reported(settings: Any) -> None:
     assert_names(site.check_alarm_receivers, FindingLevel.WARN, "EMAIL_URL")
     settings.ALARM_MAIL_TO = []
     assert_names(site.check_alarm_receivers, FindingLevel.WARN, "ALARM_MAIL_TO is not set")
-    settings.ALARM_WEBHOOK_URL = "https://hooks.cellar.example"
+    settings.ALARM_WEBHOOK_URL = "https://hooks.cellar.example/secret"
+    assert worst(site.check_alarm_receivers).message == "incidents are reported to ALARM_WEBHOOK_URL"
     assert worst(site.check_alarm_receivers).level == FindingLevel.OK
 
 

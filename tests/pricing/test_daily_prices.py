@@ -103,7 +103,7 @@ def test_the_closes_do_not_depend_on_order_or_repetition(observations: list[Obse
 # --- What is read from it ----------------------------------------------------------------------------------------
 
 
-def standing(*observations: ObservedPrice, today: int) -> PriceSummary:
+def summary(*observations: ObservedPrice, today: int) -> PriceSummary:
     return PriceSummary(date(2026, 3, 1) + timedelta(days=today), rows(*observations))
 
 
@@ -111,7 +111,7 @@ WAVES = (at(0, "20"), at(10, "15"), at(12, "20"), at(20, "14"), at(40, "19"), at
 
 
 def test_a_period_begins_with_the_price_before_it() -> None:
-    here = standing(*WAVES, today=70)
+    here = summary(*WAVES, today=70)
     assert (here.low(7), here.high(7)) == (Decimal(21), Decimal(21))
     assert (here.low(30), here.high(30)) == (Decimal(14), Decimal(21))  # which is what that day opened at
     assert (here.low(29), here.high(29)) == (Decimal(15), Decimal(21))
@@ -119,11 +119,9 @@ def test_a_period_begins_with_the_price_before_it() -> None:
     assert (here.low(90), here.high(90)) == (Decimal(14), Decimal(21))
     assert here.low(8) == Decimal(21)
     assert here.low(9) == Decimal(15)  # on that day it still cost this
-    assert (here.now, here.week_ago) == (Decimal(21), Decimal(21))
-    assert standing(*WAVES, today=67).week_ago == Decimal(15)
-    assert standing(*WAVES, today=66).week_ago == Decimal(19)
+    assert here.now == Decimal(21)
 
 
 def test_the_summary_of_a_wine_without_prices_is_empty() -> None:
     here = PriceSummary(date(2026, 3, 1))
-    assert (here.now, here.low(90), here.high(90), here.week_ago) == (None, None, None, None)
+    assert (here.now, here.low(90), here.high(90)) == (None, None, None)

@@ -148,8 +148,8 @@ def _export_row(row: Model, exported: Set[type[Model]]) -> dict[str, Any]:
     for field in row._meta.fields:
         if field.name in secrets:
             continue
-        values[field.name] = field.value_from_object(row)
-        if _is_foreign(field, exported) and values[field.name] is not None:
+        value = values[field.db_column or field.name] = field.value_from_object(row)
+        if _is_foreign(field, exported) and value is not None:
             values[f"{field.name}_name"] = str(getattr(row, field.name))
     for field in row._meta.many_to_many:
         values[field.name] = [str(related) for related in field.value_from_object(row)]
@@ -233,9 +233,9 @@ def _redact_admin_log(person: User) -> None:
 
 def _anonymize(person: User) -> None:
     person.email = f"erased-{person.pk}@invalid"
-    person.name = ""
+    person.name = person.time_zone = person.currency = ""
     person.delivery_address = {}
-    person.is_active = False
+    person.is_active = person.is_superuser = False
     person.last_login = None
     person.set_unusable_password()
     person.groups.clear()

@@ -27,7 +27,7 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         hint = load_event_history_hooks().search_hint
-        parser.add_argument("text", help=f"an event ID, a trace ID, a request ID{f', {hint}' if hint else ''}")
+        parser.add_argument("text", help=f"an event ID, a trace ID or a request ID. {hint}")
         parser.add_argument("--json", action="store_true", help="print one JSON document")
 
     def handle(self, *, text: str, json: bool, **options: Any) -> None:

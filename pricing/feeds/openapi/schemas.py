@@ -13,7 +13,7 @@ from pricing.events import TIME_PATTERN
 from pricing.feeds import formats, intake
 from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES
 from pricing.feeds.shops import intake as shops_intake
-from pricing.labels import ROW_COUNTS
+from pricing.labels import ROW_COUNT_DESCRIPTIONS
 from pricing.listings.services import KeptReason
 from pricing.models import CatalogueFile
 from pricing.offers.rules import PriceVerdict
@@ -386,7 +386,7 @@ _CATALOGUES: dict[str, Schema] = {
                 "Null until the number of rows is known.", {"type": "number", "minimum": 0, "maximum": 1}
             ),
             "read": _count("Rows read so far. Once the file is imported, the sum of the counts below."),
-            **{name: _count(f"Rows {ROW_COUNTS[name]}.") for name in report.COUNTS},
+            **{name: _count(ROW_COUNT_DESCRIPTIONS[name]) for name in report.COUNTS},
             "rejections": _list(ref("CatalogueRejection"), "The first rows that we could not read."),
             "rejections_not_shown": _count("The number of further rows that we could not read."),
             "problems": _list(_PROBLEM, "The problems with the rows, the most frequent first."),

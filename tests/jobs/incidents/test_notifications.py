@@ -94,7 +94,7 @@ def test_each_change_of_an_incident_is_sent_once_per_channel(receiver: Receiver)
         given = Signed(headers["webhook-id"], headers["webhook-timestamp"], headers["webhook-signature"])
         check_signature(given, body, secrets=[SECRET])
     assert incident.pk == Incident.objects.get().pk
-    assert Incident.objects.get().told_at is not None
+    assert Incident.objects.get().notified_at is not None
 
 
 def test_the_email_names_the_command_that_acknowledges_the_incident(receiver: Receiver, settings: Any) -> None:
@@ -128,7 +128,7 @@ def test_redirects_are_not_followed_and_a_dead_receiver_does_not_fail_the_monito
     notifications.send_pending(T)
     settings.ALARM_WEBHOOK_URL = "http://127.0.0.1:1/"
     assert notifications.send_pending(T + 2 * MINUTE) == 0
-    assert Notice.objects.filter(way="webhook", told_at=None).count() == 1
+    assert Notice.objects.filter(way="webhook", notified_at=None).count() == 1
 
 
 def test_a_rolled_back_change_notifies_nobody(receiver: Receiver) -> None:

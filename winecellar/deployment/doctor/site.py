@@ -188,8 +188,10 @@ def check_alarm_receivers() -> Iterator[Finding]:
     if not settings.PRODUCTION:
         yield ok("alarms", "no recipient needed in development")
         return
-    receivers = [*settings.ALARM_MAIL_TO, settings.ALARM_WEBHOOK_URL, settings.MONITOR_PING_URL]
-    if not any(receivers):
+    # URLs are named by their setting, since they contain secrets.
+    urls = [name for name in ("ALARM_WEBHOOK_URL", "MONITOR_PING_URL") if getattr(settings, name)]
+    receivers = [*settings.ALARM_MAIL_TO, *urls]
+    if not receivers:
         message = "ALARM_MAIL_TO is not set, so nobody is notified of incidents, such as emails that are late."
         yield warn("alarms", message, "Set it, for example ALARM_MAIL_TO=ops@cellar.example")
         return
@@ -201,4 +203,4 @@ def check_alarm_receivers() -> Iterator[Finding]:
         message = f"ALARM_MAIL_TO has addresses without a domain, which most mail servers refuse: {without_domain[0]}."
         yield note("alarms", message, "Use full addresses, for example ALARM_MAIL_TO=ops@cellar.example")
         return
-    yield ok("alarms", f"incidents are reported to {', '.join(filter(None, receivers))}")
+    yield ok("alarms", f"incidents are reported to {', '.join(receivers)}")

@@ -10,10 +10,8 @@ from django.core.management.commands import migrate
 from django.db import Error, OperationalError, connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from jobs.lib.database import execute, sqlstate
+from jobs.lib.database import is_locked
 from winecellar.deployment.new_database import create_tables
-
-LOCK_NOT_AVAILABLE = "55P03"
 
 
 class Command(migrate.Command):
@@ -37,7 +35,7 @@ class Command(migrate.Command):
                     super().handle(*args, **options)
                     return  # noqa: TRY300
                 except OperationalError as error:
-                    if sqlstate(error) != LOCK_NOT_AVAILABLE or not tries_left:
+                    if not is_locked(error) or not tries_left:
                         raise
                     self.stderr.write(f"A table is in use. Trying again soon (attempts left: {tries_left}).")
                     time.sleep(random.uniform(0.5, 1) * limit / 1000)  # noqa: S311
@@ -45,7 +43,8 @@ class Command(migrate.Command):
 
 @contextmanager
 def lock_timeout(connection: BaseDatabaseWrapper, milliseconds: int) -> Iterator[None]:
-    execute("SELECT set_config('lock_timeout', %s, false)", [str(milliseconds)])
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT set_config('lock_timeout', %s, false)", [str(milliseconds)])
     try:
         yield
     finally:
