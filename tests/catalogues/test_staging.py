@@ -65,6 +65,7 @@ def test_any_cell_text_is_staged_unchanged() -> None:
         staging.drop(table)
 
 
+@pytest.mark.django_db
 def test_the_prefetcher_closes_the_connection_of_its_thread():
     def connect():
         connection.ensure_connection()

@@ -45,8 +45,8 @@ def test_a_new_worker_starts_at_the_oldest_waiting_delivery(new_consumer, send):
 
 def test_in_an_empty_partition_it_starts_at_the_next_id(new_consumer, send):
     mark = starting_mark(new_consumer)
-    send("a")
-    assert mark == min(Delivery.objects.values_list("id", flat=True))
+    (event_id,) = send("a")
+    assert mark == min(Delivery.objects.filter(event_id=event_id).values_list("id", flat=True))
 
 
 def test_a_publisher_that_commits_after_the_start_is_not_skipped(new_consumer, send):

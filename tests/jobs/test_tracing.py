@@ -128,7 +128,7 @@ def test_the_attributes_are_those_of_the_semantic_conventions(send: Publish, spa
 def test_a_batchs_span_is_linked_to_each_span_that_published_but_to_no_more_than_so_many(
     send: Publish, spans: RecordedSpans, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(tracing, "MOST_LINKS", 3)
+    monkeypatch.setattr(tracing, "MAX_LINKS", 3)
     ids = [*send("a", "a"), *send("a"), *send("a"), *send("a", "a", "a")]
     drain(["strict"])
     span = spans.one("process strict")
@@ -253,5 +253,5 @@ def test_a_request_that_is_only_carried_on_has_its_trace_in_the_logs_too() -> No
 
 def test_an_exporter_that_is_not_known_is_refused_when_the_process_starts(settings: Any) -> None:
     settings.TRACES_EXPORTER = "zipkin"
-    with pytest.raises(ImproperlyConfigured, match="OTEL_TRACES_EXPORTER is 'zipkin'; it may be otlp or none"):
+    with pytest.raises(ImproperlyConfigured, match=r"OTEL_TRACES_EXPORTER is 'zipkin'\. Set it to otlp or none"):
         tracing.set_up()

@@ -3,11 +3,12 @@
 import os
 from collections.abc import Iterator
 from datetime import timedelta
+from functools import partial
 from typing import Any
 
 import pytest
 from django.db import connection
-from hypothesis import HealthCheck
+from hypothesis import HealthCheck, seed
 from hypothesis import settings as profile
 from hypothesis.stateful import run_state_machine_as_test
 
@@ -15,6 +16,7 @@ from jobs.models import Subscription
 from tests.model.machine import COUNTS, KEYS, LatePublisher, QueueMachine
 from tests.soak import SOAK
 
+KINDS = ("late commits", "deaths", "deaths charged", "redrives")
 # Always the same histories, so that no run fails by chance. MODEL_EXAMPLES=2000 tries new ones.
 LOOKING = os.environ.get("MODEL_EXAMPLES")
 EXAMPLES = profile(
@@ -56,7 +58,11 @@ def test_whatever_happens_the_queue_holds_what_the_reference_holds(
 ) -> None:
     COUNTS.clear()
     run_state_machine_as_test(QueueMachine, settings=EXAMPLES)
+    # The histories depend on the source code, and a small sample can lack a kind of step. Then further ones follow.
+    for number in range(10):
+        if not all(COUNTS[kind] for kind in KINDS):
+            run_state_machine_as_test(seed(number)(partial(QueueMachine)), settings=EXAMPLES)
     with capsys.disabled():
         print(f"\nstateful: {dict(COUNTS)}")
-    for kind in ("late commits", "deaths", "deaths charged", "redrives"):
+    for kind in KINDS:
         assert COUNTS[kind] > 0, f"no history had any {kind}"

@@ -17,16 +17,10 @@ from jobs.scheduler.rules import SlotOutcome
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCE = ["winecellar", "alerts", "pricing", "jobs"]
-# The only modules that speak SQL to the queue's tables; the census only counts, the journey only reads.
+# The only modules with SQL for the queue's tables. The sampler and the event history only read them.
 QUEUE_SQL = {
-    *(
-        "jobs/queue/batches.py",
-        "jobs/queue/leases.py",
-        "jobs/queue/settle.py",
-        "jobs/queue/ready.py",
-        "jobs/outbox.py",
-    ),
-    "jobs/queue/maintenance.py",
+    "jobs/outbox.py",
+    *(f"jobs/queue/{name}.py" for name in ("batches", "leases", "maintenance", "ready", "settle", "starting_marks")),
     "jobs/dead_letters/store.py",
     "jobs/metrics/queue_sampler.py",
     "jobs/event_history/store.py",
