@@ -89,7 +89,7 @@ SELECT %(consumer)s, m.id, m.event_id, m.type, m.key, m.body, m.attributes, %(ca
        %(error_class)s, %(reason)s, %(traceback)s,
        {earlier}
        || jsonb_build_array(%(failure)s::jsonb || jsonb_build_object('at', clock_timestamp())),
-       %(receives)s, m.published_at, coalesce(deleted.first_received_at, clock_timestamp()),
+       %(receives)s, m.published_at, coalesce(deleted.first_received_at, statement_timestamp()),
        %(origin)s, %(fingerprint)s, (SELECT coalesce(max(generation) + 1, 0) FROM before)
 FROM deleted JOIN jobs_message m ON m.published_at = deleted.published_at AND m.id = deleted.message_id
 RETURNING id

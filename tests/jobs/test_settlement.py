@@ -107,6 +107,7 @@ def test_a_permanent_failure_is_dead_lettered_at_its_first_receive_and_its_mates
     assert letter.error_class == "PermanentError"
     assert "PermanentError" in letter.traceback
     assert letter.failures[0]["receive"] == 1
+    assert letter.first_received_at <= letter.dead_lettered_at, "the event history shows them in this order"
     assert not ProcessedMessage.objects.filter(event_id=ids[4]).exists()
 
 
