@@ -250,26 +250,38 @@ def done(action: str, count: int = 1) -> str:
 
 # --- Notifications and summaries --------------------------------------------------------------------------------
 
-HEADLINE = "{wine} is {offer}"
+HEADLINE_BELOW_TARGET = "{wine} is {price} at {shop}, below your {target}"
+HEADLINE_AT_TARGET = "{wine} is {price} at {shop}, at your {target}"
+HEADLINE_WITH_REASON = "{wine} is {price} at {shop}, {reason}"  # as stored by the rules, such as “back in stock”
 LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
 
 
-def headline(notification: Notification) -> str:
-    """Returns one line such as “Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00”."""
-    return one_line(HEADLINE.format(wine=notification.alert.wine, offer=offer(notification)))
+def headline(notification: Notification, *, wine: str | None = None) -> str:
+    """Returns the notification in one line. `wine` replaces the wine's name."""
+    price, target, currency = notification.new_price, notification.target, notification.currency
+    text = HEADLINE_WITH_REASON if target is None else HEADLINE_AT_TARGET if price == target else HEADLINE_BELOW_TARGET
+    return one_line(
+        text.format(
+            wine=wine or notification.alert.wine,
+            price=format_money(price, currency),
+            shop=notification.merchant_name,
+            target=target and format_money(target, currency),
+            reason=notification.reason,
+        )
+    )
 
 
 def alert_subject(notification: Notification) -> str:
     """Returns the headline within MAIL_SUBJECT_LONGEST. Shortens the wine's name first, so that the price stays."""
-    wine, details = one_line(str(notification.alert.wine)), one_line(offer(notification))
-    room = max(settings.MAIL_SUBJECT_LONGEST - len(HEADLINE.format(wine="", offer=details)), 1)
-    if len(wine) > room:
-        wine = wine[: room - 1].rstrip() + "…"
-    return HEADLINE.format(wine=wine, offer=details)[: settings.MAIL_SUBJECT_LONGEST]
+    wine = one_line(str(notification.alert.wine))
+    excess = len(headline(notification)) - settings.MAIL_SUBJECT_LONGEST
+    if excess > 0:
+        wine = wine[: -excess - 1].rstrip() + "…"
+    return headline(notification, wine=wine)[: settings.MAIL_SUBJECT_LONGEST]
 
 
 def offer(notification: Notification) -> str:
-    """Returns “$154.00 at Merchant X, below your $160.00”."""
+    """Returns an entry for a list of offers: “$154.00 at Merchant X, below your $160.00”."""
     price = format_money(notification.new_price, notification.currency)
     return f"{price} at {notification.merchant_name}, {reason(notification)}"
 
@@ -331,3 +343,20 @@ def weekly_subject(week: Week) -> str:
 def one_line(text: str) -> str:
     """Removes line ends, control characters and invisible marks (such as bidi), which could break headers and XML."""
     return " ".join("".join(char if char.isprintable() else " " for char in text).split())
+
+
+# --- Form fields and their errors ---------------------------------------------------------------------------------
+
+FEED_SUBTITLE = "Notifications from your alerts."
+INVALID_PERCENT = "Enter a percentage between 0 and 100, such as 10 or 12.5."
+INVALID_DAYS = "Enter a number of days from 1 to {maximum:,}."
+LOW_DAYS = "Lowest price in how many days?"
+LOW_DAYS_HELP = "Leave this empty for the lowest price ever."
+INVALID_DATE = "Enter a date, such as 2027-05-17."
+ENTER_EMAIL = "Enter your email address."
+ENTER_TARGET = "Enter the price you want to pay, such as 150."
+ENTER_PERCENT = "Enter a percentage, such as 10."
+DATE_IN_PAST = "Enter today or a later date."
+ENTER_CHANNEL = "Enter the address of the channel."
+ENTER_PAGE = "Paste the address of the bottle’s page."
+PAGE_TARGET_HELP = "Leave this empty to get an email when it reaches a new low."

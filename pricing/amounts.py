@@ -13,6 +13,7 @@ from typing import Any
 from babel.numbers import get_currency_precision
 from django import forms
 
+from pricing import labels
 from pricing.constants import LARGEST_NATIVE_PRICE
 
 LONGEST_TEXT = 40
@@ -65,9 +66,9 @@ class PriceField(forms.CharField):
         try:
             amount = read_amount(text)
         except ValueError:
-            raise forms.ValidationError("Enter a price, such as 150 or 149.50.") from None
+            raise forms.ValidationError(labels.INVALID_AMOUNT) from None
         if not amount:
-            raise forms.ValidationError("The price must be greater than 0.")
+            raise forms.ValidationError(labels.AMOUNT_NOT_POSITIVE)
         if amount > self.largest:
-            raise forms.ValidationError("This price is too high.")
+            raise forms.ValidationError(labels.AMOUNT_TOO_HIGH)
         return amount

@@ -192,3 +192,12 @@ MISSED_SEVERAL = (
     "Current prices are not affected, but {subscriptions} will miss these changes. The merchant does not have to send "
     "them again: later prices are processed as usual."
 )
+
+
+# --- Form fields and their errors ---------------------------------------------------------------------------------
+
+INVALID_AMOUNT = "Enter a price, such as 150 or 149.50."
+AMOUNT_NOT_POSITIVE = "The price must be greater than 0."
+AMOUNT_TOO_HIGH = "This price is too high."
+INVALID_YEAR = "Enter a year, such as 2016."
+PRICE_RANGE_REVERSED = "This is lower than “Price from”."

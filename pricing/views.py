@@ -13,7 +13,7 @@ from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
-from pricing import display_currency
+from pricing import display_currency, labels
 from pricing.amounts import PriceField
 from pricing.history import chart
 from pricing.models import Wine
@@ -38,7 +38,7 @@ class WineFilterForm(forms.Form):
         min_value=1700,
         max_value=2200,
         widget=forms.TextInput(attrs={"inputmode": "numeric"}),
-        error_messages=dict.fromkeys(("invalid", "min_value", "max_value"), "Enter a year, such as 2016."),
+        error_messages=dict.fromkeys(("invalid", "min_value", "max_value"), labels.INVALID_YEAR),
     )
     colour = forms.ChoiceField(label="Color", required=False, choices=[("", "Any"), *Wine.Colour.choices])
     region = forms.CharField(required=False, max_length=120, label="Region")
@@ -55,7 +55,7 @@ class WineFilterForm(forms.Form):
     def clean(self) -> dict[str, Any]:
         low, high = self.cleaned_data.get("low"), self.cleaned_data.get("high")
         if low is not None and high is not None and low > high:
-            self.add_error("high", "This is lower than “Price from”.")
+            self.add_error("high", labels.PRICE_RANGE_REVERSED)
             del self.cleaned_data["low"]  # either of them may be wrong
         return self.cleaned_data
 

@@ -138,6 +138,7 @@ def compose(
         "old_price": None if old_price is None else format_money(old_price, currency),
         "change": labels.price_change(old_price, notification.new_price),
         "target": None if notification.target is None else format_money(notification.target, currency),
+        "headline": labels.headline(notification),
         "reason": labels.reason(notification),
         "why_emailed": labels.why_emailed(alert),
         "notify_again": labels.notify_again(alert),

@@ -19,6 +19,7 @@ from django.utils.html import escape
 from django.utils.http import http_date, quote_etag
 from django.views.decorators.http import require_safe
 
+from alerts import labels
 from alerts.channels.services import hash_token
 from alerts.labels import alert_url, headline, wine_url
 from alerts.models import AtomFeed, Notification
@@ -82,7 +83,7 @@ def _document(request: HttpRequest, entries: Sequence[Notification]) -> str:
         feed_url=settings.SITE_URL + request.path,
         feed_guid=f"tag:{_authority()}:alerts",
         description="",
-        subtitle="Notifications from your alerts.",
+        subtitle=labels.FEED_SUBTITLE,
         language="en",
         author_name="Winecellar",
     )

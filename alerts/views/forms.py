@@ -37,7 +37,7 @@ class PercentField(forms.CharField):
         if not text:
             return None
         if not PERCENT.fullmatch(text) or not text.strip("0.,"):
-            raise forms.ValidationError("Enter a percentage between 0 and 100, such as 10 or 12.5.")
+            raise forms.ValidationError(labels.INVALID_PERCENT)
         return Decimal(text.replace(",", "."))
 
 
@@ -47,7 +47,7 @@ class DaysField(forms.CharField):
         if not text:
             return None
         if not (text.isascii() and text.isdigit() and 1 <= int(text) <= LONGEST_PERIOD):
-            raise forms.ValidationError(f"Enter a number of days from 1 to {LONGEST_PERIOD:,}.")
+            raise forms.ValidationError(labels.INVALID_DAYS.format(maximum=LONGEST_PERIOD))
         return int(text)
 
 
@@ -66,8 +66,8 @@ class AlertForm(forms.Form):
     currency = forms.ChoiceField(label="Currency", required=False)
     percent = PercentField(label="Percent below today’s price", required=False, max_length=10, widget=_number_input(5))
     low_days = DaysField(
-        label="Lowest price in how many days?",
-        help_text="Leave this empty for the lowest price ever.",
+        label=labels.LOW_DAYS,
+        help_text=labels.LOW_DAYS_HELP,
         required=False,
         max_length=10,
         widget=_number_input(5),
@@ -79,7 +79,7 @@ class AlertForm(forms.Form):
         required=False,
         widget=forms.DateInput(attrs={"type": "date"}, format="%Y-%m-%d"),
         input_formats=["%Y-%m-%d"],
-        error_messages={"invalid": "Enter a date, such as 2027-05-17."},
+        error_messages={"invalid": labels.INVALID_DATE},
     )
 
     def __init__(
@@ -98,7 +98,7 @@ class AlertForm(forms.Form):
         if visitor:
             self.fields["email"] = forms.EmailField(
                 label="Email",
-                error_messages={"required": "Enter your email address."},
+                error_messages={"required": labels.ENTER_EMAIL},
                 widget=forms.EmailInput(attrs={"autocomplete": "email"}),
             )
         names = dict(merchants)
@@ -117,11 +117,11 @@ class AlertForm(forms.Form):
         data["kind"] = Alert.Kind(data.get("kind") or Alert.Kind.THRESHOLD)
         data["currency"] = data.get("currency") or (self.alert.currency if self.alert else shown_currency())
         if data["kind"] == Alert.Kind.THRESHOLD and data.get("target") is None and "target" not in self.errors:
-            self.add_error("target", "Enter the price you want to pay, such as 150.")
+            self.add_error("target", labels.ENTER_TARGET)
         if data["kind"] == Alert.Kind.PERCENT and data.get("percent") is None and "percent" not in self.errors:
-            self.add_error("percent", "Enter a percentage, such as 10.")
+            self.add_error("percent", labels.ENTER_PERCENT)
         if data.get("expires") and data["expires"] < self.today:
-            self.add_error("expires", "Enter today or a later date.")
+            self.add_error("expires", labels.DATE_IN_PAST)
         return data
 
     def alert_request(self) -> AlertRequest:
@@ -206,7 +206,7 @@ class ChannelForm(forms.Form):
 
     address = forms.CharField(
         label="Channel address",
-        error_messages={"required": "Enter the address of the channel."},
+        error_messages={"required": labels.ENTER_CHANNEL},
         max_length=600,
         strip=True,
         widget=forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false", "autocapitalize": "none"}),

@@ -28,12 +28,10 @@ class PageForm(forms.Form):
     url = forms.CharField(
         label="Web address",
         max_length=1_000,
-        error_messages={"required": "Paste the address of the bottle’s page."},
+        error_messages={"required": labels.ENTER_PAGE},
         widget=forms.URLInput(attrs={"autocomplete": "off"}),
     )
-    target = PriceField(
-        label="Your price", required=False, help_text="Leave this empty to get an email when it reaches a new low."
-    )
+    target = PriceField(label="Your price", required=False, help_text=labels.PAGE_TARGET_HELP)
 
 
 @login_required

@@ -26,7 +26,7 @@ from django.core.validators import RegexValidator
 from django.db import IntegrityError, transaction
 from django.http import HttpRequest
 
-from winecellar.accounts import known_devices, services
+from winecellar.accounts import known_devices, labels, services
 from winecellar.accounts.models import User
 
 MAX_PASSWORD_LENGTH = 4_096
@@ -41,11 +41,11 @@ def address_field(autocomplete: str = "email", label: str = "Email") -> forms.Em
         max_length=MAX_ADDRESS_LENGTH,
         widget=forms.EmailInput(attrs={"autocomplete": autocomplete, "autocapitalize": "none"}),
         error_messages={
-            "required": "Enter your email address.",
-            "invalid": "Enter a valid email address, such as anna@example.com.",
+            "required": labels.ENTER_EMAIL,
+            "invalid": labels.INVALID_EMAIL,
         },
     )
-    not_ascii = "Use an email address without accents or special characters."
+    not_ascii = labels.EMAIL_NOT_ASCII
     field.validators.append(RegexValidator(r"\A[\x00-\x7f]*\Z", not_ascii, code="not_ascii"))
     return field
 
@@ -56,15 +56,15 @@ def password_field(label: str = "Password", *, new: bool = False) -> forms.CharF
         label=label,
         strip=False,
         max_length=MAX_PASSWORD_LENGTH,
-        help_text="At least 10 characters, and not a common password." if new else "",
+        help_text=labels.PASSWORD_RULES if new else "",
         widget=forms.PasswordInput(attrs={"autocomplete": autocomplete}),
-        error_messages={"required": "Enter a password." if new else "Enter your password."},
+        error_messages={"required": labels.ENTER_NEW_PASSWORD if new else labels.ENTER_PASSWORD},
     )
 
 
 def code_field(label: str) -> forms.CharField:
     widget = forms.TextInput(attrs={"autocomplete": "one-time-code", "inputmode": "numeric"})
-    required = {"required": "Enter the code from your app."}
+    required = {"required": labels.ENTER_CODE}
     return forms.CharField(label=label, max_length=MAX_CODE_LENGTH, widget=widget, error_messages=required)
 
 

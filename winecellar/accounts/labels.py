@@ -209,3 +209,14 @@ NOTICES = {
         footer="Didn’t expect this? Reply to this email.",
     ),
 }
+
+
+# --- Form fields and their errors ---------------------------------------------------------------------------------
+
+ENTER_EMAIL = "Enter your email address."
+INVALID_EMAIL = "Enter a valid email address, such as anna@example.com."
+EMAIL_NOT_ASCII = "Use an email address without accents or special characters."
+PASSWORD_RULES = "At least 10 characters, and not a common password."  # noqa: S105
+ENTER_NEW_PASSWORD = "Enter a password."  # noqa: S105
+ENTER_PASSWORD = "Enter your password."  # noqa: S105
+ENTER_CODE = "Enter the code from your app."

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from datetime import date
 from typing import NamedTuple
 
+from winecellar.cellars import labels
 from winecellar.cellars.files.parsed_rows import (
     BottleDetails,
     ConsumptionDetails,
@@ -194,5 +195,5 @@ def check_room(in_cellar: int, new: Iterable[Lot], *, max_bottles: int) -> None:
     added = sum(lot.quantity + lot.on_order for lot in new)
     if in_cellar + added > max_bottles:
         raise TooManyBottlesError(
-            f"Your cellar can hold {max_bottles:,} bottles. It has {in_cellar:,}, and the file would add {added:,}."
+            labels.FILE_OVERFILLS_CELLAR.format(maximum=max_bottles, count=in_cellar, added=added)
         )

@@ -14,6 +14,7 @@ from pricing.amounts import PriceField
 from pricing.constants import CURRENCIES, LARGEST_PRICE
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE
+from winecellar.cellars import labels
 from winecellar.cellars.files.cells import DAY_FIRST, MONTH_FIRST, RowError, parse_rating, parse_size, parse_vintage
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH, MAX_RATING
 from winecellar.cellars.models import Bottle, Cellar, Consumption
@@ -35,13 +36,13 @@ class CountField(forms.CharField):
     def __init__(self, label: str, *, min_count: int = 1) -> None:
         super().__init__(label=label, max_length=20, widget=NUMBER_INPUT)
         self.min_count = min_count
-        self.error_messages["required"] = "Enter the number of bottles."
+        self.error_messages["required"] = labels.ENTER_QUANTITY
 
     def clean(self, value: Any) -> Any:
         text = super().clean(value)
         max_count = settings.CELLAR_MAX_PER_ROW
         if not COUNT.fullmatch(text) or not self.min_count <= int(text) <= max_count:
-            raise forms.ValidationError(f"Enter a number from {self.min_count} to {max_count:,}.")
+            raise forms.ValidationError(labels.INVALID_QUANTITY.format(minimum=self.min_count, maximum=max_count))
         return int(text)
 
 
@@ -56,7 +57,7 @@ class YearField(forms.CharField):
         if not text:
             return None
         if not (text.isascii() and text.isdigit() and EARLIEST_VINTAGE <= int(text) <= LATEST_VINTAGE):
-            raise forms.ValidationError(f"Enter a year from {EARLIEST_VINTAGE} to {LATEST_VINTAGE}.")
+            raise forms.ValidationError(labels.INVALID_YEAR.format(first=EARLIEST_VINTAGE, last=LATEST_VINTAGE))
         return int(text)
 
 
@@ -70,7 +71,7 @@ class VintageField(forms.CharField):
         try:
             return parse_vintage(super().clean(value))
         except RowError as error:
-            raise forms.ValidationError("Enter a year, or NV for a non-vintage wine.") from error
+            raise forms.ValidationError(labels.INVALID_VINTAGE) from error
 
 
 class SizeInput(forms.TextInput):
@@ -88,7 +89,7 @@ class SizeField(forms.CharField):
     def __init__(self) -> None:
         widget = SizeInput(attrs={"autocomplete": "off", "size": 10})
         super().__init__(label="Bottle size", initial=BOTTLE_ML, max_length=40, widget=widget)
-        self.error_messages["required"] = "Enter the size of one bottle, such as 75 cl or 1.5 l."
+        self.error_messages["required"] = labels.INVALID_SIZE
 
     def prepare_value(self, value: Any) -> Any:
         return _format_size(value) if isinstance(value, int) else value
@@ -112,8 +113,8 @@ class DayField(forms.DateField):
     def __init__(self, label: str, *, required: bool = False) -> None:
         widget = forms.DateInput(attrs={"type": "date"}, format="%Y-%m-%d")
         super().__init__(label=label, required=required, widget=widget, input_formats=["%Y-%m-%d"])
-        self.error_messages["invalid"] = "Enter a date, such as 2024-05-17."
-        self.error_messages["required"] = "Enter a date."
+        self.error_messages["invalid"] = labels.INVALID_DATE
+        self.error_messages["required"] = labels.ENTER_DATE
 
 
 def currency_field(label: str) -> forms.ChoiceField:
@@ -130,7 +131,7 @@ class RatingField(forms.CharField):
         try:
             return parse_rating(super().clean(value))
         except RowError as error:
-            raise forms.ValidationError(f"Enter a number from 1 to {MAX_RATING}.") from error
+            raise forms.ValidationError(labels.INVALID_RATING.format(maximum=MAX_RATING)) from error
 
 
 def note_field(label: str) -> forms.CharField:
@@ -141,7 +142,7 @@ def note_field(label: str) -> forms.CharField:
 class BottleForm(forms.Form):
     """The details of new or existing bottles."""
 
-    name = forms.CharField(label="Wine", max_length=200, error_messages={"required": "Enter the name of the wine."})
+    name = forms.CharField(label="Wine", max_length=200, error_messages={"required": labels.ENTER_NAME})
     producer = forms.CharField(label="Producer", max_length=200, required=False)
     vintage = VintageField()
     size_ml = SizeField()
@@ -186,7 +187,7 @@ class BottleForm(forms.Form):
         data = self.cleaned_data
         first, last = data.get("drink_from"), data.get("drink_until")
         if first and last and last < first:
-            self.add_error("drink_until", f"Enter {first} or a later year.")
+            self.add_error("drink_until", labels.YEAR_TOO_EARLY.format(first=first))
         return data
 
     def details(self) -> dict[str, Any]:
@@ -220,7 +221,7 @@ class EntryForm(forms.Form):
     def clean_on(self) -> date:
         on: date = self.cleaned_data["on"]
         if on > self.today:
-            raise forms.ValidationError("Enter today or an earlier date.")
+            raise forms.ValidationError(labels.DATE_IN_FUTURE)
         return on
 
 
@@ -229,7 +230,7 @@ class ConsumeForm(EntryForm):
 
     field_order = ("quantity", "how", "on", "rating", "note")
     quantity = CountField("Bottles")
-    how = forms.ChoiceField(label="What happened?", choices=Consumption.How.choices)
+    how = forms.ChoiceField(label=labels.HOW_CONSUMED, choices=Consumption.How.choices)
 
 
 class MoveForm(forms.Form):
@@ -246,13 +247,13 @@ class CellarForm(forms.ModelForm):  # type: ignore[type-arg]
     class Meta:
         model = Cellar
         fields = ("currency", "scales_by_size", "drink_reminder")
+        help_texts: ClassVar = {
+            "scales_by_size": labels.SCALING_HELP,
+            "drink_reminder": "",
+        }
         labels: ClassVar = {
             "scales_by_size": "Adjust prices to the bottle size",
             "drink_reminder": "Show what to drink next in my weekly email",
-        }
-        help_texts: ClassVar = {
-            "scales_by_size": "A magnum is valued at twice the price of a standard bottle.",
-            "drink_reminder": "",
         }
 
     def __init__(self, *args: Any, currencies: list[str], **options: Any) -> None:
@@ -280,7 +281,7 @@ ENCODINGS = (
 
 
 class FileForm(forms.Form):
-    file = forms.FileField(label="File", error_messages={"required": "Choose a file.", "empty": "The file is empty."})
+    file = forms.FileField(label="File", error_messages={"required": labels.CHOOSE_FILE, "empty": labels.FILE_EMPTY})
     decimal_sign = forms.ChoiceField(
         label="Decimal separator",
         required=False,
@@ -297,5 +298,5 @@ class FileForm(forms.Form):
         file = self.cleaned_data["file"]
         max_bytes = settings.CELLAR_MAX_FILE_BYTES
         if file.size > max_bytes:
-            raise forms.ValidationError(f"The file is larger than {max_bytes // 1_000_000} MB. Export fewer columns.")
+            raise forms.ValidationError(labels.FILE_TOO_LARGE.format(megabytes=max_bytes // 1_000_000))
         return file

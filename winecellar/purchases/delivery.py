@@ -12,6 +12,7 @@ from babel import Locale
 from django.core.exceptions import ValidationError
 
 from pricing.constants import CURRENCIES
+from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import smallest_amount
 
 # Babel's codes for groups of countries, for placeholders, and for territories that another code covers.
@@ -64,9 +65,7 @@ def read_rates(text: str) -> list[ShippingRate]:
         codes = frozenset(re.findall(r"[A-Z]{2}|\*", found[1])) if found else frozenset()
         is_known = found is not None and found[3] in CURRENCIES and codes <= {ELSEWHERE, *countries()}
         if found is None or not is_known or Decimal(found[2]) % smallest_amount(found[3]):
-            raise ValidationError(
-                f"“{line}” is not a shipping rate. Enter the country codes and the cost, such as DE: 9.90 EUR."
-            )
+            raise ValidationError(labels.INVALID_SHIPPING_RATE.format(line=line))
         rates.append(ShippingRate(codes, Decimal(found[2]).quantize(Decimal("0.01")), found[3]))
     return rates
 

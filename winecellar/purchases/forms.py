@@ -32,7 +32,7 @@ class BuyForm(forms.Form):
     currency = forms.RegexField(r"^[A-Z]{3}$", widget=forms.HiddenInput)
     ship_to = forms.CharField(max_length=1_000, widget=forms.HiddenInput)
     token = forms.RegexField(r"^[0-9a-f]{32}$", widget=forms.HiddenInput)
-    is_adult = forms.BooleanField(label="I am old enough to buy alcohol where I live.")
+    is_adult = forms.BooleanField(label=labels.OF_AGE)
 
     @property
     def order(self) -> dict[str, Any]:

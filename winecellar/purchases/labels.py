@@ -146,3 +146,15 @@ MANY_NEED_DECISION = "{count:,} purchases need a decision. The oldest has been w
 STUCK = "{purchases} in state {state}. The oldest has been waiting for {age}."
 DISPUTED = "The buyer disputes the charge for {reference}. Respond in the provider’s dashboard."
 DISPUTED_WITH_DEADLINE = "The buyer disputes the charge for {reference}. Respond by {deadline}."
+
+
+# --- Form fields and their errors ---------------------------------------------------------------------------------
+
+INVALID_SHIPPING_RATE = "“{line}” is not a shipping rate. Enter the country codes and the cost, such as DE: 9.90 EUR."
+OF_AGE = "I am old enough to buy alcohol where I live."
+AMOUNT_TOO_PRECISE = "Amounts in {currency} must be multiples of {smallest}."
+AMOUNT_OUT_OF_RANGE = "The amount must be above 0 and at most {maximum} {currency}."
+AMOUNT_TOO_SMALL = "Card payments must be at least {minimum} {currency}."
+WINE_NOT_LISTED = "This wine is no longer listed."
+ENTER_NAME = "Enter your name."
+ENTER_REASON = "Enter a reason. It is saved with the purchase."

@@ -348,7 +348,7 @@ def _record_price(merchant: Merchant, wine: Wine, price: Decimal, currency: str,
     try:
         record_observations(merchant=merchant, observations=[observation], attributes={}, now=now, trusted=True)
     except UnknownWineError as error:
-        raise ValidationError({"wine": "This wine is no longer listed."}) from error
+        raise ValidationError({"wine": labels.WINE_NOT_LISTED}) from error
 
 
 def _is_offered_at(merchant: Merchant, wine: Wine, price: Decimal, currency: str) -> bool:
@@ -425,9 +425,9 @@ def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: dateti
     The caller checks the permission. Raises PurchaseRefusedError and Purchase.DoesNotExist.
     """
     if not by.strip():
-        raise PurchaseRefusedError("Enter your name.")
+        raise PurchaseRefusedError(labels.ENTER_NAME)
     if not note.strip():
-        raise PurchaseRefusedError("Enter a reason. It is saved with the purchase.")
+        raise PurchaseRefusedError(labels.ENTER_REASON)
     with transaction.atomic():
         before = lock_purchases(Purchase.objects.filter(pk=purchase_id))
         if not before:

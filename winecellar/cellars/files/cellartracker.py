@@ -16,6 +16,7 @@ from operator import itemgetter
 from typing import NamedTuple
 
 from pricing.listings.bottle_sizes import BOTTLE_ML, Packing
+from winecellar.cellars import labels
 from winecellar.cellars.files import cells
 from winecellar.cellars.files.cells import EMPTY_WORDS, FieldReader, RowError, parse_quantity
 from winecellar.cellars.files.csv_table import CsvTable, UnreadableCellarFileError
@@ -115,13 +116,9 @@ def read(
     """Reads any of the tables. Raises UnreadableCellarFileError if it is unknown or lacks a column."""
     kind = next((name for mark, name in MARKS.items() if mark in table.header), None)
     if kind is None:
-        raise UnreadableCellarFileError(
-            "This CellarTracker table has no bottles. Export Bottles, and Notes for your ratings and tasting notes."
-        )
+        raise UnreadableCellarFileError(labels.TABLE_WITHOUT_BOTTLES)
     if missing := [name for name in REQUIRED[kind] if name not in table.header]:
-        raise UnreadableCellarFileError(
-            f"Missing columns: {', '.join(missing)}. Export the table again with all columns."
-        )
+        raise UnreadableCellarFileError(labels.TABLE_LACKS_COLUMNS.format(columns=", ".join(missing)))
     parsed = ParsedFile(f"CellarTracker {kind}", rows=table.count, has_all=kind == BOTTLES)
     rows = _RowReader(table, kind, FieldReader(parsed, parse_amount, parse_date), max_per_row)
     for row in table.rows():
@@ -158,10 +155,10 @@ class _RowReader:
 
     def _add_inventory_row(self, row: _Row) -> None:
         if not row.Barcode:
-            raise RowError("The barcode is missing.")
+            raise RowError(labels.BARCODE_MISSING)
         key = f"inventory:{row.Barcode}"
         if normalize_key(key) in self.barcodes:
-            raise RowError(f"The barcode {cells.quote(row.Barcode)} is in the file twice.")
+            raise RowError(labels.BARCODE_TWICE.format(cell=cells.quote(row.Barcode)))
         is_ordered = row.Location.lower() == "(pending)"
         details, pack = self._details(row, row.Size, self._purchase_price(row))
         self.barcodes.add(normalize_key(key))
@@ -252,7 +249,7 @@ class _RowReader:
         """Returns the details of one bottle, and the number of bottles: 6 for the size `6x750ml`."""
         name = cells.parse_name(cells.parse_text(row.Wine))
         if not name:
-            raise RowError("The name of the wine is missing.")
+            raise RowError(labels.WINE_NAME_MISSING)
         if self.has_country:
             country, region = _parse_place(row.Country, row.Appellation, row.Region)
         else:

@@ -17,6 +17,7 @@ from pricing.catalogues.readers.rows import UnclearNumbersError
 from pricing.constants import CURRENCIES, LARGEST_PRICE
 from pricing.listings.bottle_sizes import Packing, UnclearSizeError, read_packing
 from pricing.listings.details import UnclearVintageError, read_vintage
+from winecellar.cellars import labels
 from winecellar.cellars.files.csv_table import UnreadableCellarFileError
 from winecellar.cellars.files.parsed_rows import MAX_LENGTHS, MAX_NOTE_LENGTH, MAX_RATING, ParsedFile
 
@@ -70,7 +71,7 @@ class FieldReader:
         """Returns the text, shortened to what the database's `field` can store."""
         max_length = MAX_LENGTHS.get(field, MAX_NOTE_LENGTH)
         if len(cell) > max_length:
-            self.parsed.leave_out(name, self.line, "The text was too long, so we shortened it.")
+            self.parsed.leave_out(name, self.line, labels.TEXT_SHORTENED)
         return cell[:max_length]
 
     def read_price(self, name: str, cell: str, currency: str) -> tuple[Decimal | None, str]:
@@ -92,7 +93,7 @@ def parse_text(cell: str) -> str:
 def parse_name(cell: str) -> str:
     """Returns the wine's name, the one text that is never shortened. Raises RowError."""
     if len(cell) > MAX_LENGTHS["name"]:
-        raise RowError(f"The name has more than {MAX_LENGTHS['name']} characters.")
+        raise RowError(labels.NAME_TOO_LONG.format(maximum=MAX_LENGTHS["name"]))
     return cell
 
 
@@ -101,7 +102,7 @@ def parse_vintage(cell: str) -> tuple[int | None, bool]:
     try:
         vintage = read_vintage(cell)
     except UnclearVintageError as error:
-        raise RowError(f"{quote(cell)} is not a vintage. Enter a year or NV, or leave the cell empty.") from error
+        raise RowError(labels.NOT_A_VINTAGE.format(cell=quote(cell))) from error
     return (vintage.year, vintage.year is None) if vintage else NO_VINTAGE
 
 
@@ -109,14 +110,14 @@ def parse_size(cell: str) -> int:
     """Returns the size of one bottle in millilitres. Raises RowError."""
     packing = parse_packing(cell)
     if packing.pack != 1:
-        raise RowError(f"{quote(cell)} is a pack. Enter the size of one bottle and the number of bottles.")
+        raise RowError(labels.SIZE_IS_PACK.format(cell=quote(cell)))
     return packing.size_ml
 
 
 def parse_packing(cell: str) -> Packing:
     """Returns the number and the size of bottles, such as 6 of 750 ml. Raises RowError."""
     if cell.lower() in EMPTY_WORDS:
-        raise RowError("No bottle size. We assumed 75 cl.")
+        raise RowError(labels.SIZE_MISSING)
     if found := _VOLUME.fullmatch(cell):
         volume = Decimal(found[1].replace(",", ".")) * {"ml": 1, "cl": 10, "l": 1000}[found[2].lower()]
         if volume == int(volume) and MIN_SIZE_ML <= volume <= MAX_SIZE_ML:
@@ -124,25 +125,23 @@ def parse_packing(cell: str) -> Packing:
     try:
         return read_packing(cell)
     except UnclearSizeError as error:
-        raise RowError(f"{quote(cell)} is not a bottle size we know. We assumed 75 cl.") from error
+        raise RowError(labels.UNKNOWN_SIZE.format(cell=quote(cell))) from error
 
 
 def parse_quantity(cell: str, *, max_quantity: int) -> int:
     found = _INTEGER.fullmatch(cell)
     if not found or len(found[1]) > 9:
-        raise RowError(f"The quantity {quote(cell)} is not a whole number.")
+        raise RowError(labels.NOT_A_QUANTITY.format(cell=quote(cell)))
     quantity = int(found[1])
     if quantity > max_quantity:
-        raise RowError(
-            f"The quantity {quantity:,} looks like a mistake. A row can have up to {max_quantity:,} bottles."
-        )
+        raise RowError(labels.QUANTITY_TOO_HIGH.format(quantity=quantity, maximum=max_quantity))
     return quantity
 
 
 def parse_drink_window(first: str, last: str) -> tuple[int | None, int | None]:
     first_year, last_year = _parse_year(first), _parse_year(last)
     if first_year and last_year and last_year < first_year:
-        raise RowError(f"The drinking window ends in {last_year}, before it starts in {first_year}.")
+        raise RowError(labels.WINDOW_REVERSED.format(last=last_year, first=first_year))
     return first_year, last_year
 
 
@@ -153,7 +152,7 @@ def _parse_year(cell: str) -> int | None:
     try:
         vintage = read_vintage(cell)
     except UnclearVintageError as error:
-        raise RowError(f"{quote(cell)} is not a year.") from error
+        raise RowError(labels.NOT_A_YEAR.format(cell=quote(cell))) from error
     return vintage.year if vintage else None
 
 
@@ -166,7 +165,7 @@ def parse_rating(cell: str) -> int | None:
     except (ArithmeticError, ValueError):  # “NaN” is a Decimal, but no integer
         rating = -1
     if not 0 <= rating <= MAX_RATING:
-        raise RowError(f"{quote(cell)} is not a rating out of {MAX_RATING}.")
+        raise RowError(labels.NOT_A_RATING.format(cell=quote(cell), maximum=MAX_RATING))
     return rating or None
 
 
@@ -183,12 +182,12 @@ def parse_price(cell: str, currency: str, parse_amount: AmountParser) -> tuple[D
     if not amount:
         return NO_PRICE
     if not 0 < amount <= LARGEST_PRICE:
-        raise RowError(f"The price {quote(cell)} is not between 0.01 and {LARGEST_PRICE:,}.")
+        raise RowError(labels.PRICE_OUT_OF_RANGE.format(cell=quote(cell), maximum=LARGEST_PRICE))
     if currency.upper() not in CURRENCIES:
         raise RowError(
-            f"The price {quote(cell)} has no currency."
+            labels.CURRENCY_MISSING.format(cell=quote(cell))
             if not currency
-            else f"We don’t know the currency {quote(currency)}."
+            else labels.UNKNOWN_CURRENCY.format(cell=quote(currency))
         )
     return amount, currency.upper()
 
@@ -203,7 +202,7 @@ def make_amount_parser(cells: Iterable[str], decimal_sign: str) -> AmountParser:
     except UnclearNumbersError as error:
         problem = error.reason.partition(". ")[0]  # what follows is advice for merchants
         raise UnreadableCellarFileError(
-            f"{problem}. Choose the decimal separator under “File format”. Examples: {', '.join(error.cells[:3])}."
+            labels.CHOOSE_DECIMAL_SEPARATOR.format(problem=problem, examples=", ".join(error.cells[:3]))
         ) from error
     # Most prices match this, which is much faster than `parse_cell`.
     simple = re.compile(
@@ -218,10 +217,10 @@ def make_amount_parser(cells: Iterable[str], decimal_sign: str) -> AmountParser:
         parts = parse_cell(cell)
         places = count_decimals(parts.number, style) if parts else None
         if parts is None or places is None:
-            raise ValueError(f"{quote(cell)} is not a price, or is written differently from the other prices.")
+            raise ValueError(labels.PRICE_FORMAT_DIFFERS.format(cell=quote(cell)))
         digits = re.sub(r"[^0-9]", "", parts.number)
         if "-" in parts.before or len(digits) > MAX_DIGITS:
-            raise ValueError(f"{quote(cell)} is not a price.")
+            raise ValueError(labels.NOT_A_PRICE.format(cell=quote(cell)))
         return Decimal(int(digits)).scaleb(-places)
 
     return parse_amount
@@ -245,7 +244,7 @@ def make_date_parser(cells: Iterable[str], *, order: str = "", default_order: st
         try:
             return date(*_split_date(cell, order))
         except ValueError as error:
-            raise RowError(f"{quote(cell)} is not a date.") from error
+            raise RowError(labels.NOT_A_DATE.format(cell=quote(cell))) from error
 
     return parse_date
 
@@ -286,7 +285,7 @@ def _split_date(cell: str, order: str) -> tuple[int, int, int]:
     if second > 12 or first == second:
         return year, first, second
     if not order:
-        raise RowError(f"{quote(cell)} can be read in two ways. Choose the date format and upload the file again.")
+        raise RowError(labels.AMBIGUOUS_DATE.format(cell=quote(cell)))
     return (year, first, second) if order == MONTH_FIRST else (year, second, first)
 
 

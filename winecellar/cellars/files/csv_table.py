@@ -16,6 +16,7 @@ from pricing.catalogues.readers.csv_rows import find_header_line, make_reader, r
 from pricing.catalogues.readers.options import FileLimits
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text
+from winecellar.cellars import labels
 
 DELIMITERS = ("\t", ",", ";")
 LIMITS = FileLimits(text_bytes=500_000_000, inflation=200, rows=0)
@@ -62,7 +63,7 @@ class CsvTable:
 
     def describe_width(self, row: TableRow) -> str:
         """Returns the error for a row with too few or too many cells."""
-        return f"This row has the wrong number of cells: {len(row.cells) - row.missing} instead of {len(self.header)}."
+        return labels.WRONG_CELL_COUNT.format(found=len(row.cells) - row.missing, expected=len(self.header))
 
     def cells(self, names: Collection[str]) -> Iterator[str]:
         """Yields the cells of these columns."""
@@ -105,9 +106,7 @@ def read_table(content: bytes, *, names: Collection[str], marks: Collection[str]
         number = next(number for number, line in enumerate(lines) if line.strip())
     delimiter = next(iter(found), None) or max(DELIMITERS, key=lines[number].count)
     if delimiter not in lines[number]:
-        raise UnreadableCellarFileError(
-            "We found no columns in the first line. Export the table as CSV or tab-delimited text."
-        )
+        raise UnreadableCellarFileError(labels.NO_COLUMNS)
     text = "".join(lines[number:])
     header = [name.strip() for name in read_line(lines, number, delimiter)]
     while len(header) > 1 and not header[-1]:
@@ -119,7 +118,7 @@ def read_table(content: bytes, *, names: Collection[str], marks: Collection[str]
     if delimiter == "\t":  # where a quotation mark may be part of the text
         with suppress(csv.Error):
             return _count_rows(replace(table, has_quotes=False))
-    raise UnreadableCellarFileError("The file is incomplete: a quotation mark is never closed. Export it again.")
+    raise UnreadableCellarFileError(labels.QUOTE_NOT_CLOSED)
 
 
 def _normalize(name: str) -> str:
@@ -134,16 +133,14 @@ def _read_text(content: bytes, encoding: str, is_header: Callable[[Sequence[str]
         return "".join(open_text(io.BytesIO(content), encoding=encoding, limits=LIMITS, is_table=is_table).pieces())
     except UnreadableCatalogueError as error:
         problem = str(error).partition(". ")[0]  # what follows is advice for merchants
-        raise UnreadableCellarFileError(
-            f"{problem.rstrip('.')}. Save the file as CSV or Excel, or choose its text encoding under “File format”."
-        ) from error
+        raise UnreadableCellarFileError(labels.CHOOSE_ENCODING.format(problem=problem.rstrip("."))) from error
 
 
 def _explain_markup(text: str) -> str:
     start = text.lstrip()[:500].lower()
     if "<html" in start or "<!doctype html" in start or not start.startswith(("<?xml", "<cellartracker")):
-        return "This is a web page, not an export. Sign in to CellarTracker first, then export again."
-    return "This is an XML file. Export the table again as CSV or tab-delimited text."
+        return labels.FILE_IS_HTML
+    return labels.FILE_IS_XML
 
 
 def _count_rows(table: CsvTable) -> CsvTable:
@@ -155,7 +152,5 @@ def _count_rows(table: CsvTable) -> CsvTable:
             count += 1
             last_line, last_width = line + table.lines_before, len(cells)
     if last_width < width and not table.text.endswith(("\n", "\r")):
-        raise UnreadableCellarFileError(
-            f"The file is incomplete: it ends in the middle of line {last_line}. Export it again."
-        )
+        raise UnreadableCellarFileError(labels.FILE_TRUNCATED.format(line=last_line))
     return replace(table, count=count)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from types import ModuleType
 
+from winecellar.cellars import labels
 from winecellar.cellars.files import cellartracker, own_format
 from winecellar.cellars.files.cells import MONTH_FIRST, make_amount_parser, make_date_parser
 from winecellar.cellars.files.csv_table import UnreadableCellarFileError, read_table
@@ -35,14 +36,9 @@ def read_file(
     elif "iWine" in table.header:
         file_format, default_order = cellartracker, MONTH_FIRST
     elif len(CELLARTRACKER_COLUMNS & set(table.header)) > len(CELLARTRACKER_COLUMNS) // 2:
-        raise UnreadableCellarFileError(
-            "The column iWine is missing. Export the table from CellarTracker again with all columns."
-        )
+        raise UnreadableCellarFileError(labels.IWINE_MISSING)
     else:
-        raise UnreadableCellarFileError(
-            "This is not a CellarTracker export, or its column names were changed. Export the table again and upload it"
-            " as it is."
-        )
+        raise UnreadableCellarFileError(labels.UNKNOWN_EXPORT)
     parse_amount = make_amount_parser(table.cells(file_format.PRICES), decimal_sign)
     parse_date = make_date_parser(table.cells(file_format.DATES), order=date_order, default_order=default_order)
     parsed: ParsedFile = file_format.read(table, parse_amount, parse_date, max_per_row=max_per_row)

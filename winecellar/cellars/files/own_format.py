@@ -13,6 +13,7 @@ from datetime import date
 from typing import Any
 
 from pricing.listings.bottle_sizes import BOTTLE_ML
+from winecellar.cellars import labels
 from winecellar.cellars.files import cells
 from winecellar.cellars.files.cells import FieldReader, RowError
 from winecellar.cellars.files.csv_table import CsvTable, UnreadableCellarFileError
@@ -118,7 +119,7 @@ def read(
 ) -> ParsedFile:
     """Reads our own export. Raises UnreadableCellarFileError if a column is missing."""
     if missing := [name for name in COLUMNS if name not in table.header]:
-        raise UnreadableCellarFileError(f"Missing columns: {', '.join(missing)}. Export your cellar again.")
+        raise UnreadableCellarFileError(labels.EXPORT_LACKS_COLUMNS.format(columns=", ".join(missing)))
     indexes = {name: table.header.index(name) for name in (KEYS, *COLUMNS, *NEW_COLUMNS) if name in table.header}
     parsed = ParsedFile(TABLE, rows=table.count)
     fields = FieldReader(parsed, parse_amount, parse_date)
@@ -144,7 +145,7 @@ def read(
             lots.update(dict.fromkeys(lot.keys, lot))
             parsed.lots.append(lot)
         else:
-            parsed.reject(row.line, "These bottles are in the file twice.")
+            parsed.reject(row.line, labels.BOTTLES_TWICE)
     return parsed
 
 
@@ -154,11 +155,11 @@ def _read_entry(row: dict[str, str], fields: FieldReader, max_per_row: int) -> C
         return None
     on = fields.read_date("Consumed on", row["Consumed on"])
     if on is None:
-        raise RowError(f"{cells.quote(row['Consumed on'])} is not a date.")
+        raise RowError(labels.NOT_A_DATE.format(cell=cells.quote(row["Consumed on"])))
     quantity = cells.parse_quantity(row["Consumed"], max_quantity=max_per_row)
     how = row["Consumed how"].lower()
     if not quantity or how not in HOW:
-        raise RowError("The number of consumed bottles, or what happened to them, is missing.")
+        raise RowError(labels.CONSUMPTION_INCOMPLETE)
     rating = fields.read_field("Rating", cells.parse_rating, row["Rating"], default=None)
     return ConsumptionDetails(quantity, on, how, rating, fields.read_text("Note", "note", row["Note"]))
 
@@ -180,12 +181,12 @@ def _read_lot(row: dict[str, str], fields: FieldReader, max_per_row: int) -> Lot
 
     keys = [_unescape_key(key) for key in row[KEYS].split()]
     if not keys:
-        raise RowError(f"The column {KEYS} is empty.")
+        raise RowError(labels.COLUMN_EMPTY.format(column=KEYS))
     name = cells.parse_name(row["Name"])
     if not name:
-        raise RowError("The name is missing.")
+        raise RowError(labels.NAME_MISSING)
     if not row["Quantity"]:
-        raise RowError("The quantity is missing.")
+        raise RowError(labels.QUANTITY_MISSING)
     quantity = cells.parse_quantity(row["Quantity"], max_quantity=max_per_row)
     on_order = cells.parse_quantity(row["On order"] or "0", max_quantity=max_per_row)
     read_field, read_price = fields.read_field, fields.read_price
@@ -226,5 +227,5 @@ def _parse_size(cell: str) -> int:
 
 def _parse_colour(cell: str) -> str:
     if cell.lower() not in COLOURS:
-        raise RowError(f"{cells.quote(cell)} is not a color we know.")
+        raise RowError(labels.UNKNOWN_COLOUR.format(cell=cells.quote(cell)))
     return cell.lower()

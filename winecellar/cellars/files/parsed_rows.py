@@ -11,6 +11,8 @@ from datetime import date
 from decimal import Decimal
 from typing import NamedTuple
 
+from winecellar.cellars import labels
+
 # The column lengths of cellars_bottle.
 MAX_LENGTHS = {
     "name": 200,
@@ -173,14 +175,9 @@ def check_totals(parsed: ParsedFile, *, max_bottles: int, max_mean: int) -> None
     """Refuses a file whose quantities were probably read from another column. Raises TooManyBottlesError."""
     bottles = parsed.bottles
     if bottles > max_bottles:
-        raise TooManyBottlesError(
-            f"The file has {bottles:,} bottles, but a cellar can hold {max_bottles:,}. Check the quantities."
-        )
+        raise TooManyBottlesError(labels.TOO_MANY_BOTTLES.format(bottles=bottles, maximum=max_bottles))
     if bottles > max_mean * max(parsed.rows, 1):
-        raise TooManyBottlesError(
-            f"The file has {bottles:,} bottles in {parsed.rows:,} rows, which looks like a mistake. Check the"
-            " quantities."
-        )
+        raise TooManyBottlesError(labels.IMPLAUSIBLE_QUANTITIES.format(bottles=bottles, rows=parsed.rows))
 
 
 def normalize_key(key: str) -> str:

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from decimal import Decimal
 
+from winecellar.purchases import labels
+
 # “Zero-decimal currencies”: 500 JPY is 500.
 WITHOUT_CENTS = frozenset(
     ["BIF", "CLP", "DJF", "GNF", "JPY", "KMF", "KRW", "MGA", "PYG", "RWF", "VND", "VUV", "XAF", "XOF", "XPF"]
@@ -55,9 +57,11 @@ def to_minor_units(amount: Decimal, currency: str) -> int:
     whole = currency in WITHOUT_CENTS | WHOLE_IN_HUNDREDTHS
     if scaled != scaled.to_integral_value() or (whole and amount != amount.to_integral_value()):
         smallest = Decimal(1) if whole else Decimal(1).scaleb(-_exponent(currency))
-        raise AmountError(f"Amounts in {currency} must be multiples of {smallest}.")
+        raise AmountError(labels.AMOUNT_TOO_PRECISE.format(currency=currency, smallest=smallest))
     if not 0 < scaled <= MAX_UNITS:
-        raise AmountError(f"The amount must be above 0 and at most {from_minor_units(MAX_UNITS, currency)} {currency}.")
+        raise AmountError(
+            labels.AMOUNT_OUT_OF_RANGE.format(maximum=from_minor_units(MAX_UNITS, currency), currency=currency)
+        )
     return int(scaled)
 
 
@@ -66,7 +70,7 @@ def check_total(amount: Decimal, currency: str) -> None:
     to_minor_units(amount, currency)
     minimum = MINIMUM.get(currency, Decimal(0))
     if amount < minimum:
-        raise AmountError(f"Card payments must be at least {minimum} {currency}.")
+        raise AmountError(labels.AMOUNT_TOO_SMALL.format(minimum=minimum, currency=currency))
 
 
 def from_minor_units(count: int, currency: str) -> Decimal:
