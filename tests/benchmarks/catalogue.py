@@ -41,7 +41,7 @@ SELECT 'wn_' || n, 'Cuvée ' || n, 'Domaine Essai', 2019, 750, 'red', 'France', 
 INSERT INTO pricing_listing (merchant_id, source_id, title, name, vintage, non_vintage, pack, size_ml, gtin, lwin,
     said_wine_id, unclear, wine_id, matched_by, price, currency, occurred_at, in_file, file_said, file_asked)
 SELECT '{merchant}', s.source_id, s.title, pricing_comparable(s.title), 2019, false, 1, 750, '', '', '', '', 'wn_' || n,
-       'name', s.price::numeric, 'USD', '{time}', true, said, asked
+       'name', s.price::numeric, 'USD', '{time}', true, details, price_digest
 FROM (SELECT s.*, {digests} FROM {table} s) s ORDER BY n;
 INSERT INTO pricing_offer (merchant_id, wine_id, price_usd, occurred_at, seen_at, event_id)
 SELECT '{merchant}', 'wn_' || n, price::numeric, '{time}', '{time}', 'evt_' || n FROM {table} ORDER BY n;

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -16,6 +17,7 @@ from winecellar.demo.runner import startup
 from winecellar.embedded_postgres import ROOT, Cluster
 
 SECONDS = 150
+EMAIL_LINE = "  email  "
 
 
 @pytest.fixture
@@ -52,6 +54,16 @@ def start(cluster, *arguments, **more):
         stderr=subprocess.STDOUT,
         text=True,
     )
+
+
+def read_until(demo, text):
+    """Reads the output up to a line with this text. Ends the demo and fails if it does not come."""
+    deadline = threading.Timer(SECONDS, demo.terminate)
+    deadline.start()
+    try:
+        assert any(text in line for line in demo.stdout), f"the demo did not print {text!r}"
+    finally:
+        deadline.cancel()
 
 
 def free_port():
@@ -137,15 +149,13 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
         (signal.SIGINT, "winecellar demo", 130),
         pytest.param(signal.SIGTERM, "Postgres", 130, marks=pytest.mark.soak),
         pytest.param(signal.SIGINT, "Mailbox", 130, marks=pytest.mark.soak),
-        pytest.param(signal.SIGINT, "MAIL", 0, marks=pytest.mark.soak),
+        pytest.param(signal.SIGINT, EMAIL_LINE, 0, marks=pytest.mark.soak),
     ],
     ids=["at once", "after Postgres", "among the processes", "while prices flow"],
 )
 def test_signal_ends_all_processes_at_any_time(used_cluster, number, after, code):
     demo = start(used_cluster, "--port", str(free_port()))
-    for line in demo.stdout:
-        if after in line:
-            break
+    read_until(demo, after)
     demo.send_signal(number)
     output, _ = demo.communicate(timeout=SECONDS)
     assert demo.returncode == code, output
@@ -157,9 +167,7 @@ def test_signal_ends_all_processes_at_any_time(used_cluster, number, after, code
 @pytest.mark.processes
 def test_second_demo_is_refused_and_a_killed_demo_does_not_block_the_next(used_cluster):
     first = start(used_cluster, "--port", str(free_port()))
-    for line in first.stdout:
-        if "MAIL" in line:
-            break
+    read_until(first, EMAIL_LINE)
     second = start(used_cluster, "--port", str(free_port()))
     output, _ = second.communicate(timeout=SECONDS)
     assert second.returncode == 2

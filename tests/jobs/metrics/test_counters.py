@@ -139,9 +139,14 @@ def test_unsaved_counts_survive_a_database_outage_but_not_a_crash(
 
 
 @pytest.mark.soak
-def test_a_worker_cut_off_while_saving_counts_blocks_others_only_briefly(send: Any, counting: Count) -> None:
+def test_a_worker_cut_off_while_saving_counts_blocks_others_only_briefly(
+    send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Its transaction is open, its network gone: the server would keep its rows locked for hours."""
     written, over = threading.Event(), threading.Event()
+    # Both write the same row, even if a new minute begins between them.
+    same_minute = reporter.ADD_MESSAGE_COUNTS.replace("statement_timestamp()", f"timestamptz '{database.now()}'")
+    monkeypatch.setattr(reporter, "ADD_MESSAGE_COUNTS", same_minute)
 
     def is_cut_off(execute: Any, sql: str, params: Any, many: bool, context: Any) -> Any:
         result = execute(sql, params, many, context)
