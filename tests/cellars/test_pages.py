@@ -284,7 +284,7 @@ def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
         ("size_ml", "large", "such as 75 cl"),
         ("size_ml", "6 x 75 cl", "such as 75 cl"),
         ("size_ml", "٧٥٠", "such as 75 cl"),
-        ("paid", "12,505", "such as 150 or 149.50"),
+        ("paid", "12,5055", "such as 150 or 149.50"),
         ("paid", "-1", "such as 150 or 149.50"),
         ("paid", "0", "greater than 0"),
         ("paid", "NaN", "such as 150 or 149.50"),
