@@ -295,6 +295,12 @@ def a_shop() -> None:
 
 def follow_shop() -> None:
     run("follow_shop", shop[0].address, "--yes")
+
+
+def follow_shop_again() -> None:
+    FetchHost.objects.update(free_at=timezone.now(), next_start_at=timezone.now())  # the dead process's lease expires
+    follow_shop()
+    finish(SUBSCRIPTIONS)
     drain(SUBSCRIPTIONS)
 
 
@@ -671,7 +677,7 @@ COMMANDS = [
         a_shop,
         follow_shop,
         shop_prices,
-        again=lambda: (follow_shop(), finish(SUBSCRIPTIONS)),
+        again=follow_shop_again,
         turns=True,
     ),
     command(
