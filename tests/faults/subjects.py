@@ -295,13 +295,13 @@ def a_shop() -> None:
 
 def follow_shop() -> None:
     run("follow_shop", shop[0].address, "--yes")
+    drain(SUBSCRIPTIONS)
 
 
 def follow_shop_again() -> None:
     FetchHost.objects.update(free_at=timezone.now(), next_start_at=timezone.now())  # the dead process's lease expires
     follow_shop()
     finish(SUBSCRIPTIONS)
-    drain(SUBSCRIPTIONS)
 
 
 def shop_prices() -> list[Any]:
