@@ -7,6 +7,7 @@ a process for each run.
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 import random
@@ -200,7 +201,14 @@ def _run_forked(work: Callable[[], int]) -> None:
     except Exception:  # the loop that forked us goes on after errors, and must not do so here
         log.exception("process.failed")
         code = 1
-    sys.exit(code)
+    # A normal exit frees every object, which copies tens of megabytes of the memory that we share with the parent.
+    try:
+        atexit._run_exitfuncs()  # sends the last notifications and spans
+        sys.stdout.flush()
+        sys.stderr.flush()
+        connections.close_all()
+    finally:
+        os._exit(code)
 
 
 # --- The supervisor -----------------------------------------------------------------------------------------------

@@ -58,6 +58,13 @@ def test_it_has_a_session_of_its_own_and_ends_as_any_process_does(processes: Pro
     ]
 
 
+def test_it_ends_without_freeing_objects_which_would_copy_shared_memory(processes: Processes) -> None:
+    work = "global kept; kept = type('Kept', (), dict(__del__=lambda self, write=os.write: write(1, b'freed')))()"
+    lines = said(processes, work)
+    assert "ended with 7" in lines
+    assert not any("freed" in line for line in lines)
+
+
 def test_one_that_raises_says_why_and_ends_with_one(processes: Processes) -> None:
     lines = said(processes, "raise ValueError('no such vintage')")
     assert any("no such vintage" in line for line in lines)

@@ -33,7 +33,7 @@ def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifel
     started_postgres = embedded_postgres.start_unless_external()
     for module in ("winecellar.wsgi", settings.ROOT_URLCONF, settings.QUEUE_ROUTES, settings.SCHEDULE, settings.HOOKS):
         import_module(module)  # so that the processes share it
-    code = supervisor.run()  # no “finally” here: the forked processes leave this function by SystemExit
+    code = supervisor.run()  # no “finally” here: forked processes can leave this function by SystemExit
     if started_postgres:
         embedded_postgres.default().stop()
     return code
