@@ -26,6 +26,7 @@ from jobs.messages import Message, dumps
 from pricing.constants import PRICE_CURRENCY
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, AvailabilityChanged, PriceChanged
 from pricing.exchange_rates import find_rates
+from pricing.offers.rules import OfferState
 from pricing.selectors import CurrentOffer
 
 # Looks up each wine by itself (LIMIT). With EXISTS the planner may read all alerts, and keep that plan.
@@ -45,16 +46,15 @@ WITH RECURSIVE used AS (
 )
 SELECT currency FROM used WHERE currency IS NOT NULL
 """
-# The columns after the names are those of MerchantOffer, here and in LAST_PRICES.
+# The columns after the names are the arguments of `_make_offer`, here and in LAST_PRICES.
 OFFERS = """
 SELECT offer.wine_id, offer.merchant_id, merchant.name, price_usd, occurred_at,
-       (occurred_at AT TIME ZONE 'UTC')::date, event_id, withdrawn_at IS NOT NULL, native_price, native_currency
+       event_id, withdrawn_at IS NOT NULL, native_price, native_currency
 FROM pricing_offer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 WHERE offer.wine_id = ANY(%(wines)s)
 """
 LAST_PRICES = """
-SELECT wine_id, merchant_id, price_usd, occurred_at, (occurred_at AT TIME ZONE 'UTC')::date, event_id, withdrawn,
-       native_price, native_currency
+SELECT wine_id, merchant_id, price_usd, occurred_at, event_id, withdrawn, native_price, native_currency
 FROM alerts_seenprice WHERE wine_id = ANY(%(wines)s)
 """
 LOW_WINDOWS = """
@@ -97,42 +97,48 @@ Window = tuple[str | None, int | None]  # what a “new low” alert covers: mer
 # --- A wine's offers as events change them ----------------------------------------------------------------------
 
 
-@dataclass(frozen=True, slots=True)
-class MerchantOffer:
-    """A merchant's offer as of one event. While `withdrawn`, the price is what it was.
-
-    `rate_day` is the day on which the price changed: its exchange rate converts the price for good.
-    """
-
-    price_usd: Decimal
-    occurred_at: datetime
-    rate_day: date
-    event_id: str = ""
-    withdrawn: bool = False
-    native_price: Decimal | None = None
-    native_currency: str = ""
+# Of one wine, by merchant id. Matching learns of an offer only through events, so `seen_at` is the time of the last.
+Offers = dict[str, OfferState]
 
 
-Offers = dict[str, MerchantOffer]  # of one wine, by merchant id
+def _make_offer(
+    price_usd: Decimal,
+    at: datetime,
+    event_id: str = "",
+    withdrawn: bool = False,
+    native_price: Decimal | None = None,
+    native_currency: str = "",
+) -> OfferState:
+    return OfferState(price_usd, at, at, event_id, None, native_price, native_currency, at if withdrawn else None)
 
 
-def offer_after(event: OfferEvent, before: MerchantOffer | None = None) -> MerchantOffer:
+def offer_after(event: OfferEvent, before: OfferState | None = None) -> OfferState:
     """Returns the merchant's offer after an event."""
-    day = event.occurred_at.astimezone(UTC).date()
     if isinstance(event, PriceChanged):
-        return MerchantOffer(
-            price_usd=event.new_price_usd,
-            occurred_at=event.occurred_at,
-            rate_day=day,
-            event_id=event.event_id,
+        return _make_offer(
+            event.new_price_usd,
+            event.occurred_at,
+            event.event_id,
             native_price=event.native_price,
             native_currency=event.native_currency,
         )
     # A return at another price has a price event of its own, and the offer in the database names that one.
     event_id = event.price_event_id or event.event_id
-    if before is not None and before.price_usd == event.price_usd:  # keeps its native price and its exchange rate
-        return replace(before, occurred_at=event.occurred_at, event_id=event_id, withdrawn=not event.offered)
-    return MerchantOffer(event.price_usd, event.occurred_at, day, event_id, withdrawn=not event.offered)
+    offer = _make_offer(event.price_usd, event.occurred_at, event_id, withdrawn=not event.offered)
+    if before is not None and before.price_usd == event.price_usd:
+        return replace(offer, native_price=before.native_price, native_currency=before.native_currency)
+    return offer
+
+
+def _offer_before(event: OfferEvent, later: OfferState | None) -> OfferState | None:
+    """Returns what an event reveals of the offer before it. `later` is the offer at some time after the event."""
+    if isinstance(event, PriceChanged):
+        if event.old_price_usd is None:
+            return None
+        return replace(_make_offer(event.old_price_usd, event.occurred_at), seen_at=BEFORE_ALL_EVENTS)
+    if later is None or later.price_usd != event.price_usd:
+        later = _make_offer(event.price_usd, event.occurred_at)
+    return replace(later, seen_at=BEFORE_ALL_EVENTS, withdrawn_at=BEFORE_ALL_EVENTS if event.offered else None)
 
 
 def offers_before(
@@ -147,15 +153,9 @@ def offers_before(
     others: dict[str, Offers] = defaultdict(dict, {wine_id: dict(offers) for wine_id, offers in current.items()})
     for event in reversed(events):
         offers = processed[event.wine_id]
-        known = others[event.wine_id].pop(event.merchant_id, None) or offers.pop(event.merchant_id, None)
-        day = event.occurred_at.astimezone(UTC).date()
-        if isinstance(event, PriceChanged):
-            if event.old_price_usd is not None:
-                offers[event.merchant_id] = MerchantOffer(event.old_price_usd, BEFORE_ALL_EVENTS, day)
-        elif known is not None and known.price_usd == event.price_usd:
-            offers[event.merchant_id] = replace(known, occurred_at=BEFORE_ALL_EVENTS, withdrawn=event.offered)
-        else:
-            offers[event.merchant_id] = MerchantOffer(event.price_usd, BEFORE_ALL_EVENTS, day, withdrawn=event.offered)
+        later = others[event.wine_id].pop(event.merchant_id, None) or offers.pop(event.merchant_id, None)
+        if before := _offer_before(event, later):
+            offers[event.merchant_id] = before
     for wine_id, last in last_prices.items():
         processed[wine_id] |= last
         for merchant_id in last:
@@ -168,7 +168,7 @@ def latest_offers(events: Iterable[PriceChanged]) -> dict[str, Offers]:
     offers: dict[str, Offers] = defaultdict(dict)
     for event in events:
         known = offers[event.wine_id].get(event.merchant_id)
-        if known is None or known.occurred_at <= event.occurred_at:
+        if known is None or known.seen_at <= event.occurred_at:
             offers[event.wine_id][event.merchant_id] = offer_after(event)
     return offers
 
@@ -176,16 +176,18 @@ def latest_offers(events: Iterable[PriceChanged]) -> dict[str, Offers]:
 def in_stock(offers: Offers, merchant_id: str | None) -> Offers:
     """Returns the offers that are not withdrawn, of one merchant or of any."""
     return {
-        merchant: offer for merchant, offer in offers.items() if merchant_id in (None, merchant) and not offer.withdrawn
+        merchant: offer
+        for merchant, offer in offers.items()
+        if merchant_id in (None, merchant) and not offer.withdrawn_at
     }
 
 
 def cheapest(
-    offers: Offers, merchant_id: str | None, price: Callable[[MerchantOffer], Decimal | None]
-) -> tuple[str, MerchantOffer] | None:
+    offers: Offers, merchant_id: str | None, price: Callable[[OfferState], Decimal | None]
+) -> tuple[str, OfferState] | None:
     """Returns the merchant and its offer. Offers whose `price` is not known come last."""
 
-    def rank(item: tuple[str, MerchantOffer]) -> tuple[bool, Decimal, str]:
+    def rank(item: tuple[str, OfferState]) -> tuple[bool, Decimal, str]:
         amount = price(item[1])
         return amount is None, amount or Decimal(0), item[0]
 
@@ -193,17 +195,17 @@ def cheapest(
 
 
 class PriceConverter:
-    """Converts the prices of offers to the currencies of alerts, each at the exchange rate of the offer's day.
+    """Converts the prices of offers to the currencies of alerts, at the rate of the day each changed or returned.
 
     Makes 1 query, or none for dollars. Pages and digests use it too, so that they show the price that matching sees.
     """
 
-    def __init__(self, currencies: Iterable[str], offers: Iterable[MerchantOffer | CurrentOffer]) -> None:
+    def __init__(self, currencies: Iterable[str], offers: Iterable[OfferState | CurrentOffer]) -> None:
         foreign = set(currencies) - {PRICE_CURRENCY}
         days = {_rate_day(offer) for offer in offers} if foreign else set()
         self._rates = find_rates(product(foreign, days), any_age=True) if days else {}
 
-    def convert(self, offer: MerchantOffer | CurrentOffer, currency: str) -> Decimal | None:
+    def convert(self, offer: OfferState | CurrentOffer, currency: str) -> Decimal | None:
         """Returns the offer's price, or None if no exchange rate is known. The merchant's own currency needs none."""
         if currency == PRICE_CURRENCY:
             return offer.price_usd
@@ -213,8 +215,8 @@ class PriceConverter:
         return None if rate is None else rate.from_usd(offer.price_usd)
 
 
-def _rate_day(offer: MerchantOffer | CurrentOffer) -> date:
-    return offer.rate_day if isinstance(offer, MerchantOffer) else offer.occurred_at.astimezone(UTC).date()
+def _rate_day(offer: OfferState | CurrentOffer) -> date:
+    return offer.occurred_at.astimezone(UTC).date()
 
 
 # --- A batch of events ------------------------------------------------------------------------------------------
@@ -261,8 +263,8 @@ class EventContext:
     event: Event
     position: int
     offers: Offers
-    before: MerchantOffer | None = None
-    after: MerchantOffer | None = None
+    before: OfferState | None = None
+    after: OfferState | None = None
 
     @property
     def is_return(self) -> bool:
@@ -295,7 +297,7 @@ class EventContext:
             best = cheapest(self.offers, merchant_id, lambda offer: offer.price_usd)
             if best is None:
                 return None
-            until, event_id = best[1].occurred_at, best[1].event_id
+            until, event_id = best[1].seen_at, best[1].event_id
         else:
             until, event_id = self.event.occurred_at, self.event.event_id
         since = None if days is None else until - timedelta(days=days)
@@ -335,7 +337,7 @@ class MatchingContext:
         """Returns the lowest price among the events of each wine, in each currency that alerts use."""
         lowest: dict[tuple[str, str], Decimal] = {}
         for wine_id, events in self.offer_events.items():
-            offers = [each.after for each in events if each.after is not None and not each.after.withdrawn]
+            offers = [each.after for each in events if each.after is not None and not each.after.withdrawn_at]
             for currency in self.currencies:
                 prices = [price for offer in offers if (price := self.converter.convert(offer, currency)) is not None]
                 if prices:
@@ -355,7 +357,7 @@ class MatchingContext:
         event, offer, before = context.event, context.after, context.before
         assert offer is not None
         assert not isinstance(event, FirstCheck)
-        previous = None if before is None or before.withdrawn else before
+        previous = None if before is None or before.withdrawn_at else before
         prices = [self.converter.convert(each, currency) for each in in_stock(context.offers, window[0]).values()]
         return OfferView(
             price=None if context.is_withdrawal else self.converter.convert(offer, currency),
@@ -366,7 +368,7 @@ class MatchingContext:
             is_new_low=self._is_new_low(context, window, offer),
             is_return=context.is_return,
             merchant_name=self.merchant_names.get(event.merchant_id, event.merchant_id),
-            old_price=self._old_price(context, offer, currency),
+            old_price=self._old_price(context, currency),
             occurred_at=event.occurred_at,
         )
 
@@ -386,25 +388,25 @@ class MatchingContext:
             occurred_at=offer.occurred_at,
         )
 
-    def _old_price(self, context: EventContext, offer: MerchantOffer, currency: str) -> Decimal | None:
+    def _old_price(self, context: EventContext, currency: str) -> Decimal | None:
         event, before = context.event, context.before
         if not isinstance(event, PriceChanged) or event.old_price_usd is None:
             return None
         if before is None or before.price_usd != event.old_price_usd:
-            before = MerchantOffer(event.old_price_usd, event.occurred_at, offer.rate_day)
+            before = _make_offer(event.old_price_usd, event.occurred_at)
         return self.converter.convert(before, currency)
 
-    def _is_new_low(self, context: EventContext, window: Window, offer: MerchantOffer) -> bool:
+    def _is_new_low(self, context: EventContext, window: Window, offer: OfferState) -> bool:
         query = context.lowest_price_query(window) if self.lowest_prices else None
         lowest = self.lowest_prices.get(query) if query else None
         return lowest is not None and offer.price_usd < lowest
 
     def _is_current(self, wine_id: str, merchant_id: str, event_id: str) -> bool:
         offer = self.current_offers.get(wine_id, {}).get(merchant_id)
-        return offer is not None and offer.event_id == event_id and not offer.withdrawn
+        return offer is not None and offer.event_id == event_id and not offer.withdrawn_at
 
 
-def _is_native_price_held(before: MerchantOffer, after: MerchantOffer) -> bool:
+def _is_native_price_held(before: OfferState, after: OfferState) -> bool:
     """Returns whether the merchant did not lower its price in its own currency, which is not dollars."""
     if not after.native_currency or after.native_currency != before.native_currency:
         return False
@@ -460,7 +462,7 @@ def load_context(events: Sequence[Event]) -> MatchingContext:
     current, names = _fetch_offers(offers)
     last: dict[str, Offers] = defaultdict(dict)
     for wine_id, merchant_id, *offer in last_prices.fetchall():
-        last[wine_id][merchant_id] = MerchantOffer(*offer)
+        last[wine_id][merchant_id] = _make_offer(*offer)
     windows: dict[str, set[Window]] = defaultdict(set)
     for wine_id, merchant_id, days in low_windows.fetchall():
         windows[wine_id].add((merchant_id, days))
@@ -484,7 +486,7 @@ def _fetch_offers(cursor: CursorWrapper) -> tuple[dict[str, Offers], dict[str, s
     offers: dict[str, Offers] = defaultdict(dict)
     names: dict[str, str] = {}
     for wine_id, merchant_id, name, *offer in cursor.fetchall():
-        offers[wine_id][merchant_id], names[merchant_id] = MerchantOffer(*offer), name
+        offers[wine_id][merchant_id], names[merchant_id] = _make_offer(*offer), name
     return offers, names
 
 
@@ -500,11 +502,11 @@ def _replay(
             offers = {**others[event.wine_id], **processed[event.wine_id]}
             contexts.append(EventContext(event, position, offers))
             continue
-        earlier = {m: offer for m, offer in others[event.wine_id].items() if offer.occurred_at <= event.occurred_at}
+        earlier = {m: offer for m, offer in others[event.wine_id].items() if offer.seen_at <= event.occurred_at}
         offers = {**earlier, **processed[event.wine_id]}
         before = offers.get(event.merchant_id)
         after = offer_after(event, before)
-        if before is None or before.occurred_at <= event.occurred_at:  # a redriven event may be older
+        if before is None or before.seen_at <= event.occurred_at:  # a redriven event may be older
             offers[event.merchant_id] = after
         processed[event.wine_id] = offers
         contexts.append(EventContext(event, position, offers, before, after))

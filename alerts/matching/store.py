@@ -318,7 +318,7 @@ def save_last_prices(events: Iterable[OfferEvent], offers: Mapping[str, Offers])
             "wine_id": wine_id,
             "merchant_id": merchant_id,
             "price_usd": offer.price_usd,
-            "withdrawn": offer.withdrawn,
+            "withdrawn": offer.withdrawn_at is not None,
             "occurred_at": offer.occurred_at,
             "event_id": offer.event_id,
             "native_price": offer.native_price,

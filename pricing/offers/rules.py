@@ -57,13 +57,13 @@ class PriceObservation:
 
 @dataclass(frozen=True, slots=True)
 class OfferState:
-    """A merchant's offer of a wine, as stored. One with a `withdrawn_at` has ended; its price is the last one."""
+    """A merchant's offer of a wine. One with a `withdrawn_at` has ended; its price is the last one."""
 
     price_usd: Decimal
     occurred_at: datetime
     seen_at: datetime
     event_id: str
-    updated_at: datetime
+    updated_at: datetime | None  # None if the offer was computed from events
     native_price: Decimal | None = None
     native_currency: str = ""
     withdrawn_at: datetime | None = None

@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from alerts import scheduled_jobs, services
 from alerts.matching import store
-from alerts.models import Alert, Decision, Notification
+from alerts.models import Alert, Decision, Notification, SeenPrice
 from alerts.services import AlertRefusedError, AlertRequest
 from jobs.worker.worker import drain
 from pricing.models import ExchangeRate, HeldPrice
@@ -98,6 +98,32 @@ def test_a_drop_by_the_exchange_rate_alone_sends_no_email() -> None:
     observe_price("92.40", 2, currency="EUR")
     run_matching()
     assert list_notifications(one) == [("USD", Decimal("97.02"))]
+
+
+@pytest.mark.parametrize("one_batch", [True, False])
+def test_an_offer_that_returns_is_converted_at_the_rate_of_that_day_in_any_batches(one_batch: bool) -> None:
+    for days, dollars in (0, "1.10"), (10, "1.60"), (20, "2.20"):  # $110 are £80, £55 and £40
+        add_exchange_rate(days, dollars, GBP="0.80")
+    one = alert("60.00", currency="GBP")
+    observe_price("110.00", 0)
+    run_matching()
+    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + 10 * DAY, why="", now=NOW)
+    if not one_batch:
+        run_matching()
+    observe_price("110.00", 20)
+    run_matching()
+    assert list_notifications(one) == [("GBP", Decimal("40.00"))]
+
+
+def test_a_first_check_before_an_offer_ends_and_returns_has_the_time_of_the_offer() -> None:
+    observe_price("110.00", 0)
+    run_matching()
+    SeenPrice.objects.all().delete()  # as for an offer that was loaded without an event
+    first_check(alert("120.00", state="pending"))
+    offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + DAY, why="", now=NOW)
+    observe_price("110.00", 2)
+    run_matching()
+    assert Notification.objects.get().occurred_at == NOW + 2 * DAY
 
 
 def test_a_currency_without_an_exchange_rate_is_refused() -> None:
