@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import threading
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import cache
@@ -28,7 +26,7 @@ class External:
 
     prepare  returns a task for each message, or None if the effect is no longer wanted; may read the database
     perform  performs one task and returns its result; runs in a thread, several at a time, without the database; may
-             call `release_slot` while it only waits for an answer
+             call `external_consumer.release_slot` while it only waits for an answer
     record   writes the (message, result or None) pairs, in the transaction that acknowledges the messages
     on_failure  notes that the effect certainly did not happen, in the transaction that retries or dead-letters the
              message. Without this call, an effect that was prepared may have happened
@@ -76,24 +74,3 @@ class Route:
 def load_routes() -> dict[str, Route]:
     """Returns the routes by name."""
     return {route.name: route for route in load_declaration("QUEUE_ROUTES", "ROUTES", [])}
-
-
-# --- Slots of external effects ------------------------------------------------------------------------------------
-
-_thread = threading.local()
-
-
-@contextmanager
-def hold_slot(on_release: Callable[[], None]) -> Iterator[None]:
-    """Runs an effect that holds one of the `at_once` slots. Calls `on_release` if the effect releases it early."""
-    _thread.on_release = on_release
-    try:
-        yield
-    finally:
-        _thread.on_release = None
-
-
-def release_slot() -> None:
-    """Lets another effect begin now. Does nothing outside a worker."""
-    if on_release := getattr(_thread, "on_release", None):
-        on_release()

@@ -75,37 +75,37 @@ def _number(text: str) -> int:
     return int(text) if text.isdecimal() and len(text) <= MAX_NUMBER_LENGTH else 0
 
 
-def superseded(cases: Sequence[DeadLetterMessage]) -> set[int]:
+def superseded(dead_letters: Sequence[DeadLetterMessage]) -> set[int]:
     """Returns the IDs of the dead letters whose merchant has changed the wine's offer since."""
-    return {id_ for id_, (changed_at, at) in _offer_changes(cases).items() if changed_at > at}
+    return {id_ for id_, (changed_at, at) in _offer_changes(dead_letters).items() if changed_at > at}
 
 
-def describe_loss(cases: Sequence[DeadLetterMessage]) -> str:
+def describe_loss(dead_letters: Sequence[DeadLetterMessage]) -> str:
     """Explains what discarding these dead letters loses, and whether the merchant has to send the prices again.
 
     Returns "" if some are not from a merchant. A late price changes no offer, and a repeated one publishes nothing.
     """
-    if not all(case.type in FROM_MERCHANTS for case in cases):
+    if not all(dead_letter.type in FROM_MERCHANTS for dead_letter in dead_letters):
         return ""
-    current = [case for case in cases if case.type != LATE_PRICE_OBSERVED]
+    current = [dead_letter for dead_letter in dead_letters if dead_letter.type != LATE_PRICE_OBSERVED]
     times = _offer_changes(current)
-    is_single = len(cases) == 1
+    is_single = len(dead_letters) == 1
     if len(times) < len(current) or any(changed_at < at for changed_at, at in times.values()):
         return labels.RESEND_ONE if is_single else labels.RESEND_SEVERAL
-    subscriptions = get_text_list(sorted({case.subscription for case in cases}), "and")
+    subscriptions = get_text_list(sorted({dead_letter.subscription for dead_letter in dead_letters}), "and")
     return (labels.MISSED_ONE if is_single else labels.MISSED_SEVERAL).format(subscriptions=subscriptions)
 
 
-def _offer_changes(cases: Sequence[DeadLetterMessage]) -> dict[int, tuple[datetime, datetime]]:
+def _offer_changes(dead_letters: Sequence[DeadLetterMessage]) -> dict[int, tuple[datetime, datetime]]:
     """Returns when the offer of each dead letter was last changed, and the time of its event. Leaves out others."""
     events: dict[int, tuple[tuple[str, str], datetime]] = {}
-    for case in cases:
-        body = case.body
-        if case.type == LATE_PRICE_OBSERVED or not isinstance(body, Mapping):
+    for dead_letter in dead_letters:
+        body = dead_letter.body
+        if dead_letter.type == LATE_PRICE_OBSERVED or not isinstance(body, Mapping):
             continue  # a late price does not change the offer
         wine, merchant, at = body.get("wine_id"), body.get("merchant_id"), _time(body.get("occurred_at"))
         if isinstance(wine, str) and isinstance(merchant, str) and at:
-            events[case.id] = ((wine, merchant), at)
+            events[dead_letter.id] = ((wine, merchant), at)
     if not events:
         return {}
     wines = {wine for (wine, _), _ in events.values()}
@@ -158,7 +158,7 @@ def reparse(raw_body_id: int) -> ReparsedBody:
     return ReparsedBody([observation for batch in batches for observation in batch.observations])
 
 
-def readapt_dead_letters(cases: Sequence[DeadLetterMessage]) -> list[NewMessage | ReadaptError]:
+def readapt_dead_letters(dead_letters: Sequence[DeadLetterMessage]) -> list[NewMessage | ReadaptError]:
     """Returns the message that the current adapters make of each dead letter's raw body, or an error."""
 
     @cache  # several dead letters may come from one body
@@ -169,38 +169,38 @@ def readapt_dead_letters(cases: Sequence[DeadLetterMessage]) -> list[NewMessage 
             return error
 
     messages: list[NewMessage | ReadaptError] = []
-    for case in cases:
-        found = NOT_A_REQUEST if "catalogue_file" in case.attributes else read(_raw_id(case.attributes))
+    for dead_letter in dead_letters:
+        found = NOT_A_REQUEST if "catalogue_file" in dead_letter.attributes else read(_raw_id(dead_letter.attributes))
         try:
-            messages.append(found if isinstance(found, ReadaptError) else _rebuild_event(case, found))
+            messages.append(found if isinstance(found, ReadaptError) else _rebuild_event(dead_letter, found))
         except ReadaptError as error:
             messages.append(error)
     return messages
 
 
-def _rebuild_event(case: DeadLetterMessage, readapted: ReparsedBody) -> NewMessage:
+def _rebuild_event(dead_letter: DeadLetterMessage, readapted: ReparsedBody) -> NewMessage:
     """Returns the same event with the price that is read now. Converts other currencies at the rate of its day."""
-    if case.type == intake.UNREADABLE:
-        return NewMessage(case.type, case.key, case.body, case.event_id)
-    if case.type not in PRICES:
-        raise ReadaptError(f"{case.type} cannot be made from the original request alone")
-    [price] = exchange_rates.convert_to_usd([_observation(case, readapted.observations)], any_age=True)
+    if dead_letter.type == intake.UNREADABLE:
+        return NewMessage(dead_letter.type, dead_letter.key, dead_letter.body, dead_letter.event_id)
+    if dead_letter.type not in PRICES:
+        raise ReadaptError(f"{dead_letter.type} cannot be made from the original request alone")
+    [price] = exchange_rates.convert_to_usd([_observation(dead_letter, readapted.observations)], any_age=True)
     if price.price_usd is None:
         raise ReadaptError(f"there is no exchange rate for {price.native_currency}")
     event = price_event(
         price,
-        event_id=case.event_id,
-        wine_name=_wine_name(case, price.wine_id),
-        merchant_id=merchant_of(case.type, case.body),
-        old_price_usd=parse_number(case.body.get("old_price_usd")),
+        event_id=dead_letter.event_id,
+        wine_name=_wine_name(dead_letter, price.wine_id),
+        merchant_id=merchant_of(dead_letter.type, dead_letter.body),
+        old_price_usd=parse_number(dead_letter.body.get("old_price_usd")),
     )
-    return event.as_message(case.type)
+    return event.as_message(dead_letter.type)
 
 
-def _observation(case: DeadLetterMessage, observations: Sequence[PriceObservation]) -> PriceObservation:
+def _observation(dead_letter: DeadLetterMessage, observations: Sequence[PriceObservation]) -> PriceObservation:
     """Returns the observation of the dead letter's wine, at the same time if there are several."""
-    of_wine = [price for price in observations if price.wine_id == case.key]
-    at = _time(case.body.get("occurred_at")) if isinstance(case.body, Mapping) else None
+    of_wine = [price for price in observations if price.wine_id == dead_letter.key]
+    at = _time(dead_letter.body.get("occurred_at")) if isinstance(dead_letter.body, Mapping) else None
     same_time = [price for price in of_wine if price.occurred_at == at]
     chosen = same_time or of_wine
     if not chosen:
@@ -210,22 +210,22 @@ def _observation(case: DeadLetterMessage, observations: Sequence[PriceObservatio
     return chosen[0]
 
 
-def _wine_name(case: DeadLetterMessage, wine_id: str) -> str:
-    named = case.body.get("wine_name")
+def _wine_name(dead_letter: DeadLetterMessage, wine_id: str) -> str:
+    named = dead_letter.body.get("wine_name")
     if isinstance(named, str) and named:
         return named
     wine = Wine.objects.filter(pk=wine_id).first()
     return wine.full_name if wine else ""
 
 
-def reprocess_webhook(case: DeadLetterMessage, now: datetime) -> None:
+def reprocess_webhook(dead_letter: DeadLetterMessage, now: datetime) -> None:
     """Processes an unreadable webhook as if it had just arrived. Raises ReadaptError."""
-    raw_id = _raw_id(case.attributes)
+    raw_id = _raw_id(dead_letter.attributes)
     update = reparse(raw_id).update
     if update is None:
         raise ReadaptError("the original request is not a shop's webhook")
     merchant = Merchant.objects.get(rawbody=raw_id)
-    intake.record_update(merchant, update, case.attributes, now)
+    intake.record_update(merchant, update, dead_letter.attributes, now)
 
 
 # --- Event history ----------------------------------------------------------------------------------------------

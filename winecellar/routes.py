@@ -8,6 +8,7 @@ from alerts.digest import handler as digest_handler
 from alerts.email import handler as email_handler
 from alerts.events import ALERT_CREATED, DELIVER_TO_CHANNEL, SEND_ALERT_EMAIL, SEND_DIGEST_EMAIL
 from alerts.matching import handler as matching_handler
+from alerts.matching.context import parse_event
 from jobs.dead_letters import redrive
 from jobs.dead_letters.redrive import RUN_REDRIVE
 from jobs.email.transport import BREAKER, deliver, send_email
@@ -81,7 +82,7 @@ ROUTES = [
         ordered=True,
         partitions=2,
         batch=200,
-        check=matching_handler.check,
+        check=parse_event,
     ),
     # Indexes wines and their prices for search. Ordered, so that a wine's last message sees its latest price.
     Route(
@@ -100,7 +101,7 @@ ROUTES = [
         ordered=True,
         partitions=2,
         batch=500,
-        check=daily_store.check,
+        check=daily_store.parse_observation,
     ),
     # Sends alert emails. Unordered, because they are independent of each other.
     Route(
@@ -110,7 +111,7 @@ ROUTES = [
         ordered=False,
         partitions=4,
         batch=settings.MAIL_BATCH,
-        check=email_handler.check,
+        check=email_handler.notification_ids,
     ),
     # Posts to users' webhooks, chats and push services. Separate from email, because these receivers are unpredictable.
     Route(

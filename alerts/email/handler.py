@@ -33,15 +33,10 @@ from pricing.pictures.selectors import BottlePicture, email_picture_url, find_pi
 State = Notification.State
 
 
-def check(message: Message) -> None:
-    """Raises PermanentError for a message that `prepare` would refuse."""
-    _notification_ids(message)
-
-
 def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
     """Returns the email for each command, or None if it is no longer wanted, no longer true, or already sent."""
     now = timezone.now()
-    commands = [_notification_ids(message) for message in messages]
+    commands = [notification_ids(message) for message in messages]
     ids = [pk for command in commands for pk in command]
     wanted = Notification.objects.filter(
         is_still_wanted(now), gets_alert_emails("alert__user"), ~gets_summaries("alert__user"), pk__in=ids
@@ -70,12 +65,12 @@ def _load(rows: QuerySet[Notification]) -> dict[int, Notification]:
 
 def on_failure(message: Message) -> None:
     """Ends an attempt that certainly sent nothing, so that the next one checks the price again."""
-    end_attempts(Notification.objects.filter(pk__in=_notification_ids(message)))
+    end_attempts(Notification.objects.filter(pk__in=notification_ids(message)))
 
 
 def record(results: Sequence[tuple[Message, str | None]]) -> None:
     """Saves which notifications were sent, refused, left for a summary, or no longer wanted."""
-    unsent = [pk for message, result in results if result is None for pk in _notification_ids(message)]
+    unsent = [pk for message, result in results if result is None for pk in notification_ids(message)]
     if unsent:
         now = timezone.now()
         withdraw_turned_off(unsent, now=now)
@@ -83,7 +78,7 @@ def record(results: Sequence[tuple[Message, str | None]]) -> None:
         collected = queued.filter(is_still_wanted(now), gets_alert_emails("alert__user"), gets_summaries("alert__user"))
         ids = list(collected.values_list("pk", flat=True))
         Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, settled_at=now)
-    settle(Notification, "alert__user__email", [(_notification_ids(message), result) for message, result in results])
+    settle(Notification, "alert__user__email", [(notification_ids(message), result) for message, result in results])
 
 
 def settle(
@@ -103,8 +98,11 @@ def settle(
         queued.update(state=state, settled_at=now)
 
 
-def _notification_ids(message: Message) -> list[int]:
-    """Returns the notifications that one email is about: those of one person's alerts that the same event met."""
+def notification_ids(message: Message) -> list[int]:
+    """Returns the notifications that one email is about: those of one person's alerts that the same event met.
+
+    Raises PermanentError for an invalid command.
+    """
     also = message.body.get("also", [])
     if not isinstance(also, list) or not all(isinstance(pk, int) for pk in also):
         raise PermanentError("also must be a list of numbers")

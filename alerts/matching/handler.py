@@ -55,11 +55,6 @@ LastEmail = tuple[str, Decimal]  # merchant name and price
 NO_OFFER = OfferView(price=None, is_current=False, best_price=None)
 
 
-def check(message: Message) -> None:
-    """Raises PermanentError for a message that `match` would refuse."""
-    parse_event(message)
-
-
 def match(messages: Sequence[Message]) -> None:
     """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
     now = timezone.now()

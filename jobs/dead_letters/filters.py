@@ -5,13 +5,12 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass, fields, replace
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
-from jobs.lib.time_format import utc
+from jobs.lib.time_format import read_time, utc
 
 MAX_IDS = 1_000
 MAX_ID = 2**63 - 1
@@ -111,10 +110,8 @@ def _parse_id(text: str, *, of: str = "dead letter") -> int:
 
 
 def parse_time(text: str) -> datetime:
-    value: datetime | None = None
-    with suppress(ValueError):
-        value = datetime.fromisoformat(text.replace("Z", "+00:00"))
-    if value is None or value.tzinfo is None or not 1900 < value.year < 9000:
+    value = read_time(text)
+    if value is None:
         raise ValueError("Give the time with its time zone, for example 2026-03-14T09:00Z.")
     return value
 

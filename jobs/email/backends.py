@@ -21,7 +21,7 @@ from urllib3.exceptions import MaxRetryError
 
 from jobs.errors import AwayError, UnknownOutcomeError
 from jobs.lib.http_deadline import AdapterWithDeadline, Deadline
-from jobs.subscriptions import release_slot
+from jobs.worker.external_consumer import release_slot
 
 LOST_ANSWER = "The email provider did not answer after it had received the email, so it may have sent it."
 

@@ -12,6 +12,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
 from jobs.labels import count_of
+from jobs.lib.time_format import read_time
 
 if TYPE_CHECKING:
     from jobs.models import AuditEntry, DeadLetter, PastDelivery
@@ -213,13 +214,5 @@ def _failure_steps(failures: Iterable[Mapping[str, Any]]) -> list[TimelineStep]:
     for failure in failures:
         reason, error = failure.get("reason") or "", failure.get("error_class") or "unknown error"
         description = f"attempt {failure.get('receive', '?')} failed: {error}{f': {reason}' if reason else ''}"
-        steps.append(TimelineStep(_parse_time(failure.get("at")), TimelineState.REDELIVERED, description))
+        steps.append(TimelineStep(read_time(failure.get("at")), TimelineState.REDELIVERED, description))
     return steps
-
-
-def _parse_time(text: Any) -> datetime | None:
-    try:
-        time = datetime.fromisoformat(text)
-    except (TypeError, ValueError):
-        return None
-    return time if time.tzinfo else None

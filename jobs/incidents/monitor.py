@@ -136,7 +136,7 @@ class Monitor:
         if succeeded and time.monotonic() < self._next_ping_at:
             return
         self._next_ping_at = time.monotonic() + settings.MONITOR_WATCHMAN_INTERVAL.total_seconds()
-        (healthchecks_ping.succeeded if succeeded else healthchecks_ping.failed)(NAME)
+        healthchecks_ping.ping(NAME if succeeded else f"{NAME}/fail")
 
     def close(self) -> None:
         store.unregister_process(NAME, self._owner)

@@ -12,7 +12,6 @@ import re
 import time
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from email.utils import parseaddr
 from textwrap import indent
 from typing import Any
 
@@ -25,6 +24,7 @@ from django.template.loader import render_to_string
 
 from jobs.admin.base import change_url
 from jobs.dead_letters.selectors import username
+from jobs.email.transport import stable_message_id
 from jobs.incidents import runbooks, selectors
 from jobs.lib.database import in_transaction, time_limited
 from jobs.lib.http_deadline import post
@@ -145,13 +145,12 @@ def compose_email(incident: Incident, turn: str = Notice.Turn.OPENED) -> EmailMe
 
     The Message-ID depends only on incident and change, so a mailbox shows a repeated email once.
     """
-    domain = parseaddr(settings.MAIL_FROM)[1].rpartition("@")[2] or "localhost"
     is_closed, is_page = turn == Notice.Turn.CLOSED, incident.severity == Incident.Severity.PAGE
     template, context = ("closed", _closed_context(incident)) if is_closed else ("open", _open_context(incident))
     body = render_to_string(
         f"jobs/incident_{template}.txt", {"incident": incident, "site_url": settings.SITE_URL, **context}
     )
-    first = f"<{_reference(incident, Notice.Turn.OPENED)}@{domain}>"
+    first = stable_message_id(_reference(incident, Notice.Turn.OPENED))
     thread = {} if turn == Notice.Turn.OPENED else {"In-Reply-To": first, "References": first}
     return EmailMessage(
         subject=" ".join(f"{PREFIXES.get(Notice.Turn(turn), '')}{incident}".split()),
@@ -159,7 +158,7 @@ def compose_email(incident: Incident, turn: str = Notice.Turn.OPENED) -> EmailMe
         from_email=settings.MAIL_FROM,
         to=list(settings.ALARM_MAIL_TO),
         headers={
-            "Message-ID": f"<{_reference(incident, turn)}@{domain}>",
+            "Message-ID": stable_message_id(_reference(incident, turn)),
             **thread,
             "Auto-Submitted": "auto-generated",
             "Importance": "high" if is_page and not is_closed else "normal",

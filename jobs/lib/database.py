@@ -12,7 +12,7 @@ import random
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
@@ -126,9 +126,6 @@ class Outage:
         self._began_at = self._ended_at = float("-inf")
         self._needs_new_connection = False
 
-    def is_met_by(self, thread: str) -> bool:
-        return thread in self._failing
-
     def failed(self, thread: str, error: BaseException, *, worked_at: float = float("inf")) -> None:
         """`worked_at`: when the thread last used the database. Its connection may have broken in the outage before."""
         if sqlstate(error) in BUSY_CODES:
@@ -158,12 +155,18 @@ class Outage:
                 self._ended_at = time.monotonic()
                 log.warning("database.available", after_seconds=round(self._ended_at - self._began_at, 1))
 
-    def check(self, thread: str) -> None:
-        """Ends the outage after a request, if the database accepts changes, and connections if those were the cause."""
+    def check(self, thread: str, is_migrated: Callable[[], bool]) -> None:
+        """Ends the outage after a request, if the database accepts changes, and connections if those were the cause.
+
+        Makes no query unless the thread has met an outage.
+        """
+        if thread not in self._failing or connection.connection is None:
+            return
         if self._needs_new_connection and getattr(connection, "opened_at", 0.0) < self._began_at:
             return
-        if fetch_value("SELECT current_setting('transaction_read_only')") == "off":
-            self.succeeded(thread)
+        with suppress(Error):
+            if is_migrated() and fetch_value("SELECT current_setting('transaction_read_only')") == "off":
+                self.succeeded(thread)
 
     def forget(self) -> None:
         """Resets the state after a fork, since the parent's threads can no longer report success."""

@@ -15,19 +15,8 @@ from jobs.lib.http_deadline import post
 log = structlog.get_logger(__name__)
 
 
-def started(name: str) -> None:
-    _ping(f"{name}/start")
-
-
-def succeeded(name: str) -> None:
-    _ping(name)
-
-
-def failed(name: str) -> None:
-    _ping(f"{name}/fail")
-
-
-def _ping(path: str) -> None:
+def ping(path: str) -> None:
+    """Reports a success with a name as `path`, a start with `name/start`, and a failure with `name/fail`."""
     if not settings.MONITOR_PING_URL:
         return
     assert not in_transaction(), "no call to the outside while a transaction is open"

@@ -1,4 +1,4 @@
-"""Formats times and durations for operators' pages, emails and logs. Pure; imports no Django."""
+"""Reads and formats times and durations for operators' pages, emails and logs. Pure; imports no Django."""
 
 from __future__ import annotations
 
@@ -6,6 +6,15 @@ from datetime import UTC, datetime, timedelta
 
 UNITS = (("d", 86_400), ("h", 3_600), ("min", 60), ("s", 1))
 UNIT_NAMES = {"d": "day", "h": "hour", "min": "minute", "s": "second", "ms": "millisecond"}
+
+
+def read_time(text: object) -> datetime | None:
+    """Reads a time in ISO 8601. Returns None if it is invalid, has no time zone, or has an implausible year."""
+    try:
+        time = datetime.fromisoformat(str(text))
+    except ValueError:
+        return None
+    return time if time.tzinfo and 1900 < time.year < 9000 else None
 
 
 def utc(time: datetime) -> str:

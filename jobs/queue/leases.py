@@ -148,7 +148,8 @@ ALREADY_PROCESSED = "SELECT event_id FROM processed_messages WHERE consumer_name
 
 def already_processed(consumer: str, messages: Sequence[Message]) -> set[str]:
     """Returns which of these events this consumer has processed already."""
-    return {row[0] for row in fetch_tuples(ALREADY_PROCESSED, [consumer, [message.event_id for message in messages]])}
+    rows = fetch_tuples(ALREADY_PROCESSED, [consumer, [message.event_id for message in messages]])
+    return {event_id for (event_id,) in rows}
 
 
 # The ledger has no retries, so deliveries that needed some get a row of their own.
@@ -194,7 +195,5 @@ RETURNING d.id
 def renew(held: Iterable[tuple[Claim, Message]]) -> set[int]:
     """Renews the leases that are still ours for a whole visibility timeout. Returns their delivery ids."""
     rows = [{**claim.partition._asdict(), "id": message.id, "token": claim.token} for claim, message in held]
-    return {
-        row[0]
-        for row in fetch_tuples(RENEW, {"held": dumps(rows), "lease": settings.VISIBILITY_TIMEOUT.total_seconds()})
-    }
+    renewed = fetch_tuples(RENEW, {"held": dumps(rows), "lease": settings.VISIBILITY_TIMEOUT.total_seconds()})
+    return {delivery_id for (delivery_id,) in renewed}

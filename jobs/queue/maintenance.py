@@ -237,15 +237,16 @@ def applied_messages(consumer: str, keys: Sequence[str] | None) -> Iterator[int]
         execute("DROP TABLE IF EXISTS applied")
 
 
+UNSUBSCRIBED = """
+SELECT m.type, count(*) FROM jobs_message m
+WHERE m.published_at >= %s AND NOT EXISTS (SELECT FROM jobs_subscription s WHERE s.message_types ? m.type)
+GROUP BY m.type ORDER BY m.type
+"""
+
+
 def unsubscribed(since: datetime) -> dict[str, int]:
     """Counts the messages since then whose type no subscription receives, by type."""
-    return dict(
-        fetch_tuples(
-            "SELECT m.type, count(*) FROM jobs_message m WHERE m.published_at >= %s AND NOT EXISTS"
-            " (SELECT FROM jobs_subscription s WHERE s.message_types ? m.type) GROUP BY m.type ORDER BY m.type",
-            [since],
-        )
-    )
+    return dict(fetch_tuples(UNSUBSCRIBED, [since]))
 
 
 # --- The months of the message log -------------------------------------------------------------------------------

@@ -126,8 +126,7 @@ def dead_letter(held: HeldDeliveries, consumer: str, message: Message, details: 
                 **_as_parameters(details),
             },
         )
-        row = cursor.fetchone()
-    return row[0] if row else None
+        return next((dead_letter_id for (dead_letter_id,) in cursor), None)
 
 
 DEAD_LETTER_UNPUBLISHED = """

@@ -8,6 +8,7 @@ from datetime import UTC, date, datetime, time
 
 import structlog
 
+from jobs.lib.time_format import read_time
 from jobs.scheduler import cron, store
 from jobs.scheduler.job import Job, ProgressCallback, Run
 from jobs.scheduler.runner import RunResult, execute_run
@@ -55,14 +56,11 @@ def parse_slots(job: Job, only: str | None, first: str | None, last: str | None,
 
 def _parse_time(text: str) -> date | datetime:
     try:
-        if len(text) == len("2026-03-14"):
-            return date.fromisoformat(text)
-        value = datetime.fromisoformat(text.replace("Z", "+00:00"))
+        return read_time(text) or date.fromisoformat(text)
     except ValueError:
-        raise ValueError(f"{text!r} is not a day or a time. Write 2026-03-14 or 2026-03-14T02:00Z.") from None
-    if value.tzinfo is None:
-        raise ValueError(f"{text}: give the time with its time zone, for example 2026-03-14T02:00Z.")
-    return value
+        raise ValueError(
+            f"{text!r}: write a day as 2026-03-14, or give the time with its time zone, as 2026-03-14T02:00Z."
+        ) from None
 
 
 def _slots_in_range(job: Job, first: date | datetime, last: date | datetime, *, now: datetime) -> list[datetime]:

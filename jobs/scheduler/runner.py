@@ -46,7 +46,7 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
     slot = run.scheduled_for.isoformat()
     context = {"job": run.job, "scheduled_for": slot, "attempt": run.attempt}
     log.info("run.started", **context, token=run.claimed.token)
-    healthchecks_ping.started(run.job)
+    healthchecks_ping.ping(f"{run.job}/start")
     started = time.monotonic()
     detail = "found at its end"
     try:
@@ -66,12 +66,12 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
     match result:
         case RunResult.RAN:
             log.info("run.finished", **context, seconds=seconds)
-            healthchecks_ping.succeeded(run.job)
+            healthchecks_ping.ping(run.job)
         case RunResult.LOST:
             log.warning("run.lock_lost", **context, detail=detail)
         case RunResult.FAILED:
             log.error("run.failed", **context, seconds=seconds)
-            healthchecks_ping.failed(run.job)
+            healthchecks_ping.ping(f"{run.job}/fail")
         case _:
             log.info("run.requeued", **context, seconds=seconds, reason=result.value)
     return result

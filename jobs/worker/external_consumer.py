@@ -7,6 +7,7 @@ recorded) as soon as its result is known, so a crash repeats at most the effects
 from __future__ import annotations
 
 import random
+import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ALL_COMPLETED, FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
@@ -25,7 +26,7 @@ from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter, Subscription
 from jobs.queue import ISOLATED, SHARED, Partition, leases, rates, settle
 from jobs.queue.batches import NOTHING_SCANNED
-from jobs.subscriptions import External, Route, hold_slot
+from jobs.subscriptions import External, Route
 from jobs.worker.circuit_breaker import CircuitBreaker, CircuitState
 from jobs.worker.consumers import (
     ISOLATION_WAIT_SECONDS,
@@ -48,6 +49,15 @@ log = structlog.get_logger(__name__)
 DUPLICATE_DELAY_SECONDS = 1.0  # how long a second delivery of an event waits for the first
 # How soon a consumer looks again at an open circuit breaker.
 BREAKER_POLL_SECONDS = 0.25
+_effect = threading.local()  # the one that this thread performs
+
+
+def release_slot() -> None:
+    """Frees the `at_once` slot of this thread's effect, so that another can begin. Does nothing outside a worker."""
+    if on_release := getattr(_effect, "on_release", None):
+        on_release()
+
+
 MAX_WAITING = 32  # effects that have released their slot and wait for an answer
 
 _FAILED = object()
@@ -288,8 +298,11 @@ class ExternalExecutor:
 
     def _perform(self, perform: Callable[[Any], Any], task: Any, delivery: int, start_at: float) -> Any:
         time.sleep(max(start_at - time.monotonic(), 0.0))
-        with hold_slot(lambda: self._release_slot(delivery)):
+        _effect.on_release = lambda: self._release_slot(delivery)
+        try:
             return perform(task)
+        finally:
+            _effect.on_release = None
 
     def _release_slot(self, delivery: int) -> None:
         self._waiting.add(delivery)

@@ -80,16 +80,11 @@ def all_days(wine_id: str) -> list[Day]:
 # --- Updating --------------------------------------------------------------------------------------------------
 
 
-def check(message: Message) -> None:
-    """Raises PermanentError for a message that `record` would refuse."""
-    _parse(message)
-
-
 def record(messages: Sequence[Message]) -> None:
     """Handles price events, and withdrawn and returned offers. Raises PermanentError for an invalid one."""
     observations: Observations = defaultdict(list)
     for message in messages:
-        wine_id, observation = _parse(message)
+        wine_id, observation = parse_observation(message)
         observations[wine_id].append(observation)
     days = _read_days(
         {wine_id: min(observation.at for observation in found) for wine_id, found in observations.items()}
@@ -115,7 +110,8 @@ def rebuild(wine_ids: Sequence[str] | None = None, *, progress: Callable[[int, i
     return rows
 
 
-def _parse(message: Message) -> tuple[str, ObservedPrice]:
+def parse_observation(message: Message) -> tuple[str, ObservedPrice]:
+    """Returns the wine and the price in an event. Raises PermanentError for an invalid one."""
     if message.type in {OFFER_WITHDRAWN, OFFER_RETURNED}:
         change = AvailabilityChanged.parse(message)
         price = change.price_usd if change.offered else None

@@ -10,8 +10,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from pricing.models import Wine
-from pricing.pictures import drawing
-from pricing.pictures.selectors import BottlePicture
+from pricing.pictures.selectors import HEIGHT, WIDTH, BottleDrawing, BottlePicture, draw_bottle
 
 register = template.Library()
 
@@ -28,11 +27,11 @@ def bottle_picture(wine: Any, pictures: Mapping[str, BottlePicture], height: int
         return format_html(
             PICTURE, found.url(height=height), max(round(height * found.width / found.height), 1), height, alt
         )
-    return _draw(drawing.draw_bottle(colour=wine.colour, country=wine.country, region=wine.region), height, alt)
+    return _draw(draw_bottle(colour=wine.colour, country=wine.country, region=wine.region), height, alt)
 
 
 @lru_cache(maxsize=1_000)
-def _draw(drawn: drawing.BottleDrawing, height: int, alt: str) -> SafeString:
+def _draw(drawn: BottleDrawing, height: int, alt: str) -> SafeString:
     """Renders a drawing. Without the cache, drawings take a fifth of the time of a wine list."""
-    width = round(height * drawing.WIDTH / drawing.HEIGHT)
+    width = round(height * WIDTH / HEIGHT)
     return render_to_string("wines/_bottle.html", {"drawing": drawn, "width": width, "height": height, "alt": alt})

@@ -21,7 +21,7 @@ os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
 django.setup()
 
 from pricing.models import Wine  # noqa: E402
-from pricing.pictures import drawing  # noqa: E402
+from pricing.pictures.selectors import COLOURS, HEIGHT, WIDTH, draw_bottle  # noqa: E402
 from pricing.templatetags.pictures import bottle_picture  # noqa: E402
 from tests.browser.conftest import CHROMIUM  # noqa: E402
 from tests.browser.site import running_site  # noqa: E402
@@ -46,12 +46,12 @@ def main() -> None:
 
 def draw_bottles(browser: Browser) -> None:
     """Renders the drawn bottle of each colour and shape twice as large as emails show it."""
-    page = browser.new_page(viewport={"width": drawing.WIDTH, "height": drawing.HEIGHT})
-    for colour, region in product(drawing.COLOURS, ("", "Alsace", "Burgundy")):
+    page = browser.new_page(viewport={"width": WIDTH, "height": HEIGHT})
+    for colour, region in product(COLOURS, ("", "Alsace", "Burgundy")):
         wine = Wine(colour=colour, region=region)
-        svg = bottle_picture(wine, {}, drawing.HEIGHT)
+        svg = bottle_picture(wine, {}, HEIGHT)
         page.set_content(f'<body style="margin:0;background:none">{svg}</body>')
-        file = STATIC / drawing.draw_bottle(colour=colour, country="", region=region).file
+        file = STATIC / draw_bottle(colour=colour, country="", region=region).file
         file.parent.mkdir(exist_ok=True)
         with Image.open(io.BytesIO(page.screenshot(omit_background=True))) as image:
             image.quantize(64).save(file, optimize=True)

@@ -49,9 +49,9 @@ def outside(settings: Any) -> Iterator[type[Outside]]:
 
 
 def test_it_is_told_of_start_success_and_failure_by_name(outside: type[Outside]) -> None:
-    healthchecks_ping.started("nightly")
-    healthchecks_ping.succeeded("nightly")
-    healthchecks_ping.failed("nightly")
+    healthchecks_ping.ping("nightly/start")
+    healthchecks_ping.ping("nightly")
+    healthchecks_ping.ping("nightly/fail")
     assert outside.heard == ["/ping/key/nightly/start", "/ping/key/nightly", "/ping/key/nightly/fail"]
 
 
@@ -60,7 +60,7 @@ def test_what_it_answers_harms_nobody_and_is_not_followed(
     outside: type[Outside], answer: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     outside.answer = answer
-    healthchecks_ping.succeeded("nightly")
+    healthchecks_ping.ping("nightly")
     assert outside.heard == ["/ping/key/nightly"]
     assert "monitor.refused" in caplog.text
 
@@ -70,26 +70,26 @@ def test_a_monitor_that_answers_a_byte_at_a_time_is_given_up(
 ) -> None:
     outside.answer = "drip"
     settings.MONITOR_TIMEOUT = timedelta(seconds=0.5)
-    healthchecks_ping.succeeded("nightly")
+    healthchecks_ping.ping("nightly")
     assert "monitor.late" in caplog.text
     assert not outside.let_go.is_set(), "it still drips, and we went on"
 
 
 def test_a_monitor_that_is_not_there_harms_nobody(settings: Any, caplog: pytest.LogCaptureFixture) -> None:
     settings.MONITOR_PING_URL = "http://127.0.0.1:1/ping"
-    healthchecks_ping.succeeded("nightly")
+    healthchecks_ping.ping("nightly")
     assert "monitor.unreachable" in caplog.text
 
 
 def test_without_an_address_nothing_is_called(monkeypatch: pytest.MonkeyPatch) -> None:
     called: list[str] = []
     monkeypatch.setattr(healthchecks_ping, "post", lambda url, **_: called.append(url))
-    healthchecks_ping.succeeded("nightly")
+    healthchecks_ping.ping("nightly")
     assert called == []
 
 
 @pytest.mark.django_db(transaction=True)
 def test_never_while_a_transaction_is_open(outside: type[Outside]) -> None:
     with pytest.raises(AssertionError, match="transaction"), transaction.atomic():
-        healthchecks_ping.succeeded("nightly")
+        healthchecks_ping.ping("nightly")
     assert outside.heard == []

@@ -7,12 +7,11 @@ from typing import Any
 
 import pytest
 
-from jobs import subscriptions
 from jobs.errors import ThrottledError, UnknownOutcomeError
 from jobs.models import DeadLetter
 from jobs.queue import rates
 from jobs.subscriptions import load_routes
-from jobs.worker.external_consumer import ExternalConsumer
+from jobs.worker.external_consumer import ExternalConsumer, release_slot
 from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
@@ -49,7 +48,7 @@ def test_an_effect_that_only_waits_for_an_answer_makes_room_for_others(send: Any
 
     def wait_for_answer(task: Any) -> None:
         if task["seq"] < 5:
-            subscriptions.release_slot()
+            release_slot()
             answered.wait(60)
 
     routes.perform_with.append(wait_for_answer)

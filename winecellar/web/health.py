@@ -11,7 +11,7 @@ from typing import Any
 
 from django.conf import settings
 from django.core import signing
-from django.db import Error, connection
+from django.db import Error
 from django.http import HttpRequest, HttpResponse, JsonResponse
 from prometheus_client import CONTENT_TYPE_LATEST
 
@@ -73,14 +73,6 @@ class _MigrationCheck:
 is_migrated = _MigrationCheck()
 
 
-def check_recovery() -> None:
-    """Detects that the database works again, after an outage that a request met. Costs nothing at other times."""
-    if outage.is_met_by("web") and connection.connection is not None:
-        with suppress(Error):
-            if is_migrated():
-                outage.check("web")
-
-
 def readyz(request: HttpRequest) -> HttpResponse:
     """Reports whether this process can serve requests: the database answers and is migrated."""
     try:
@@ -89,9 +81,9 @@ def readyz(request: HttpRequest) -> HttpResponse:
     except Error as error:
         outage.failed("web", error)
         return HttpResponse("database-away\n", status=503, content_type=PLAIN)
-    check_recovery()
     if not is_ready:
         return HttpResponse("migrations-missing\n", status=503, content_type=PLAIN)
+    outage.check("web", is_migrated)
     return HttpResponse("ready\n", content_type=PLAIN)
 
 

@@ -17,7 +17,7 @@ from django.urls import resolve
 from jobs.lib import tracing
 from jobs.lib.database import is_unavailable, outage, tables_are_missing
 from winecellar.config.log_config import mask_link_keys
-from winecellar.web.health import VIEWS, check_recovery, is_migrated
+from winecellar.web.health import VIEWS, is_migrated
 
 log = structlog.get_logger(__name__)
 GetResponse = Callable[[HttpRequest], HttpResponse]
@@ -90,7 +90,7 @@ class DatabaseUnavailableMiddleware:
     def __call__(self, request: HttpRequest) -> HttpResponse:
         response = self.get_response(request)
         if response.status_code != 503:
-            check_recovery()
+            outage.check("web", is_migrated)
         return response
 
     def process_exception(self, request: HttpRequest, exception: Exception) -> HttpResponse | None:

@@ -241,7 +241,7 @@ def test_the_outside_monitor_is_pinged_each_minute_and_at_once_after_a_failure(
     schedule: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     heard: list[str] = []
-    monkeypatch.setattr("jobs.lib.healthchecks_ping._ping", heard.append)
+    monkeypatch.setattr("jobs.lib.healthchecks_ping.ping", heard.append)
     watchman = Monitor(owner="host:2")
     for _ in range(3):
         watchman.step(database.now())

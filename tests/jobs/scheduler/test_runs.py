@@ -262,7 +262,7 @@ def test_the_outside_monitor_hears_of_start_success_and_failure(
     schedule: Any, begin: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     heard: list[str] = []
-    monkeypatch.setattr("jobs.lib.healthchecks_ping._ping", heard.append)
+    monkeypatch.setattr("jobs.lib.healthchecks_ping.ping", heard.append)
     acts["yearly"] = lambda run: (_ for _ in ()).throw(RuntimeError("not yet"))
     execute_run(schedule["yearly"], begin())
     acts["yearly"] = lambda run: (_ for _ in ()).throw(PermanentError("never"))
