@@ -29,7 +29,7 @@ def event_sections(message: LoggedEvent) -> list[Section]:
         pk = message.body.get(id_name)
         rows = model._default_manager.filter(pk=pk if isinstance(pk, int) else 0)
         return [Section(title, _flatten(notes, rows), empty="It was deleted together with its alert or account.")]
-    limit = settings.JOURNEY_SHOWN
+    limit = settings.EVENT_HISTORY_PAGE
     decisions = list(Decision.objects.filter(event_id=message.event_id).order_by("id")[: limit + 1])
     if not decisions:
         return []

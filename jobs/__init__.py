@@ -1,5 +1,5 @@
 """Provides the queue, outbox, scheduler and dead letters on Postgres, as a Django app."""
 
-from jobs.lib import moved_modules
+from jobs.lib import released_names
 
-moved_modules.install()
+released_names.install()

@@ -6,6 +6,7 @@ from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate
 
 from jobs import default_settings
+from jobs.lib import released_names
 
 
 class JobsConfig(AppConfig):
@@ -18,6 +19,9 @@ class JobsConfig(AppConfig):
         for name, value in vars(default_settings).items():
             if name.isupper() and not hasattr(settings, name):
                 setattr(settings, name, value)
+        for old, new in released_names.SETTINGS.items():
+            source, target = (old, new) if hasattr(settings, old) else (new, old)
+            setattr(settings, target, getattr(settings, source))
 
     def ready(self) -> None:
         from jobs import checks  # noqa: F401  (registers the system checks)

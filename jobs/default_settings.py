@@ -12,6 +12,7 @@ from typing import Any
 QUEUE_ROUTES = ""  # the module that defines ROUTES, the list of subscriptions
 SCHEDULE = ""  # the module that defines SCHEDULE, the list of scheduled jobs
 HOOKS = ""  # the module with the project's optional hooks: DEAD_LETTERS, EVENT_HISTORY and HEALTH_CHECKS
+ALARM_JUDGES = ""  # the released way to add health checks: the module that defines JUDGES
 
 # --- The queue ------------------------------------------------------------------------------------------------------
 
@@ -32,7 +33,7 @@ MESSAGE_RETENTION = timedelta(days=400)
 WORKER_POLL_INTERVAL = timedelta(seconds=1)
 WORKER_LISTEN = True
 # Database consumers per worker process, each with its own connection. One computes while the other waits for Postgres.
-WORKER_LANES = 2
+WORKER_CONSUMERS = 2
 # How long a stopping worker has to finish its messages. systemd and Kubernetes wait for 30 s or longer.
 WORKER_GRACE = timedelta(seconds=20)
 # The server ends a handler's statement or idle transaction after this time, before its lease runs out.
@@ -75,8 +76,8 @@ BREAKER_MEMORY = timedelta(minutes=2)  # a failure is forgotten if no other foll
 BREAKER_FIRST_WAIT = timedelta(seconds=5)
 BREAKER_LONGEST_WAIT = timedelta(minutes=1)
 # Until a message is this old, attempts made while the other service is unavailable do not count toward MAX_RECEIVES.
-AWAY_PATIENCE = timedelta(days=1)
-AWAY_LONGEST_WAIT = timedelta(minutes=5)  # between two attempts of such a message
+OUTAGE_RETRY_PERIOD = timedelta(days=1)
+OUTAGE_LONGEST_WAIT = timedelta(minutes=5)  # between two attempts of such a message
 
 # --- Dead letters ---------------------------------------------------------------------------------------------------
 
@@ -86,21 +87,23 @@ DEAD_LETTER_WARN_AFTER = timedelta(minutes=5)  # warn if a dead letter has waite
 DEAD_LETTER_PAGE_AFTER = timedelta(minutes=15)  # page if it is still undecided after this time
 DEAD_LETTER_DECIDE_WITHIN_BUSINESS_DAYS = 5
 REDRIVE_RATE = 50  # messages per second: clears an hour of failures in minutes, alongside live traffic
-REDRIVE_MOST_RATE = 1_000  # more than the handlers can process while messages arrive at full rate
+REDRIVE_MAX_RATE = 1_000  # more than the handlers can process while messages arrive at full rate
 REDRIVE_SAMPLE = 10  # this many are sent first, and the rest wait for their results
 REDRIVE_STOP_SHARE = 0.1  # a redrive stops if more than this share fails again
 REDRIVE_TURN = timedelta(seconds=5)  # a worker releases a redrive after this time, so that it can shut down
-DECISION_MOST = 50_000  # dead letters per transaction; larger selections are handled in batches
+DEAD_LETTER_BATCH = 50_000  # dead letters per transaction; larger selections are handled in batches
 DEAD_LETTER_WINDOW = timedelta(minutes=20)  # dead letters of the same origin within this time are shown together
 DEAD_LETTER_PAGE = 50  # rows on a page
-DEAD_LETTER_LOOK = 5_000  # rows scanned per page for filters that have no index
+DEAD_LETTER_SCAN_LIMIT = 5_000  # rows scanned per page for filters that have no index
 
 # --- Event history --------------------------------------------------------------------------------------------------
 
-JOURNEY_SHOWN = 50  # rows on a page
-JOURNEY_COUNTED = 1_000  # further rows are counted up to this number
-JOURNEY_LOOK = 10_000  # waiting deliveries scanned per partition to find a message, since no index covers that
-JOURNEY_SEARCH = 50_000  # how many of the newest messages are scanned for IDs that have no index
+EVENT_HISTORY_PAGE = 50  # rows on a page
+EVENT_HISTORY_COUNT_LIMIT = 1_000  # further rows are counted up to this number
+EVENT_HISTORY_SCAN_LIMIT = (
+    10_000  # waiting deliveries scanned per partition to find a message, since no index covers that
+)
+EVENT_HISTORY_SEARCH_LIMIT = 50_000  # how many of the newest messages are scanned for IDs that have no index
 
 # --- The scheduler --------------------------------------------------------------------------------------------------
 
@@ -117,7 +120,7 @@ SLOW_RUN_FLOOR = timedelta(minutes=1)  # ... and only if it takes at least this 
 ALARM_MAIL_TO: list[str] = []  # who gets an email about incidents
 ALARM_WEBHOOK_URL = ""  # receives incidents, signed as Standard Webhooks
 ALARM_WEBHOOK_SECRET = ""  # whsec_…
-WATCHMAN_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everything
+MONITOR_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everything
 WORKER_MISSING_AFTER = timedelta(seconds=30)  # alarm if no worker runs for this long; longer than a restart
 PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent for this long counts as missing
 DATABASE_OUTAGE_AFTER = timedelta(minutes=1)  # longer than a failover
@@ -125,7 +128,7 @@ INCIDENT_CLOSES_AFTER = timedelta(minutes=5)  # so that a flapping condition is 
 INCIDENT_REMINDER_AFTER = timedelta(hours=1)  # for unacknowledged pages; repeats after 2, 4, 8 hours and so on
 # An outside monitor like healthchecks.io: <url>/<job name>, with /start before a run and /fail after a failure.
 MONITOR_PING_URL = ""
-MONITOR_WATCHMAN_INTERVAL = timedelta(minutes=1)
+MONITOR_PING_INTERVAL = timedelta(minutes=1)
 MONITOR_TIMEOUT = timedelta(seconds=5)
 ALARM_WARN_SHARE = 0.5  # of ALERT_PROMISE
 ALARM_PAGE_SHARE = 0.8
@@ -133,28 +136,28 @@ ALARM_OPENS_AFTER = timedelta(minutes=2)  # how long a trend has to hold
 # An alarm opens if a subscription gets no messages for this long, and for this many times its longest gap in a day.
 ARRIVALS_SILENT_AFTER = timedelta(minutes=15)
 ARRIVALS_SILENT_FACTOR = 3
-SUSPENDED_TOO_LONG = timedelta(hours=1)  # a subscription paused for longer was probably forgotten
+PAUSED_TOO_LONG = timedelta(hours=1)  # a subscription paused for longer was probably forgotten
 HORIZON_HELD_AFTER = timedelta(minutes=10)  # an older snapshot stops VACUUM from removing the queue's dead rows
-DEAD_TUPLES_MOST = 1_000_000  # per hot table, if they also outnumber live rows: 300 MB that every scan must skip
-NOTIFY_QUEUE_MOST = 0.25  # of its 8 GB; when it is full, no transaction with a NOTIFY can commit
-CONNECTIONS_MOST = 0.85  # of max_connections
+MAX_DEAD_TUPLES = 1_000_000  # per hot table, if they also outnumber live rows: 300 MB that every scan must skip
+MAX_NOTIFY_QUEUE_SHARE = 0.25  # of its 8 GB; when it is full, no transaction with a NOTIFY can commit
+MAX_CONNECTIONS_SHARE = 0.85  # of max_connections
 HOT_TABLES = ["jobs_delivery", "processed_messages"]  # tables whose dead rows are watched
 RUNBOOKS = Path("docs/runbooks")  # Markdown files that the admin shows
 MANAGE_COMMAND = "python manage.py"  # how to run the commands in runbooks and emails on this installation
 
 # --- Metrics --------------------------------------------------------------------------------------------------------
 
-GAUGE_FLUSH_INTERVAL = timedelta(seconds=1)  # how often a worker writes its counters; a crash loses at most this
-GAUGE_SILENT_LIMIT = timedelta(seconds=5)  # after this time the server ends a session that holds the metrics' locks
-CENSUS_SHARE = 0.02  # counting the queue takes at most this share of the time, apart from single slow counts
+METRICS_FLUSH_INTERVAL = timedelta(seconds=1)  # how often a worker writes its counters; a crash loses at most this
+METRICS_IDLE_LIMIT = timedelta(seconds=5)  # after this time the server ends a session that holds the metrics' locks
+COUNT_TIME_SHARE = 0.02  # counting the queue takes at most this share of the time, apart from single slow counts
 COUNT_TIME_LIMIT = timedelta(seconds=30)  # a count that takes longer is canceled
 MONITORING_TIME_LIMIT = timedelta(seconds=5)  # for each statement of a health check, and for counting on a page
 MONITORING_LOCK_LIMIT = timedelta(seconds=2)  # monitoring waits this long for a lock, then skips that step
-GAUGE_LATE_COMMIT = timedelta(minutes=1)  # how long counting arrivals waits for an open transaction
-GAUGE_RETENTION = timedelta(hours=48)  # today, and the same hours of yesterday
-GAUGE_RATE_OVER = timedelta(minutes=5)  # rates are averaged over this time
-GAUGE_WINDOW_OVER = timedelta(minutes=15)  # latencies are percentiles over this time
-GAUGE_PAGE_HOURS = 3  # the time span of the charts on the operations page
+METRICS_LATE_COMMIT = timedelta(minutes=1)  # how long counting arrivals waits for an open transaction
+METRICS_RETENTION = timedelta(hours=48)  # today, and the same hours of yesterday
+METRICS_RATE_WINDOW = timedelta(minutes=5)  # rates are averaged over this time
+METRICS_LATENCY_WINDOW = timedelta(minutes=15)  # latencies are percentiles over this time
+METRICS_PAGE_HOURS = 3  # the time span of the charts on the operations page
 STATUS_WATCH_INTERVAL = timedelta(seconds=5)  # `manage.py status --watch`
 TRACES_EXPORTER = "none"  # or "otlp", with the OpenTelemetry SDK and its OTEL_… variables
 TRACES_SERVICE_NAME = "jobs"

@@ -93,7 +93,7 @@ def purge_schedule_history(run: Run) -> None:
 
 def purge_metrics(run: Run) -> None:
     """Deletes minutes that no page and no health check reads any more."""
-    before = database.now() - settings.GAUGE_RETENTION
+    before = database.now() - settings.METRICS_RETENTION
     delete_in_chunks(run, lambda: queue_sampler.purge(before, batch=BATCH), of="minutes removed")
 
 

@@ -285,7 +285,7 @@ def find_events(text: str) -> Sequence[FoundEvent]:
     if text.startswith("wn_"):
         return sorted(_wine_events(text), key=lambda found: (found.at is not None, found.at), reverse=True)
     merchants = Merchant.objects.values_list("pk", flat=True)
-    answers = FeedAnswer.objects.filter(merchant__in=list(merchants), key=text)[: settings.JOURNEY_SHOWN]
+    answers = FeedAnswer.objects.filter(merchant__in=list(merchants), key=text)[: settings.EVENT_HISTORY_PAGE]
     return [
         FoundEvent(event_id, f"from a request of {answer.merchant_id} with this ID", answer.created_at)
         for answer in answers
@@ -294,7 +294,7 @@ def find_events(text: str) -> Sequence[FoundEvent]:
 
 
 def _wine_events(wine_id: str) -> Iterator[FoundEvent]:
-    limit = settings.JOURNEY_SHOWN
+    limit = settings.EVENT_HISTORY_PAGE
     for offer in Offer.objects.filter(wine=wine_id)[:limit]:
         yield FoundEvent(offer.event_id, f"current price at {offer.merchant_id}", offer.updated_at)
     for price in PriceHistory.objects.filter(wine=wine_id).order_by("-observed_at")[:limit]:

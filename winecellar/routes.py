@@ -62,7 +62,7 @@ def sends_email(prepare: Prepare, send: Perform, record: Record, on_failure: OnF
 
 
 # Each claim reads one partition. With few partitions, batches are large and cheap per message, and each partition is
-# served often. Two matches the default of WORKER_LANES; `manage.py subscriptions repartition` adds more.
+# served often. Two matches the default of WORKER_CONSUMERS; `manage.py subscriptions repartition` adds more.
 ROUTES = [
     # Appends every price and withdrawal to the wine's history. Ordered, so that the history has the real sequence.
     Route(

@@ -50,7 +50,8 @@ QUEUE_ROUTES = "winecellar.routes"
 SCHEDULE = "winecellar.schedule"
 HOOKS = "winecellar.hooks"
 WORKER_LISTEN = env.flag("WORKER_LISTEN", default=True)
-WORKER_LANES = env.number("WORKER_LANES", default=2, at_least=1)
+# WORKER_LANES is the released name of the variable.
+WORKER_CONSUMERS = env.number("WORKER_CONSUMERS", default=env.number("WORKER_LANES", default=2, at_least=1), at_least=1)
 SCHEDULER_RUNS_AT_ONCE = env.number("SCHEDULER_RUNS_AT_ONCE", default=3, at_least=1)
 ALARM_MAIL_TO = env.parts("ALARM_MAIL_TO", environment.parse_email_addresses, default=[], example="ops@cellar.example")
 ALARM_WEBHOOK_URL = env.read(

@@ -91,9 +91,9 @@ class DecisionForm(forms.Form):
     rate_per_second = forms.IntegerField(
         label="Dead letters per second",
         min_value=1,
-        max_value=settings.REDRIVE_MOST_RATE,
+        max_value=settings.REDRIVE_MAX_RATE,
         help_text=(
-            f"{settings.REDRIVE_RATE} leaves the workers time for new messages. At most {settings.REDRIVE_MOST_RATE:,}."
+            f"{settings.REDRIVE_RATE} leaves the workers time for new messages. At most {settings.REDRIVE_MAX_RATE:,}."
         ),
     )
     stop_share = forms.FloatField(
@@ -176,7 +176,7 @@ class DeadLetterAdmin(QueueAdmin):
                 form.add_error(None, str(error))
         count = ""
         if page and page.dead_letters and selection.decision == "open":
-            most = settings.DECISION_MOST
+            most = settings.DEAD_LETTER_BATCH
             found = store.count_dead_letters(selection, limit=most + 1)
             count = f"{found:,}" if found <= most else f"more than {most:,}"
         next_page = urlencode({**request.GET.dict(), "before": page.next_page}) if page and page.next_page else ""
@@ -189,7 +189,7 @@ class DeadLetterAdmin(QueueAdmin):
             page=page,
             count=count,
             next_page=next_page,
-            scan_limit=settings.DEAD_LETTER_LOOK,
+            scan_limit=settings.DEAD_LETTER_SCAN_LIMIT,
             query=urlencode(selection.as_query()),
             can_select_all=not selection.is_everything,
             **_offer_actions(request, page.dead_letters if page else []),
@@ -264,7 +264,7 @@ class DeadLetterAdmin(QueueAdmin):
         helpful = []
         if action.redrives and preview and preview.total and not preview.would_pass:
             helpful = services.alternatives(selection, kind=action.redrives)
-        count, limit = services.count_dead_letters(action, selection), settings.DECISION_MOST
+        count, limit = services.count_dead_letters(action, selection), settings.DEAD_LETTER_BATCH
         return self.render(
             request,
             "decide",
@@ -401,7 +401,7 @@ class AuditEntryAdmin(ReadOnlyAdmin):
     list_display = ("at", "action", "by_name", "dead_letters", "selection", "note")
     list_filter = ("action",)
     ordering = ("-id",)
-    fields = ("at", "action", "by_name", "selection", "letter_ids", "note", "details")
+    fields = ("at", "action", "by_name", "selection", "dead_letter_ids", "note", "details")
 
     @admin.display(description="by")
     def by_name(self, entry: AuditEntry) -> str:

@@ -121,7 +121,7 @@ class IncidentItem:
 def _load_context() -> dict[str, Any]:
     now = database.now()
     snapshot = read_metrics(now, as_counted=True)
-    since = snapshot.counted_at - timedelta(hours=settings.GAUGE_PAGE_HOURS)
+    since = snapshot.counted_at - timedelta(hours=settings.METRICS_PAGE_HOURS)
     points = defaultdict(list)
     for point in read_history(since):
         points[point.subscription].append(point)

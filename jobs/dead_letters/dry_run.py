@@ -135,16 +135,16 @@ def ledger_start(now: datetime) -> datetime:
 
 
 def check_selection(selection: Selection, *, kind: DeadLetterDecision, now: datetime) -> DryRun:
-    """Checks the undecided dead letters of a selection, at most DECISION_MOST of them."""
+    """Checks the undecided dead letters of a selection, at most DEAD_LETTER_BATCH of them."""
     result = DryRun(kind.value)
     for batch in store.iterate_messages(selection):
-        dead_letters = batch[: settings.DECISION_MOST - result.total]
+        dead_letters = batch[: settings.DEAD_LETTER_BATCH - result.total]
         for dead_letter, check in zip(dead_letters, check_messages(dead_letters, kind=kind), strict=True):
             result.add(dead_letter, check)
         result.in_ledger += store.count_processed(dead_letters)
         result.superseded += len(load_dead_letter_hooks().superseded(dead_letters))
         result.old += sum(dead_letter.published_at < ledger_start(now) for dead_letter in dead_letters)
-        if result.total == settings.DECISION_MOST:
+        if result.total == settings.DEAD_LETTER_BATCH:
             break
     result.other_subscriptions = store.other_subscriptions(selection)
     return result

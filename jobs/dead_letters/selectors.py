@@ -71,7 +71,7 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
         has_schema=schema is not None,
         raw=hooks.raw(dead_letter.attributes),
         timeline=store.load_timeline(dead_letter.event_id),
-        audit=list(add_redrive_counts(AuditEntry.objects.filter(letter_ids__contains=[dead_letter.pk]))[:100]),
+        audit=list(add_redrive_counts(AuditEntry.objects.filter(dead_letter_ids__contains=[dead_letter.pk]))[:100]),
         siblings=near or Selection(ids=(dead_letter.pk,)),
         siblings_all=count_all,
         siblings_open=count_open,
@@ -104,9 +104,9 @@ def add_redrive_counts(entries: QuerySet[AuditEntry]) -> QuerySet[AuditEntry]:
 
 def describe_dead_letters(entry: AuditEntry) -> str:
     """Returns “9 dead letters”, and for a redrive how many of them were sent."""
-    if not entry.letter_ids:
+    if not entry.dead_letter_ids:
         return "–"
-    selected = count_of(len(entry.letter_ids), "dead letter")
+    selected = count_of(len(entry.dead_letter_ids), "dead letter")
     counts = getattr(entry, "redrive_counts", None) or {}
     sent = sum(counts.get(outcome, 0) for outcome in SENT_OUTCOMES)
     return f"{sent:,} of {selected} sent" if counts else selected

@@ -3,7 +3,7 @@
 Guarantee: a decision, its audit entry and the command that it publishes are one transaction. It locks the dead letters
 and skips those already decided, so two people, or two clicks, cannot decide about a dead letter twice.
 
-One call handles at most DECISION_MOST dead letters; the result says what remains. Decided dead letters stay in the
+One call handles at most DEAD_LETTER_BATCH dead letters; the result says what remains. Decided dead letters stay in the
 table until retention removes them. Callers check permissions.
 """
 
@@ -56,7 +56,7 @@ class UselessRedriveError(ActionRefusedError):
 class ActionResult:
     """The dead letters that an action changed, and how many it left unchanged because it does not apply to them.
 
-    `rest` selects the remaining dead letters if there were more than DECISION_MOST. Run the same action on it.
+    `rest` selects the remaining dead letters if there were more than DEAD_LETTER_BATCH. Run the same action on it.
     `check` says which dead letters a redrive leaves out, and why.
     """
 
@@ -76,9 +76,9 @@ class ActionResult:
 def _action(
     name: str, selection: Selection, by: str, note: str, *, undecided: bool = True, **details: Any
 ) -> Iterator[ActionResult]:
-    """Locks the first DECISION_MOST dead letters of a selection, yields them, and writes the audit entry."""
+    """Locks the first DEAD_LETTER_BATCH dead letters of a selection, yields them, and writes the audit entry."""
     _validate(selection, by, note)
-    limit = settings.DECISION_MOST
+    limit = settings.DEAD_LETTER_BATCH
     with transaction.atomic():
         ids = store.lock_dead_letters(selection, undecided=undecided, limit=limit + 1)
         result = ActionResult(ids[:limit], rest=replace(selection, after=ids[limit - 1]) if len(ids) > limit else None)
@@ -223,8 +223,8 @@ def redrive(
 
 
 def _check_pace(rate_per_second: int, stop_share: float) -> None:
-    if not 1 <= rate_per_second <= settings.REDRIVE_MOST_RATE:
-        raise ActionRefusedError(f"rate_per_second: choose a number from 1 to {settings.REDRIVE_MOST_RATE:,}.")
+    if not 1 <= rate_per_second <= settings.REDRIVE_MAX_RATE:
+        raise ActionRefusedError(f"rate_per_second: choose a number from 1 to {settings.REDRIVE_MAX_RATE:,}.")
     if not 0 <= stop_share <= 1:
         raise ActionRefusedError("stop_share: choose a number from 0 to 1. 0.1 means 10%.")
 

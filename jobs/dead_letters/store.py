@@ -93,7 +93,7 @@ def load_page(selection: Selection, *, before: str = "") -> DeadLetterPage:
         "before_time": before_time,
         "before_id": before_id,
         "page_size": settings.DEAD_LETTER_PAGE,
-        "scan_limit": settings.DEAD_LETTER_LOOK,
+        "scan_limit": settings.DEAD_LETTER_SCAN_LIMIT,
     }
     rows = fetch_all(PAGE.format(indexed=indexed, others=others), parameters)
     matches = [row for row in rows if row.matches]
@@ -157,9 +157,9 @@ CROSS JOIN LATERAL (
           WHERE t.fingerprint = grouped.fingerprint AND origin <> '') named
 ) origin
 CROSS JOIN LATERAL (
-    SELECT array_agg(coalesce(letters, 0) ORDER BY hour) AS spark
+    SELECT array_agg(coalesce(total, 0) ORDER BY hour) AS spark
     FROM generate_series(date_trunc('hour', %(now)s) - interval '23 hours', %(now)s, interval '1 hour') AS hour
-    LEFT JOIN (SELECT hour, sum(letters)::int AS letters FROM jobs_deadletter_tally t
+    LEFT JOIN (SELECT hour, sum(letters)::int AS total FROM jobs_deadletter_tally t
                WHERE t.fingerprint = grouped.fingerprint AND hour > %(now)s - interval '1 day' GROUP BY hour) counted
         USING (hour)
 ) hourly
@@ -198,7 +198,7 @@ FROM (SELECT waits_from, subscription_name FROM jobs_deadletter WHERE {where} LI
 def count_siblings(selection: Selection, subscription: str) -> tuple[int, int, int]:
     """Counts the dead letters of a selection: all, the undecided ones, and those of them in one subscription."""
     where, parameters = _where(selection, undecided=False)
-    limits = {"here": subscription, "limit": settings.DECISION_MOST}
+    limits = {"here": subscription, "limit": settings.DEAD_LETTER_BATCH}
     [(all_, undecided, here)] = fetch_all(COUNT_SIBLINGS.format(where=where), {**parameters, **limits})
     return all_, undecided, here
 

@@ -44,8 +44,8 @@ class EventHistory:
     """The history of an event.
 
     message     None if it is not in the log: it was removed, or never could be published
-    follow_ups  the first messages that followed from it; `counted` is the number of all, up to JOURNEY_COUNTED, and
-                `more` says whether there are even more
+    follow_ups  the first messages that followed from it; `counted` is the number of all, up to
+                EVENT_HISTORY_COUNT_LIMIT, and `more` says whether there are even more
     """
 
     event_id: str
@@ -67,7 +67,7 @@ def load_event_history(event_id: str) -> EventHistory | None:
     """Returns the history of an event, or None if nothing is known about it."""
     messages = store.load_messages(event_id)
     follow_ups = store.load_follow_ups(event_id)
-    shown = follow_ups[: settings.JOURNEY_SHOWN]
+    shown = follow_ups[: settings.EVENT_HISTORY_PAGE]
     records = _load_records([*messages, *shown], event_id)
     if not messages and not records.has_event(event_id):
         return None
@@ -88,8 +88,8 @@ def load_event_history(event_id: str) -> EventHistory | None:
             MessageHistory(m.event_id, m.type, m.key, m.published_at, records.build_timelines(m.event_id, m))
             for m in shown
         ],
-        counted=min(len(follow_ups), settings.JOURNEY_COUNTED),
-        more=len(follow_ups) > settings.JOURNEY_COUNTED,
+        counted=min(len(follow_ups), settings.EVENT_HISTORY_COUNT_LIMIT),
+        more=len(follow_ups) > settings.EVENT_HISTORY_COUNT_LIMIT,
         sections=list(hooks.sections(first)) if first else [],
         not_kept=[*_limitations(), *hooks.limitations],
         now=records.now,
@@ -186,18 +186,20 @@ def _load_records(messages: Sequence[LoggedEvent], event_id: str) -> _Records:
 
 def _load_audit(dead_letter_ids: set[int]) -> dict[int, list[AuditEntry]]:
     """Returns the audit entries of each dead letter, with names instead of user ids."""
-    entries = list(AuditEntry.objects.filter(letter_ids__overlap=list(dead_letter_ids)).order_by("id")[:MAX_RECORDS])
+    entries = list(
+        AuditEntry.objects.filter(dead_letter_ids__overlap=list(dead_letter_ids)).order_by("id")[:MAX_RECORDS]
+    )
     names = usernames([entry.by for entry in entries])
     audit = defaultdict(list)
     for entry in entries:
         entry.by = names[entry.by]
-        for dead_letter_id in dead_letter_ids.intersection(entry.letter_ids):
+        for dead_letter_id in dead_letter_ids.intersection(entry.dead_letter_ids):
             audit[dead_letter_id].append(entry)
     return audit
 
 
 def find_events(text: str) -> list[FoundEvent]:
-    """Finds events by their id, a trace id, what the product knows, or an attribute; at most JOURNEY_SHOWN.
+    """Finds events by their id, a trace id, what the product knows, or an attribute; at most EVENT_HISTORY_PAGE.
 
     Raises ValueError for a text that cannot be an id.
     """
@@ -221,4 +223,4 @@ def _unique(events: Iterable[FoundEvent]) -> list[FoundEvent]:
     by_id: dict[str, FoundEvent] = {}
     for event in events:
         by_id.setdefault(event.event_id, event)
-    return list(by_id.values())[: settings.JOURNEY_SHOWN]
+    return list(by_id.values())[: settings.EVENT_HISTORY_PAGE]

@@ -29,16 +29,18 @@ def load_messages(event_id: str) -> list[LoggedEvent]:
 
 
 def load_follow_ups(event_id: str) -> list[LoggedEvent]:
-    """Returns the messages that were published because of an event, at most one more than JOURNEY_COUNTED."""
-    return _load_messages("attributes ->> 'caused_by' = %(value)s", event_id, limit=settings.JOURNEY_COUNTED + 1)
+    """Returns the messages that were published because of an event, at most one more than EVENT_HISTORY_COUNT_LIMIT."""
+    return _load_messages(
+        "attributes ->> 'caused_by' = %(value)s", event_id, limit=settings.EVENT_HISTORY_COUNT_LIMIT + 1
+    )
 
 
 def load_trace(trace_id: str) -> list[LoggedEvent]:
-    """Returns the messages of a trace, at most one more than JOURNEY_SHOWN."""
+    """Returns the messages of a trace, at most one more than EVENT_HISTORY_PAGE."""
     return _load_messages(
         "substr(attributes ->> 'traceparent', 4, 32) = %(value)s AND attributes ->> 'traceparent' IS NOT NULL",
         trace_id,
-        limit=settings.JOURNEY_SHOWN + 1,
+        limit=settings.EVENT_HISTORY_PAGE + 1,
     )
 
 
@@ -69,7 +71,7 @@ ORDER BY published_at DESC LIMIT %(limit)s
 
 def search_attributes(names: Sequence[str], value: str) -> list[FoundEvent]:
     """Returns the events among the newest messages that have a value in one of these attributes."""
-    limits = {"scan_limit": settings.JOURNEY_SEARCH, "limit": settings.JOURNEY_SHOWN + 1}
+    limits = {"scan_limit": settings.EVENT_HISTORY_SEARCH_LIMIT, "limit": settings.EVENT_HISTORY_PAGE + 1}
     rows = fetch_all(SEARCH_ATTRIBUTES, {"names": list(names), "value": value, **limits})
     return [FoundEvent(row.event_id, f"{row.name} = {value}", row.published_at) for row in rows]
 
@@ -114,7 +116,9 @@ def load_queued_deliveries(messages: Sequence[LoggedEvent]) -> dict[tuple[str, s
         for message in messages
     ]  # fmt: skip
     deliveries = defaultdict(list)
-    for row in fetch_all(QUEUED_DELIVERIES, {"messages": dumps(wanted), "scan_limit": settings.JOURNEY_LOOK}):
+    for row in fetch_all(
+        QUEUED_DELIVERIES, {"messages": dumps(wanted), "scan_limit": settings.EVENT_HISTORY_SCAN_LIMIT}
+    ):
         delivery = QueuedDelivery(
             row.delivery_id, row.visible_at, row.receive_count, row.first_received_at, json.loads(row.failures),
             leased=row.leased, visible=row.visible,

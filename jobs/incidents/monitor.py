@@ -125,7 +125,7 @@ class Monitor:
         succeeded = evaluate(now)
         notifications.send_pending(now)
         self._ping(succeeded=succeeded)
-        return settings.WATCHMAN_INTERVAL.total_seconds()
+        return settings.MONITOR_INTERVAL.total_seconds()
 
     def failed(self) -> None:
         """Reports a step that raised to the outside monitor at once."""
@@ -135,7 +135,7 @@ class Monitor:
     def _ping(self, *, succeeded: bool) -> None:
         if succeeded and time.monotonic() < self._next_ping_at:
             return
-        self._next_ping_at = time.monotonic() + settings.MONITOR_WATCHMAN_INTERVAL.total_seconds()
+        self._next_ping_at = time.monotonic() + settings.MONITOR_PING_INTERVAL.total_seconds()
         healthchecks_ping.ping(NAME if succeeded else f"{NAME}/fail")
 
     def close(self) -> None:

@@ -44,24 +44,28 @@ class WebhookNotAcceptedError(Exception):
 # --- Notices ----------------------------------------------------------------------------------------------------
 
 
-def create_notices(incident: Incident, turn: Notice.Turn) -> None:
+def create_notices(incident: Incident, change: Notice.Change) -> None:
     """Creates a notice for each configured channel. Call it in the transaction that changes the incident.
 
     Channels that are set up later get later notices only.
     """
-    ways = [way for way in Notice.Way if _is_wanted(incident, turn, way)]
+    channels = [channel for channel in Notice.Channel if _is_wanted(incident, change, channel)]
     Notice.objects.bulk_create(
-        [Notice(incident=incident, turn=turn, way=way, at=Now()) for way in ways], ignore_conflicts=True
+        [Notice(incident=incident, change=change, channel=channel, at=Now()) for channel in channels],
+        ignore_conflicts=True,
     )
 
 
-def _is_wanted(incident: Incident, turn: Notice.Turn, way: Notice.Way) -> bool:
+def _is_wanted(incident: Incident, change: Notice.Change, channel: Notice.Channel) -> bool:
     if incident.cause_id:  # only the cause notifies, but a webhook that saw this one open must also see it close
-        return way == Notice.Way.WEBHOOK and incident.notices.filter(turn=Notice.Turn.OPENED, way=way).exists()
-    if way == Notice.Way.WEBHOOK:
+        return (
+            channel == Notice.Channel.WEBHOOK
+            and incident.notices.filter(change=Notice.Change.OPENED, channel=channel).exists()
+        )
+    if channel == Notice.Channel.WEBHOOK:
         return bool(settings.ALARM_WEBHOOK_URL)
-    is_known = turn == Notice.Turn.OPENED and incident.acknowledged_at is not None
-    return bool(settings.ALARM_MAIL_TO) and turn != Notice.Turn.ACKNOWLEDGED and not is_known
+    is_known = change == Notice.Change.OPENED and incident.acknowledged_at is not None
+    return bool(settings.ALARM_MAIL_TO) and change != Notice.Change.ACKNOWLEDGED and not is_known
 
 
 def remind(incident: Incident, now: datetime) -> None:
@@ -72,12 +76,12 @@ def remind(incident: Incident, now: datetime) -> None:
     age = now - incident.opened_at
     if age < settings.INCIDENT_REMINDER_AFTER:
         return
-    last = incident.notices.filter(turn=Notice.Turn.REMINDER).first()
+    last = incident.notices.filter(change=Notice.Change.REMINDER).first()
     if last and age < 2 * (last.at - incident.opened_at):
         return
-    incident.notices.filter(turn=Notice.Turn.REMINDER).delete()
+    incident.notices.filter(change=Notice.Change.REMINDER).delete()
     if settings.ALARM_MAIL_TO:
-        Notice.objects.create(incident=incident, turn=Notice.Turn.REMINDER, way=Notice.Way.EMAIL, at=now)
+        Notice.objects.create(incident=incident, change=Notice.Change.REMINDER, channel=Notice.Channel.EMAIL, at=now)
 
 
 def send_without_database(incident: Incident) -> bool:
@@ -86,7 +90,7 @@ def send_without_database(incident: Incident) -> bool:
     if settings.ALARM_MAIL_TO:
         sends.append(lambda: compose_email(incident).send())
     if settings.ALARM_WEBHOOK_URL:
-        notice = Notice(incident=incident, turn=Notice.Turn.OPENED, at=incident.last_true_at)
+        notice = Notice(incident=incident, change=Notice.Change.OPENED, at=incident.last_true_at)
         sends.append(lambda: post_webhook(notice))
     failures = 0
     for send in sends:
@@ -104,13 +108,13 @@ def send_pending(now: datetime) -> int:
     sent = 0
     for notice in _claim(now):
         try:
-            if notice.way == Notice.Way.EMAIL:
-                compose_email(notice.incident, notice.turn).send()
+            if notice.channel == Notice.Channel.EMAIL:
+                compose_email(notice.incident, notice.change).send()
             else:
                 post_webhook(notice)
         except Exception as error:  # it is tried again when the claim expires
             log.exception(
-                "notification.failed", incident=notice.incident_id, way=notice.way, error=type(error).__name__
+                "notification.failed", incident=notice.incident_id, channel=notice.channel, error=type(error).__name__
             )
             continue
         Notice.objects.filter(pk=notice.pk).update(notified_at=Now(), sending_until=None)
@@ -127,7 +131,8 @@ def _claim(now: datetime) -> list[Notice]:
     free = Q(sending_until=None) | Q(sending_until__lt=now)
     with time_limited(settings.MONITORING_TIME_LIMIT):
         unsent = Notice.objects.filter(notified_at=None)
-        unsent.filter(way=Notice.Way.EMAIL, incident__closed_at__isnull=False).exclude(turn=Notice.Turn.CLOSED).delete()
+        outdated = unsent.filter(channel=Notice.Channel.EMAIL, incident__closed_at__isnull=False)
+        outdated.exclude(change=Notice.Change.CLOSED).delete()
         rows = unsent.select_for_update(skip_locked=True, of=("self",)).select_related("incident")
         notices = list(rows.filter(free).order_by("id")[:100])
         claimed_until = now + timedelta(seconds=CLAIM_SECONDS)
@@ -137,28 +142,28 @@ def _claim(now: datetime) -> list[Notice]:
 
 # --- Emails -----------------------------------------------------------------------------------------------------
 
-PREFIXES = {Notice.Turn.CLOSED: "Resolved: ", Notice.Turn.REMINDER: "Reminder: "}
+PREFIXES = {Notice.Change.CLOSED: "Resolved: ", Notice.Change.REMINDER: "Reminder: "}
 
 
-def compose_email(incident: Incident, turn: str = Notice.Turn.OPENED) -> EmailMessage:
+def compose_email(incident: Incident, change: str = Notice.Change.OPENED) -> EmailMessage:
     """Builds the email about a change of an incident. All emails about an incident are one thread.
 
     The Message-ID depends only on incident and change, so a mailbox shows a repeated email once.
     """
-    is_closed, is_page = turn == Notice.Turn.CLOSED, incident.severity == Incident.Severity.PAGE
+    is_closed, is_page = change == Notice.Change.CLOSED, incident.severity == Incident.Severity.PAGE
     template, context = ("closed", _closed_context(incident)) if is_closed else ("open", _open_context(incident))
     body = render_to_string(
         f"jobs/incident_{template}.txt", {"incident": incident, "site_url": settings.SITE_URL, **context}
     )
-    first = stable_message_id(_reference(incident, Notice.Turn.OPENED))
-    thread = {} if turn == Notice.Turn.OPENED else {"In-Reply-To": first, "References": first}
+    first = stable_message_id(_reference(incident, Notice.Change.OPENED))
+    thread = {} if change == Notice.Change.OPENED else {"In-Reply-To": first, "References": first}
     return EmailMessage(
-        subject=" ".join(f"{PREFIXES.get(Notice.Turn(turn), '')}{incident}".split()),
+        subject=" ".join(f"{PREFIXES.get(Notice.Change(change), '')}{incident}".split()),
         body=re.sub(r"\n{3,}", "\n\n", body).strip() + "\n",  # template tags leave empty lines
         from_email=settings.MAIL_FROM,
         to=list(settings.ALARM_MAIL_TO),
         headers={
-            "Message-ID": stable_message_id(_reference(incident, turn)),
+            "Message-ID": stable_message_id(_reference(incident, change)),
             **thread,
             "Auto-Submitted": "auto-generated",
             "Importance": "high" if is_page and not is_closed else "normal",
@@ -166,12 +171,12 @@ def compose_email(incident: Incident, turn: str = Notice.Turn.OPENED) -> EmailMe
     )
 
 
-def _reference(incident: Incident, turn: str) -> str:
+def _reference(incident: Incident, change: str) -> str:
     if incident.pk is None:  # the database is unavailable
         return f"{incident.alarm}-{incident.since:%Y%m%dT%H%M%S}"
-    if turn == Notice.Turn.REMINDER:
-        return f"incident-{incident.pk}-{turn}-{incident.notices.get(turn=turn).pk}"
-    return f"incident-{incident.pk}" + ("" if turn == Notice.Turn.OPENED else f"-{turn}")
+    if change == Notice.Change.REMINDER:
+        return f"incident-{incident.pk}-{change}-{incident.notices.get(change=change).pk}"
+    return f"incident-{incident.pk}" + ("" if change == Notice.Change.OPENED else f"-{change}")
 
 
 def _open_context(incident: Incident) -> dict[str, Any]:
@@ -218,7 +223,7 @@ def post_webhook(notice: Notice) -> None:
 
     Ends within settings.MONITOR_TIMEOUT. Raises WebhookNotAcceptedError, TimeoutError or urllib3's HTTPError.
     """
-    id_ = f"{_reference(notice.incident, Notice.Turn.OPENED)}-{notice.turn}"
+    id_ = f"{_reference(notice.incident, Notice.Change.OPENED)}-{notice.change}"
     body = _webhook_body(notice)
     timestamp = str(int(time.time()))  # by this host's clock, since the receiver compares it with its own
     headers = {
@@ -250,4 +255,4 @@ def _webhook_body(notice: Notice) -> bytes:
         "runbook": runbooks.runbook_path(incident.alarm),
     }
     timestamp = notice.at.isoformat(timespec="seconds").replace("+00:00", "Z")
-    return dumps({"type": f"incident.{notice.turn}", "timestamp": timestamp, "data": data}).encode()
+    return dumps({"type": f"incident.{notice.change}", "timestamp": timestamp, "data": data}).encode()

@@ -273,7 +273,7 @@ def _check_subscription(
     subscription: SubscriptionMetrics, now: datetime, settings: LazySettings
 ) -> Iterator[Condition]:
     paused_at = subscription.paused_at
-    if paused_at and now - paused_at > settings.SUSPENDED_TOO_LONG:
+    if paused_at and now - paused_at > settings.PAUSED_TOO_LONG:
         summary = f"Paused since {utc(paused_at)}. Waiting messages: {subscription.depth:,}."
         yield condition("subscription-suspended", subscription.name, summary)
     yield from _check_waiting_times(subscription, settings)
@@ -384,15 +384,15 @@ def check_database(server: Server, settings: LazySettings) -> Iterator[Condition
         summary = f"VACUUM has not been able to remove dead rows for {span(horizon.held)}. Blocked by {horizon}"
         yield condition("horizon-held", DATABASE, summary)
     for table in server.tables:
-        if table.dead > max(settings.DEAD_TUPLES_MOST, table.live):
+        if table.dead > max(settings.MAX_DEAD_TUPLES, table.live):
             summary = f"The table has {table.dead:,} dead and {table.live:,} live rows. VACUUM does not keep up."
             yield condition("dead-rows", table.name, summary, depends_on=frozenset({DATABASE}))
-    if server.notify_queue > settings.NOTIFY_QUEUE_MOST:
+    if server.notify_queue > settings.MAX_NOTIFY_QUEUE_SHARE:
         summary = (
             f"The notification queue is {server.notify_queue:.0%} full, because a listening session does not read it."
         )
         yield condition("notify-queue-filling", DATABASE, summary)
-    if server.connections > settings.CONNECTIONS_MOST * server.max_connections:
+    if server.connections > settings.MAX_CONNECTIONS_SHARE * server.max_connections:
         summary = f"{server.connections} of {server.max_connections} connections are in use."
         yield condition("connections-short", DATABASE, summary)
 

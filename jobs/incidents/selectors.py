@@ -56,7 +56,7 @@ def current_state(incident: Incident, *, now: datetime, checked_at: datetime | N
     Dead letters are counted: those that a redrive has left out raise no alarm for some minutes, but are undecided.
     """
     if not incident.closed_at and incident.alarm in UNDECIDED_ALARMS:
-        most = settings.DECISION_MOST
+        most = settings.DEAD_LETTER_BATCH
         if undecided := _count_undecided(incident, now=now, limit=most + 1):
             if undecided == 1:
                 text = "1 dead letter needs a decision now."
@@ -77,7 +77,7 @@ def current_state(incident: Incident, *, now: datetime, checked_at: datetime | N
     if incident.closed_at or incident.cause_id:
         return CurrentState(f"Resolved at {utc(ended_at(incident))}.", is_over=True)
     # The monitor closes it when it next checks after this time.
-    closes_at = incident.last_true_at + settings.INCIDENT_CLOSES_AFTER + settings.WATCHMAN_INTERVAL
+    closes_at = incident.last_true_at + settings.INCIDENT_CLOSES_AFTER + settings.MONITOR_INTERVAL
     if closes_at > now:
         text = f"Nothing to do: the incident closes automatically at {utc(closes_at)}."
     else:
@@ -87,7 +87,7 @@ def current_state(incident: Incident, *, now: datetime, checked_at: datetime | N
 
 def _is_true(incident: Incident, checked_at: datetime | None) -> bool:
     """Returns whether the last check found the problem. While nobody checks, it may still be there."""
-    return checked_at is None or checked_at - incident.last_true_at <= 2 * settings.WATCHMAN_INTERVAL
+    return checked_at is None or checked_at - incident.last_true_at <= 2 * settings.MONITOR_INTERVAL
 
 
 def has_undecided(incident: Incident, *, now: datetime) -> bool:

@@ -115,7 +115,7 @@ class _Evaluation:
             case IncidentStep.CLOSE:
                 incident.closed_at = self._now
                 incident.save(update_fields=["closed_at"])
-                notifications.create_notices(incident, Notice.Turn.CLOSED)
+                notifications.create_notices(incident, Notice.Change.CLOSED)
                 self.changed.append(incident)
             case IncidentStep.FORGET:
                 incident.delete()
@@ -143,7 +143,7 @@ class _Evaluation:
         earlier = self._earlier_stage(incident)
         if earlier and earlier.acknowledged_at:
             incident.acknowledged_at, incident.acknowledged_by = self._now, earlier.acknowledged_by
-        elif not incident.notices.filter(turn=Notice.Turn.OPENED).exists():  # unless announced before its cause was
+        elif not incident.notices.filter(change=Notice.Change.OPENED).exists():  # unless announced before its cause was
             together = self._opening.setdefault(incident.alarm, [])
             together.append(incident)
             if len(together) > 1:
@@ -151,7 +151,7 @@ class _Evaluation:
                 return
         incident.cause, incident.opened_at = None, incident.opened_at or self._now
         incident.save(update_fields=["cause", "opened_at", "acknowledged_at", "acknowledged_by"])
-        notifications.create_notices(incident, Notice.Turn.OPENED)
+        notifications.create_notices(incident, Notice.Change.OPENED)
         self.changed.append(incident)
 
     def _earlier_stage(self, incident: Incident) -> Incident | None:
@@ -197,7 +197,7 @@ def add_outage(outage: Condition, *, now: datetime) -> None:
             incident = build_incident(outage, now)
             incident.opened_at = incident.notified_at = now
             incident.save()
-            notifications.create_notices(incident, Notice.Turn.OPENED)
+            notifications.create_notices(incident, Notice.Change.OPENED)
             incident.notices.update(notified_at=now)
 
 
@@ -212,7 +212,7 @@ def acknowledge(*, incident_id: int, by: str) -> bool:
             return False
         Incident.objects.filter(pk=incident_id).update(acknowledged_at=Now(), acknowledged_by=by)
         _write_audit(incident, "acknowledge", by)
-        notifications.create_notices(Incident.objects.get(pk=incident_id), Notice.Turn.ACKNOWLEDGED)
+        notifications.create_notices(Incident.objects.get(pk=incident_id), Notice.Change.ACKNOWLEDGED)
     return True
 
 
@@ -230,7 +230,7 @@ def resolve(*, incident_id: int, by: str) -> bool:
             closed_at=Now(), resolved_by=by
         )
         _write_audit(incident, "resolve", by)
-        notifications.create_notices(Incident.objects.get(pk=incident_id), Notice.Turn.CLOSED)
+        notifications.create_notices(Incident.objects.get(pk=incident_id), Notice.Change.CLOSED)
     return True
 
 

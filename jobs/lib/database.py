@@ -2,7 +2,7 @@
 
 Use `run` for statements that every request or message needs. Put several of them into `pipelined` to save round trips,
 and into `by_index` if their plans have to stay good while the tables grow. `fetch_by_index` does the same faster. For
-everything else use Django's ORM or `connection.cursor()`.
+everything else use Django's ORM, `execute` or the other `fetch_` functions.
 """
 
 from __future__ import annotations

@@ -114,7 +114,7 @@ def limit_waits() -> None:
 
     The lock timeout is a little longer than that. It is needed because a waiting worker sends no heartbeat.
     """
-    idle: timedelta = settings.GAUGE_SILENT_LIMIT
+    idle: timedelta = settings.METRICS_IDLE_LIMIT
     database.execute(
         "SELECT set_config('idle_in_transaction_session_timeout', %s, true), set_config('lock_timeout', %s, true)",
         [f"{idle.total_seconds()}s", f"{1.2 * idle.total_seconds()}s"],
@@ -150,7 +150,7 @@ def _is_due() -> bool:
     if not database.fetch_value("SELECT pg_try_advisory_xact_lock(%s)", [SAMPLER_LOCK]):
         return False
     too_soon = "SELECT 1 FROM jobs_sampler WHERE clock_timestamp() - counted_at < took / %s::float8"
-    return not database.fetch_tuples(too_soon, [settings.CENSUS_SHARE])
+    return not database.fetch_tuples(too_soon, [settings.COUNT_TIME_SHARE])
 
 
 def _count_deliveries(began: float) -> None:
@@ -164,7 +164,7 @@ def _count_deliveries(began: float) -> None:
 def _count_arrivals() -> None:
     """Adds what was published since the last time. The first call adds nothing and saves where the next one begins."""
     last = Sampler.objects.first()
-    [(now, until)] = database.fetch_tuples(COUNTABLE_UNTIL, [settings.GAUGE_LATE_COMMIT.total_seconds()])
+    [(now, until)] = database.fetch_tuples(COUNTABLE_UNTIL, [settings.METRICS_LATE_COMMIT.total_seconds()])
     if last is None:
         database.execute(
             "INSERT INTO jobs_sampler (id, counted_at, took, arrivals_until) VALUES (1, %s, '0', %s)", [now, until]
@@ -214,8 +214,8 @@ def count_partitions() -> tuple[datetime, list[PartitionCount]]:
 
 def _max_age(took: timedelta) -> timedelta:
     """Returns how old a sample may be: two steps of the monitor, or one and the pause after a slow count."""
-    interval: timedelta = settings.WATCHMAN_INTERVAL
-    return interval + max(interval, took / settings.CENSUS_SHARE)
+    interval: timedelta = settings.MONITOR_INTERVAL
+    return interval + max(interval, took / settings.COUNT_TIME_SHARE)
 
 
 def purge(older_than: datetime, *, batch: int) -> int:

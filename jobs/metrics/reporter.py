@@ -102,7 +102,7 @@ class MetricsReporter(threading.Thread):
         self._recovery = Recovery("reporter")
         while not self._closed.is_set():
             self._try(lambda: report_status(self._get_current_work(), self._number))
-            self._closed.wait(settings.GAUGE_FLUSH_INTERVAL.total_seconds())
+            self._closed.wait(settings.METRICS_FLUSH_INTERVAL.total_seconds())
         self._try(report_counts)
         self._try(lambda: processes.unregister_process(KIND, process_name()))
         self._try(connection.close)

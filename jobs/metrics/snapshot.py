@@ -137,7 +137,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
     since = _rates_since(now)
     minutes = (now - since) / timedelta(minutes=1)
     counts = read_message_counts(since)
-    latencies_since = now - settings.GAUGE_WINDOW_OVER
+    latencies_since = now - settings.METRICS_LATENCY_WINDOW
     occurrences = read_occurrences({APPLIED: latencies_since, ERROR: latencies_since, UNKNOWN: since})
     arrivals, undecided = read_arrival_histories(now - DAY), dead_letters.count_undecided_by_age(now)
     partitions: dict[int, list[PartitionMetrics]] = {}
@@ -167,7 +167,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
 
 def _rates_since(now: datetime) -> datetime:
     """Returns the start of the period for rates: whole minutes, and the current one."""
-    start: datetime = now - settings.GAUGE_RATE_OVER
+    start: datetime = now - settings.METRICS_RATE_WINDOW
     return start.replace(second=0, microsecond=0)
 
 

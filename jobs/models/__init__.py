@@ -3,7 +3,7 @@
 Code reads through these classes. Only the SQL in the `store.py` modules, `jobs/queue/` and `jobs/metrics/` writes.
 """
 
-from jobs.models.dead_letters import AuditEntry, DeadLetter, Redrive, Tally
+from jobs.models.dead_letters import AuditEntry, DeadLetter, DeadLetterCount, Redrive
 from jobs.models.incidents import Incident, Notice
 from jobs.models.metrics import Minute, Occurrence, PartitionCount, Sampler
 from jobs.models.queue import (
@@ -21,6 +21,7 @@ __all__ = [
     "AuditEntry",
     "Breaker",
     "DeadLetter",
+    "DeadLetterCount",
     "Delivery",
     "Incident",
     "JobLock",
@@ -38,5 +39,4 @@ __all__ = [
     "Sampler",
     "ScheduledJob",
     "Subscription",
-    "Tally",
 ]

@@ -190,7 +190,7 @@ class DeadLetter(models.Model):
         return f"{self.event_id} for {self.subscription_name}: {self.cause}"
 
 
-class Tally(models.Model):
+class DeadLetterCount(models.Model):
     """The number of dead letters by fingerprint, hour and origin, and how many of them are undecided.
 
     Triggers on jobs_deadletter update it in the transaction of each change, so that pages need not count the dead
@@ -201,14 +201,14 @@ class Tally(models.Model):
     fingerprint = models.CharField(max_length=16)
     hour = models.DateTimeField()
     origin = models.TextField()
-    letters = models.IntegerField()
+    total = models.IntegerField(db_column="letters")
     waiting = models.IntegerField()
 
     class Meta:
         db_table = "jobs_deadletter_tally"
 
     def __str__(self) -> str:
-        return f"{self.fingerprint} {self.hour}: {self.letters}"
+        return f"{self.fingerprint} {self.hour}: {self.total}"
 
 
 class AuditEntry(models.Model):
@@ -219,7 +219,7 @@ class AuditEntry(models.Model):
     by = models.TextField()
     action = models.CharField(max_length=20)
     selection = models.TextField()
-    letter_ids = ArrayField(models.BigIntegerField())
+    dead_letter_ids = ArrayField(models.BigIntegerField(), db_column="letter_ids")
     note = models.TextField()
     details = models.JSONField()
 

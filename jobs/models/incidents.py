@@ -88,20 +88,20 @@ class Incident(models.Model):
 class Notice(models.Model):
     """A notification about a change of an incident, by one channel. Sent once, or given up with a reason in the log."""
 
-    class Turn(models.TextChoices):
+    class Change(models.TextChoices):
         OPENED = "opened", "opened"
         ACKNOWLEDGED = "acknowledged", "acknowledged"
         REMINDER = "reminder", "reminder"
         CLOSED = "closed", "closed"
 
-    class Way(models.TextChoices):
+    class Channel(models.TextChoices):
         EMAIL = "mail", "email"
         WEBHOOK = "webhook", "webhook"
 
     id = models.BigAutoField(primary_key=True)
     incident = models.ForeignKey(Incident, models.CASCADE, related_name="notices", db_index=False)
-    turn = models.CharField(max_length=12, choices=Turn)
-    way = models.CharField(max_length=7, choices=Way)
+    change = models.CharField(max_length=12, choices=Change, db_column="turn")
+    channel = models.CharField(max_length=7, choices=Channel, db_column="way")
     at = models.DateTimeField(help_text="When the incident changed.")
     notified_at = models.DateTimeField(null=True, db_column="told_at")
     sending_until = models.DateTimeField(
@@ -111,8 +111,8 @@ class Notice(models.Model):
     class Meta:
         db_table = "jobs_notice"
         ordering = ("id",)
-        constraints = (models.UniqueConstraint(name="jobs_notice_once", fields=("incident", "turn", "way")),)
+        constraints = (models.UniqueConstraint(name="jobs_notice_once", fields=("incident", "change", "channel")),)
         indexes = (models.Index(name="jobs_notice_untold", fields=["id"], condition=models.Q(notified_at=None)),)
 
     def __str__(self) -> str:
-        return f"{self.incident}: {self.turn} by {self.way}"
+        return f"{self.incident}: {self.change} by {self.channel}"

@@ -1,4 +1,4 @@
-"""Defines the small tables of metrics. Only jobs/metrics/ writes them. Rows are kept for settings.GAUGE_RETENTION.
+"""Defines the small tables of metrics. Only jobs/metrics/ writes them. Rows are kept for settings.METRICS_RETENTION.
 
 jobs_census       the state of each partition at the last count
 jobs_sampler      one row: the time and duration of the last count
@@ -62,7 +62,7 @@ class Minute(models.Model):
     received = models.BigIntegerField(db_default=0)
     acked = models.BigIntegerField(db_default=0)
     retried = models.BigIntegerField(db_default=0)
-    buried = models.BigIntegerField(db_default=0)
+    dead_lettered = models.BigIntegerField(db_default=0, db_column="buried")
     depth = models.BigIntegerField(null=True, help_text="Null if the monitor did not run in this minute.")
     due_seconds = models.FloatField(null=True, help_text="The longest waiting time in seconds.")
 

@@ -10,8 +10,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from django.db import connection
-
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.messages import UNSTORABLE, Message, NewMessage, dumps, replace_unstorable
 from jobs.queue import Partition
@@ -114,19 +112,15 @@ class DeadLetterDetails:
 
 def dead_letter(held: HeldDeliveries, consumer: str, message: Message, details: DeadLetterDetails) -> int | None:
     """Moves a delivery to the dead letters. Returns its id there, or None if the delivery was no longer ours."""
-    with connection.cursor() as cursor:
-        cursor.execute(
-            DEAD_LETTER,
-            {
-                **held.partition._asdict(),
-                "id": message.id,
-                "token": held.token,
-                "consumer": consumer,
-                "received": message.receive_count,
-                **_as_parameters(details),
-            },
-        )
-        return next((dead_letter_id for (dead_letter_id,) in cursor), None)
+    parameters = {
+        **held.partition._asdict(),
+        "id": message.id,
+        "token": held.token,
+        "consumer": consumer,
+        "received": message.receive_count,
+        **_as_parameters(details),
+    }
+    return next((dead_letter_id for (dead_letter_id,) in fetch_tuples(DEAD_LETTER, parameters)), None)
 
 
 DEAD_LETTER_UNPUBLISHED = """

@@ -20,9 +20,10 @@ from enum import Enum, auto
 
 import structlog
 from django.conf import settings
-from django.db import connection, transaction
+from django.db import transaction
 
-from jobs.lib.database import execute
+from jobs.lib import database
+from jobs.lib.database import execute, fetch_tuples
 
 log = structlog.get_logger(__name__)
 # Counts are halved above this multiple of BREAKER_FAILURES, so that old results do not outweigh recent ones.
@@ -206,14 +207,11 @@ def close(name: str) -> bool:
 def _read(name: str, *, lock: bool = False) -> tuple[datetime, BreakerRow, str]:
     """Returns the database's time, the state and the last reason. Creates a missing row if it is to be changed."""
     sql = READ + (" FOR UPDATE" if lock else "")
-    with connection.cursor() as cursor:
-        cursor.execute(sql, [name])
-        row = cursor.fetchone()
-        if row is None and lock:
-            cursor.execute(CREATE, [name])
-            cursor.execute(sql, [name])
-            row = cursor.fetchone()
-        if row is None:
-            cursor.execute("SELECT clock_timestamp()")
-            return cursor.fetchone()[0], BreakerRow(), ""
-    return row[0], BreakerRow(*row[1:-1]), row[-1]
+    rows = fetch_tuples(sql, [name])
+    if not rows and lock:
+        execute(CREATE, [name])
+        rows = fetch_tuples(sql, [name])
+    if not rows:
+        return database.now(), BreakerRow(), ""
+    [(now, *state, reason)] = rows
+    return now, BreakerRow(*state), reason

@@ -448,14 +448,14 @@ class ExternalExecutor:
             age=self._breaker.seconds_since(message.published_at),
             retry_after=error.retry_after,
             until_probe=until_probe,
-            longest=settings.AWAY_LONGEST_WAIT.total_seconds(),
+            longest=settings.OUTAGE_LONGEST_WAIT.total_seconds(),
             uniform=random.uniform,
         )
 
     def _may_wait_uncharged(self, message: Message) -> bool:
         """Returns whether a message is young enough to wait for the other side without being charged."""
         assert self._breaker is not None
-        return self._breaker.seconds_since(message.published_at) <= settings.AWAY_PATIENCE.total_seconds()
+        return self._breaker.seconds_since(message.published_at) <= settings.OUTAGE_RETRY_PERIOD.total_seconds()
 
     def _report_successes(self, futures: Sequence[Future[Any]]) -> None:
         if self._breaker and futures:

@@ -86,7 +86,7 @@ class Worker:
     def __init__(self, names: Iterable[str] | None = None, heartbeat: Heartbeat | None = None) -> None:
         self._names = sorted(names) if names else None
         self._stopped = threading.Event()
-        self._groups = groups(self._names, settings.WORKER_LANES, self._stopped.is_set)
+        self._groups = groups(self._names, settings.WORKER_CONSUMERS, self._stopped.is_set)
         self._heartbeat = heartbeat or Heartbeat(None)
         self._progress = (0, time.monotonic())  # the number applied, and since when
         self._wake_reader, self._wake_writer = os.pipe()

@@ -61,7 +61,7 @@ def file_settings(stored: CatalogueSettings) -> FileSettings:
     same = {each.name for each in fields(FileSettings)} - {"currency", "unsaid_size_ml"}
     return FileSettings(
         currency=stored.currency or merchant.currency,
-        unsaid_size_ml=merchant.unsaid_size_ml,
+        unsaid_size_ml=merchant.default_size_ml,
         **{name: getattr(stored, name) for name in same},
     )
 

@@ -68,7 +68,7 @@ def add_table(stream: BinaryIO, *, now: datetime) -> TableResult:
 def _add_rows(rows: list[tuple[int, TableRow]], result: TableResult, now: datetime) -> None:
     listed = [(line, row, _read(row, year)) for line, row in rows for year in _split_years(row)]
     similar_wines.lock()
-    placeholder = Merchant(unsaid_size_ml=BOTTLE_ML)
+    placeholder = Merchant(default_size_ml=BOTTLE_ML)
     found = similar_wines.identify_listings([(details, placeholder) for _, _, details in listed])
     new: dict[str, NewWine] = {}
     for (line, row, details), finding in zip(listed, found, strict=True):

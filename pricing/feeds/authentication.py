@@ -37,7 +37,8 @@ _KEY_HEADER = re.compile(r"(?i:bearer) +wck_(?P<prefix>[0-9a-z]{8})_(?P<secret>[
 # Without a stored key or secret, the request is compared with one that nobody knows.
 _UNKNOWN_SECRET = secrets.token_bytes(32)
 _UNKNOWN_DIGEST = hashlib.sha256(_UNKNOWN_SECRET).hexdigest()
-_MERCHANT_COLUMNS = [field.attname for field in Merchant._meta.concrete_fields]
+_MERCHANT_FIELDS = [field.attname for field in Merchant._meta.concrete_fields]
+_MERCHANT_COLUMNS = [field.column for field in Merchant._meta.concrete_fields]
 
 
 def _count_sql(merchant: str) -> str:
@@ -136,7 +137,7 @@ def authenticate_key(
     is_same = hmac.compare_digest(digest, secret_sha256)
     if not (is_same and is_valid):
         raise _invalid_key(found["prefix"])
-    merchant = Merchant.from_db(DEFAULT_DB_ALIAS, _MERCHANT_COLUMNS, columns[: len(_MERCHANT_COLUMNS)])
+    merchant = Merchant.from_db(DEFAULT_DB_ALIAS, _MERCHANT_FIELDS, columns[: len(_MERCHANT_COLUMNS)])
     return merchant, (requests, seconds_left), columns[len(_MERCHANT_COLUMNS) :]
 
 

@@ -39,8 +39,8 @@ ORDER BY d.wine_id, d.day
 """
 UPSERT = """
 INSERT INTO pricing_dailyprice (wine_id, day, low, high, close, average, offers, asked)
-SELECT wine_id, day, low, high, close, average, offers, asked FROM jsonb_to_recordset(%s::jsonb) AS d (
-    wine_id text, day date, low numeric, high numeric, close numeric, average numeric, offers integer, asked jsonb)
+SELECT wine_id, day, low, high, close, average, offers, prices FROM jsonb_to_recordset(%s::jsonb) AS d (
+    wine_id text, day date, low numeric, high numeric, close numeric, average numeric, offers integer, prices jsonb)
 ON CONFLICT (wine_id, day) DO UPDATE SET low = excluded.low, high = excluded.high, close = excluded.close,
     average = excluded.average, offers = excluded.offers, asked = excluded.asked
 """
@@ -169,7 +169,7 @@ def _save(days: Iterable[tuple[str, Day]]) -> int:
             "wine_id": wine_id,
             "day": day.day,
             **{name: getattr(day, name) for name in COLUMNS},
-            "asked": {merchant: [each.at, each.price_usd] for merchant, each in day.merchant_prices.items()},
+            "prices": {merchant: [each.at, each.price_usd] for merchant, each in day.merchant_prices.items()},
         }
         for wine_id, day in days
     ]

@@ -88,7 +88,7 @@ def record_prices(
             new_digests = digests[new.source_id] if digests else None
             state.update_listing(listings[new.source_id], new, new_digests, website=merchant.website)
         for source_id in listings.keys() & set(remaining):
-            listings[source_id].file_asked = None
+            listings[source_id].price_digest = None
         missing = sorted(listings.keys() - {new.source_id for new in prices} - set(remaining))
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
         match_listings(merchant, listings.values())
@@ -131,7 +131,7 @@ def mark_missing(*, merchant: Merchant, source_ids: Sequence[str], at: datetime)
         listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
         new = [listing for listing in listings if listing.missing_since is None]
         for listing in new:
-            listing.missing_since, listing.file_said, listing.file_asked = at, None, None
+            listing.missing_since, listing.details_digest, listing.price_digest = at, None, None
         state.save(new)
     return [listing.source_id for listing in listings if listing not in new]
 
@@ -153,7 +153,7 @@ def remove_from_file(
         rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
         listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
         for listing in listings:
-            listing.in_file, listing.file_said, listing.file_asked = False, None, None
+            listing.in_file, listing.details_digest, listing.price_digest = False, None, None
             listing.missing_since = None
             if withdrawal_reason:
                 state.remove_price(listing, at)
@@ -218,7 +218,7 @@ def set_aside(*, listing_id: int, now: datetime) -> bool:
 
 def expect_changes(merchant: Merchant) -> None:
     """Makes the next import record every row of the merchant's catalogue file, including unchanged ones."""
-    Listing.objects.filter(merchant=merchant, file_asked__isnull=False).update(file_asked=0)
+    Listing.objects.filter(merchant=merchant, price_digest__isnull=False).update(price_digest=0)
 
 
 def observations_of(merchant: Merchant, prices: Sequence[ListedPrice]) -> list[PriceObservation]:
@@ -234,8 +234,8 @@ def find_unchanged(merchant_id: str, digests: Mapping[str, int]) -> dict[str, Li
     """Returns the stored details of the listings whose digest of details has not changed since the last file."""
     rows = Listing.objects.filter(merchant=merchant_id, source_id__any_of=digests)
     # Plain rows, since model instances for a chunk of ten thousand take a second.
-    stored = rows.values_list("source_id", "file_said", *DETAIL_COLUMNS, named=True)
-    return {row.source_id: listing_details(row) for row in stored if row.file_said == digests[row.source_id]}
+    stored = rows.values_list("source_id", "details_digest", *DETAIL_COLUMNS, named=True)
+    return {row.source_id: listing_details(row) for row in stored if row.details_digest == digests[row.source_id]}
 
 
 # --- Locks ------------------------------------------------------------------------------------------------------

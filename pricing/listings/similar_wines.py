@@ -39,7 +39,7 @@ ORDER BY l.n, w.shared DESC, w.name, w.producer
 
 
 def find_unmatched(listings: Iterable[Listing]) -> list[Listing]:
-    return [each for each in listings if not (each.wine_id or each.set_aside_at or each.said_wine_id)]
+    return [each for each in listings if not (each.wine_id or each.set_aside_at or each.sent_wine_id)]
 
 
 def match_or_add(merchant: Merchant, listings: Iterable[Listing], now: datetime) -> None:
@@ -83,7 +83,7 @@ def identify_listings(listings: Sequence[tuple[ListingDetails, Merchant]]) -> It
     """Yields the wine of each listing. A new wine counts as known for the following ones: 1 query."""
     families = _FamilyIndex([each for each, _ in listings])
     for n, (each, merchant) in enumerate(listings):
-        found = identify(each, families.near(n), shop=merchant.name, default_size_ml=merchant.unsaid_size_ml)
+        found = identify(each, families.near(n), shop=merchant.name, default_size_ml=merchant.default_size_ml)
         if found.wine and not found.wine_id and not found.review_reason:
             families.add(found.wine)
         yield found

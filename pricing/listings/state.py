@@ -24,15 +24,14 @@ from pricing.models.fields import Shared
 
 DETAIL_COLUMNS = (
     *("title", "name", "vintage", "non_vintage", "pack", "size_ml"),
-    *("gtin", "lwin", "said_wine_id", "unclear", "producer", "category"),
+    *("gtin", "lwin", "sent_wine_id", "unclear", "producer", "category"),
 )
 PRICE_COLUMNS = ("wine_id", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
 LINK_COLUMNS = ("url", "image_url")
-# `said_wine_id` is the wine ID that the merchant sent. `file_said` and `file_asked` store the listing's RowDigests.
 COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *LINK_COLUMNS),
-    *("matched_by", "set_aside_at", "in_file", "missing_since", "file_said", "file_asked"),
+    *("matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
 )
 ColumnValues = dict[str, Any]
 
@@ -59,7 +58,7 @@ def listing_details(listing: Any) -> ListingDetails:
         packing=packing,
         gtin=listing.gtin,
         lwin=listing.lwin,
-        wine_id=listing.said_wine_id,
+        wine_id=listing.sent_wine_id,
         unclear=listing.unclear,
         producer=listing.producer,
         category=listing.category,
@@ -77,7 +76,7 @@ def detail_values(listed: ListingDetails) -> ColumnValues:
         "size_ml": listed.packing.size_ml if listed.packing else None,
         "gtin": listed.gtin,
         "lwin": listed.lwin,
-        "said_wine_id": listed.wine_id,
+        "sent_wine_id": listed.wine_id,
         "unclear": listed.unclear,
         "producer": listed.producer,
         "category": listed.category,
@@ -118,7 +117,7 @@ def match_listings(merchant: Merchant, listings: Iterable[Listing]) -> None:
     wines = find_wines([listed for _, listed in unmatched])
     candidates = matching.Candidates(wines.values())
     for listing, listed in unmatched:
-        found = matching.match(listed, candidates, default_size_ml=merchant.unsaid_size_ml)
+        found = matching.match(listed, candidates, default_size_ml=merchant.default_size_ml)
         if found:
             listing.wine, listing.matched_by = wines[found.wine_id], found.by.value
 
@@ -153,7 +152,7 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     has_new_details = column_values(listing, DETAIL_COLUMNS) != details
     if has_new_details and new.listed.unclear and listing.wine_id:
         # Unclear details do not end a match. The new price is not used, but an offer that ended did end.
-        listing.file_said = listing.file_asked = None
+        listing.details_digest = listing.price_digest = None
         if not has_price(new):
             listing.price, listing.occurred_at = None, new.occurred_at
         return
@@ -165,12 +164,12 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
             setattr(listing, name, value)
         if listing.matched_by != MatchedBy.PERSON or _contradicts_wine(listing):
             listing.wine, listing.matched_by, listing.set_aside_at = None, "", None
-        listing.file_said = None
+        listing.details_digest = None
     price = new.price if new.in_stock else None
     if (listing.price, listing.currency) != (price, new.currency):
-        listing.file_asked = None
+        listing.price_digest = None
     if digests is not None:
-        listing.in_file, listing.file_said, listing.file_asked = True, digests.details, digests.price
+        listing.in_file, listing.details_digest, listing.price_digest = True, digests.details, digests.price
     listing.price, listing.currency, listing.occurred_at = price, new.currency, new.occurred_at
     quantity = None if price is None else new.quantity
     if listing.quantity != quantity:
@@ -184,7 +183,7 @@ def remove_price(listing: Listing, at: datetime) -> bool:
         return False
     had_price = listing.price is not None
     # A repeated removal still counts as newer than a price from between the two.
-    listing.price, listing.quantity, listing.occurred_at, listing.file_asked = None, None, at, None
+    listing.price, listing.quantity, listing.occurred_at, listing.price_digest = None, None, at, None
     return had_price
 
 
@@ -195,7 +194,7 @@ def has_price(new: ListedPrice) -> bool:
 def _last_update(listing: Listing) -> datetime | None:
     """Returns the time of the last data. A complete catalogue file confirms unchanged listings without a write."""
     confirmed_at: datetime | None = getattr(listing, "confirmed_at", None)
-    if confirmed_at is None or listing.occurred_at is None or listing.file_asked is None:
+    if confirmed_at is None or listing.occurred_at is None or listing.price_digest is None:
         return listing.occurred_at
     return max(listing.occurred_at, confirmed_at)
 
@@ -207,9 +206,10 @@ def _contradicts_wine(listing: Listing) -> bool:
 
 # --- Database ---------------------------------------------------------------------------------------------------
 
+_STORED_AS = {field.attname: field.column for field in Listing._meta.concrete_fields if field.attname in COLUMNS}
 # One JSON parameter, since bulk_update writes a CASE with a branch per row for each column.
 UPDATE = f"""
-UPDATE pricing_listing AS listing SET {", ".join(f"{name} = changed.{name}" for name in COLUMNS)}
+UPDATE pricing_listing AS listing SET {", ".join(f"{name} = changed.{name}" for name in _STORED_AS.values())}
 FROM jsonb_populate_recordset(NULL::pricing_listing, %s::jsonb) AS changed
 WHERE listing.id = changed.id
 """  # noqa: S608  (constants)
@@ -234,4 +234,5 @@ def save(listings: Sequence[Listing]) -> None:
     """Saves all listings in one statement."""
     if not listings:
         return
-    execute(UPDATE, [dumps([{"id": listing.pk, **column_values(listing)} for listing in listings])])
+    columns = {"id": "id", **_STORED_AS}.items()
+    execute(UPDATE, [dumps([{column: getattr(listing, name) for name, column in columns} for listing in listings])])

@@ -80,7 +80,7 @@ def delete_old(now: datetime) -> int:
 
 def _group_of(listing: Listing) -> QuerySet[Listing]:
     same = {name: getattr(listing, name) for name in ("name", "vintage", "non_vintage", "size_ml")}
-    unmatched = Listing.objects.filter(**same, wine=None, set_aside_at=None, said_wine_id="")
+    unmatched = Listing.objects.filter(**same, wine=None, set_aside_at=None, sent_wine_id="")
     return unmatched.exclude(pack__gt=1)
 
 

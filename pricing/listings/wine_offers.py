@@ -70,7 +70,9 @@ def _order_observation(
 
 def _lowest_in_file(merchant: Merchant, wine_ids: Collection[str]) -> dict[str, _LowestPrice]:
     """Returns the lowest price for each wine among the listings in the merchant's files."""
-    in_file = _with_price(merchant, wine_ids).filter(in_file=True, file_asked__isnull=False, occurred_at__isnull=False)
+    in_file = _with_price(merchant, wine_ids).filter(
+        in_file=True, price_digest__isnull=False, occurred_at__isnull=False
+    )
     observations = _observations(in_file)
     counts = Counter(observed.wine_id for observed in observations)
     cheapest = exchange_rates.cheapest_by_wine(observations)

@@ -2,6 +2,7 @@
 
 from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
+from django.core.validators import MinValueValidator
 from django.db import models
 from django.db.models import F, Func, Q
 from django.db.models.functions import Now
@@ -112,8 +113,10 @@ class Merchant(models.Model):
         validators=[validate_currency],
         help_text="For prices that the merchant sends without a currency, for example EUR.",
     )
-    unsaid_size_ml = models.PositiveIntegerField(
+    default_size_ml = models.PositiveIntegerField(
         "bottle size when the merchant gives none (ml)",
+        db_column="unsaid_size_ml",
+        validators=[MinValueValidator(1)],
         null=True,
         blank=True,
         help_text="Usually 750. If empty, an operator has to match listings without a size.",

@@ -234,7 +234,7 @@ class Listing(models.Model):
     size_ml = models.PositiveIntegerField(null=True, blank=True)
     gtin = models.CharField(max_length=14, blank=True, verbose_name="GTIN")
     lwin = models.CharField(max_length=7, blank=True, verbose_name="LWIN")
-    said_wine_id = models.CharField(max_length=40, blank=True)
+    sent_wine_id = models.CharField(max_length=40, blank=True, db_column="said_wine_id")  # by the merchant
     unclear = models.CharField(
         max_length=500, blank=True, help_text="Why the listing could not be matched automatically."
     )
@@ -265,8 +265,8 @@ class Listing(models.Model):
         help_text="When it disappeared from a followed shop. The offer ends if it is still missing at the next check.",
     )
     # Digests of its details and price in the last catalogue file. Null if another source has changed them since.
-    file_said = models.BigIntegerField(null=True, editable=False)
-    file_asked = models.BigIntegerField(null=True, editable=False)
+    details_digest = models.BigIntegerField(null=True, editable=False, db_column="file_said")
+    price_digest = models.BigIntegerField(null=True, editable=False, db_column="file_asked")
     created_at = models.DateTimeField(db_default=Now())
 
     class Meta:

@@ -80,7 +80,9 @@ class DailyPrice(models.Model):
     close = price_field()
     average = price_field()
     offers = models.PositiveIntegerField()
-    asked = models.JSONField(help_text="Each merchant's price and its time. Null if out of stock.")
+    merchant_prices = models.JSONField(
+        db_column="asked", help_text="Each merchant's price and its time. Null if out of stock."
+    )
 
     class Meta:
         constraints = (

@@ -92,7 +92,7 @@ def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _Prev
         wines = state.find_wines([each.listed for each in chunk])
         candidates = matching.Candidates(wines.values())
         for each in chunk:
-            if match := matching.match(each.listed, candidates, default_size_ml=file.merchant.unsaid_size_ml):
+            if match := matching.match(each.listed, candidates, default_size_ml=file.merchant.default_size_ml):
                 found[each.source_id] = _PreviewProduct(match.wine_id, _name(wines[match.wine_id]), is_known=True)
         others = [each for each in chunk if each.source_id not in found]
         new = set()

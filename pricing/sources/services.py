@@ -247,7 +247,7 @@ def create_merchant(*, website: str, name: str, currency: str) -> Merchant:
         name=name,
         website=website,
         currency=currency if currency in CURRENCIES else "",
-        unsaid_size_ml=BOTTLE_ML,
+        default_size_ml=BOTTLE_ML,
         adds_wines=True,
     )
 

@@ -116,7 +116,8 @@ def test_the_export_has_every_column_except_secrets(alice: User, as_alice: Clien
     document = exported(alice)
     for relation in exported_relations():
         rows = document[relation.name]
-        columns = {field.name for field in relation.model._meta.fields} - SECRETS.get(relation.model._meta.label, set())
+        hidden = SECRETS.get(relation.model._meta.label, set())
+        columns = {field.db_column or field.name for field in relation.model._meta.fields if field.name not in hidden}
         for row in rows:
             assert columns <= set(row), relation.name
     whole = json.dumps(document)

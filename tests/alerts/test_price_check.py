@@ -267,7 +267,7 @@ def bytes_of(email: EmailMultiAlternatives) -> tuple[Any, ...]:
 
 
 def dead_letter_email(provider: Provider, settings: Any) -> None:
-    settings.AWAY_PATIENCE = timedelta(0)
+    settings.OUTAGE_RETRY_PERIOD = timedelta(0)
     provider.before = ConnectionRefusedError()
     for _ in range(12):
         drain(["notification-delivery"])

@@ -209,7 +209,7 @@ def test_an_email_that_always_fails_stops_no_other_and_is_dead_lettered(provider
         let_pass(timedelta(seconds=70))
     assert len(mail.outbox) == 5, "the others went past it"
     assert waiting().get().receive_count == 0
-    settings.AWAY_PATIENCE = timedelta(0)  # a day later
+    settings.OUTAGE_RETRY_PERIOD = timedelta(0)  # a day later
     for _ in range(40):
         drain(["notification-delivery"])
         wait_for_end()
@@ -219,7 +219,7 @@ def test_an_email_that_always_fails_stops_no_other_and_is_dead_lettered(provider
 
 def test_emails_are_dead_lettered_after_a_day_of_outage(provider: Provider, settings: Any) -> None:
     mails_to_send(1)
-    day_old = timezone.now() - settings.AWAY_PATIENCE - timedelta(minutes=1)
+    day_old = timezone.now() - settings.OUTAGE_RETRY_PERIOD - timedelta(minutes=1)
     with connection.cursor() as cursor:
         cursor.execute("UPDATE jobs_delivery SET published_at = %s", [day_old])
         cursor.execute("UPDATE jobs_message SET published_at = %s WHERE type = 'send_alert_email'", [day_old])

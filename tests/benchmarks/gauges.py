@@ -77,9 +77,9 @@ def _measure(count: int) -> None:
     print(f"{count:,} deliveries wait; two days of minutes, with every partition and 13 kinds of figures in each")
     from django.conf import settings
 
-    settings.CENSUS_SHARE = 1e9
+    settings.COUNT_TIME_SHARE = 1e9
     _say("the watchman's count", queue_sampler.sample_queue)
-    settings.WATCHMAN_INTERVAL = settings.GAUGE_RETENTION  # the count stays valid during the measurement
+    settings.MONITOR_INTERVAL = settings.METRICS_RETENTION  # the count stays valid during the measurement
     now = database.now()
     reading = read_metrics(now)
     assert sum(s.depth for s in reading.subscriptions) == count, "the gauges say what waits"

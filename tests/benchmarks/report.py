@@ -6,6 +6,7 @@ import json
 import os
 import platform
 import subprocess
+import textwrap
 from importlib.metadata import version
 from pathlib import Path
 
@@ -27,7 +28,7 @@ other machines.
 - **Date:** {sittings}{shared}{small}
 - **Versions:** {versions}
 
-Ours is `manage.py run_worker` as it ships: {lanes} connections per process; order by key, receive count and ledger on.
+Ours is `manage.py run_worker` as shipped: {threads} connections per process; order by key, receive count and ledger on.
 The deliveries of a batch are deleted, entered in the ledger and handled in one transaction. Each peer has the fastest
 of its documented settings; they are at the top of its script in `tests/benchmarks/peers/`.
 {reference}, the fastest, keeps no ledger and no order.
@@ -45,7 +46,7 @@ def write(bench: Bench, path: Path, *, shared: bool) -> None:
 
 
 def _introduction(bench: Bench, shared: bool) -> str:
-    return INTRODUCTION.format(
+    text = INTRODUCTION.format(
         runs=runs(bench),
         machine=machine(),
         server=server.described(),
@@ -53,9 +54,10 @@ def _introduction(bench: Bench, shared: bool) -> str:
         shared=". **Others were using the machine all the while**, so rates are low and uneven" if shared else "",
         small="" if bench.size.huge >= FULL.huge else SMALL,
         versions=versions({SYSTEMS[name].package for name in bench.size.peers}),
-        lanes=os.environ.get("WORKER_LANES", "2"),
+        threads=os.environ.get("WORKER_CONSUMERS", "2"),
         reference=REFERENCE,
     )
+    return "\n".join(textwrap.fill(line, 120, subsequent_indent="  ") for line in text.splitlines())
 
 
 def machine() -> str:

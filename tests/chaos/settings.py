@@ -21,7 +21,7 @@ if CHAOS_LEASE < PROMISED_LEASE:
     ANYMAIL = {**ANYMAIL, "REQUESTS_TIMEOUT": 3.0}  # noqa: F405
     EXTERNAL_TIME_LIMIT = timedelta(seconds=20)
     PAYMENT_TIMEOUT = timedelta(seconds=5)
-    AWAY_LONGEST_WAIT = timedelta(seconds=2 * CHAOS_LEASE)
+    OUTAGE_LONGEST_WAIT = timedelta(seconds=2 * CHAOS_LEASE)
     REDRIVE_TURN = timedelta(seconds=1)
 # In every run reservations expire, pending payments are looked up again, and unclear ones reach an operator.
 RESERVATION_TIME = timedelta(seconds=2.5 * CHAOS_LEASE)

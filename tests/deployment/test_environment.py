@@ -58,6 +58,7 @@ WRONG = {
     "WEB_THREADS": ("0", "1 or more"),
     "WINECELLAR_ENV": ("prod", "production or development"),
     "WINECELLAR_PG_MAJOR": ("17", "18 or 16"),
+    "WORKER_CONSUMERS": ("two", "whole number"),
     "WORKER_LANES": ("two", "whole number"),
     "WORKER_LISTEN": ("flase", "true or false"),
 }
@@ -111,7 +112,7 @@ def test_no_variable_of_the_settings_is_left_out_here(deploy: Any, monkeypatch: 
 
 
 def test_several_wrong_variables_are_listed_together(deploy: Any) -> None:
-    wrong = {name: WRONG[name][0] for name in ("WINECELLAR_ENV", "SECRET_KEY", "DATABASE_URL", "WORKER_LANES")}
+    wrong = {name: WRONG[name][0] for name in ("WINECELLAR_ENV", "SECRET_KEY", "DATABASE_URL", "WORKER_CONSUMERS")}
     with pytest.raises(environment.SettingsError) as raised:
         deploy(**wrong)
     assert {line.partition(":")[0] for line in str(raised.value).splitlines()} == set(wrong)
@@ -124,7 +125,8 @@ def test_several_wrong_variables_are_listed_together(deploy: Any) -> None:
         ("WORKER_LISTEN", "Yes", "WORKER_LISTEN", True),
         ("STAFF_NEED_SECOND_FACTOR", "off", "STAFF_NEED_SECOND_FACTOR", False),
         ("BEHIND_TLS_PROXY", "", "SECURE_PROXY_SSL_HEADER", None),
-        ("WORKER_LANES", " 4 ", "WORKER_LANES", 4),
+        ("WORKER_LANES", "3", "WORKER_CONSUMERS", 3),
+        ("WORKER_CONSUMERS", " 4 ", "WORKER_CONSUMERS", 4),
         ("FEED_REQUESTS_PER_MINUTE", "6_000", "FEED_REQUESTS_PER_MINUTE", 6_000),
         ("MAIL_RATE_LIMIT", "2,5", "MAIL_RATE_LIMIT", 2.5),
         ("ALLOWED_HOSTS", "cellar.example,.cellar.test,10.0.0.7", "ALLOWED_HOSTS", None),

@@ -1,6 +1,7 @@
 """A migration waits for a table no longer than MIGRATION_LOCK_LIMIT, lets the others go first, and tries again."""
 
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from datetime import timedelta
 from io import StringIO
 from typing import Any
@@ -42,9 +43,9 @@ def run(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Callable[..., str]:
                 cursor.execute("ALTER TABLE pricing_wine ADD COLUMN hue text")
 
         monkeypatch.setattr(migrate.Command, "handle", alter)
-        told = StringIO()
-        call_command("migrate", stderr=told, skip_checks=True)
-        return told.getvalue()
+        output = StringIO()
+        call_command("migrate", stderr=output, skip_checks=True)
+        return output.getvalue()
 
     return run_with
 
@@ -54,8 +55,8 @@ def drop() -> None:
         cursor.execute("ALTER TABLE pricing_wine DROP COLUMN IF EXISTS hue")
 
 
-def limit() -> str:
-    with connection.cursor() as cursor:
+def limit(of: Any = connection) -> str:
+    with of.cursor() as cursor:
         cursor.execute("SHOW lock_timeout")
         return str(cursor.fetchone()[0])
 
@@ -75,8 +76,8 @@ def test_it_gives_up_after_its_tries_and_leaves_nothing_behind(
 
 def test_it_goes_on_once_the_table_is_free(reader: psycopg.Connection, run: Callable[..., str]) -> None:
     try:
-        told = run(lambda number: reader.rollback() if number == 2 else None)
-        assert told == "A table is in use. Trying again soon (attempts left: 2).\n"
+        output = run(lambda number: reader.rollback() if number == 2 else None)
+        assert output == "A table is in use. Trying again soon (attempts left: 2).\n"
     finally:
         drop()
 
@@ -91,3 +92,12 @@ def test_another_failure_is_not_tried_again(run: Callable[..., str]) -> None:
     with pytest.raises(OperationalError, match="disk"):
         run(fail)
     assert tries == [1]
+
+
+def test_the_limit_is_set_on_the_database_that_is_migrated(monkeypatch: pytest.MonkeyPatch) -> None:
+    other, limits = connection.copy(), []
+    monkeypatch.setattr("winecellar.deployment.management.commands.migrate.connections", {"other": other})
+    monkeypatch.setattr(migrate.Command, "handle", lambda *_, **__: limits.extend([limit(other), limit()]))
+    with closing(other):
+        call_command("migrate", database="other", all_migrations=True, skip_checks=True)
+    assert limits == ["2s", "0"]

@@ -597,7 +597,7 @@ def decide(act: str) -> Any:
 def decided() -> Any:
     marks = sorted(DeadLetter.objects.values_list("decision", "assigned_to"))
     told = [
-        (entry.action, len(entry.letter_ids))
+        (entry.action, len(entry.dead_letter_ids))
         for entry in AuditEntry.objects.filter(id__gt=audit_from[0]).order_by("id")
     ]
     return marks, told, Redrive.objects.count(), LoggedMessage.objects.filter(type="run_redrive").count()

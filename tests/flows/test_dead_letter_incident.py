@@ -113,7 +113,7 @@ def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: 
         "the request has no price for this wine": 2,
         "the original request has been deleted": 1,
     }
-    acts = AuditEntry.objects.filter(letter_ids__contains=[letter.pk], action="readapt")
+    acts = AuditEntry.objects.filter(dead_letter_ids__contains=[letter.pk], action="readapt")
     assert {act.by for act in acts} == {"price-pipeline on-call"}
 
 
@@ -217,7 +217,7 @@ def test_letters_older_than_the_ledger_need_a_confirmation(malformed: list[str])
     services.redrive(
         selection=selection, kind=DeadLetterDecision.READAPT, told="support, by phone", now=timezone.now(), **ON_CALL
     )
-    entry = AuditEntry.objects.filter(letter_ids__contains=list(selection.ids), action="readapt").get()
+    entry = AuditEntry.objects.filter(dead_letter_ids__contains=list(selection.ids), action="readapt").get()
     assert entry.details["told"] == "support, by phone"
 
 

@@ -118,7 +118,7 @@ def test_an_alerts_log_links_to_the_history_for_staff() -> None:
 
 
 def test_the_number_of_queries_does_not_depend_on_the_matching_alerts(settings: Any) -> None:
-    settings.JOURNEY_SHOWN = 10
+    settings.EVENT_HISTORY_PAGE = 10
     client = staff("view_journey", "view_deadletter")
     counts = []
     for number, watchers in enumerate((1, 30)):

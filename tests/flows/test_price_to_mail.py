@@ -23,11 +23,12 @@ class Shop:
 
     def __init__(self, number: str = "082", name: str = "Merchant X") -> None:
         self.key = create_key(merchant=merchant(number, name), note="", now=timezone.now())[1]
+        self.client = Client()
 
     def post(self, *observations: dict[str, Any], key: str | None = None) -> Any:
         headers = {"Authorization": f"Bearer {self.key}"} | ({"Idempotency-Key": key} if key else {})
         body = {"observations": list(observations)}
-        return Client().post("/feeds/v1/price-changes", json.dumps(body), "application/json", headers=headers)
+        return self.client.post("/feeds/v1/price-changes", json.dumps(body), "application/json", headers=headers)
 
     def ask(self, price: str, minute: int = 0, wine_id: str = "wn_4417", **extra: Any) -> Any:
         at = f"2026-03-14T09:{minute:02d}:04Z"

@@ -68,7 +68,7 @@ def test_the_days_are_rebuilt_from_the_history(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(daily_store, "WINES_PER_TRANSACTION", 1)
     some_days()
     DailyPrice.objects.filter(wine_id="wn_9").delete()
-    DailyPrice.objects.update(low="1.00", asked={})
+    DailyPrice.objects.update(low="1.00", merchant_prices={})
     call_command("rebuild", "analytics-rollup", stdout=StringIO(), stderr=StringIO())
     assert table() == WRITTEN
     price("140.00", minutes=5 * DAY)

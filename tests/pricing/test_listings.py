@@ -5,13 +5,14 @@ from decimal import Decimal
 
 import pytest
 from django.db import connection
+from django.forms import modelform_factory
 from django.test.utils import CaptureQueriesContext
 
 from pricing.listings import services as listings_services
 from pricing.listings import state as listings_state
 from pricing.listings.matching import ListedPrice, read_listing
 from pricing.listings.services import KeptReason, MismatchError
-from pricing.models import HeldPrice, Listing, Offer, Wine
+from pricing.models import HeldPrice, Listing, Merchant, Offer, Wine
 from pricing.offers.rules import PriceVerdict
 from tests import cast
 from tests.cast import NOW
@@ -227,7 +228,7 @@ def test_two_merchants_may_use_the_same_id(merchant, wine):
 
 
 def test_listings_without_a_size_use_the_merchants_default(merchant, wine):
-    merchant.unsaid_size_ml = 750
+    merchant.default_size_ml = 750
     assert take(merchant, ask("Ch. Montrose 2016"))[0].outcome.verdict is PriceVerdict.APPLIED
 
 
@@ -266,3 +267,8 @@ def test_suggestions_are_found_by_an_index(merchant, wine):
         cursor.execute(f"EXPLAIN {queries[-1]['sql']}")
         plan = "\n".join(line for (line,) in cursor.fetchall())
     assert "pricing_wine_by_words" in plan, plan
+
+
+def test_a_default_bottle_size_of_zero_is_refused_when_it_is_entered() -> None:
+    form = modelform_factory(Merchant, fields=["default_size_ml"])
+    assert [form({"default_size_ml": size}).is_valid() for size in ("0", "750", "")] == [False, True, True]

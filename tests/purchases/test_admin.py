@@ -106,7 +106,7 @@ def test_each_action_needs_its_permission_and_a_reason_and_is_audited(
     assert client.post(address, {"note": "The bank says so."}).status_code == 302
     (entry,) = entries
     assert entry.action == f"purchase-{act}"
-    assert (entry.note, entry.details["purchase_id"], entry.letter_ids) == ("The bank says so.", unclear.pk, [])
+    assert (entry.note, entry.details["purchase_id"], entry.dead_letter_ids) == ("The bank says so.", unclear.pk, [])
     work(waits=True)
     assert state_of(unclear) is end
     assert client.post(address, {"note": "again"}).status_code == 200, "what has ended is refused in words"

@@ -182,7 +182,7 @@ def test_a_buyer_confirms_their_age(provider: PaymentServer) -> None:
     page = read(client.post(f"/buy/{item.pk}", {name: form[name] for name in ORDER_FIELDS}))
     assert "Please confirm your age. Nothing was bought." in page.words
     client.post(f"/buy/{item.pk}", form_of(page))
-    assert Purchase.objects.get().entries.get().says == "The buyer confirmed their age."
+    assert Purchase.objects.get().entries.get().detail == "The buyer confirmed their age."
 
 
 def test_tax_is_added_to_a_price_without_it(provider: PaymentServer) -> None:

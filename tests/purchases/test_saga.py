@@ -368,7 +368,7 @@ def test_the_log_and_the_money_are_append_only(provider: PaymentServer) -> None:
     buy(buyer(provider), stock(1))
     work()
     for change in (
-        lambda: Entry.objects.update(says="x"),
+        lambda: Entry.objects.update(detail="x"),
         lambda: Money.objects.all().delete(),
         lambda: Money.objects.update(amount=1),
     ):

@@ -13,10 +13,9 @@ from datetime import date, datetime
 from typing import Any
 
 from django.conf import settings
-from django.db import connection
 from django.utils import timezone
 
-from jobs.lib.database import execute
+from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
 from jobs.scheduler.job import Run
 from winecellar.cellars.models import Cellar, Night
@@ -188,15 +187,13 @@ SOURCES = {source.name.lower(): source.value for source in Source}
 
 def _value_chunk(day: date, now: datetime) -> tuple[int, ValuationTotals]:
     """Values the next cellars. Returns how many there were, 0 at the end, and the totals of those valued."""
-    with connection.cursor() as cursor:
-        cursor.execute(NEXT_CELLARS, {"day": day, "chunk": settings.VALUATION_CHUNK})
-        claimed = cursor.fetchone()
-        if claimed is None:
-            return 0, ValuationTotals()
-        after, last, chunk_size = claimed
-        cursor.execute(CHUNK_SETTINGS)
-        cursor.execute(VALUE_CELLARS, {"day": day, "after": after, "last": last, "now": now, **SOURCES})
-        cellars, bottles, without_value = cursor.fetchone()
+    claimed = fetch_tuples(NEXT_CELLARS, {"day": day, "chunk": settings.VALUATION_CHUNK})
+    if not claimed:
+        return 0, ValuationTotals()
+    [(after, last, chunk_size)] = claimed
+    execute(CHUNK_SETTINGS)
+    parameters = {"day": day, "after": after, "last": last, "now": now, **SOURCES}
+    [(cellars, bottles, without_value)] = fetch_tuples(VALUE_CELLARS, parameters)
     return chunk_size, ValuationTotals(cellars, int(bottles), int(without_value))
 
 

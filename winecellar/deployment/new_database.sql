@@ -1,4 +1,4 @@
--- The tables of a new database, as these migrations of ours leave them: 066625ee66edf13b84f1ccf7165c9edacb0d24a263509db2b5720f61ec85bd30
+-- The tables of a new database, as these migrations of ours leave them: cd19a16d830aba60fbe2bacf3562fe13bbaf4a21e986eed82e0fadd4b43814de
 -- Written by `python -m tests.new_database`. Do not edit.
 SET LOCAL search_path = '';
 SET LOCAL check_function_bodies = false;
@@ -5238,7 +5238,10 @@ SELECT split_part(id, '.', 1), split_part(id, '.', 2), now() FROM unnest(ARRAY[
     'purchases.0011_corrections',
     'purchases.0012_purchases_of_item',
     'purchases.0013_permission_names',
-    'sessions.0001_initial'
+    'sessions.0001_initial',
+    'jobs.0020_field_names',
+    'pricing.0028_field_names',
+    'purchases.0014_field_names'
 ]) WITH ORDINALITY AS migration (id, place) ORDER BY place;
 
 SET LOCAL search_path = public;

@@ -278,7 +278,7 @@ class Entry(models.Model):
     event = models.CharField(max_length=20, blank=True, choices=[(event.value, event.value) for event in Event])
     came_from = models.CharField(max_length=20, blank=True)
     state = models.CharField(max_length=20, help_text="The state after this entry.")
-    says = models.CharField(max_length=500, blank=True)
+    detail = models.CharField(max_length=500, blank=True, db_column="says")
     by = models.CharField(max_length=40, blank=True, help_text="The user ID of the operator, if one decided.")
     at = models.DateTimeField()
 

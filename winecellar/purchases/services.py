@@ -282,7 +282,7 @@ def _lock_purchase(**filters: Any) -> Purchase:
 
 
 def _log(purchase: Purchase, kind: Entry.Kind, detail: str, now: datetime) -> None:
-    Entry.objects.create(purchase=purchase, kind=kind, state=purchase.state, says=detail, at=now)
+    Entry.objects.create(purchase=purchase, kind=kind, state=purchase.state, detail=detail, at=now)
 
 
 def check_payment_now(*, purchase: Purchase) -> None:
@@ -371,7 +371,7 @@ WHERE new.quantity > 0 ORDER BY new.wine_id
 ON CONFLICT (merchant_id, wine_id) DO NOTHING
 """
 LOCK_COUNTED = f"""
-SELECT {", ".join(field.attname for field in StockItem._meta.concrete_fields)} FROM purchases_stockitem item
+SELECT {", ".join(str(field.column) for field in StockItem._meta.concrete_fields)} FROM purchases_stockitem item
 WHERE merchant_id = %(merchant)s AND wine_id = ANY(%(wines)s)
     AND EXISTS (SELECT FROM purchases_seller seller WHERE seller.merchant_id = item.merchant_id AND stock_from_feed)
 ORDER BY id FOR NO KEY UPDATE

@@ -58,7 +58,7 @@ STOCK_SETTLED = {
 
 def lock_statement(model: type[Model], ids: str) -> str:
     """Returns the statement that locks and reads rows, for `read_rows`. `ids`: SQL for an array of their ids."""
-    columns = ", ".join(field.attname for field in model._meta.concrete_fields)
+    columns = ", ".join(str(field.column) for field in model._meta.concrete_fields)
     return f"SELECT {columns} FROM {model._meta.db_table} WHERE id = ANY({ids}) ORDER BY id FOR NO KEY UPDATE"  # noqa: S608
 
 

@@ -83,7 +83,7 @@ class FileSettings:
     unit: str = UNITS[0]
     tax: str = TAX_UNKNOWN
     columns: Mapping[str, str] = field(default_factory=lambda: NO_COLUMNS)  # the name of the column by ColumnKind
-    unsaid_size_ml: int | None = None  # the bottle size of rows without one
+    unsaid_size_ml: int | None = None  # the bottle size of rows without one; stored with each file under this name
     open_end: bool = False  # files end without a line break, so that a missing one does not mean a cut-off file
 
     def __post_init__(self) -> None:

@@ -196,7 +196,7 @@ def test_staff_who_may_only_view_letters_cannot_take_an_action(staff: Staff) -> 
         assert decide(dora, name, ids=str(one.pk)).status_code == 403
     one.refresh_from_db()
     assert (one.decision, one.assigned_to) == ("", "")
-    assert not AuditEntry.objects.filter(letter_ids__contains=[one.pk]).exists()
+    assert not AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).exists()
 
 
 @pytest.mark.cases(3)
@@ -215,7 +215,7 @@ def test_each_permission_allows_only_its_own_actions(staff: Staff, may: str) -> 
         answer = decide(client, name, ids=str(one.pk))
         assert answer.status_code == 200
         assert SAID[name] in answer.content.decode(), name
-        entry = AuditEntry.objects.filter(letter_ids__contains=[one.pk], action=name).get()
+        entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk], action=name).get()
         assert (entry.note, entry.by) == ("the adapter is mended", client.session["_auth_user_id"])
 
 
@@ -232,7 +232,7 @@ def test_a_decision_without_a_reason_is_refused_and_keeps_the_input(staff: Staff
     answer = decide(staff("assign"), "assign", ids=str(one.pk), note=" ", to="bob the cellarman")
     assert "This field is required" in answer.content.decode()
     assert "bob the cellarman" in answer.content.decode()
-    assert not AuditEntry.objects.filter(letter_ids__contains=[one.pk]).exists()
+    assert not AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).exists()
 
 
 def test_a_decision_about_a_filter_excludes_letters_that_arrive_after_the_confirmation_page(staff: Staff) -> None:
@@ -251,7 +251,7 @@ def test_a_decision_about_a_filter_excludes_letters_that_arrive_after_the_confir
 
 
 def test_a_decision_about_many_letters_continues_in_batches_with_the_same_input(staff: Staff, settings: Any) -> None:
-    settings.DECISION_MOST = 2
+    settings.DEAD_LETTER_BATCH = 2
     letters = [letter(n) for n in range(5)]
     client = staff("discard")
     answer = decide(client, "discard", fingerprint=letters[0].fingerprint)
@@ -270,8 +270,8 @@ def test_a_decision_about_many_letters_continues_in_batches_with_the_same_input(
     assert "More dead letters match" not in answer.content.decode()
     late.refresh_from_db()
     assert late.decision == "", "it came after the first page was opened"
-    acts = AuditEntry.objects.filter(letter_ids__overlap=[one.pk for one in letters], action="discard")
-    assert sorted(len(act.letter_ids) for act in acts) == [1, 2, 2], "each portion is on the log"
+    acts = AuditEntry.objects.filter(dead_letter_ids__overlap=[one.pk for one in letters], action="discard")
+    assert sorted(len(act.dead_letter_ids) for act in acts) == [1, 2, 2], "each portion is on the log"
 
 
 def test_a_raw_body_is_masked_and_needs_its_own_permission(staff: Staff) -> None:
@@ -584,7 +584,7 @@ def test_the_audit_log_is_read_only(staff: Staff) -> None:
     one = letter()
     client = staff("comment")
     decide(client, "comment", ids=str(one.pk))
-    entry = AuditEntry.objects.filter(letter_ids__contains=[one.pk]).get()
+    entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).get()
     page = text(client, f"/admin/jobs/auditentry/{entry.pk}/change/")
     assert "the adapter is mended" in page
     assert client.post(f"/admin/jobs/auditentry/{entry.pk}/change/", {"note": "x"}).status_code == 403

@@ -138,25 +138,25 @@ def test_a_dry_run_of_each_action_says_what_would_happen(words: list[str], said:
     before = list(DeadLetter.objects.order_by("pk").values())
     assert said in run(*words, "--origin", "mch_082", "--dry-run")
     assert list(DeadLetter.objects.order_by("pk").values()) == before
-    assert not AuditEntry.objects.filter(letter_ids__overlap=[row["id"] for row in before]).exists()
+    assert not AuditEntry.objects.filter(dead_letter_ids__overlap=[row["id"] for row in before]).exists()
 
 
 def test_actions_are_on_the_audit_log() -> None:
     one = letter(1)
     assert run_json("discard", "--ids", str(one.pk), *BY) == {"action": "discard", "letters": 1, "left_out": 0}
-    entry = AuditEntry.objects.filter(letter_ids__contains=[one.pk]).get()
+    entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).get()
     assert (entry.by, entry.action, entry.note) == ("on-call", "discard", "duplicates of a test")
     assert run_json("reopen", "--ids", str(one.pk), *BY)["letters"] == 1
 
 
 def test_an_action_on_many_letters_continues_in_batches(settings: Any) -> None:
-    settings.DECISION_MOST = 2
+    settings.DEAD_LETTER_BATCH = 2
     first = [letter(n) for n in range(5)]
     assert run_json("comment", "--origin", "mch_082", *BY)["letters"] == 5
     assert run_json("discard", "--origin", "mch_082", *BY)["letters"] == 5
     for action in ("comment", "discard"):
-        acts = AuditEntry.objects.filter(action=action, letter_ids__overlap=[one.pk for one in first])
-        assert sorted(len(act.letter_ids) for act in acts) == [1, 2, 2]
+        acts = AuditEntry.objects.filter(action=action, dead_letter_ids__overlap=[one.pk for one in first])
+        assert sorted(len(act.dead_letter_ids) for act in acts) == [1, 2, 2]
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from jobs.dead_letters import store
 from jobs.dead_letters.filters import Selection
-from jobs.models import DeadLetter, Tally
+from jobs.models import DeadLetter, DeadLetterCount
 from tests.jobs.dead_letters.conftest import letter
 
 pytestmark = pytest.mark.django_db
@@ -63,7 +63,7 @@ def count_rows_read(selection: Selection) -> float:
     ],
 )
 def test_a_page_reads_a_limited_number_of_rows_for_any_filter(selection: Selection, settings: Any) -> None:
-    settings.DEAD_LETTER_LOOK, settings.DEAD_LETTER_PAGE = 200, 10
+    settings.DEAD_LETTER_SCAN_LIMIT, settings.DEAD_LETTER_PAGE = 200, 10
     fill(20_000)
     # Every eleventh letter is of one origin, every third of one subscription: so many may be passed over by age.
     passed_over = 11 if selection.origin else 3
@@ -71,7 +71,7 @@ def test_a_page_reads_a_limited_number_of_rows_for_any_filter(selection: Selecti
 
 
 def test_the_pages_show_each_letter_once_even_if_letters_share_a_time(settings: Any) -> None:
-    settings.DEAD_LETTER_LOOK, settings.DEAD_LETTER_PAGE = 7, 3
+    settings.DEAD_LETTER_SCAN_LIMIT, settings.DEAD_LETTER_PAGE = 7, 3
     at = timezone.now()
     made = {letter(n, dead_lettered_at=at - timedelta(hours=n // 9), origin=f"m{n % 2}").pk for n in range(40)}
     odd = set(DeadLetter.objects.filter(origin="m1", pk__in=made).values_list("pk", flat=True))
@@ -99,7 +99,7 @@ def test_the_hourly_counts_agree_with_the_letters_after_every_change() -> None:
             " FROM jobs_deadletter GROUP BY 1, 2, 3"
         )
         counted = set(cursor.fetchall())
-    assert set(Tally.objects.values_list("fingerprint", "hour", "origin", "letters", "waiting")) == counted
+    assert set(DeadLetterCount.objects.values_list("fingerprint", "hour", "origin", "total", "waiting")) == counted
 
 
 def test_a_decision_needs_a_name_a_reason_and_a_time() -> None:

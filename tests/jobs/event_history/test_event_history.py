@@ -155,7 +155,7 @@ def test_follow_ups_have_their_own_timelines_and_name_their_cause(send: Publish)
 
 
 def test_a_message_behind_the_deliveries_that_are_read_is_shown_as_waiting(send: Publish, settings: Any) -> None:
-    settings.JOURNEY_LOOK = 3
+    settings.EVENT_HISTORY_SCAN_LIMIT = 3
     *_, last = send(*"aaaaa")
     assert timeline_of(last, "strict").summary == "Waiting in a long queue."
 
@@ -224,7 +224,7 @@ def test_an_event_is_found_by_its_id_trace_and_request_id(queue_db: None) -> Non
 
 
 def test_ids_without_an_index_are_searched_among_the_newest_messages(send: Publish, settings: Any) -> None:
-    settings.JOURNEY_SEARCH = 3
+    settings.EVENT_HISTORY_SEARCH_LIMIT = 3
     with transaction.atomic():
         publish([NewMessage("thing.happened", "a", {}, attributes={"request_id": "req_12345678"})])
     send("b", "b")
@@ -249,7 +249,7 @@ def count_queries(event_id: str) -> int:
 
 
 def test_the_number_of_queries_does_not_depend_on_the_follow_ups(send: Publish, settings: Any) -> None:
-    settings.JOURNEY_SHOWN, settings.JOURNEY_COUNTED = 5, 20
+    settings.EVENT_HISTORY_PAGE, settings.EVENT_HISTORY_COUNT_LIMIT = 5, 20
     alone, some, many = send("a", "b", "c")
     with transaction.atomic():
         for cause, count in ((some, 1), (many, 40)):

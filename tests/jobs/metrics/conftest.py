@@ -21,7 +21,7 @@ __all__ = ["queue_db", "send"]
 @pytest.fixture
 def counting(queue_db: None, settings: Any) -> Callable[[], MetricsSnapshot]:
     """Counts as a watchman does, and reads. Arrivals are counted from ten minutes before the first time."""
-    settings.CENSUS_SHARE = 1e9  # a census may follow another at once
+    settings.COUNT_TIME_SHARE = 1e9  # a census may follow another at once
     worker_counters.take()  # what other tests left uncounted
     queue_sampler.sample_queue()
     with connection.cursor() as cursor:

@@ -222,7 +222,7 @@ def test_without_a_monitor_the_reader_counts_the_queue(send: Any, counting: Coun
 
 
 def test_a_costly_count_is_made_seldom_and_by_one_process_at_a_time(counting: Count, settings: Any) -> None:
-    settings.CENSUS_SHARE = 0.01
+    settings.COUNT_TIME_SHARE = 0.01
     Sampler.objects.update(took=timedelta(seconds=1))
     assert not queue_sampler.sample_queue(), "a hundred times its cost has not passed"
     Sampler.objects.update(counted_at=database.now() - 2 * MINUTE)
@@ -260,7 +260,7 @@ def test_minutes_are_kept_for_two_days(counting: Count) -> None:
 def test_a_worker_reports_its_batch_during_a_slow_handler(
     send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
-    settings.GAUGE_FLUSH_INTERVAL = timedelta(seconds=0.05)
+    settings.METRICS_FLUSH_INTERVAL = timedelta(seconds=0.05)
     monkeypatch.setattr("signal.signal", lambda *_: None)  # we are no main thread
     go, begun = threading.Event(), threading.Event()
     routes.before_effect.append(lambda messages: (begun.set(), go.wait(20)))

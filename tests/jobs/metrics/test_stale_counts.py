@@ -35,13 +35,13 @@ def test_after_one_slow_count_the_queue_is_counted_again_within_a_minute(
     counting: Count, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The pause after a count follows its cost. A single slow one once made the monitor blind for half an hour."""
-    settings.CENSUS_SHARE = default_settings.CENSUS_SHARE
+    settings.COUNT_TIME_SHARE = default_settings.COUNT_TIME_SHARE
     Sampler.objects.update(counted_at=database.now() - MINUTE)
     with monkeypatch.context() as slow:
         slow.setattr(queue_sampler, "time", SimpleNamespace(perf_counter=iter([0.0, 40.0]).__next__))
         assert queue_sampler.sample_queue()
     assert not queue_sampler.sample_queue(), "a pause follows"
-    Sampler.objects.update(counted_at=database.now() - (MINUTE - settings.WATCHMAN_INTERVAL))
+    Sampler.objects.update(counted_at=database.now() - (MINUTE - settings.MONITOR_INTERVAL))
     assert queue_sampler.sample_queue()
 
 
@@ -50,19 +50,19 @@ def test_counts_that_are_slow_again_and_again_are_made_less_and_less_often(
 ) -> None:
     pauses = []
     for _ in range(8):
-        settings.CENSUS_SHARE = 1e9
+        settings.COUNT_TIME_SHARE = 1e9
         with monkeypatch.context() as slow:
             slow.setattr(queue_sampler, "time", SimpleNamespace(perf_counter=iter([0.0, 10.0]).__next__))
             assert queue_sampler.sample_queue()
-        pauses.append(Sampler.objects.get().took / default_settings.CENSUS_SHARE)
+        pauses.append(Sampler.objects.get().took / default_settings.COUNT_TIME_SHARE)
     assert pauses == sorted(pauses)
-    assert pauses[-1] == timedelta(seconds=10) / default_settings.CENSUS_SHARE, "2% of the time, as for any count"
+    assert pauses[-1] == timedelta(seconds=10) / default_settings.COUNT_TIME_SHARE, "2% of the time, as for any count"
 
 
 @pytest.fixture
 def locked_queue(queue_db: None, settings: Any) -> Iterator[psycopg.Connection[Any]]:
     """Another session has locked the table of deliveries, as a migration or VACUUM FULL does."""
-    settings.MONITORING_LOCK_LIMIT, settings.GAUGE_SILENT_LIMIT = timedelta(seconds=0.1), timedelta(seconds=0.2)
+    settings.MONITORING_LOCK_LIMIT, settings.METRICS_IDLE_LIMIT = timedelta(seconds=0.1), timedelta(seconds=0.2)
     parameters = connection.get_connection_params()
     parameters.pop("cursor_factory", None)
     parameters.pop("context", None)
@@ -77,7 +77,7 @@ def locked_queue(queue_db: None, settings: Any) -> Iterator[psycopg.Connection[A
 def test_a_locked_table_stops_only_the_count_which_goes_on_as_soon_as_the_lock_is_gone(
     send: Any, counting: Count, locked_queue: psycopg.Connection[Any], settings: Any
 ) -> None:
-    settings.CENSUS_SHARE = default_settings.CENSUS_SHARE
+    settings.COUNT_TIME_SHARE = default_settings.COUNT_TIME_SHARE
     Sampler.objects.update(counted_at=database.now() - MINUTE)
     add_dead_letter("mails", 6 * MINUTE)
     watchman = Monitor(owner="host:2")

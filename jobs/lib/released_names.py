@@ -1,6 +1,6 @@
-"""Keeps import paths of the released version working after their modules moved.
+"""Keeps the settings and import paths of the released version working under their old names.
 
-Only for modules that the recipes of that release name, and for those that its migrations import.
+Paths are kept only for modules that the recipes of that release name, and for those that its migrations import.
 """
 
 import sys
@@ -11,6 +11,32 @@ from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_loader
 from types import ModuleType
 
+SETTINGS = {
+    "WORKER_LANES": "WORKER_CONSUMERS",
+    "AWAY_PATIENCE": "OUTAGE_RETRY_PERIOD",
+    "AWAY_LONGEST_WAIT": "OUTAGE_LONGEST_WAIT",
+    "REDRIVE_MOST_RATE": "REDRIVE_MAX_RATE",
+    "DECISION_MOST": "DEAD_LETTER_BATCH",
+    "DEAD_LETTER_LOOK": "DEAD_LETTER_SCAN_LIMIT",
+    "JOURNEY_SHOWN": "EVENT_HISTORY_PAGE",
+    "JOURNEY_COUNTED": "EVENT_HISTORY_COUNT_LIMIT",
+    "JOURNEY_LOOK": "EVENT_HISTORY_SCAN_LIMIT",
+    "JOURNEY_SEARCH": "EVENT_HISTORY_SEARCH_LIMIT",
+    "WATCHMAN_INTERVAL": "MONITOR_INTERVAL",
+    "MONITOR_WATCHMAN_INTERVAL": "MONITOR_PING_INTERVAL",
+    "SUSPENDED_TOO_LONG": "PAUSED_TOO_LONG",
+    "DEAD_TUPLES_MOST": "MAX_DEAD_TUPLES",
+    "NOTIFY_QUEUE_MOST": "MAX_NOTIFY_QUEUE_SHARE",
+    "CONNECTIONS_MOST": "MAX_CONNECTIONS_SHARE",
+    "CENSUS_SHARE": "COUNT_TIME_SHARE",
+    "GAUGE_FLUSH_INTERVAL": "METRICS_FLUSH_INTERVAL",
+    "GAUGE_SILENT_LIMIT": "METRICS_IDLE_LIMIT",
+    "GAUGE_LATE_COMMIT": "METRICS_LATE_COMMIT",
+    "GAUGE_RETENTION": "METRICS_RETENTION",
+    "GAUGE_RATE_OVER": "METRICS_RATE_WINDOW",
+    "GAUGE_WINDOW_OVER": "METRICS_LATENCY_WINDOW",
+    "GAUGE_PAGE_HOURS": "METRICS_PAGE_HOURS",
+}
 MOVED = {
     "jobs.alarms.judges": "jobs.incidents.alarms",
     "jobs.alarms.rules": "jobs.incidents.alarms",
