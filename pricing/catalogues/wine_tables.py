@@ -18,7 +18,7 @@ from django.db import transaction
 
 from pricing import labels
 from pricing.catalogues.readers.columns import COLUMN_NAMES, SIZE_UNITS, normalize_name
-from pricing.catalogues.readers.csv_rows import find_header_line
+from pricing.catalogues.readers.csv_rows import find_header_line, make_reader
 from pricing.catalogues.readers.options import DELIMITERS, ColumnKind, FileLimits
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text
@@ -124,15 +124,17 @@ def read_table(stream: BinaryIO) -> Iterator[tuple[int, TableRow]]:
         raise UnreadableCatalogueError("The first line must have the names of the columns, such as name and producer.")
     delimiter, cells = next(iter(found.items()))
     places = _find_columns(cells)
-    cells_of_rows = csv.reader(islice(text.lines(), number + 1, None), delimiter=delimiter)
+    cells_of_rows = make_reader(islice(text.lines(), number + 1, None), delimiter, len(cells))
+    line = first_line = number + 2
     try:
-        for line, row in enumerate(cells_of_rows, number + 2):
+        for row in cells_of_rows:
             values = {kind: row[place].strip() for kind, place in places.items() if place < len(row)}
             if values.get(ColumnKind.TITLE):
                 yield line, values
+            line = first_line + cells_of_rows.line_num
     except csv.Error as error:
         reason = "This row cannot be read. Check its quotation marks."
-        raise UnreadableCatalogueError(reason, line=number + 1 + cells_of_rows.line_num) from error
+        raise UnreadableCatalogueError(reason, line=line) from error
 
 
 def _is_header(cells: list[str]) -> bool:

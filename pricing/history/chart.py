@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import csv
 import io
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
@@ -17,6 +16,7 @@ from operator import attrgetter
 
 from django.db.models import Value
 
+from pricing.catalogues.readers.csv_rows import escape_formula
 from pricing.history.daily_prices import Day
 from pricing.history.daily_store import all_days
 from pricing.history.price_steps import PriceStep
@@ -254,7 +254,6 @@ def _month_ticks(scale: _Scale, since: datetime, until: datetime) -> list[Mark]:
 # --- CSV export -------------------------------------------------------------------------------------------------
 
 HEADER = ("observed_at", "merchant_id", "merchant", "price_usd", "late")
-_FORMULA = re.compile(r"[=+\-@\t\r\n]")  # a spreadsheet would compute a cell that begins so
 
 
 def write_csv(wine: Wine) -> Iterator[str]:
@@ -272,9 +271,5 @@ def write_csv(wine: Wine) -> Iterator[str]:
 
 def _format_line(cells: Sequence[object]) -> str:
     buffer = io.StringIO(newline="")
-    csv.writer(buffer).writerow(["" if cell is None else _escape_formula(str(cell)) for cell in cells])
+    csv.writer(buffer).writerow(["" if cell is None else escape_formula(str(cell)) for cell in cells])
     return buffer.getvalue()
-
-
-def _escape_formula(cell: str) -> str:
-    return f"'{cell}" if _FORMULA.match(cell) else cell

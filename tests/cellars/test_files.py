@@ -12,6 +12,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from pricing.catalogues.readers.csv_rows import escape_formula, unescape_formula
 from tests.catalogues.reading import workbook
 from tests.cellars.exports import (
     BOTTLES,
@@ -358,7 +359,7 @@ def test_no_cell_of_our_file_is_a_formula(held: list[Lot]) -> None:
 
 @given(TRICKY | st.text())
 def test_formula_escaping_round_trips(cell: str) -> None:
-    assert own_format.unescape_formula(own_format.escape_formula(cell)) == cell
+    assert unescape_formula(escape_formula(cell)) == cell
 
 
 def test_damaged_rows_in_our_own_format_are_reported() -> None:

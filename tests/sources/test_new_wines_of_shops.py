@@ -12,6 +12,7 @@ from django.utils import timezone
 
 from jobs.models import LoggedMessage
 from pricing.catalogues import wine_tables
+from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.listings import similar_wines, unclear
 from pricing.models import Listing, Merchant, Wine
 from pricing.sources import pages
@@ -268,3 +269,12 @@ def test_a_wine_that_another_import_adds_meanwhile_is_matched_at_once(
     monkeypatch.setattr(similar_wines, "lock", lambda: shelf(1))  # while this import waits for the lock
     follow(shop)
     assert prices() == {"wn_1": "20.00"}
+
+
+def test_a_quotation_mark_that_is_not_closed_swallows_no_wines() -> None:
+    rows = 'name,producer\n"Les Clos,Raveneau\nMonprivato,Mascarello\n'
+    with pytest.raises(UnreadableCatalogueError, match="quotation marks") as refused:
+        list(wine_tables.read_table(io.BytesIO(rows.encode())))
+    assert refused.value.line == 2
+    with_tabs = wine_tables.read_table(io.BytesIO(rows.replace(",", "\t").encode()))
+    assert [sorted(row.values()) for _, row in with_tabs] == [['"Les Clos', "Raveneau"], ["Mascarello", "Monprivato"]]

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import csv
 import io
-import re
 from collections.abc import Iterable, Iterator
 from datetime import date
 from typing import Any
 
+from pricing.catalogues.readers.csv_rows import escape_formula, unescape_formula
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from winecellar.cellars import labels
 from winecellar.cellars.files import cells
@@ -19,8 +19,6 @@ from winecellar.cellars.files.cells import FieldReader, RowError
 from winecellar.cellars.files.csv_table import CsvTable, UnreadableCellarFileError
 from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetails, Lot, ParsedFile
 
-# Cells that a spreadsheet would compute. An apostrophe in front marks them as text.
-_FORMULA = re.compile(r"'*[=+\-@\t\r\n＝＋－＠]")
 TABLE = "Winecellar"
 KEYS = "Winecellar keys"
 # The columns after the keys, and the fields of BottleDetails that they hold.
@@ -53,14 +51,6 @@ PRICES = ("Paid", "Own value")
 DATES = ("Purchased on", "Consumed on")
 HOW = frozenset({"drunk", "given", "sold", "lost"})  # as Consumption.How
 COLOURS = frozenset({"", "red", "white", "rose", "sparkling", "sweet", "fortified"})
-
-
-def escape_formula(cell: str) -> str:
-    return f"'{cell}" if _FORMULA.match(cell) else cell
-
-
-def unescape_formula(cell: str) -> str:
-    return cell[1:] if cell.startswith("'") and _FORMULA.match(cell) else cell
 
 
 def write(lots: Iterable[Lot]) -> Iterator[str]:
