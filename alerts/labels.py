@@ -15,7 +15,7 @@ from django.utils.dateformat import format as date_format
 from alerts.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.rules import format_days
-from pricing.amounts import format_money
+from pricing.currencies.amounts import format_money
 
 KINDS = [
     (Alert.Kind.THRESHOLD.value, "it drops to my price"),

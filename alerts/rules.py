@@ -15,7 +15,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from enum import StrEnum
 
-from pricing.amounts import format_money
+from pricing.currencies.amounts import format_money
 
 
 class AlertKind(StrEnum):

@@ -18,8 +18,9 @@ from jobs.admin.base import change_url
 from jobs.hooks import DeadLetterMessage, Fact, FoundEvent, LoggedEvent, RawSource, ReadaptError
 from jobs.lib.time_format import utc
 from jobs.messages import NewMessage
-from pricing import exchange_rates, labels
+from pricing import labels
 from pricing.catalogues.row_source import read_excerpt
+from pricing.currencies import exchange_rates
 from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED, parse_number, parse_time
 from pricing.feeds import formats, raw_requests
 from pricing.feeds.errors import FeedError

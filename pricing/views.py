@@ -13,8 +13,9 @@ from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
-from pricing import display_currency, labels
-from pricing.amounts import PriceField
+from pricing import labels
+from pricing.currencies import display_currency
+from pricing.currencies.amounts import PriceField
 from pricing.history import chart
 from pricing.models import Wine
 from pricing.pictures.selectors import find_pictures

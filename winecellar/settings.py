@@ -436,7 +436,7 @@ TEMPLATES = [
                 "django.contrib.messages.context_processors.messages",
                 "alerts.views.inbox.unread_count",
             ],
-            "builtins": ["winecellar.templatetags.cellar", "pricing.templatetags.pictures"],
+            "builtins": ["winecellar.templatetags.cellar", "pricing.pictures.views"],
         },
     },
 ]

@@ -29,7 +29,7 @@ from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe_head
 from alerts.models import Digest, Notification
 from jobs.email.transport import stable_message_id
 from jobs.messages import Message
-from pricing import display_currency
+from pricing.currencies import display_currency
 
 
 def check(message: Message) -> None:

@@ -27,7 +27,7 @@ from jobs.email.transport import REFUSED, SENT, stable_message_id
 from jobs.errors import PermanentError, TransientError
 from jobs.lib.database import fetch_tuples
 from jobs.messages import Message
-from pricing.amounts import format_money
+from pricing.currencies.amounts import format_money
 from pricing.pictures.selectors import BottlePicture, email_picture_url, find_pictures
 
 State = Notification.State

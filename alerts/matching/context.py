@@ -24,8 +24,8 @@ from jobs.errors import PermanentError
 from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from jobs.messages import Message, dumps
 from pricing.constants import PRICE_CURRENCY
+from pricing.currencies.exchange_rates import find_rates
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, AvailabilityChanged, PriceChanged
-from pricing.exchange_rates import find_rates
 from pricing.offers.rules import OfferState
 from pricing.selectors import CurrentOffer
 

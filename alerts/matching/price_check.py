@@ -31,7 +31,7 @@ from alerts.matching.context import (
 from alerts.models import Alert, ChannelDelivery, Notification
 from alerts.rules import AlertKind, AlertSnapshot, AlertState, DecisionOutcome, OfferView, decide_on_offer
 from jobs.lib.database import fetch_tuples
-from pricing.amounts import format_money
+from pricing.currencies.amounts import format_money
 
 log = structlog.get_logger(__name__)
 

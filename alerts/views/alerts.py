@@ -30,8 +30,8 @@ from alerts.selectors import (
     list_alerts_on_wine,
 )
 from alerts.views.forms import AlertForm, alert_as_query
-from pricing import display_currency
-from pricing.exchange_rates import list_currencies
+from pricing.currencies import display_currency
+from pricing.currencies.exchange_rates import list_currencies
 from pricing.history.chart import RANGES, PriceSteps, daily_line, draw, find_range
 from pricing.history.daily_store import price_summaries
 from pricing.history.price_steps import PriceStep, best_price_steps, compare_target, price_at, suggest_targets

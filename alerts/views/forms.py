@@ -19,10 +19,10 @@ from django.utils.safestring import SafeString
 from alerts import labels
 from alerts.models import Alert
 from alerts.services import AlertRequest
-from pricing.amounts import PriceField
 from pricing.constants import CURRENCIES, PRICE_CURRENCY
-from pricing.display_currency import shown_currency
-from pricing.exchange_rates import list_currencies
+from pricing.currencies.amounts import PriceField
+from pricing.currencies.display_currency import shown_currency
+from pricing.currencies.exchange_rates import list_currencies
 from pricing.models import Merchant
 from pricing.search.text import fold
 from pricing.selectors import CurrentOffer

@@ -37,7 +37,7 @@ from alerts.email.unsubscribe import (
 from alerts.models import AtomFeed, Channel, ChannelDelivery, EmailPreference
 from alerts.views.alerts import user_id
 from alerts.views.forms import ChannelForm, ReaderForm
-from pricing.display_currency import shown_currency
+from pricing.currencies.display_currency import shown_currency
 
 
 @login_required

@@ -20,7 +20,7 @@ from jobs import outbox
 from jobs.lib import tracing
 from jobs.lib.database import run
 from jobs.messages import dumps
-from pricing import exchange_rates
+from pricing.currencies import exchange_rates
 from pricing.feeds import idempotency, raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.formats import LONGEST_DELIVERY_ID, WINE_ID_PATTERN, ObservationBatch

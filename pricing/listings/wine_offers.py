@@ -14,8 +14,8 @@ from typing import NamedTuple
 
 from django.db.models import QuerySet
 
-from pricing import exchange_rates
 from pricing.constants import CURRENCIES
+from pricing.currencies import exchange_rates
 from pricing.models import Listing, Merchant, Offer, Wine
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations, withdraw_offers

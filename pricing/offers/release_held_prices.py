@@ -13,7 +13,7 @@ from typing import Any
 
 from django.db import transaction
 
-from pricing import exchange_rates
+from pricing.currencies import exchange_rates
 from pricing.models import HeldPrice, Merchant, Wine
 from pricing.offers.rules import PRICE_FIELDS, PriceObservation
 from pricing.offers.services import ObservationResult, UnknownWineError, record_observations

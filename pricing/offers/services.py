@@ -20,8 +20,8 @@ from jobs import outbox
 from jobs.lib import tracing
 from jobs.lib.database import run
 from jobs.messages import NewMessage, dumps, new_event_id
-from pricing import exchange_rates
 from pricing.constants import PRICE_CURRENCY
+from pricing.currencies import exchange_rates
 from pricing.events import (
     LATE_PRICE_OBSERVED,
     NO_ATTRIBUTES,

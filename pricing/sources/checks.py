@@ -16,12 +16,13 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from pricing import exchange_rates, labels
+from pricing import labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.files import FileTooLargeError
 from pricing.catalogues.readers.text_stream import GZIP
 from pricing.catalogues.row_source import FileRefusedError
-from pricing.exchange_rates import RatesError
+from pricing.currencies import exchange_rates
+from pricing.currencies.exchange_rates import RatesError
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError
 from pricing.listings import services as listings_services

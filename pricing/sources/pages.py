@@ -20,7 +20,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from jobs.outbox import publish
-from pricing import exchange_rates, labels
+from pricing import labels
+from pricing.currencies import exchange_rates
 from pricing.feeds import raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.raw_requests import FeedRequest

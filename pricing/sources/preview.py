@@ -10,10 +10,11 @@ from typing import Any, NamedTuple
 
 from django.utils import timezone
 
-from pricing import exchange_rates, labels
+from pricing import labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_source import CatalogueReader, RowInterpreter, interpret
 from pricing.constants import PRICE_CURRENCY
+from pricing.currencies import exchange_rates
 from pricing.listings import matching, similar_wines, state
 from pricing.listings.bottle_sizes import BOTTLE_ML, format_size
 from pricing.listings.matching import ListedPrice

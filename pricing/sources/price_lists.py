@@ -20,13 +20,13 @@ from urllib.parse import urljoin, urlsplit
 from django.conf import settings
 from django.utils import timezone
 
-from pricing import exchange_rates
 from pricing.catalogues.readers.open_catalogue import is_web_page, open_catalogue
 from pricing.catalogues.readers.options import FileSettings, Format
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import GZIP
 from pricing.catalogues.readers.workbook import ZIP
 from pricing.catalogues.row_source import file_limits
+from pricing.currencies import exchange_rates
 from pricing.fetching.client import Download, FetchError, fetch
 from pricing.models import PriceSource
 

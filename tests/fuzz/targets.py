@@ -10,11 +10,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, date, datetime
 
-from pricing import exchange_rates
 from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, UnreadableCatalogueError
 from pricing.catalogues.row_source import interpret
+from pricing.currencies import exchange_rates
 from pricing.feeds import formats
 from pricing.feeds.errors import FeedError
 from pricing.feeds.formats import parse_json

@@ -9,7 +9,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Alert
-from pricing import display_currency
+from pricing.currencies import display_currency
 from tests.cast import alert, merchant, wine, with_app
 from tests.pages.cellar import offered, project
 from tests.pages.conftest import PASSWORD

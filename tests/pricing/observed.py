@@ -8,8 +8,8 @@ from typing import Any
 from django.db import connection
 
 from jobs.messages import Message, dumps
-from pricing import exchange_rates
-from pricing.exchange_rates import PublishedRate
+from pricing.currencies import exchange_rates
+from pricing.currencies.exchange_rates import PublishedRate
 from pricing.models import Merchant, Offer, Wine
 from pricing.offers.rules import PriceObservation
 from tests.cast import NOW

@@ -7,7 +7,7 @@ from django import forms
 from hypothesis import given
 from hypothesis import strategies as st
 
-from pricing.amounts import PriceField, read_amount
+from pricing.currencies.amounts import PriceField, read_amount
 
 
 @pytest.mark.parametrize(

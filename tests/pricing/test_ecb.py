@@ -7,8 +7,8 @@ from decimal import Decimal
 
 import pytest
 
-from pricing import exchange_rates
-from pricing.exchange_rates import PublishedRate, RatesError
+from pricing.currencies import exchange_rates
+from pricing.currencies.exchange_rates import PublishedRate, RatesError
 
 TODAY = date(2026, 3, 14)
 DAILY = b"Date, USD, JPY, BGN, \n13 March 2026, 1.1002, 161.33, N/A, \n"

@@ -6,8 +6,8 @@ from decimal import Decimal
 import pytest
 from django.core.management import CommandError, call_command
 
-from pricing import exchange_rates
-from pricing.exchange_rates import Rate
+from pricing.currencies import exchange_rates
+from pricing.currencies.exchange_rates import Rate
 from pricing.models import ExchangeRate, HeldPrice, Offer
 from pricing.offers import release_held_prices
 from pricing.offers.rules import PriceObservation, PriceVerdict

@@ -19,7 +19,7 @@ from jobs.models import DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker.worker import drain
 from pricing.catalogues import files, importer
-from pricing.exchange_rates import list_currencies
+from pricing.currencies.exchange_rates import list_currencies
 from pricing.feeds.credentials import create_key
 from pricing.models import CatalogueFile, ExchangeRate, FetchHost, Merchant, Offer, PriceSource
 from pricing.sources import pages, price_lists, services

@@ -10,8 +10,8 @@ from django.conf import settings
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from pricing.amounts import PriceField
 from pricing.constants import CURRENCIES, LARGEST_PRICE
+from pricing.currencies.amounts import PriceField
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE
 from winecellar.cellars import labels

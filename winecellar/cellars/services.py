@@ -16,7 +16,7 @@ from django.contrib.auth import get_user_model
 from django.db import transaction
 from django.db.models import F, Sum
 
-from pricing.display_currency import shown_currency
+from pricing.currencies.display_currency import shown_currency
 from pricing.listings.matching import MatchedBy
 from pricing.models import Wine
 from winecellar.cellars import labels

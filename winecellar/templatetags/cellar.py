@@ -11,8 +11,8 @@ from django.utils.dateformat import format as date_format
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from pricing import display_currency
-from pricing.amounts import NO_BREAK, format_money
+from pricing.currencies import display_currency
+from pricing.currencies.amounts import NO_BREAK, format_money
 from pricing.listings.bottle_sizes import format_size
 
 register = template.Library()

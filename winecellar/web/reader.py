@@ -17,8 +17,8 @@ from django.db import Error as DatabaseError
 from django.http import HttpRequest, HttpResponse
 from django.utils import timezone
 
-from pricing import display_currency
 from pricing.constants import CURRENCIES, PRICE_CURRENCY
+from pricing.currencies import display_currency
 
 COOKIE = "timezone"  # set by static/timezone.js
 ADMIN = "/admin/"  # operators compare times with logs, which are in UTC

@@ -9,7 +9,7 @@ from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
 from jobs.labels import count_of
-from pricing import exchange_rates
+from pricing.currencies import exchange_rates
 from pricing.offers import release_held_prices
 
 
