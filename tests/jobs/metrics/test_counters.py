@@ -270,9 +270,8 @@ def test_a_worker_reports_its_batch_during_a_slow_handler(
     thread.start()
     try:
         assert begun.wait(20)
-        batches = lambda: Process.objects.get(kind="worker").facts["batches"]  # noqa: E731
-        wait_until(lambda: batches() and batches()[0]["event_id"] == event_id, what="it says what it is at")
-        assert Process.objects.get(kind="worker").facts["memory_bytes"] > 10_000_000
+        reporting = Process.objects.filter(kind="worker", facts__batches__0__event_id=event_id)
+        assert wait_until(reporting.first, what="the worker reports its batch").facts["memory_bytes"] > 10_000_000
     finally:
         go.set()
         worker._on_signal(15, None)
