@@ -131,10 +131,12 @@ def test_a_read_only_database_does_not_end_an_outage(caplog: pytest.LogCaptureFi
     form = {"login": "alice@cellar.example", "password": "wrong"}
     with connection.cursor() as cursor:
         cursor.execute("SET default_transaction_read_only = on")
-        for _ in range(2):
-            assert Client().post("/sign-in", form).status_code == 503
-            assert Client().get("/wines").status_code == 200
-        assert outages(caplog) == ["unavailable"]
-        cursor.execute("SET default_transaction_read_only = off")
+        try:
+            for _ in range(2):
+                assert Client().post("/sign-in", form).status_code == 503
+                assert Client().get("/wines").status_code == 200
+            assert outages(caplog) == ["unavailable"]
+        finally:
+            cursor.execute("SET default_transaction_read_only = off")
     assert Client().get("/wines").status_code == 200
     assert outages(caplog) == ["unavailable", "available"]

@@ -376,8 +376,9 @@ def test_my_own_bottles_are_on_the_page_and_nobody_elses(as_alice: Client, stran
 
 
 @pytest.mark.usefixtures("cellar")
-def test_every_price_is_in_the_file_oldest_first_with_ends_and_late_ones(stranger: Client) -> None:
-    merchant("083").__class__.objects.filter(pk="mch_083").update(name="=cmd|' /C calc'!A0")
+@pytest.mark.parametrize("formula", ["=cmd|' /C calc'!A0", "＝1+1"])
+def test_every_price_is_in_the_file_oldest_first_with_ends_and_late_ones(stranger: Client, formula: str) -> None:
+    merchant("083").__class__.objects.filter(pk="mch_083").update(name=formula)
     left("083", days=6)
     response = stranger.get(f"{MONTROSE}/prices.csv")
     assert response["Content-Disposition"] == 'attachment; filename="wn_4417-prices.csv"'
@@ -393,7 +394,7 @@ def test_every_price_is_in_the_file_oldest_first_with_ends_and_late_ones(strange
         ("mch_083", "", "no"),
         ("mch_082", "160.00", "no"),
     ]
-    assert {row[2] for row in rows} == {"Merchant X", "'=cmd|' /C calc'!A0"}
+    assert {row[2] for row in rows} == {"Merchant X", f"'{formula}"}
     assert [row[0] for row in rows] == sorted(row[0] for row in rows)
 
 
