@@ -6,11 +6,12 @@ that is forty minutes late and fifteen idle ones looks healthy.
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, NamedTuple
+
+from jobs.metrics.counters import MessageCounts, bucket_bound
 
 if TYPE_CHECKING:
     from jobs.models import PartitionCount
@@ -18,23 +19,6 @@ if TYPE_CHECKING:
 ZERO = timedelta(0)
 GROWING = timedelta.max  # the drain time of a queue that never empties at its current rates
 HOT_FACTOR = 8  # a hot partition waits this much longer, or is this much deeper, than the median one
-
-# Latencies are counted in buckets whose bounds grow by a fifth: they are small, and counts of several workers add up.
-SMALLEST_BUCKET = 0.001  # seconds
-BUCKETS_PER_DOUBLING = 4
-LAST_BUCKET = 108  # the smallest doubled 27 times: a day and a half
-
-
-def latency_bucket(seconds: float) -> int:
-    """Returns the first bucket whose upper bound is not below the duration."""
-    if seconds <= SMALLEST_BUCKET:
-        return 0
-    return min(math.ceil(BUCKETS_PER_DOUBLING * math.log2(seconds / SMALLEST_BUCKET) - 1e-9), LAST_BUCKET)
-
-
-def bucket_bound(bucket: int) -> float:
-    """Returns the upper bound of a bucket in seconds."""
-    return float(SMALLEST_BUCKET * 2 ** (bucket / BUCKETS_PER_DOUBLING))
 
 
 def quantile(counts: Mapping[int, int], share: float) -> float | None:
@@ -48,17 +32,6 @@ def quantile(counts: Mapping[int, int], share: float) -> float | None:
         if seen >= share * total:
             return bucket_bound(bucket)
     raise AssertionError("the last bucket completes it")
-
-
-@dataclass
-class MessageCounts:
-    """What happened to a partition's messages over some minutes."""
-
-    arrived: int = 0
-    received: int = 0
-    acked: int = 0
-    retried: int = 0
-    dead_lettered: int = 0
 
 
 class ArrivalHistory(NamedTuple):

@@ -8,6 +8,7 @@ clock, whatever this host's clock says.
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from collections import Counter
@@ -16,13 +17,40 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from jobs.messages import Message
-from jobs.metrics.calculations import MessageCounts, latency_bucket
 from jobs.queue import Partition
 
 # Of one batch at most this many latencies are measured, evenly spread, and each counts for its neighbours: parsing a
 # time costs as much as making a message, and the messages of a batch were published close together.
 MAX_TIMED_MESSAGES = 16
 APPLIED, ERROR, UNKNOWN = "applied", "error", "unknown_type"
+
+# Latencies are counted in buckets whose bounds grow by a fifth: they are small, and counts of several workers add up.
+SMALLEST_BUCKET = 0.001  # seconds
+BUCKETS_PER_DOUBLING = 4
+LAST_BUCKET = 108  # the smallest doubled 27 times: a day and a half
+
+
+def latency_bucket(seconds: float) -> int:
+    """Returns the first bucket whose upper bound is not below the duration."""
+    if seconds <= SMALLEST_BUCKET:
+        return 0
+    return min(math.ceil(BUCKETS_PER_DOUBLING * math.log2(seconds / SMALLEST_BUCKET) - 1e-9), LAST_BUCKET)
+
+
+def bucket_bound(bucket: int) -> float:
+    """Returns the upper bound of a bucket in seconds."""
+    return float(SMALLEST_BUCKET * 2 ** (bucket / BUCKETS_PER_DOUBLING))
+
+
+@dataclass
+class MessageCounts:
+    """What happened to a partition's messages over some minutes."""
+
+    arrived: int = 0
+    received: int = 0
+    acked: int = 0
+    retried: int = 0
+    dead_lettered: int = 0
 
 
 @dataclass

@@ -19,14 +19,8 @@ from jobs.incidents.selectors import open_incidents
 from jobs.lib.database import fetch_tuples
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
-from jobs.metrics.calculations import (
-    ArrivalHistory,
-    HistoryPoint,
-    MessageCounts,
-    PartitionMetrics,
-    SubscriptionMetrics,
-)
-from jobs.metrics.counters import APPLIED, ERROR, UNKNOWN
+from jobs.metrics.calculations import ArrivalHistory, HistoryPoint, PartitionMetrics, SubscriptionMetrics
+from jobs.metrics.counters import APPLIED, ERROR, UNKNOWN, MessageCounts
 from jobs.models import Breaker, Incident, PartitionCount, Process, Subscription
 from jobs.scheduler import store as schedule
 from jobs.scheduler.job import load_schedule

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from django.core import mail
 
+from jobs.metrics.counters import worker_counters
 from jobs.worker.worker import drain
 from tests.cast import alert, wine
 from tests.flows.test_price_to_mail import Shop
@@ -17,8 +18,9 @@ MAX_MODULES = 44
 
 
 @pytest.mark.django_db(transaction=True)
-def test_few_modules_run_between_the_post_and_the_email() -> None:
+def test_few_modules_run_between_the_post_and_the_email(monkeypatch: pytest.MonkeyPatch) -> None:
     """Traces all subscriptions of a second price, since the first also loads middleware, templates and routes."""
+    monkeypatch.setattr(worker_counters, "_clock_offset", 0.0)  # measures latencies, as a running worker does
     wine()
     alert("200.00")
     shop = Shop()

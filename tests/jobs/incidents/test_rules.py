@@ -10,7 +10,8 @@ import pytest
 from jobs.incidents import rules
 from jobs.incidents.alarms import ALARMS, Severity
 from jobs.incidents.rules import IncidentStep, JobFacts, WaitingDeadLetters
-from jobs.metrics.calculations import ArrivalHistory, MessageCounts, PartitionMetrics, SubscriptionMetrics
+from jobs.metrics.calculations import ArrivalHistory, PartitionMetrics, SubscriptionMetrics
+from jobs.metrics.counters import MessageCounts
 from jobs.metrics.postgres import Server, TableStatistics, VacuumBlocker
 from jobs.models import Breaker, Incident, JobRun
 from tests.jobs.metrics.test_calculations import of, partition

@@ -9,17 +9,16 @@ from hypothesis import strategies as st
 
 from jobs.labels import HealthLevel, SubscriptionState, subscription_state
 from jobs.messages import Message
-from jobs.metrics.calculations import (
-    GROWING,
+from jobs.metrics.calculations import GROWING, PartitionMetrics, SubscriptionMetrics, estimate_drain_time, quantile
+from jobs.metrics.counters import (
+    APPLIED,
+    ERROR,
+    MAX_TIMED_MESSAGES,
     MessageCounts,
-    PartitionMetrics,
-    SubscriptionMetrics,
+    WorkerCounters,
     bucket_bound,
-    estimate_drain_time,
     latency_bucket,
-    quantile,
 )
-from jobs.metrics.counters import APPLIED, ERROR, MAX_TIMED_MESSAGES, WorkerCounters
 from jobs.metrics.postgres import mask_values
 from jobs.models import PartitionCount
 from jobs.queue import Partition
