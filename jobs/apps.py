@@ -22,6 +22,9 @@ class JobsConfig(AppConfig):
         for old, new in released_names.SETTINGS.items():
             source, target = (old, new) if hasattr(settings, old) else (new, old)
             setattr(settings, target, getattr(settings, source))
+        for name, module in released_names.REPLACED_DEFAULTS.items():
+            if getattr(settings, name) == module:
+                setattr(settings, name, "")
 
     def ready(self) -> None:
         from jobs import checks  # noqa: F401  (registers the system checks)

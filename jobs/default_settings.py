@@ -13,6 +13,8 @@ QUEUE_ROUTES = ""  # the module that defines ROUTES, the list of subscriptions
 SCHEDULE = ""  # the module that defines SCHEDULE, the list of scheduled jobs
 HOOKS = ""  # the module with the project's optional hooks: DEAD_LETTERS, EVENT_HISTORY and HEALTH_CHECKS
 ALARM_JUDGES = ""  # the released way to add health checks: the module that defines JUDGES
+CASE_FILES = ""  # the released way to replace DEAD_LETTERS: the module that defines CASE_FILES
+JOURNEYS = ""  # the released way to replace EVENT_HISTORY: the module that defines JOURNEYS
 
 # --- The queue ------------------------------------------------------------------------------------------------------
 

@@ -27,6 +27,11 @@ def load_declaration(setting: str, attribute: str, default: Any) -> Any:
     return getattr(import_module(module), attribute, default) if module else default
 
 
+def load_hook(name: str) -> Any:
+    """Returns a required attribute of the HOOKS module, by which an app calls one that it must not import."""
+    return getattr(import_module(settings.HOOKS), name)
+
+
 # --- Dead letters -----------------------------------------------------------------------------------------------
 
 
@@ -52,6 +57,11 @@ class DeadLetterMessage:
     @property
     def body(self) -> Any:
         return self.message.body
+
+    @property
+    def letter_id(self) -> int:
+        """Returns `id` under its released name, for hooks in CASE_FILES."""
+        return self.id
 
 
 @dataclass(frozen=True)
@@ -107,7 +117,7 @@ class DeadLetterHooks:
 @cache
 def load_dead_letter_hooks() -> DeadLetterHooks:
     hooks: DeadLetterHooks = load_declaration("HOOKS", "DEAD_LETTERS", DeadLetterHooks())
-    return hooks
+    return load_declaration("CASE_FILES", "CASE_FILES", None) or hooks
 
 
 def origin_of(message_type: str, message: Message | NewMessage) -> str:
@@ -195,4 +205,4 @@ class EventHistoryHooks:
 @cache
 def load_event_history_hooks() -> EventHistoryHooks:
     hooks: EventHistoryHooks = load_declaration("HOOKS", "EVENT_HISTORY", EventHistoryHooks())
-    return hooks
+    return load_declaration("JOURNEYS", "JOURNEYS", None) or hooks

@@ -1,6 +1,7 @@
-"""Adds the site's details and health checks to the queue's pages and alarms."""
+"""Connects apps that must not import each other, and adds the site's details and health checks to the queue."""
 
 from alerts import hooks as alert_hooks
+from alerts.channels.services import pause_all
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
 from pricing.feeds import raw_requests
@@ -8,6 +9,14 @@ from pricing.feeds.shops import silence
 from pricing.sources import handler as sources_handler
 from winecellar.event_schemas import MESSAGES
 from winecellar.purchases import incident_checks
+from winecellar.purchases.erasure import detach_buyer
+from winecellar.purchases.services import count_stock
+
+COUNT_STOCK = count_stock  # called with the stock counts in merchants' feeds
+# Called when a user regains control of an account by resetting the password or first confirming the email address.
+PAUSE_CHANNELS = pause_all
+# Called with user_id and email in the transaction that erases an account, for cleanup beyond deleting rows.
+ERASURE_STEPS = [detach_buyer]
 
 DEAD_LETTERS = DeadLetterHooks(
     origin_word="merchant",

@@ -241,7 +241,6 @@ CELLAR_PREVIEW_RETENTION = timedelta(days=1)  # how long an unconfirmed upload i
 # How long bottles stay reserved while the card is charged. Banks respond in seconds, provider outages of 15 minutes are
 # rare, and other buyers may want the bottles.
 RESERVATION_TIME = timedelta(minutes=15)
-COUNT_STOCK = "winecellar.purchases.services.count_stock"  # called with the stock counts in merchants' feeds
 PURCHASE_MOST_BOTTLES = 12  # one case; larger orders are arranged with the merchant
 PURCHASES_AT_ONCE = 3  # unpaid purchases per user, so that one user cannot reserve a shop's entire stock
 PAYMENT_TIMEOUT = timedelta(seconds=10)  # per request to the provider; one payment operation makes up to four
@@ -273,14 +272,10 @@ ACCOUNT_RATE_LIMITS = {
     "manage_email": "10/m/user",
     "reauthenticate": "10/m/user",
 }
-# Called when a user regains control of an account by resetting the password or first confirming the email address.
-PAUSE_CHANNELS = "alerts.channels.services.pause_all"
 ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS = 3  # covers a weekend
 KNOWN_DEVICE_AGE = timedelta(days=400)  # the longest that browsers keep a cookie
 PASSWORD_RESET_TIMEOUT = 3_600  # seconds; short, because the user is waiting for the email
 ACCOUNT_REAUTHENTICATION_TIMEOUT = 300  # seconds for which a re-entered password authorizes irreversible actions
-# Called with user_id and email in the transaction that erases an account, for cleanup beyond deleting rows.
-ERASURE_STEPS = ["winecellar.purchases.erasure.detach_buyer"]
 MFA_TOTP_TOLERANCE = 1  # also accept the previous and the next code: phone clocks can be 30 seconds off
 # Off only in the demo, whose password is public. `check --deploy` fails if it is off.
 STAFF_NEED_SECOND_FACTOR = env.flag("STAFF_NEED_SECOND_FACTOR", default=True)

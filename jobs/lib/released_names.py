@@ -1,6 +1,7 @@
 """Keeps the settings and import paths of the released version working under their old names.
 
-Paths are kept only for modules that the recipes of that release name, and for those that its migrations import.
+Paths are kept only for modules that the recipes of that release name, that its migrations import, or that are needed
+to write the modules that its settings name.
 """
 
 import sys
@@ -37,9 +38,17 @@ SETTINGS = {
     "GAUGE_WINDOW_OVER": "METRICS_LATENCY_WINDOW",
     "GAUGE_PAGE_HOURS": "METRICS_PAGE_HOURS",
 }
+# These named the site's own modules by default. HOOKS has their content, so these values count as not set.
+REPLACED_DEFAULTS = {
+    "ALARM_JUDGES": "winecellar.alarm_judges",
+    "CASE_FILES": "winecellar.case_files",
+    "JOURNEYS": "winecellar.journeys",
+}
 MOVED = {
     "jobs.alarms.judges": "jobs.incidents.alarms",
     "jobs.alarms.rules": "jobs.incidents.alarms",
+    "jobs.dead_letters.case_files": "jobs.hooks",
+    "jobs.journey.hooks": "jobs.lib.released_hooks",
     "jobs.schedule.declared": "jobs.scheduler.job",
     "jobs.schedule.run": "jobs.scheduler.job",
     "pricing.money_fields": "pricing.models.fields",
@@ -47,9 +56,14 @@ MOVED = {
 }
 RENAMED = {
     "jobs.alarms.judges": {"Judge": "HealthCheck"},
+    "jobs.dead_letters.case_files": {
+        "CannotError": "ReadaptError",
+        "Case": "DeadLetterMessage",
+        "CaseFiles": "DeadLetterHooks",
+    },
     "winecellar.purchases.facts": {"Card": "ProviderCard", "Seen": "PaymentStatus"},
 }
-PACKAGES = {"jobs.alarms", "jobs.schedule"}
+PACKAGES = {"jobs.alarms", "jobs.journey", "jobs.schedule"}
 
 
 class _Finder(MetaPathFinder, Loader):

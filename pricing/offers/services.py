@@ -14,9 +14,9 @@ from decimal import Decimal
 from django.conf import settings
 from django.db import transaction
 from django.db.backends.utils import CursorWrapper
-from django.utils.module_loading import import_string
 
 from jobs import outbox
+from jobs.hooks import load_hook
 from jobs.lib import tracing
 from jobs.lib.database import run
 from jobs.messages import NewMessage, dumps, new_event_id
@@ -95,7 +95,7 @@ def record_observations(
     vouches for the prices: jumps are not held, and the last known rate is used, however old. `locked` is the result of
     `lock_wines` for these wines, or more, if the caller has locked them already.
 
-    The function in the setting COUNT_STOCK gets the numbers of bottles, if there are any.
+    The hook COUNT_STOCK gets the numbers of bottles, if there are any.
     """
     with transaction.atomic(savepoint=False):
         locked = locked or lock_wines(merchant, (observation.wine_id for observation in observations))
@@ -111,7 +111,7 @@ def record_observations(
             results[index] = changes.add(observations[index], {**attributes, **own})
         changes.write()
         if counts:
-            import_string(settings.COUNT_STOCK)(merchant_id=merchant.pk, counts=counts)
+            load_hook("COUNT_STOCK")(merchant_id=merchant.pk, counts=counts)
     return [results[index] for index in range(len(observations))]
 
 

@@ -30,9 +30,9 @@ def test_each_released_app_has_its_admin_page() -> None:
     assert {resolve(f"/admin/{app}/").url_name for app in ADMIN_APPS.split("|")} == {"app_list"}
 
 
-def test_released_settings_exist_except_for_two_that_the_upgrade_guide_names(settings: Any) -> None:
+def test_released_settings_exist(settings: Any) -> None:
     names = {line.removeprefix("setting ") for line in RELEASED if line.startswith("setting ")}
-    assert {name for name in names if not hasattr(settings, name)} == {"CASE_FILES", "JOURNEYS"}
+    assert {name for name in names if not hasattr(settings, name)} == set()
 
 
 def test_a_setting_under_its_released_name_takes_effect(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -17,14 +17,13 @@ from typing import Any
 
 import structlog
 from allauth.account.models import EmailAddress
-from django.conf import settings
 from django.contrib.admin.models import LogEntry
 from django.contrib.contenttypes.models import ContentType
 from django.core.serializers.json import DjangoJSONEncoder
 from django.db import transaction
 from django.db.models import CASCADE, SET_NULL, ForeignKey, ForeignObjectRel, Model, Q, QuerySet
-from django.utils.module_loading import import_string
 
+from jobs.hooks import load_hook
 from winecellar.accounts import labels
 from winecellar.accounts.models import User
 
@@ -214,8 +213,8 @@ def erase_account(*, user: User) -> None:
 
 
 def _run_erasure_steps(person: User) -> None:
-    for step in settings.ERASURE_STEPS:
-        import_string(step)(user_id=person.pk, email=person.email)
+    for step in load_hook("ERASURE_STEPS"):
+        step(user_id=person.pk, email=person.email)
 
 
 def _redact_admin_log(person: User) -> None:

@@ -11,11 +11,10 @@ from datetime import datetime
 
 from allauth.account.adapter import get_adapter
 from allauth.account.models import EmailAddress
-from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
-from django.utils.module_loading import import_string
 
+from jobs.hooks import load_hook
 from jobs.lib.encryption import seal
 from jobs.messages import NewMessage
 from jobs.outbox import publish
@@ -48,7 +47,7 @@ def set_password(*, user: User, password: str | None) -> None:
 
 def pause_channels(*, user_id: int, now: datetime) -> None:
     """Pauses the account's channels and feed link until its owner confirms each: an intruder may have added them."""
-    import_string(settings.PAUSE_CHANNELS)(user_id=user_id, now=now)
+    load_hook("PAUSE_CHANNELS")(user_id=user_id, now=now)
 
 
 def end_sessions(*, user_id: int) -> None:

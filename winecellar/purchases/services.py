@@ -395,7 +395,7 @@ WHERE purchase.state IN ({", ".join(f"'{state.value}'" for state in sorted(SOLD)
 
 
 def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
-    """Applies a merchant's numbers of bottles, by wine, if the merchant sells here. The setting COUNT_STOCK names it.
+    """Applies a merchant's numbers of bottles, by wine, if the merchant sells here. This is the hook COUNT_STOCK.
 
     Call it in the transaction that records the prices, which has locked the wines.
     """

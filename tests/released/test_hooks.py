@@ -1,0 +1,63 @@
+"""The modules that the released settings CASE_FILES and JOURNEYS name still take effect."""
+
+from io import StringIO
+from types import SimpleNamespace
+
+import pytest
+from django.core.management import call_command
+from django.db import transaction
+from django.utils import timezone
+
+import jobs
+from jobs import hooks
+from jobs.apps import JobsConfig
+from jobs.dead_letters.selectors import load_details
+from jobs.messages import NewMessage
+from jobs.outbox import publish
+from tests.jobs.dead_letters.conftest import letter
+
+LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
+
+
+@pytest.fixture
+def own_hooks(db, settings):
+    settings.CASE_FILES = settings.JOURNEYS = "tests.released.own_hooks"
+    for loader in LOADERS:
+        loader.cache_clear()
+    yield
+    for loader in LOADERS:
+        loader.cache_clear()
+
+
+def run(*arguments: str) -> str:
+    output = StringIO()
+    call_command(*arguments, stdout=output)
+    return output.getvalue()
+
+
+def test_case_files_describe_a_dead_letter(own_hooks) -> None:
+    failed = letter()
+    details = load_details(failed, now=timezone.now())
+    assert "hidden" in details.body
+    assert "mch_082" not in details.body
+    assert (details.raw.text, details.is_superseded) == ("the fax", True)
+    assert "the fax has faded" in run("dead_letters", "readapt", "--ids", str(failed.pk), "--dry-run")
+
+
+def test_journeys_find_and_describe_an_event(own_hooks) -> None:
+    with transaction.atomic():
+        publish([NewMessage("wine.described", "wn_1", {"wine_id": "wn_1"}, event_id="evt_1")])
+    assert "evt_1" in run("journey", "parcel-7")
+    output = run("journey", "evt_1")
+    for text in ("Vinum", "Warehouse", "label printed", "LABEL PRINTED", "Labels are deleted after a week."):
+        assert text in output
+    assert "label printed" in run("journey", "evt_1", "--json")
+
+
+def test_settings_that_repeat_the_released_defaults_get_the_hooks_of_the_site(monkeypatch) -> None:
+    project = SimpleNamespace(
+        ALARM_JUDGES="winecellar.alarm_judges", CASE_FILES="winecellar.case_files", JOURNEYS="winecellar.journeys"
+    )
+    monkeypatch.setattr("jobs.apps.settings", project)
+    JobsConfig("jobs", jobs)
+    assert (project.ALARM_JUDGES, project.CASE_FILES, project.JOURNEYS) == ("", "", "")
