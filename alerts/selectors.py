@@ -142,12 +142,12 @@ def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> Alert
     return _make_views([alert], confirmed=confirmed, now=now)[0]
 
 
-def list_met_alerts(*, user_id: int, most: int, now: datetime) -> list[AlertView]:
+def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertView]:
     """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 2 queries."""
     fired = Alert.live.filter(user_id=user_id, state=Alert.State.FIRED, wine__retired_at=None)
-    alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * most])
+    alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * limit])
     views = _make_views(alerts, confirmed=True, now=now)
-    return [view for view in views if view.offer and (view.is_met or view.alert.target is None)][:most]
+    return [view for view in views if view.offer and (view.is_met or view.alert.target is None)][:limit]
 
 
 def list_alerts_on_wine(*, user_id: int | None, wine_id: str, confirmed: bool, now: datetime) -> list[AlertView]:

@@ -21,7 +21,8 @@ class JobsConfig(AppConfig):
                 setattr(settings, name, value)
         for old, new in released_names.SETTINGS.items():
             source, target = (old, new) if hasattr(settings, old) else (new, old)
-            setattr(settings, target, getattr(settings, source))
+            if hasattr(settings, source):  # other projects lack the settings of the wine site
+                setattr(settings, target, getattr(settings, source))
         for name, module in released_names.REPLACED_DEFAULTS.items():
             if getattr(settings, name) == module:
                 setattr(settings, name, "")

@@ -26,7 +26,7 @@ from winecellar.embedded_postgres import ROOT
 
 # Variables that Django's settings check, but do not use. Processes may differ in these and share a loaded process.
 READ_LATER = ("BIND", "QUEUE_FAULTS", "SCHEDULE_", "WEB_", "PYTEST_CURRENT_TEST")
-MOST_LOADED = 4
+MAX_LOADED = 4
 loaded: dict[str, socket.socket] = {}
 
 
@@ -90,7 +90,7 @@ def start(
     key = json.dumps([str(Path("/proc/thread-self/ns/net").readlink()), settings])  # the network of tests/hosts
     requests = loaded.pop(key, None) or load(environment)
     loaded[key] = requests  # moves it to the end: the least recently used one is closed first
-    while len(loaded) > MOST_LOADED:
+    while len(loaded) > MAX_LOADED:
         loaded.pop(next(iter(loaded))).close()
     news, tell = os.pipe()
     request = json.dumps([list(command), dict(environment)]).encode()

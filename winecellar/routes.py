@@ -199,7 +199,7 @@ ROUTES = [
         ordered=False,
         partitions=1,
         batch=2,
-        promise=settings.CATALOGUE_ORDER_PATIENCE,
+        promise=settings.CATALOGUE_ORDER_TIMEOUT,
         check=importer.check,
     ),
     # Fetches merchants' bottle pictures. Several run at once, because most of the time is spent waiting for hosts.
@@ -233,7 +233,7 @@ ROUTES = [
         ordered=False,
         partitions=1,
         batch=settings.SOURCES_AT_ONCE,
-        promise=settings.SOURCE_CHECK_PATIENCE,
+        promise=settings.SOURCE_QUEUE_TIMEOUT,
         check=sources_handler.check,
     ),
     # Reads the pages of single bottles. Separate from whole shops, because users are waiting for their alerts.
@@ -250,7 +250,7 @@ ROUTES = [
         ordered=False,
         partitions=1,
         batch=settings.PAGES_AT_ONCE,
-        promise=settings.SOURCE_CHECK_PATIENCE,
+        promise=settings.SOURCE_QUEUE_TIMEOUT,
         check=sources_handler.check,
     ),
     # Sends dead letters back to their subscriptions at a limited rate; see docs/runbooks/dead-letters.md.

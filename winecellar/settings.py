@@ -126,7 +126,7 @@ CATALOGUE_LEASE = timedelta(seconds=60)
 CATALOGUE_BUSY_DELAY = timedelta(seconds=5)  # retry delay while another file of the same merchant is being imported
 # How long a file waits for an earlier one: enough to import several of the largest files. After that, a file whose
 # command was dead-lettered (which raises an alarm within minutes) stops blocking the others.
-CATALOGUE_ORDER_PATIENCE = timedelta(hours=1)
+CATALOGUE_ORDER_TIMEOUT = timedelta(hours=1)
 CATALOGUE_REMARKS = 1_000  # rows of each kind listed in a report; the rest are only counted
 CATALOGUE_RETENTION = timedelta(days=14)  # file contents: long enough to investigate a failed import
 CATALOGUE_REPORT_RETENTION = timedelta(days=400)  # reports: as long as the messages that the imports published
@@ -138,8 +138,8 @@ FETCH_PAUSE = timedelta(seconds=2)  # between requests to a host, across all wor
 FETCH_LONGEST_PAUSE = timedelta(hours=6)  # the pause doubles with each failure of a host, up to this limit
 FETCH_TIMEOUT = timedelta(seconds=30)  # for a URL with its redirects; pictures take a second
 # How long a request waits for its turn at a host before it lets others go first. Longer than one pause and one request.
-FETCH_PATIENCE = timedelta(seconds=5)
-FETCH_FIRST_PATIENCE = timedelta(minutes=2)  # the same for price lists, which go before pictures
+FETCH_MAX_WAIT = timedelta(seconds=5)
+FETCH_PRIORITY_MAX_WAIT = timedelta(minutes=2)  # the same for price lists, which go before pictures
 # If a worker dies during a request, the next request to that host can start after this time.
 FETCH_TURN_LIMIT = timedelta(seconds=60)
 PICTURE_MAX_BYTES = 10_000_000  # print-quality photos are about 5 MB
@@ -158,19 +158,19 @@ SOURCE_MAX_BYTES = 50_000_000  # a feed of 50,000 products, uncompressed
 SOURCES_AT_ONCE = 4  # shops that a worker process reads at the same time, each with a database connection
 SOURCES_PER_RUN = 100  # queued every five minutes: 28,800 a day, and a new shop never waits behind all others
 SOURCE_TIME_LIMIT = timedelta(minutes=30)  # 100,000 products have 400 pages, each with a pause
-SOURCE_CHECK_PATIENCE = timedelta(hours=6)  # a queued check is queued again if it does not run within this time
+SOURCE_QUEUE_TIMEOUT = timedelta(hours=6)  # a queued check is queued again if it does not run within this time
 # Delays after consecutive failures; the last one repeats.
 SOURCE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1))
 SOURCE_ALARM_AFTER = timedelta(days=3)  # without a complete list; a shop may be closed for a weekend
 SOURCE_PREVIEW_RETENTION = timedelta(days=7)  # for shops that were previewed but never followed
 # If robots.txt blocks us for this long, on several different days, it is deliberate and we withdraw the offers.
-ROBOTS_PATIENCE = timedelta(days=3)
+ROBOTS_GRACE_PERIOD = timedelta(days=3)
 UNCLEAR_LISTING_RETENTION = timedelta(days=30)  # after the shop stops offering it; reviewed again if it returns
 # Pages of single bottles, which any user can add.
 PAGES_AT_ONCE = 4
 PAGE_TIME_LIMIT = timedelta(minutes=5)  # includes redirects and the pause after robots.txt
 PAGE_PRICE_FACTOR = Decimal(4)  # a first price this far from all others is rejected: a case price, or a joke
-PAGE_PATIENCE = timedelta(days=7)  # if a page fails for this long, the bottle counts as sold out
+PAGE_GRACE_PERIOD = timedelta(days=7)  # if a page fails for this long, the bottle counts as sold out
 
 # --- Alerts ---------------------------------------------------------------------------------------------------
 
@@ -241,14 +241,14 @@ CELLAR_PREVIEW_RETENTION = timedelta(days=1)  # how long an unconfirmed upload i
 # How long bottles stay reserved while the card is charged. Banks respond in seconds, provider outages of 15 minutes are
 # rare, and other buyers may want the bottles.
 RESERVATION_TIME = timedelta(minutes=15)
-PURCHASE_MOST_BOTTLES = 12  # one case; larger orders are arranged with the merchant
+PURCHASE_MAX_BOTTLES = 12  # one case; larger orders are arranged with the merchant
 PURCHASES_AT_ONCE = 3  # unpaid purchases per user, so that one user cannot reserve a shop's entire stock
 PAYMENT_TIMEOUT = timedelta(seconds=10)  # per request to the provider; one payment operation makes up to four
 PAYMENT_AT_ONCE = 16  # concurrent payment operations per worker process; most banks take a second per charge
-PAYMENT_ASK_AGAIN = timedelta(seconds=30)  # after a “pending” status; the provider's webhook usually arrives sooner
+PAYMENT_POLL_INTERVAL = timedelta(seconds=30)  # after a “pending” status; the provider's webhook usually arrives sooner
 # A payment whose outcome is still unknown after this time goes to an operator. Must not exceed the time for which the
 # provider keeps our idempotency keys.
-PAYMENT_PATIENCE = timedelta(days=1)
+PAYMENT_ESCALATE_AFTER = timedelta(days=1)
 PAYMENT_REPORT_TOLERANCE = timedelta(minutes=5)  # the maximum age of a webhook's signature, to prevent replays
 PAYMENT_REPORT_RETENTION = timedelta(days=40)  # Stripe retries webhooks for 3 days and allows manual resends for 30
 # A purchase in progress for this long opens an incident. It normally ends in seconds, or when its reservation expires.

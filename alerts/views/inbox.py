@@ -27,14 +27,14 @@ from alerts.views.alerts import user_id
 from jobs.lib.database import fetch_tuples
 
 PAGE_SIZE = 20
-MOST_COUNTED = 100  # shown as “99+”: counting more would cost more than the page
+MAX_COUNTED = 100  # shown as “99+”: counting more would cost more than the page
 CURSOR = re.compile(r"(?P<at>\d{4}-\d\d-[0-9T:.+]{10,28})_(?P<kind>alert|digest)_(?P<id>\d{1,18})", re.ASCII)
 COUNT_UNREAD = """
 SELECT count(*) FROM (
     (SELECT 1 FROM alerts_notification notification JOIN alerts_alert alert ON alert.id = alert_id
-     WHERE user_id = %(user)s AND read_at IS NULL AND NOT withdrawn LIMIT %(most)s)
+     WHERE user_id = %(user)s AND read_at IS NULL AND NOT withdrawn LIMIT %(limit)s)
     UNION ALL
-    (SELECT 1 FROM alerts_digest WHERE user_id = %(user)s AND read_at IS NULL LIMIT %(most)s)
+    (SELECT 1 FROM alerts_digest WHERE user_id = %(user)s AND read_at IS NULL LIMIT %(limit)s)
 ) unread
 """
 CHIPS = {"queued": "pending", "sent": "fired", "taken": "fired"}  # CSS classes by state
@@ -122,14 +122,14 @@ def unread_count(request: HttpRequest) -> dict[str, Callable[[], str]]:
     @cache
     def count() -> str:
         number = count_unread(user_id=request.user.pk) if request.user.pk is not None else 0
-        return f"{MOST_COUNTED - 1}+" if number >= MOST_COUNTED else str(number or "")
+        return f"{MAX_COUNTED - 1}+" if number >= MAX_COUNTED else str(number or "")
 
     return {"unread": count}
 
 
 def count_unread(*, user_id: int) -> int:
-    """Returns the number of unread entries, at most MOST_COUNTED: 1 query."""
-    values = {"user": user_id, "most": MOST_COUNTED}
+    """Returns the number of unread entries, at most MAX_COUNTED: 1 query."""
+    values = {"user": user_id, "limit": MAX_COUNTED}
     [(number,)] = fetch_tuples(COUNT_UNREAD, values, using=router.db_for_read(Notification))
     return int(number)
 

@@ -176,9 +176,9 @@ class DeadLetterAdmin(QueueAdmin):
                 form.add_error(None, str(error))
         count = ""
         if page and page.dead_letters and selection.decision == "open":
-            most = settings.DEAD_LETTER_BATCH
-            found = store.count_dead_letters(selection, limit=most + 1)
-            count = f"{found:,}" if found <= most else f"more than {most:,}"
+            limit = settings.DEAD_LETTER_BATCH
+            found = store.count_dead_letters(selection, limit=limit + 1)
+            count = f"{found:,}" if found <= limit else f"more than {limit:,}"
         next_page = urlencode({**request.GET.dict(), "before": page.next_page}) if page and page.next_page else ""
         return self.render(
             request,

@@ -1,9 +1,10 @@
 """Notifies people of incidents by email and by a webhook.
 
-A notice is written in the transaction in which an incident opens, is acknowledged or closes, and sent after its commit.
+A notification is written in the transaction in which an incident opens, is acknowledged or closes, and sent after its
+commit.
 
-Guarantee: each of these events makes one notice per channel (a unique key). One process at a time sends it, and tries
-again a minute later if that failed. After a crash it may arrive twice, under the same Message-ID or `webhook-id`.
+Guarantee: each of these events makes one notification per channel (a unique key). One process at a time sends it, and
+tries again a minute later if that failed. After a crash it may arrive twice, under the same Message-ID or `webhook-id`.
 """
 
 from __future__ import annotations
@@ -31,10 +32,12 @@ from jobs.lib.http_deadline import post
 from jobs.lib.time_format import span, span_in_words, utc
 from jobs.lib.webhook_signatures import Signed, read_secret, sign
 from jobs.messages import dumps
-from jobs.models import Incident, Notice
+from jobs.models import Incident, IncidentNotification
 
 log = structlog.get_logger(__name__)
-CLAIM_SECONDS = 60  # for how long a notice belongs to the process that sends it
+Change = IncidentNotification.Change
+Channel = IncidentNotification.Channel
+CLAIM_SECONDS = 60  # for how long a notification belongs to the process that sends it
 
 
 class WebhookNotAcceptedError(Exception):
@@ -44,28 +47,27 @@ class WebhookNotAcceptedError(Exception):
 # --- Notices ----------------------------------------------------------------------------------------------------
 
 
-def create_notices(incident: Incident, change: Notice.Change) -> None:
-    """Creates a notice for each configured channel. Call it in the transaction that changes the incident.
+def create_notifications(incident: Incident, change: Change) -> None:
+    """Creates a notification for each configured channel. Call it in the transaction that changes the incident.
 
-    Channels that are set up later get later notices only.
+    Channels that are set up later get later notifications only.
     """
-    channels = [channel for channel in Notice.Channel if _is_wanted(incident, change, channel)]
-    Notice.objects.bulk_create(
-        [Notice(incident=incident, change=change, channel=channel, at=Now()) for channel in channels],
+    channels = [channel for channel in Channel if _is_wanted(incident, change, channel)]
+    IncidentNotification.objects.bulk_create(
+        [IncidentNotification(incident=incident, change=change, channel=channel, at=Now()) for channel in channels],
         ignore_conflicts=True,
     )
 
 
-def _is_wanted(incident: Incident, change: Notice.Change, channel: Notice.Channel) -> bool:
+def _is_wanted(incident: Incident, change: Change, channel: Channel) -> bool:
     if incident.cause_id:  # only the cause notifies, but a webhook that saw this one open must also see it close
         return (
-            channel == Notice.Channel.WEBHOOK
-            and incident.notices.filter(change=Notice.Change.OPENED, channel=channel).exists()
+            channel == Channel.WEBHOOK and incident.notifications.filter(change=Change.OPENED, channel=channel).exists()
         )
-    if channel == Notice.Channel.WEBHOOK:
+    if channel == Channel.WEBHOOK:
         return bool(settings.ALARM_WEBHOOK_URL)
-    is_known = change == Notice.Change.OPENED and incident.acknowledged_at is not None
-    return bool(settings.ALARM_MAIL_TO) and change != Notice.Change.ACKNOWLEDGED and not is_known
+    is_known = change == Change.OPENED and incident.acknowledged_at is not None
+    return bool(settings.ALARM_MAIL_TO) and change != Change.ACKNOWLEDGED and not is_known
 
 
 def remind(incident: Incident, now: datetime) -> None:
@@ -76,12 +78,12 @@ def remind(incident: Incident, now: datetime) -> None:
     age = now - incident.opened_at
     if age < settings.INCIDENT_REMINDER_AFTER:
         return
-    last = incident.notices.filter(change=Notice.Change.REMINDER).first()
+    last = incident.notifications.filter(change=Change.REMINDER).first()
     if last and age < 2 * (last.at - incident.opened_at):
         return
-    incident.notices.filter(change=Notice.Change.REMINDER).delete()
+    incident.notifications.filter(change=Change.REMINDER).delete()
     if settings.ALARM_MAIL_TO:
-        Notice.objects.create(incident=incident, change=Notice.Change.REMINDER, channel=Notice.Channel.EMAIL, at=now)
+        IncidentNotification.objects.create(incident=incident, change=Change.REMINDER, channel=Channel.EMAIL, at=now)
 
 
 def send_without_database(incident: Incident) -> bool:
@@ -90,8 +92,8 @@ def send_without_database(incident: Incident) -> bool:
     if settings.ALARM_MAIL_TO:
         sends.append(lambda: compose_email(incident).send())
     if settings.ALARM_WEBHOOK_URL:
-        notice = Notice(incident=incident, change=Notice.Change.OPENED, at=incident.last_true_at)
-        sends.append(lambda: post_webhook(notice))
+        notification = IncidentNotification(incident=incident, change=Change.OPENED, at=incident.last_true_at)
+        sends.append(lambda: post_webhook(notification))
     failures = 0
     for send in sends:
         try:
@@ -103,62 +105,67 @@ def send_without_database(incident: Incident) -> bool:
 
 
 def send_pending(now: datetime) -> int:
-    """Sends the notices that were not sent yet and returns how many it sent."""
+    """Sends the notifications that were not sent yet and returns how many it sent."""
     assert not in_transaction(), "no call to the outside while a transaction is open"
     sent = 0
-    for notice in _claim(now):
+    for notification in _claim(now):
         try:
-            if notice.channel == Notice.Channel.EMAIL:
-                compose_email(notice.incident, notice.change).send()
+            if notification.channel == Channel.EMAIL:
+                compose_email(notification.incident, notification.change).send()
             else:
-                post_webhook(notice)
+                post_webhook(notification)
         except Exception as error:  # it is tried again when the claim expires
             log.exception(
-                "notification.failed", incident=notice.incident_id, channel=notice.channel, error=type(error).__name__
+                "notification.failed",
+                incident=notification.incident_id,
+                channel=notification.channel,
+                error=type(error).__name__,
             )
             continue
-        Notice.objects.filter(pk=notice.pk).update(notified_at=Now(), sending_until=None)
-        Incident.objects.filter(pk=notice.incident_id, notified_at=None).update(notified_at=Now())
+        IncidentNotification.objects.filter(pk=notification.pk).update(notified_at=Now(), sending_until=None)
+        Incident.objects.filter(pk=notification.incident_id, notified_at=None).update(notified_at=Now())
         sent += 1
     return sent
 
 
-def _claim(now: datetime) -> list[Notice]:
-    """Claims unsent notices for a minute; those of one incident are in order.
+def _claim(now: datetime) -> list[IncidentNotification]:
+    """Claims unsent notifications for a minute; those of one incident are in order.
 
     An email that could not be sent until the incident was over is left out: the one about its end says everything.
     """
     free = Q(sending_until=None) | Q(sending_until__lt=now)
     with time_limited(settings.MONITORING_TIME_LIMIT):
-        unsent = Notice.objects.filter(notified_at=None)
-        outdated = unsent.filter(channel=Notice.Channel.EMAIL, incident__closed_at__isnull=False)
-        outdated.exclude(change=Notice.Change.CLOSED).delete()
+        unsent = IncidentNotification.objects.filter(notified_at=None)
+        outdated = unsent.filter(channel=Channel.EMAIL, incident__closed_at__isnull=False)
+        outdated.exclude(change=Change.CLOSED).delete()
         rows = unsent.select_for_update(skip_locked=True, of=("self",)).select_related("incident")
-        notices = list(rows.filter(free).order_by("id")[:100])
+        notifications = list(rows.filter(free).order_by("id")[:100])
         claimed_until = now + timedelta(seconds=CLAIM_SECONDS)
-        Notice.objects.filter(pk__in=[notice.pk for notice in notices]).update(sending_until=claimed_until)
-    return notices
+        IncidentNotification.objects.filter(pk__in=[notification.pk for notification in notifications]).update(
+            sending_until=claimed_until
+        )
+    return notifications
 
 
 # --- Emails -----------------------------------------------------------------------------------------------------
 
-PREFIXES = {Notice.Change.CLOSED: "Resolved: ", Notice.Change.REMINDER: "Reminder: "}
+PREFIXES = {Change.CLOSED: "Resolved: ", Change.REMINDER: "Reminder: "}
 
 
-def compose_email(incident: Incident, change: str = Notice.Change.OPENED) -> EmailMessage:
+def compose_email(incident: Incident, change: str = Change.OPENED) -> EmailMessage:
     """Builds the email about a change of an incident. All emails about an incident are one thread.
 
     The Message-ID depends only on incident and change, so a mailbox shows a repeated email once.
     """
-    is_closed, is_page = change == Notice.Change.CLOSED, incident.severity == Incident.Severity.PAGE
+    is_closed, is_page = change == Change.CLOSED, incident.severity == Incident.Severity.PAGE
     template, context = ("closed", _closed_context(incident)) if is_closed else ("open", _open_context(incident))
     body = render_to_string(
         f"jobs/incident_{template}.txt", {"incident": incident, "site_url": settings.SITE_URL, **context}
     )
-    first = stable_message_id(_reference(incident, Notice.Change.OPENED))
-    thread = {} if change == Notice.Change.OPENED else {"In-Reply-To": first, "References": first}
+    first = stable_message_id(_reference(incident, Change.OPENED))
+    thread = {} if change == Change.OPENED else {"In-Reply-To": first, "References": first}
     return EmailMessage(
-        subject=" ".join(f"{PREFIXES.get(Notice.Change(change), '')}{incident}".split()),
+        subject=" ".join(f"{PREFIXES.get(Change(change), '')}{incident}".split()),
         body=re.sub(r"\n{3,}", "\n\n", body).strip() + "\n",  # template tags leave empty lines
         from_email=settings.MAIL_FROM,
         to=list(settings.ALARM_MAIL_TO),
@@ -174,9 +181,9 @@ def compose_email(incident: Incident, change: str = Notice.Change.OPENED) -> Ema
 def _reference(incident: Incident, change: str) -> str:
     if incident.pk is None:  # the database is unavailable
         return f"{incident.alarm}-{incident.since:%Y%m%dT%H%M%S}"
-    if change == Notice.Change.REMINDER:
-        return f"incident-{incident.pk}-{change}-{incident.notices.get(change=change).pk}"
-    return f"incident-{incident.pk}" + ("" if change == Notice.Change.OPENED else f"-{change}")
+    if change == Change.REMINDER:
+        return f"incident-{incident.pk}-{change}-{incident.notifications.get(change=change).pk}"
+    return f"incident-{incident.pk}" + ("" if change == Change.OPENED else f"-{change}")
 
 
 def _open_context(incident: Incident) -> dict[str, Any]:
@@ -218,13 +225,13 @@ def _resolved_context(incident: Incident) -> dict[str, str]:
 # --- The webhook ------------------------------------------------------------------------------------------------
 
 
-def post_webhook(notice: Notice) -> None:
+def post_webhook(notification: IncidentNotification) -> None:
     """Posts JSON, signed as Standard Webhooks (standardwebhooks.com) if there is a secret.
 
     Ends within settings.MONITOR_TIMEOUT. Raises WebhookNotAcceptedError, TimeoutError or urllib3's HTTPError.
     """
-    id_ = f"{_reference(notice.incident, Notice.Change.OPENED)}-{notice.change}"
-    body = _webhook_body(notice)
+    id_ = f"{_reference(notification.incident, Change.OPENED)}-{notification.change}"
+    body = _webhook_body(notification)
     timestamp = str(int(time.time()))  # by this host's clock, since the receiver compares it with its own
     headers = {
         "Content-Type": "application/json",
@@ -240,8 +247,8 @@ def post_webhook(notice: Notice) -> None:
         raise WebhookNotAcceptedError(f"answered {status}")
 
 
-def _webhook_body(notice: Notice) -> bytes:
-    incident = notice.incident
+def _webhook_body(notification: IncidentNotification) -> bytes:
+    incident = notification.incident
     data = {
         "incident": incident.pk,
         "alarm": incident.alarm,
@@ -254,5 +261,5 @@ def _webhook_body(notice: Notice) -> bytes:
         "url": settings.SITE_URL + change_url(Incident, incident.pk) if incident.pk else None,
         "runbook": runbooks.runbook_path(incident.alarm),
     }
-    timestamp = notice.at.isoformat(timespec="seconds").replace("+00:00", "Z")
-    return dumps({"type": f"incident.{notice.change}", "timestamp": timestamp, "data": data}).encode()
+    timestamp = notification.at.isoformat(timespec="seconds").replace("+00:00", "Z")
+    return dumps({"type": f"incident.{notification.change}", "timestamp": timestamp, "data": data}).encode()

@@ -56,12 +56,12 @@ def current_state(incident: Incident, *, now: datetime, checked_at: datetime | N
     Dead letters are counted: those that a redrive has left out raise no alarm for some minutes, but are undecided.
     """
     if not incident.closed_at and incident.alarm in UNDECIDED_ALARMS:
-        most = settings.DEAD_LETTER_BATCH
-        if undecided := _count_undecided(incident, now=now, limit=most + 1):
+        limit = settings.DEAD_LETTER_BATCH
+        if undecided := _count_undecided(incident, now=now, limit=limit + 1):
             if undecided == 1:
                 text = "1 dead letter needs a decision now."
-            elif undecided > most:
-                text = f"More than {most:,} dead letters need a decision now."
+            elif undecided > limit:
+                text = f"More than {limit:,} dead letters need a decision now."
             else:
                 text = f"{undecided:,} dead letters need a decision now."
             return CurrentState(text, is_over=False)

@@ -1,8 +1,8 @@
 """Opens, updates, groups, acknowledges, resolves and closes incidents.
 
 Guarantee: one evaluation at a time writes, and there is at most one open incident per alarm and subject. Each change
-commits together with the notices about it. Only an incident without a cause notifies people: its symptoms are listed
-with it, and become alarms of their own if they outlive it.
+commits together with the notifications about it. Only an incident without a cause notifies people: its symptoms are
+listed with it, and become alarms of their own if they outlive it.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.rules import IncidentStep, find_cause, next_step
 from jobs.incidents.runbooks import all_alarms, default_title
 from jobs.lib.database import fetch_value
-from jobs.models import Incident, Notice
+from jobs.models import Incident, IncidentNotification
 
 log = structlog.get_logger(__name__)
 EVALUATION_LOCK = 0x77696E65  # an arbitrary number that no other advisory lock uses
@@ -59,7 +59,7 @@ class _Evaluation:
         opens_after: Mapping[str, timedelta],
         closes_after: timedelta,
     ) -> None:
-        self.changed: list[Incident] = []  # opened or closed, with notices
+        self.changed: list[Incident] = []  # opened or closed, with notifications
         self._now, self._opens_after, self._closes_after = now, opens_after, closes_after
         self._found = {(c.alarm, c.subject): c for c in conditions}
         self._incidents = {(i.alarm, i.subject): i for i in Incident.objects.filter(closed_at=None)}
@@ -115,7 +115,7 @@ class _Evaluation:
             case IncidentStep.CLOSE:
                 incident.closed_at = self._now
                 incident.save(update_fields=["closed_at"])
-                notifications.create_notices(incident, Notice.Change.CLOSED)
+                notifications.create_notifications(incident, IncidentNotification.Change.CLOSED)
                 self.changed.append(incident)
             case IncidentStep.FORGET:
                 incident.delete()
@@ -143,7 +143,9 @@ class _Evaluation:
         earlier = self._earlier_stage(incident)
         if earlier and earlier.acknowledged_at:
             incident.acknowledged_at, incident.acknowledged_by = self._now, earlier.acknowledged_by
-        elif not incident.notices.filter(change=Notice.Change.OPENED).exists():  # unless announced before its cause was
+        elif not incident.notifications.filter(
+            change=IncidentNotification.Change.OPENED
+        ).exists():  # unless announced before its cause was
             together = self._opening.setdefault(incident.alarm, [])
             together.append(incident)
             if len(together) > 1:
@@ -151,7 +153,7 @@ class _Evaluation:
                 return
         incident.cause, incident.opened_at = None, incident.opened_at or self._now
         incident.save(update_fields=["cause", "opened_at", "acknowledged_at", "acknowledged_by"])
-        notifications.create_notices(incident, Notice.Change.OPENED)
+        notifications.create_notifications(incident, IncidentNotification.Change.OPENED)
         self.changed.append(incident)
 
     def _earlier_stage(self, incident: Incident) -> Incident | None:
@@ -197,8 +199,8 @@ def add_outage(outage: Condition, *, now: datetime) -> None:
             incident = build_incident(outage, now)
             incident.opened_at = incident.notified_at = now
             incident.save()
-            notifications.create_notices(incident, Notice.Change.OPENED)
-            incident.notices.update(notified_at=now)
+            notifications.create_notifications(incident, IncidentNotification.Change.OPENED)
+            incident.notifications.update(notified_at=now)
 
 
 # --- Decisions of operators -------------------------------------------------------------------------------------
@@ -212,7 +214,9 @@ def acknowledge(*, incident_id: int, by: str) -> bool:
             return False
         Incident.objects.filter(pk=incident_id).update(acknowledged_at=Now(), acknowledged_by=by)
         _write_audit(incident, "acknowledge", by)
-        notifications.create_notices(Incident.objects.get(pk=incident_id), Notice.Change.ACKNOWLEDGED)
+        notifications.create_notifications(
+            Incident.objects.get(pk=incident_id), IncidentNotification.Change.ACKNOWLEDGED
+        )
     return True
 
 
@@ -230,7 +234,7 @@ def resolve(*, incident_id: int, by: str) -> bool:
             closed_at=Now(), resolved_by=by
         )
         _write_audit(incident, "resolve", by)
-        notifications.create_notices(Incident.objects.get(pk=incident_id), Notice.Change.CLOSED)
+        notifications.create_notifications(Incident.objects.get(pk=incident_id), IncidentNotification.Change.CLOSED)
     return True
 
 
@@ -251,6 +255,6 @@ def _write_audit(incident: Incident, action: str, by: str) -> None:
 
 
 def purge(older_than: datetime) -> int:
-    """Deletes incidents that closed before this time, with their notices. Returns the number of incidents."""
+    """Deletes incidents that closed before this time, with their notifications. Returns the number of incidents."""
     _, deleted = Incident.objects.filter(closed_at__lt=older_than).delete()
     return deleted.get(Incident._meta.label, 0)

@@ -65,7 +65,7 @@ class Deadline:
         with self._lock:
             self._sockets = [each for each in self._sockets if each.fileno() != -1] + [sock]
             if self._over:
-                _shut(sock)
+                _shut_down(sock)
 
     @contextmanager
     def within(self, seconds: float) -> Iterator[None]:
@@ -107,10 +107,10 @@ class Deadline:
                 return  # it ended at the last moment, and the next one has begun
             self._over = True
             for sock in self._sockets:
-                _shut(sock)
+                _shut_down(sock)
 
 
-def _shut(sock: socket.socket) -> None:
+def _shut_down(sock: socket.socket) -> None:
     with suppress(OSError):  # closed, or never connected
         sock.shutdown(socket.SHUT_RDWR)
 

@@ -26,7 +26,7 @@ from jobs.email.provider_errors import parse_retry_after
 HTTP, HTTPS = 80, 443
 LOWEST_OTHER_PORT = 1_024  # lower ports belong to services that must not receive our requests
 LONGEST_URL, LONGEST_DOWNLOAD_URL = 500, 2_000  # signed addresses of pictures are long
-MOST_ADDRESSES = 4  # addresses tried per host name, all within one time limit
+MAX_ADDRESSES = 4  # addresses tried per host name, all within one time limit
 NAT64 = ipaddress.ip_network("64:ff9b::/96")  # contains an IPv4 address, which may be private
 # Addresses that we never connect to, from IANA's special-purpose registries, with multicast and 240.0.0.0/4. Our own
 # list, since the one in Python's `ipaddress` changes between versions.
@@ -81,16 +81,14 @@ class TooLongError(NoAnswerError):
 
 
 @dataclass(frozen=True, slots=True)
-class ChannelResponse:
-    status: int
-    retry_after: float
-
-
-@dataclass(frozen=True, slots=True)
-class DownloadResponse:
+class Response:
     status: int
     headers: HTTPMessage
-    body: bytes
+    body: bytes = b""
+
+    @property
+    def retry_after(self) -> float:
+        return parse_retry_after(self.headers)
 
 
 def read_url(text: str, *, allow_http: bool = False) -> SplitResult:
@@ -147,26 +145,26 @@ def is_public(address: str) -> bool:
     return found in UNICAST and not any(found in network for network in RESERVED_IPV6)
 
 
-def post(url: str, body: bytes, headers: Mapping[str, str], *, seconds: float) -> ChannelResponse:
+def post(url: str, body: bytes, headers: Mapping[str, str], *, seconds: float) -> Response:
     """Returns the response, whatever its status, without its body. Raises RefusedAddressError or NoAnswerError."""
     with _exchange("POST", read_url(url), body, headers, seconds) as response:
-        return ChannelResponse(response.status, parse_retry_after(response.headers))
+        return Response(response.status, response.headers)
 
 
-def get(url: str, headers: Mapping[str, str], *, seconds: float, most_bytes: int) -> DownloadResponse:
+def get(url: str, headers: Mapping[str, str], *, seconds: float, max_bytes: int) -> Response:
     """Returns the response, whatever its status, and its body if it is a 200. The URL may begin with http://.
 
-    Raises RefusedAddressError, or NoAnswerError, also for a body that is incomplete or longer than `most_bytes`.
+    Raises RefusedAddressError, or NoAnswerError, also for a body that is incomplete or longer than `max_bytes`.
     """
     with _exchange("GET", read_url(url, allow_http=True), None, headers, seconds) as response:
         if response.status != http.client.OK:
-            return DownloadResponse(response.status, response.headers, b"")
-        body = response.read(most_bytes + 1)
-        if len(body) > most_bytes:
-            raise TooLongError(f"The answer is longer than {most_bytes:,} bytes.")
+            return Response(response.status, response.headers)
+        body = response.read(max_bytes + 1)
+        if len(body) > max_bytes:
+            raise TooLongError(f"The answer is longer than {max_bytes:,} bytes.")
         if response.length:  # http.client raises no error for this
             raise NoAnswerError("The connection was lost.")
-        return DownloadResponse(response.status, response.headers, body)
+        return Response(response.status, response.headers, body)
 
 
 @contextmanager
@@ -217,7 +215,7 @@ def _connect(addresses: Addresses, port: int, seconds: float) -> socket.socket:
     """Connects to the first address that accepts, without resolving the host again."""
     ends_at = time.monotonic() + seconds
     failure: OSError = OSError("no address")
-    for family, address in addresses[:MOST_ADDRESSES]:
+    for family, address in addresses[:MAX_ADDRESSES]:
         plain = socket.socket(family, socket.SOCK_STREAM)
         try:
             plain.settimeout(max(ends_at - time.monotonic(), 0.01))

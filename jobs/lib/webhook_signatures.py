@@ -18,7 +18,7 @@ from datetime import datetime, timedelta
 
 MARK = "whsec_"
 SCHEME = "v1"
-MOST_SIGNATURES = 10  # a sender in the middle of a rotation sends two
+MAX_SIGNATURES = 10  # a sender in the middle of a rotation sends two
 SHORTEST_SECRET, LONGEST_SECRET = 24, 64  # bytes, according to the standard
 _TIMESTAMP = re.compile(r"[0-9]{1,12}")
 
@@ -51,7 +51,7 @@ def check_timestamp(signed: Signed, *, now: datetime, tolerance: timedelta) -> N
 def check_signature(signed: Signed, body: bytes, *, secrets: Iterable[bytes]) -> None:
     """Raises SignatureError unless one of the signatures was made with one of the secrets for exactly this body."""
     given = signed.signatures.split(" ")
-    if len(given) > MOST_SIGNATURES:
+    if len(given) > MAX_SIGNATURES:
         raise SignatureError
     _one_is_right(given, [sign(secret, signed, body) for secret in secrets])
 

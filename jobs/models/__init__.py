@@ -4,7 +4,7 @@ Code reads through these classes. Only the SQL in the `store.py` modules, `jobs/
 """
 
 from jobs.models.dead_letters import AuditEntry, DeadLetter, DeadLetterCount, Redrive
-from jobs.models.incidents import Incident, Notice
+from jobs.models.incidents import Incident, IncidentNotification
 from jobs.models.metrics import Minute, Occurrence, PartitionCount, Sampler
 from jobs.models.queue import (
     Breaker,
@@ -24,12 +24,12 @@ __all__ = [
     "DeadLetterCount",
     "Delivery",
     "Incident",
+    "IncidentNotification",
     "JobLock",
     "JobRun",
     "Journey",
     "LoggedMessage",
     "Minute",
-    "Notice",
     "Occurrence",
     "PartitionCount",
     "PastDelivery",

@@ -126,7 +126,9 @@ class DeadLetter(models.Model):
         help_text="Since when it needs a decision, or from when on. Empty if decided.",
     )
     assigned_to = models.TextField(db_default="")
-    redrive = models.ForeignKey(Redrive, null=True, on_delete=models.PROTECT, related_name="letters", db_index=False)
+    redrive = models.ForeignKey(
+        Redrive, null=True, on_delete=models.PROTECT, related_name="dead_letters", db_index=False
+    )
     outcome = models.CharField(max_length=12, choices=RedriveOutcome, blank=True, db_default="")
     older = models.BooleanField(db_default=False, help_text="Newer data had been processed when it was redriven.")
     sent_at = models.DateTimeField(null=True)

@@ -85,7 +85,7 @@ class Incident(models.Model):
         return "open" if self.opened_at else "suspected"
 
 
-class Notice(models.Model):
+class IncidentNotification(models.Model):
     """A notification about a change of an incident, by one channel. Sent once, or given up with a reason in the log."""
 
     class Change(models.TextChoices):
@@ -99,7 +99,7 @@ class Notice(models.Model):
         WEBHOOK = "webhook", "webhook"
 
     id = models.BigAutoField(primary_key=True)
-    incident = models.ForeignKey(Incident, models.CASCADE, related_name="notices", db_index=False)
+    incident = models.ForeignKey(Incident, models.CASCADE, related_name="notifications", db_index=False)
     change = models.CharField(max_length=12, choices=Change, db_column="turn")
     channel = models.CharField(max_length=7, choices=Channel, db_column="way")
     at = models.DateTimeField(help_text="When the incident changed.")

@@ -156,8 +156,8 @@ class Listener(threading.Thread):
             select.select([session.fileno(), self._stop_reader], [], [], 60)
             session.pgconn.consume_input()
             partitions: set[Partition] = set()
-            while notice := session.pgconn.notifies():
-                partitions |= _parse(notice.extra.decode())
+            while notification := session.pgconn.notifies():
+                partitions |= _parse(notification.extra.decode())
             if partitions:
                 self._on_ready(partitions)
             elif not self._closed.is_set():

@@ -183,9 +183,9 @@ def claim(*, file_id: int, now: datetime) -> CatalogueFile | None:
 def _first_queued(file: CatalogueFile, now: datetime) -> int | None:
     """Returns the first file of the merchant that is queued before this one, if both wait for a worker.
 
-    After CATALOGUE_ORDER_PATIENCE the order no longer counts, since the other's command may be a dead letter.
+    After CATALOGUE_ORDER_TIMEOUT the order no longer counts, since the other's command may be a dead letter.
     """
-    if not file.queued or file.status != Status.UPLOADED or now - file.received_at > settings.CATALOGUE_ORDER_PATIENCE:
+    if not file.queued or file.status != Status.UPLOADED or now - file.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
         return None
     queued = CatalogueFile.objects.filter(merchant=file.merchant_id, status=Status.UPLOADED, queued=True)
     return queued.filter(pk__lt=file.pk).order_by("pk").values_list("pk", flat=True).first()

@@ -11,11 +11,10 @@ from django.conf import settings
 from django.utils.encoding import iri_to_uri
 from protego import Protego
 
-from jobs.email.provider_errors import parse_retry_after
 from jobs.errors import NotInTransactionError
 from jobs.lib import safe_http, tracing
 from jobs.lib.database import in_transaction
-from jobs.lib.safe_http import DownloadResponse
+from jobs.lib.safe_http import Response
 from pricing import labels
 from pricing.fetching.hosts import HostLease, find_robots, host_key, lease_host, save_robots
 
@@ -64,7 +63,7 @@ def fetch(
     url: str,
     *,
     accept: str,
-    most_bytes: int,
+    max_bytes: int,
     etag: str = "",
     last_modified: str = "",
     obeys_robots: bool = False,
@@ -93,7 +92,7 @@ def fetch(
             delay = _check_robots(url, priority=priority) if obeys_robots else 0.0
             lease = _lease_for(url, lease, priority=priority)
             began_at = time.monotonic()
-            response = _request(lease, url, headers, most_bytes, seconds=max(seconds, 0.1))
+            response = _request(lease, url, headers, max_bytes, seconds=max(seconds, 0.1))
             seconds -= time.monotonic() - began_at
             location = response.headers.get("Location")
             if response.status not in REDIRECTS or not location:
@@ -128,7 +127,7 @@ def _check_robots(url: str, *, priority: bool) -> float:
 def _download_robots(url: str, *, priority: bool) -> str:
     """Downloads a robots.txt. A missing one allows everything; an unavailable one raises (RFC 9309, 2.3.1)."""
     try:
-        download = fetch(url, accept="text/plain", most_bytes=MAX_ROBOTS_BYTES, priority=priority)
+        download = fetch(url, accept="text/plain", max_bytes=MAX_ROBOTS_BYTES, priority=priority)
     except FetchError as error:
         if not error.status:  # The site cannot be reached at all.
             raise
@@ -157,35 +156,32 @@ def _lease_for(url: str, lease: HostLease | None, *, priority: bool) -> HostLeas
     return lease_host(parts, priority=priority)
 
 
-def _request(
-    lease: HostLease, url: str, headers: dict[str, str], most_bytes: int, *, seconds: float
-) -> DownloadResponse:
+def _request(lease: HostLease, url: str, headers: dict[str, str], max_bytes: int, *, seconds: float) -> Response:
     """Sends one request. If the host fails, releases its lease with a longer pause."""
     try:
         with tracing.client_span("GET", **{"http.request.method": "GET"}):
-            response = safe_http.get(url, headers, seconds=seconds, most_bytes=most_bytes)
+            response = safe_http.get(url, headers, seconds=seconds, max_bytes=max_bytes)
     except safe_http.TooLongError as error:
         raise FetchError(str(error)) from error
     except (safe_http.RefusedAddressError, safe_http.NoAnswerError) as error:
         lease.release(failed=True)
         raise FetchError(str(error)) from error
     if response.status >= 500 or response.status == TOO_MANY_REQUESTS:
-        lease.release(failed=True, retry_after=parse_retry_after(response.headers))
+        lease.release(failed=True, retry_after=response.retry_after)
     return response
 
 
-def _read(response: DownloadResponse, url: str) -> Download:
+def _read(response: Response, url: str) -> Download:
     if response.status == NOT_MODIFIED:
         return Download(None, url=url)
     if response.status != 200:
-        retry_after = parse_retry_after(response.headers)
         reason = labels.describe_http_error(response.status)
-        raise FetchError(reason, status=response.status, retry_after=retry_after)
+        raise FetchError(reason, status=response.status, retry_after=response.retry_after)
     etag, last_modified = _header(response, "ETag"), _header(response, "Last-Modified")
     return Download(response.body, etag, last_modified, url, response.headers)
 
 
-def _header(response: DownloadResponse, name: str) -> str:
+def _header(response: Response, name: str) -> str:
     """Returns a header that we can store and send back, or "" if it is missing or invalid."""
     value = response.headers.get(name, "")
     return value if value.isascii() and value.isprintable() and len(value) <= MAX_HEADER_LENGTH else ""

@@ -63,11 +63,11 @@ class HostLease:
 
 
 def lease_host(url: SplitResult, *, priority: bool = False) -> HostLease:
-    """Leases the URL's host. Waits up to FETCH_PATIENCE for it. Raises HostBusyError.
+    """Leases the URL's host. Waits up to FETCH_MAX_WAIT for it. Raises HostBusyError.
 
-    With `priority`, waits up to FETCH_FIRST_PATIENCE and skips ahead of other waiting requests.
+    With `priority`, waits up to FETCH_PRIORITY_MAX_WAIT and skips ahead of other waiting requests.
     """
-    max_wait = settings.FETCH_FIRST_PATIENCE if priority else settings.FETCH_PATIENCE
+    max_wait = settings.FETCH_PRIORITY_MAX_WAIT if priority else settings.FETCH_MAX_WAIT
     host, deadline = host_key(url), time.monotonic() + max_wait.total_seconds()
     parameters: dict[str, Any] = {
         "host": host,

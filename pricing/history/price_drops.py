@@ -30,13 +30,13 @@ LATERAL (SELECT close FROM pricing_dailyprice d WHERE d.wine_id = changed.wine_i
 LATERAL (SELECT close FROM pricing_dailyprice d WHERE d.wine_id = changed.wine_id AND day <= %(day)s
          ORDER BY day DESC LIMIT 1) earlier
 WHERE latest.close <= earlier.close * (1 - %(min_percent)s / 100.0)
-ORDER BY latest.close / earlier.close, wine_id LIMIT %(most)s
+ORDER BY latest.close / earlier.close, wine_id LIMIT %(limit)s
 """
 AMONG_WINES = """
 SELECT w.id, latest.close, before.close FROM unnest(%(wines)s::text[]) AS w (id),
 LATERAL (SELECT close FROM pricing_dailyprice WHERE wine_id = w.id ORDER BY day DESC LIMIT 1) latest,
 LATERAL (SELECT close FROM pricing_dailyprice WHERE wine_id = w.id AND day <= %(day)s ORDER BY day DESC LIMIT 1) before
-WHERE latest.close < before.close ORDER BY latest.close / before.close, w.id LIMIT %(most)s
+WHERE latest.close < before.close ORDER BY latest.close / before.close, w.id LIMIT %(limit)s
 """
 
 
@@ -62,17 +62,17 @@ def find_biggest_drops(*, now: datetime) -> int:
     since = now - timedelta(days=WEEK)
     database.execute("DELETE FROM pricing_biggestdrop")
     return database.execute(
-        REFRESH, {"since": since, "day": since.astimezone(UTC).date(), "min_percent": MIN_PERCENT, "most": MAX_DROPS}
+        REFRESH, {"since": since, "day": since.astimezone(UTC).date(), "min_percent": MIN_PERCENT, "limit": MAX_DROPS}
     )
 
 
-def biggest_drops_of_all(most: int) -> list[str]:
+def biggest_drops_of_all(limit: int) -> list[str]:
     """Returns the wines whose best price fell most in a week: 1 query."""
-    return list(BiggestDrop.objects.order_by("-percent", "wine_id").values_list("wine_id", flat=True)[:most])
+    return list(BiggestDrop.objects.order_by("-percent", "wine_id").values_list("wine_id", flat=True)[:limit])
 
 
-def biggest_drops(wine_ids: Iterable[str], *, now: datetime, most: int, days: int) -> list[WinePriceDrop]:
+def biggest_drops(wine_ids: Iterable[str], *, now: datetime, limit: int, days: int) -> list[WinePriceDrop]:
     """Returns the wines whose best price fell most since `days` ago, in percent: 1 query."""
     day = now.astimezone(UTC).date() - timedelta(days=days)
-    rows = database.fetch_tuples(AMONG_WINES, {"wines": list(wine_ids), "day": day, "most": most})
+    rows = database.fetch_tuples(AMONG_WINES, {"wines": list(wine_ids), "day": day, "limit": limit})
     return [WinePriceDrop(*row) for row in rows]

@@ -286,7 +286,7 @@ def _single_match(wines: Iterable[WineCandidate], listed: ListingDetails, by: Ma
     return Match(fitting.pop(), by) if len(fitting) == 1 else None
 
 
-def rank_candidates(listed: ListingDetails, candidates: Iterable[Candidate], *, most: int) -> list[Candidate]:
+def rank_candidates(listed: ListingDetails, candidates: Iterable[Candidate], *, limit: int) -> list[Candidate]:
     """Returns the wines that a person may mean, most likely first: they share words and contradict nothing."""
     words = set(listed.name.split())
     ranked = []
@@ -296,4 +296,4 @@ def rank_candidates(listed: ListingDetails, candidates: Iterable[Candidate], *, 
         if shared and find_mismatch(listed, wine) is None:
             shared_with_name = len(words & set(comparable(wine.name).split()))
             ranked.append(((-shared_with_name, -shared, len(wine_words), wine.id), wine))
-    return [wine for _, wine in sorted(ranked, key=lambda pair: pair[0])[:most]]
+    return [wine for _, wine in sorted(ranked, key=lambda pair: pair[0])[:limit]]

@@ -92,7 +92,7 @@ def column_values(listing: Listing, names: Sequence[str] = COLUMNS) -> ColumnVal
 MAX_RANKED = 50  # wines that share the most words with a listing, from which the best are chosen
 
 
-def suggest_wines(listing: Listing, *, most: int = 5) -> list[Wine]:
+def suggest_wines(listing: Listing, *, limit: int = 5) -> list[Wine]:
     """Returns the wines that a listing may be, most likely first: 1 query."""
     listed = listing_details(listing)
     words = sorted(set(listed.name.split()))
@@ -102,7 +102,7 @@ def suggest_wines(listing: Listing, *, most: int = 5) -> list[Wine]:
     if listed.packing:
         wines = wines.filter(size_ml=listed.packing.size_ml)
     nearest = wines.defer("names", "words").order_by("-shared", "pk")[:MAX_RANKED]
-    return matching.rank_candidates(listed, nearest, most=most)
+    return matching.rank_candidates(listed, nearest, limit=limit)
 
 
 def match_listings(merchant: Merchant, listings: Iterable[Listing]) -> None:

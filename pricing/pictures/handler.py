@@ -80,7 +80,7 @@ def perform(task: PictureTask) -> PictureResult:
         download = fetch(
             task.url,
             accept=ACCEPT,
-            most_bytes=settings.PICTURE_MAX_BYTES,
+            max_bytes=settings.PICTURE_MAX_BYTES,
             etag=task.etag,
             last_modified=task.last_modified,
             obeys_robots=task.obeys_robots,

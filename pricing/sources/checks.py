@@ -95,7 +95,7 @@ def _store(source: PriceSource, found: PriceList, now: datetime) -> CatalogueFil
     if last is not None and is_same:
         is_preview = last.status == CatalogueFile.Status.UPLOADED and not last.queued
         if last.status not in CatalogueFile.FINISHED and not (is_preview and source.followed_at):
-            if source.followed_at and now - last.received_at > settings.CATALOGUE_ORDER_PATIENCE:
+            if source.followed_at and now - last.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
                 services.queue_import(last)  # the last command may be a dead letter that was discarded
             return last
         last.settings = _file_settings(source, last.charset)  # the merchant's currency may have been corrected

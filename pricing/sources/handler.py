@@ -33,7 +33,7 @@ ALARM = "source-failing"
 CLAIM_DUE = """
 UPDATE pricing_pricesource SET due_at = now() + %(give_up_after)s WHERE id IN (
     SELECT id FROM pricing_pricesource WHERE followed_at IS NOT NULL AND stopped_at IS NULL AND due_at <= now()
-    ORDER BY due_at LIMIT %(most)s FOR UPDATE SKIP LOCKED)
+    ORDER BY due_at LIMIT %(limit)s FOR UPDATE SKIP LOCKED)
 RETURNING id, kind
 """
 
@@ -73,7 +73,7 @@ def record(pairs: Sequence[tuple[Message, timedelta | None]]) -> None:
 def queue_due_sources(run: Run) -> None:
     """Publishes a command for each source that is due, and deletes old previews. A scheduled job."""
     with run.fenced():
-        parameters = {"give_up_after": settings.SOURCE_CHECK_PATIENCE, "most": settings.SOURCES_PER_RUN}
+        parameters = {"give_up_after": settings.SOURCE_QUEUE_TIMEOUT, "limit": settings.SOURCES_PER_RUN}
         due = [PriceSource(pk=source_id, kind=kind) for source_id, kind in fetch_tuples(CLAIM_DUE, parameters)]
         publish([check_command(source) for source in due])
     for expired in PriceSource.objects.filter(

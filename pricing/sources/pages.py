@@ -134,7 +134,7 @@ def read_page(source_id: int) -> timedelta | None:
         page = fetch(
             source.address,
             accept="text/html",
-            most_bytes=MAX_BYTES,
+            max_bytes=MAX_BYTES,
             etag=source.etag,
             obeys_robots=True,
             priority=True,

@@ -137,8 +137,8 @@ def read_price_list(source: PriceSource, *, is_stored: bool) -> PriceList:
 
 
 def _download(url: str, **conditions: str) -> Download:
-    most_bytes = settings.SOURCE_MAX_BYTES
-    return fetch(url, accept="*/*", most_bytes=most_bytes, obeys_robots=True, priority=True, **conditions)
+    max_bytes = settings.SOURCE_MAX_BYTES
+    return fetch(url, accept="*/*", max_bytes=max_bytes, obeys_robots=True, priority=True, **conditions)
 
 
 # --- Feeds ------------------------------------------------------------------------------------------------------

@@ -89,8 +89,8 @@ def save_failure(
 ) -> None:
     """Saves why a source could not be read and when to try again, or stops following it.
 
-    We stop after robots.txt has forbidden us for ROBOTS_PATIENCE, without another result in between. Pages also end if
-    they are gone, or fail for long. An internal error never stops a source.
+    We stop after robots.txt has forbidden us for ROBOTS_GRACE_PERIOD, without another result in between. Pages also end
+    if they are gone, or fail for long. An internal error never stops a source.
     """
     now = timezone.now()
     since: datetime | None = None
@@ -99,12 +99,12 @@ def save_failure(
         and not is_internal_error
         and (
             (error is not None and error.status in GONE and source.failures > 0)
-            or (source.succeeded_at is not None and source.succeeded_at < now - settings.PAGE_PATIENCE)
+            or (source.succeeded_at is not None and source.succeeded_at < now - settings.PAGE_GRACE_PERIOD)
         )
     )
     if isinstance(error, DisallowedError):
         since = source.forbidden_since or now
-        if source.followed_at and since <= now - settings.ROBOTS_PATIENCE:
+        if source.followed_at and since <= now - settings.ROBOTS_GRACE_PERIOD:
             should_stop, reason = True, labels.BLOCKED_BY_ROBOTS
     with transaction.atomic():
         PriceSource.objects.filter(pk=source.pk).update(
@@ -185,7 +185,7 @@ def is_importing(source: PriceSource, now: datetime) -> bool:
     return (
         file is not None
         and file.status not in CatalogueFile.FINISHED
-        and now - file.received_at < settings.CATALOGUE_ORDER_PATIENCE
+        and now - file.received_at < settings.CATALOGUE_ORDER_TIMEOUT
     )
 
 

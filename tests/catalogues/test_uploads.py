@@ -362,7 +362,7 @@ def test_workers_import_files_in_the_order_of_their_arrival(merchant, settings):
 def test_a_file_whose_command_is_lost_delays_the_next_one_only_for_a_while(merchant, settings):
     received(merchant, csv(row(1)), send=True)
     second = received(merchant, csv(row(1)), hours=1, send=True)
-    patience = settings.CATALOGUE_ORDER_PATIENCE
+    patience = settings.CATALOGUE_ORDER_TIMEOUT
     with pytest.raises(files.ImportRunningError):
         files.claim(file_id=second.pk, now=at(1) + patience)
     assert files.claim(file_id=second.pk, now=at(1) + patience + timedelta(seconds=1)).pk == second.pk

@@ -25,8 +25,8 @@ if CHAOS_LEASE < PROMISED_LEASE:
     REDRIVE_TURN = timedelta(seconds=1)
 # In every run reservations expire, pending payments are looked up again, and unclear ones reach an operator.
 RESERVATION_TIME = timedelta(seconds=2.5 * CHAOS_LEASE)
-PAYMENT_ASK_AGAIN = timedelta(seconds=CHAOS_LEASE / 2)
-PAYMENT_PATIENCE = timedelta(seconds=10 * CHAOS_LEASE)
+PAYMENT_POLL_INTERVAL = timedelta(seconds=CHAOS_LEASE / 2)
+PAYMENT_ESCALATE_AFTER = timedelta(seconds=10 * CHAOS_LEASE)
 REDRIVE_RATE = 500  # the run is short and has many dead letters
 FEED_REQUESTS_PER_MINUTE = 1_000_000
 ALERT_COOLDOWN = timedelta(0)  # prices change much faster than in a real market

@@ -16,7 +16,7 @@ DEPLOY = Path(settings.BASE_DIR) / "deploy"
 SERVICES = sorted((DEPLOY / "systemd").glob("*.service"))
 PYTHON = "/srv/winecellar/.venv/bin/python "
 # Above this systemd calls a service exposed (`systemd-analyze security`); its scale goes to 10.
-MOST_EXPOSED = 2.0
+MAX_EXPOSED = 2.0
 
 
 def lines(unit: Path) -> dict[str, list[str]]:
@@ -101,4 +101,4 @@ def test_systemd_understands_every_line(copies: Path) -> None:
 def test_systemd_calls_no_service_exposed(copies: Path, name: str) -> None:
     told = analyze("security", "--offline=true", "--no-pager", str(copies / name))
     (level,) = re.findall(r"Overall exposure level for \S+: ([0-9.]+)", told)
-    assert float(level) <= MOST_EXPOSED
+    assert float(level) <= MAX_EXPOSED

@@ -26,7 +26,7 @@ def test_the_guide_has_the_numbers_of_the_settings():
         f"at most {settings.FEED_CLOCK_TOLERANCE.seconds // 60} minutes ahead of our clock",
         f"at most {settings.FEED_SIGNATURE_TOLERANCE.seconds // 60} minutes away from our clock",
         f"base64 of {webhook_signatures.SHORTEST_SECRET} to {webhook_signatures.LONGEST_SECRET} bytes",
-        f"up to {webhook_signatures.MOST_SIGNATURES} of them",
+        f"up to {webhook_signatures.MAX_SIGNATURES} of them",
         f"up to {formats.LONGEST_DELIVERY_ID} and {formats.LONGEST_TEXT} characters",
         f"1 to {formats.LONGEST_DELIVERY_ID} printable characters",
         f"{credentials.SHORTEST_SHOP_SECRET} to {credentials.LONGEST_SHOP_SECRET} letters",

@@ -167,9 +167,9 @@ def answering(body: bytes, *headers: str) -> Behaviour:
 
 def test_a_download_is_read_up_to_its_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with receiving(tmp_path, monkeypatch, answering(b"12345")) as receiver:
-        assert get(receiver.url, {}, seconds=5, most_bytes=5).body == b"12345"
+        assert get(receiver.url, {}, seconds=5, max_bytes=5).body == b"12345"
         with pytest.raises(NoAnswerError, match="longer than 4 bytes"):
-            get(receiver.url, {}, seconds=5, most_bytes=4)
+            get(receiver.url, {}, seconds=5, max_bytes=4)
 
 
 def test_a_download_that_breaks_off_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -177,16 +177,16 @@ def test_a_download_that_breaks_off_is_an_error(tmp_path: Path, monkeypatch: pyt
         receiving(tmp_path, monkeypatch, answering(b"123", "Content-Length: 5")) as receiver,
         pytest.raises(NoAnswerError, match="connection was lost"),
     ):
-        get(receiver.url, {}, seconds=5, most_bytes=100)
+        get(receiver.url, {}, seconds=5, max_bytes=100)
 
 
 def test_only_the_named_server_is_allowed_in_spite_of_its_address() -> None:
     with socket.create_server(("127.0.0.1", 0)) as named, socket.create_server(("127.0.0.1", 0)) as other:
         with override_settings(ALLOWED_PRIVATE_SERVERS=[f"127.0.0.1:{named.getsockname()[1]}"]):
             with pytest.raises(RefusedAddressError):
-                get(f"http://127.0.0.1:{other.getsockname()[1]}/", {}, seconds=5, most_bytes=5)
+                get(f"http://127.0.0.1:{other.getsockname()[1]}/", {}, seconds=5, max_bytes=5)
             with pytest.raises(RefusedAddressError):
-                get(f"http://localhost:{other.getsockname()[1]}/", {}, seconds=5, most_bytes=5)
+                get(f"http://localhost:{other.getsockname()[1]}/", {}, seconds=5, max_bytes=5)
         other.setblocking(False)
         with pytest.raises(BlockingIOError):  # nobody has connected
             other.accept()

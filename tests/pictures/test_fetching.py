@@ -17,7 +17,7 @@ pytestmark = pytest.mark.django_db(transaction=True)
 
 
 def get(url: str, **options: Any) -> Download:
-    return fetch(url, **{"accept": "*/*", "most_bytes": 1_000, **options})
+    return fetch(url, **{"accept": "*/*", "max_bytes": 1_000, **options})
 
 
 def wait_for(url: str) -> timedelta:
@@ -28,7 +28,7 @@ def wait_for(url: str) -> timedelta:
 
 
 def test_a_host_gets_one_request_at_a_time(shop: Shop, settings: Any) -> None:
-    settings.FETCH_PATIENCE = timedelta(0)
+    settings.FETCH_MAX_WAIT = timedelta(0)
     has_begun, may_end = threading.Event(), threading.Event()
     url = shop.shows("/slow", b"slow", before=lambda: (has_begun.set(), may_end.wait(60)))
 
@@ -205,7 +205,7 @@ def test_the_pause_that_robots_txt_asks_for_is_kept(shop: Shop) -> None:
 
 
 def test_a_price_list_goes_before_pictures_that_wait_in_line(shop: Shop, settings: Any) -> None:
-    settings.FETCH_PAUSE, settings.FETCH_PATIENCE = timedelta(seconds=1), timedelta(0)
+    settings.FETCH_PAUSE, settings.FETCH_MAX_WAIT = timedelta(seconds=1), timedelta(0)
     url = shop.shows("/", b"here")
     get(url)
     assert [wait_for(url) for _ in range(20)][-1] > timedelta(seconds=20)

@@ -166,7 +166,7 @@ def test_an_old_picture_is_refreshed_with_a_conditional_request(shop: Shop) -> N
 
 
 def test_pictures_of_a_busy_host_wait_in_the_queue(shop: Shop, settings: Any) -> None:
-    settings.FETCH_PAUSE, settings.FETCH_PATIENCE = timedelta(hours=1), timedelta(0)
+    settings.FETCH_PAUSE, settings.FETCH_MAX_WAIT = timedelta(hours=1), timedelta(0)
     for number in range(3):
         offer(shop.shows(f"/{number}.jpg", bottle_photo()), of=wine(str(number)))
     fetch_pictures()

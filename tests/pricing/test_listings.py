@@ -245,7 +245,7 @@ def test_suggestions_share_a_word_with_the_listing(merchant, wine):
     cast.wine("far", name="Rioja Alta", producer="Bodega", region="Rioja", vintage=2016)
     take(merchant, ask(VAGUE))
     Listing.objects.update(name="saint estephe montrose", vintage=2016)
-    found = [each.pk for each in listings_state.suggest_wines(Listing.objects.get(), most=100)]
+    found = [each.pk for each in listings_state.suggest_wines(Listing.objects.get(), limit=100)]
     assert found[0] == wine.pk
     assert len(found) == listings_state.MAX_RANKED
     assert "wn_far" not in found

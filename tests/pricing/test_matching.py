@@ -172,6 +172,6 @@ def test_candidates_share_words_and_contradict_nothing():
         wine("wn_5", name="Krug", producer="Krug", region=""),
     ]
     listed = read_listing("Montrose Dame 2016", size="75cl")
-    assert [each.id for each in rank_candidates(listed, wines, most=5)] == ["wn_2", "wn_1"]
-    assert [each.id for each in rank_candidates(listed, wines, most=1)] == ["wn_2"]
-    assert rank_candidates(read_listing("Montrose 2016 6x75cl"), wines, most=5) == []
+    assert [each.id for each in rank_candidates(listed, wines, limit=5)] == ["wn_2", "wn_1"]
+    assert [each.id for each in rank_candidates(listed, wines, limit=1)] == ["wn_2"]
+    assert rank_candidates(read_listing("Montrose 2016 6x75cl"), wines, limit=5) == []

@@ -99,5 +99,5 @@ def test_the_biggest_drops_among_some_wines_come_first_in_one_query(django_asser
         fell(str(number), before, now)
     project()
     with django_assert_num_queries(1):
-        drops = price_drops.biggest_drops(["wn_0", "wn_1", "wn_2", "wn_3"], now=timezone.now(), most=2, days=7)
+        drops = price_drops.biggest_drops(["wn_0", "wn_1", "wn_2", "wn_3"], now=timezone.now(), limit=2, days=7)
     assert [(drop.wine_id, drop.percent) for drop in drops] == [("wn_1", 20), ("wn_0", 10)]

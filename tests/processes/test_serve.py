@@ -24,7 +24,7 @@ from winecellar.deployment.management.commands import serve
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
 PROGRAMS = {"worker", "scheduler", "monitor", "web"}
-MOST_MEGABYTES = 220  # of a small site, beside Postgres
+MAX_MEGABYTES = 220  # of a small site, beside Postgres
 
 
 def running(site: Any) -> dict[str, int]:
@@ -74,7 +74,7 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
     kinds = {"worker", "scheduler", "watchman"}
     wait_until(lambda: set(Process.objects.values_list("kind", flat=True)) >= kinds, what="all send heartbeats")
     used = {pid: megabytes(pid) for pid in tree(site.pid)}
-    assert 50 < sum(used.values()) <= MOST_MEGABYTES, used
+    assert 50 < sum(used.values()) <= MAX_MEGABYTES, used
     before = running(site)
     for pid in before.values():
         os.kill(pid, signal.SIGKILL)

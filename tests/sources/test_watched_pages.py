@@ -252,7 +252,7 @@ def test_an_error_of_ours_ends_no_offer(
 ) -> None:
     cast.wine()
     watch(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
-    PriceSource.objects.update(succeeded_at=timezone.now() - 2 * settings.PAGE_PATIENCE)
+    PriceSource.objects.update(succeeded_at=timezone.now() - 2 * settings.PAGE_GRACE_PERIOD)
     settings.MAX_RECEIVES = 1
     monkeypatch.setattr(pages, "read_product", lambda *_, **__: 1 / 0)
     read_again()

@@ -1,4 +1,4 @@
--- The tables of a new database, as these migrations of ours leave them: cd19a16d830aba60fbe2bacf3562fe13bbaf4a21e986eed82e0fadd4b43814de
+-- The tables of a new database, as these migrations of ours leave them: 20d50ceac06a37324a0f011fed61bfbb787889701428bddff9a1af47d825ca6f
 -- Written by `python -m tests.new_database`. Do not edit.
 SET LOCAL search_path = '';
 SET LOCAL check_function_bodies = false;
@@ -5241,7 +5241,8 @@ SELECT split_part(id, '.', 1), split_part(id, '.', 2), now() FROM unnest(ARRAY[
     'sessions.0001_initial',
     'jobs.0020_field_names',
     'pricing.0028_field_names',
-    'purchases.0014_field_names'
+    'purchases.0014_field_names',
+    'jobs.0021_incident_notification'
 ]) WITH ORDINALITY AS migration (id, place) ORDER BY place;
 
 SET LOCAL search_path = public;

@@ -24,7 +24,7 @@ class BuyForm(forms.Form):
     quantity = forms.TypedChoiceField(
         coerce=int,
         widget=forms.HiddenInput,
-        choices=[(number, number) for number in range(1, settings.PURCHASE_MOST_BOTTLES + 1)],
+        choices=[(number, number) for number in range(1, settings.PURCHASE_MAX_BOTTLES + 1)],
     )
     total = forms.DecimalField(
         max_digits=AMOUNT_DIGITS, decimal_places=PRICE_DECIMALS, min_value=Decimal("0.01"), widget=forms.HiddenInput

@@ -46,7 +46,7 @@ def due(now: datetime) -> dict[Event, Q]:
         Event.COMPENSATE: Q(state=PurchaseState.COMPLETED.value, canceled_at__isnull=False, shipped_at=None)
         & Q(arrived_at=None)
         & ~Q(ship_to=""),
-        Event.ESCALATED: Q(state__in=unanswered, changed_at__lte=now - settings.PAYMENT_PATIENCE),
+        Event.ESCALATED: Q(state__in=unanswered, changed_at__lte=now - settings.PAYMENT_ESCALATE_AFTER),
     }
 
 

@@ -73,17 +73,17 @@ class Checkout:
 
     @property
     def quantities(self) -> range:
-        return range(1, min(self.item.free, settings.PURCHASE_MOST_BOTTLES) + 1)
+        return range(1, min(self.item.free, settings.PURCHASE_MAX_BOTTLES) + 1)
 
 
 def get_checkout(pk: int, *, quantity: str, address: Mapping[str, str]) -> Checkout:
     """Returns the order of up to `quantity` bottles to an address. Two queries. Raises StockItem.DoesNotExist."""
     item = get_item(pk)
-    most = max(min(item.free, settings.PURCHASE_MOST_BOTTLES), 1)
+    limit = max(min(item.free, settings.PURCHASE_MAX_BOTTLES), 1)
     seller, country = _seller(item), address.get("country", "")
     return Checkout(
         item=item,
-        quantity=min(max(int(quantity), 1), most) if quantity.isascii() and quantity.isdecimal() else 1,
+        quantity=min(max(int(quantity), 1), limit) if quantity.isascii() and quantity.isdecimal() else 1,
         ship_to=format_address(address),
         country=countries().get(country, ""),
         shipping=shipping_cost(seller.shipping_rates if seller else "", country=country, currency=item.currency),

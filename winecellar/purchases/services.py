@@ -226,8 +226,8 @@ def _check(lookup: StockLookup, quantity: int, total: Decimal, currency: str, sh
         raise BuyRefusedError(labels.NO_CARD)
     if lookup.is_retired:
         raise BuyRefusedError(labels.WINE_RETIRED)
-    if not 1 <= quantity <= settings.PURCHASE_MOST_BOTTLES:
-        raise BuyRefusedError(labels.BAD_QUANTITY.format(maximum=settings.PURCHASE_MOST_BOTTLES))
+    if not 1 <= quantity <= settings.PURCHASE_MAX_BOTTLES:
+        raise BuyRefusedError(labels.BAD_QUANTITY.format(maximum=settings.PURCHASE_MAX_BOTTLES))
     if not lookup.address:
         raise BuyRefusedError(labels.NO_ADDRESS)
     if ship_to != one_line(format_address(lookup.address)):

@@ -287,7 +287,7 @@ class _Changes:
             for email_id, purchase_id, kind in saved.fetchall()
         ]
         publish(self.commands)
-        publish(self.delayed_commands, delay=settings.PAYMENT_ASK_AGAIN)
+        publish(self.delayed_commands, delay=settings.PAYMENT_POLL_INTERVAL)
 
 
 def _is_recorded_refund(purchase: Purchase, refund_id: str) -> bool:

@@ -88,7 +88,7 @@ def read_home(user_id: int, *, since: datetime | None, now: datetime) -> Home:
     bottles = selectors.list_bottles(cellar, now=now) if cellar else []
     return Home(
         alert_count=Alert.live.filter(user_id=user_id).count(),
-        met_alerts=list_met_alerts(user_id=user_id, most=LIST_LENGTH, now=now),
+        met_alerts=list_met_alerts(user_id=user_id, limit=LIST_LENGTH, now=now),
         price_drops=_list_price_drops(user_id, since=since or now - WEEK, now=now),
         since=since,
         cellar=cellar,
@@ -104,7 +104,7 @@ def _list_price_drops(user_id: int, *, since: datetime, now: datetime) -> list[t
     in_cellar = Bottle.objects.filter(cellar__owner_id=user_id, quantity__gt=0, wine__isnull=False).order_by()
     wine_ids = [wine_id for (wine_id,) in with_alerts.union(in_cellar.values_list("wine_id"))[:MAX_WINES]]
     days = max(min(now - since, LONGEST_ABSENCE).days, 1)
-    drops = biggest_drops(wine_ids, now=now, most=LIST_LENGTH, days=days) if wine_ids else []
+    drops = biggest_drops(wine_ids, now=now, limit=LIST_LENGTH, days=days) if wine_ids else []
     wines = Wine.objects.in_bulk([drop.wine_id for drop in drops]) if drops else {}
     return [(wines[drop.wine_id], drop) for drop in drops if drop.wine_id in wines]
 

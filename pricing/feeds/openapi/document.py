@@ -35,7 +35,7 @@ SECURITY: dict[str, Schema] = {
         "name": "webhook-signature",
         "description": "Or sign the request (https://www.standardwebhooks.com): the header `webhook-signature` is "
         "`v1,` and the base64 of the HMAC-SHA256 of `<webhook-id>.<webhook-timestamp>.<body>`. You can send up to "
-        f"{webhook_signatures.MOST_SIGNATURES} signatures, separated by spaces. They are ignored if there is an "
+        f"{webhook_signatures.MAX_SIGNATURES} signatures, separated by spaces. They are ignored if there is an "
         "`Authorization` header.",
     },
     SHOPIFY: {

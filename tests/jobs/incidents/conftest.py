@@ -14,7 +14,7 @@ from jobs.incidents import monitor
 from jobs.incidents.monitor import Monitor
 from jobs.lib import database
 from jobs.metrics.snapshot import MetricsSnapshot
-from jobs.models import Incident, Notice
+from jobs.models import Incident, IncidentNotification
 from tests.jobs.conftest import queue_db, send
 from tests.jobs.metrics.conftest import counting
 
@@ -58,7 +58,7 @@ def site(
     with connection.cursor() as cursor:
         cursor.execute("TRUNCATE jobs_notice, jobs_incident, jobs_deadletter CASCADE")
     assert not Incident.objects.exists()
-    assert not Notice.objects.exists()
+    assert not IncidentNotification.objects.exists()
     made = WatchedSite()
     monkeypatch.setattr(monitor, "load_schedule", dict)
     monkeypatch.setattr(monitor, "last_heartbeats", made.last_heartbeats)

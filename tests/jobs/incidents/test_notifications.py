@@ -18,7 +18,7 @@ from jobs.incidents import notifications
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import Condition, Severity
 from jobs.lib.webhook_signatures import Signed, check_signature
-from jobs.models import AuditEntry, Incident, Notice
+from jobs.models import AuditEntry, Incident, IncidentNotification
 from tests.jobs.scheduler.conftest import MINUTE, T, schedule
 
 __all__ = ["schedule"]
@@ -128,7 +128,7 @@ def test_redirects_are_not_followed_and_a_dead_receiver_does_not_fail_the_monito
     notifications.send_pending(T)
     settings.ALARM_WEBHOOK_URL = "http://127.0.0.1:1/"
     assert notifications.send_pending(T + 2 * MINUTE) == 0
-    assert Notice.objects.filter(channel="webhook", notified_at=None).count() == 1
+    assert IncidentNotification.objects.filter(channel="webhook", notified_at=None).count() == 1
 
 
 def test_a_rolled_back_change_notifies_nobody(receiver: Receiver) -> None:

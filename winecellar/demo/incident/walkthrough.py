@@ -127,7 +127,7 @@ class Walkthrough:
 
     def discard(self) -> None:
         self._print_title("Discard the last ones, which cannot be repaired")
-        for redrive in Redrive.objects.filter(letters__waits_from__isnull=False).distinct():
+        for redrive in Redrive.objects.filter(dead_letters__waits_from__isnull=False).distinct():
             reason = ("--by", ON_CALL, "--note", "current prices are not affected")
             self._run_command("discard", "--redrive", str(redrive.pk), *reason)
         self.output.print("\n  The runbook for a real incident: docs/runbooks/dead-letters.md")

@@ -33,10 +33,10 @@ WHERE relname = %s
 """
 
 
-def shorten(names: Sequence[str], most: int = 3) -> str:
+def shorten(names: Sequence[str], limit: int = 3) -> str:
     """Lists the first names and counts the others."""
-    others = f" and {len(names) - most} others" if len(names) > most else ""
-    return ", ".join(names[:most]) + others
+    others = f" and {len(names) - limit} others" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + others
 
 
 def get_setting(name: str) -> str:
@@ -103,16 +103,16 @@ def check_durability() -> Iterator[Finding]:
 
 
 def check_connections() -> Iterator[Finding]:
-    most = int(get_setting("max_connections"))
+    limit = int(get_setting("max_connections"))
     # Every role may read these numbers, but not what others' sessions do.
     taken = fetch_value("SELECT sum(numbackends)::int FROM pg_stat_database")
-    if taken >= CONNECTIONS_WARN * most:
-        message = f"{taken} of {most} connections are in use. Pages and workers fail when none are left."
+    if taken >= CONNECTIONS_WARN * limit:
+        message = f"{taken} of {limit} connections are in use. Pages and workers fail when none are left."
         yield warn(
             "connections", message, "Reduce WEB_THREADS, use a pooler, or raise max_connections (docs/sizing.md)."
         )
     else:
-        yield ok("connections", f"{taken} of {most} in use")
+        yield ok("connections", f"{taken} of {limit} in use")
 
 
 def check_pooler() -> Iterator[Finding]:
