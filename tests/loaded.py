@@ -92,10 +92,10 @@ def start(
     loaded[key] = requests  # moves it to the end: the least recently used one is closed first
     while len(loaded) > MAX_LOADED:
         loaded.pop(next(iter(loaded))).close()
-    news, tell = os.pipe()
+    news, status_pipe = os.pipe()
     request = json.dumps([list(command), dict(environment)]).encode()
-    socket.send_fds(requests, [request], [output.fileno(), tell, *([listener.fileno()] if listener else [])])
-    os.close(tell)
+    socket.send_fds(requests, [request], [output.fileno(), status_pipe, *([listener.fileno()] if listener else [])])
+    os.close(status_pipe)
     return ForkedProcess(news)
 
 
@@ -106,9 +106,9 @@ def run(*command: str, **environment: str) -> str:
             command, {**os.environ, "DJANGO_SETTINGS_MODULE": "winecellar.settings", **environment}, output
         ).wait()
         output.seek(0)
-        said = output.read()
-    assert code == 0, said
-    return said
+        text = output.read()
+    assert code == 0, text
+    return text
 
 
 def load(environment: Mapping[str, str]) -> socket.socket:
@@ -146,14 +146,14 @@ def reap(*_: object) -> None:
             pass
 
 
-def become(command: list[str], environment: dict[str, str], output: int, tell: int, *listeners: int) -> None:
+def become(command: list[str], environment: dict[str, str], output: int, status_pipe: int, *listeners: int) -> None:
     """Runs the command in a child and reports its exit code."""
     pid = os.fork()
     if pid:
-        os.write(tell, b"%d\n" % pid)
-        os.write(tell, b"%d\n" % os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+        os.write(status_pipe, b"%d\n" % pid)
+        os.write(status_pipe, b"%d\n" % os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
         os._exit(0)
-    os.close(tell)
+    os.close(status_pipe)
     for number in (1, 2):
         os.dup2(output, number)
     os.close(output)

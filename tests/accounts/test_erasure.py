@@ -35,7 +35,7 @@ from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.selectors import get_checkout
 
 pytestmark = pytest.mark.django_db(transaction=True)
-PATIENCE = 30
+WAIT_TIMEOUT = 30
 
 
 def page(response: Any) -> Page:
@@ -79,7 +79,7 @@ def test_a_form_sent_while_the_account_is_erased_writes_nothing_and_redirects_to
         if statement in sql and not erased:
             erased.append(threading.Thread(target=erase_elsewhere, args=(alice,)))
             erased[0].start()
-            erased[0].join(PATIENCE)
+            erased[0].join(WAIT_TIMEOUT)
         return execute(sql, *given)
 
     with connection.execute_wrapper(erase_first):
@@ -300,7 +300,7 @@ class Provider:
 
         def send(backend: Any, messages: Any) -> int:
             self.began.set()
-            assert self.go.wait(PATIENCE)
+            assert self.go.wait(WAIT_TIMEOUT)
             self.log.extend(message.subject for message in messages)
             return int(real(backend, messages))
 
@@ -332,11 +332,11 @@ def test_waiting_emails_are_not_sent_after_the_erasure(alice: User, monkeypatch:
     assert Notification.objects.count() == 30
     provider = Provider(monkeypatch)
     worker, failed = in_thread(lambda: drain(["notification-delivery"]))
-    assert provider.began.wait(PATIENCE)
+    assert provider.began.wait(WAIT_TIMEOUT)
     personal_data.erase_account(user=alice)
     at_the_provider = 8
     provider.go.set()
-    worker.join(PATIENCE)
+    worker.join(WAIT_TIMEOUT)
     assert not worker.is_alive()
     assert failed == []
     assert len(provider.log) <= at_the_provider
@@ -355,10 +355,10 @@ def test_an_email_claimed_before_and_sent_after_the_erasure_leaves_no_rows(
     drain(["alert-matching"])
     provider = Provider(monkeypatch)
     worker, failed = in_thread(lambda: drain(["notification-delivery"]))
-    assert provider.began.wait(PATIENCE)
+    assert provider.began.wait(WAIT_TIMEOUT)
     personal_data.erase_account(user=alice)
     provider.go.set()
-    worker.join(PATIENCE)
+    worker.join(WAIT_TIMEOUT)
     assert failed == []
     assert not Delivery.objects.filter(subscription__name="notification-delivery").exists()
     assert not Notification.objects.exists()
@@ -378,17 +378,17 @@ def test_erasing_during_matching_leaves_no_orphans_and_no_errors(alice: User, mo
 
     def write_when_let(decided: DecisionWriter) -> None:
         holds.set()
-        assert go.wait(PATIENCE)
+        assert go.wait(WAIT_TIMEOUT)
         real(decided)
 
     monkeypatch.setattr(DecisionWriter, "write", write_when_let)
     worker, worker_failed = in_thread(lambda: drain(["alert-matching"]))
-    assert holds.wait(PATIENCE)
+    assert holds.wait(WAIT_TIMEOUT)
     erasing, erasing_failed = in_thread(lambda: personal_data.erase_account(user=alice))
     wait_until_one_waits_for_a_lock()
     go.set()
-    worker.join(PATIENCE)
-    erasing.join(PATIENCE)
+    worker.join(WAIT_TIMEOUT)
+    erasing.join(WAIT_TIMEOUT)
     assert (worker_failed, erasing_failed) == ([], [])
     assert rows_of(alice.pk) == {}
     assert not Decision.objects.exists()
@@ -399,7 +399,7 @@ def test_erasing_during_matching_leaves_no_orphans_and_no_errors(alice: User, mo
 def wait_until_one_waits_for_a_lock() -> None:
     import time
 
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + WAIT_TIMEOUT
     while time.monotonic() < end:
         with connection.cursor() as cursor:
             cursor.execute(
@@ -421,8 +421,8 @@ def test_an_alert_created_during_the_erasure_is_refused_or_erased(alice: User) -
     barrier = threading.Barrier(7)
     errors: list[BaseException] = []
 
-    def watch(bottle: Any) -> None:
-        barrier.wait(PATIENCE)
+    def add_alert(bottle: Any) -> None:
+        barrier.wait(WAIT_TIMEOUT)
         try:
             create_alert(user=alice, wine=bottle, alert_request=AlertRequest(target=Decimal(5)), now=NOW)
         except User.DoesNotExist:
@@ -431,12 +431,12 @@ def test_an_alert_created_during_the_erasure_is_refused_or_erased(alice: User) -
             errors.append(error)
 
     def erase() -> None:
-        barrier.wait(PATIENCE)
+        barrier.wait(WAIT_TIMEOUT)
         personal_data.erase_account(user=alice)
 
-    threads = [in_thread(lambda bottle=bottle: watch(bottle)) for bottle in bottles] + [in_thread(erase)]
+    threads = [in_thread(lambda bottle=bottle: add_alert(bottle)) for bottle in bottles] + [in_thread(erase)]
     for thread, failed in threads:
-        thread.join(PATIENCE)
+        thread.join(WAIT_TIMEOUT)
         assert failed == []
     assert errors == []
     assert rows_of(alice.pk) == {}

@@ -44,7 +44,7 @@ def part(message: EmailMessage, kind: str) -> str:
 
 def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("189.00")
     event = price("154.00", minutes=1)
     drain()
@@ -58,7 +58,7 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
         assert "14 Mar 2026, 9:13 AM UTC" in text
         assert "https://cellar.example/wines/wn_4417/shop?at=Merchant+X" in text
         assert "https://cellar.example/wines/wn_4417" in text
-        assert f"https://cellar.example/alerts/{watch.pk}" in text
+        assert f"https://cellar.example/alerts/{price_alert.pk}" in text
     assert "Previous price: $189.00 (now 18.5% less) Your price: $160.00 Since:" in " ".join(
         part(message, "plain").split()
     )
@@ -86,7 +86,7 @@ def test_the_time_in_the_email_is_in_the_persons_time_zone(zone: str, written: s
 
 
 def test_the_message_id_is_the_same_on_every_attempt(monkeypatch: pytest.MonkeyPatch) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     event = price("154.00")
     seen: list[str] = []
     real = locmem.EmailBackend.send_messages
@@ -105,7 +105,7 @@ def test_the_message_id_is_the_same_on_every_attempt(monkeypatch: pytest.MonkeyP
     assert not mail.outbox
     Delivery.objects.update(visible_at="2026-01-01T00:00:00Z")
     drain()
-    assert seen == [f"<alert-{watch.pk}.{event.event_id}@winecellar.example>"] * 2
+    assert seen == [f"<alert-{price_alert.pk}.{event.event_id}@winecellar.example>"] * 2
     assert Notification.objects.get().state == "sent"
 
 
@@ -121,10 +121,10 @@ def test_a_permanent_refusal_becomes_a_dead_letter_without_the_address(monkeypat
     price("154.00")
     refuse_with(monkeypatch, smtplib.SMTPDataError(554, b"rejected: alice@winecellar.example"))
     drain()
-    letter = DeadLetter.objects.get()
-    said = (letter.subscription_name, letter.receive_count, letter.reason)
-    assert said == ("notification-delivery", 1, "The email provider refused the email: it answered 554.")
-    assert "@" not in letter.reason
+    dead_letter = DeadLetter.objects.get()
+    details = (dead_letter.subscription_name, dead_letter.receive_count, dead_letter.reason)
+    assert details == ("notification-delivery", 1, "The email provider refused the email: it answered 554.")
+    assert "@" not in dead_letter.reason
 
 
 def test_a_refused_address_is_suppressed(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -172,14 +172,14 @@ def test_temporary_failures_are_retried(monkeypatch: pytest.MonkeyPatch, error: 
 
 @pytest.mark.parametrize("change", ["pause", "delete", "leave"])
 def test_an_email_that_is_no_longer_wanted_is_not_sent(change: str) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("154.00")
     drain(["alert-matching"])
     match change:
         case "pause":
             Alert.objects.update(state="paused")
         case "delete":
-            watch.delete()
+            price_alert.delete()
         case "leave":
             type(person()).objects.update(is_active=False)
     drain()

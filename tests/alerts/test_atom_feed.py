@@ -30,10 +30,10 @@ def create_feed(name: str = "alice") -> str:
 
 
 def create_notifications(count: int = 1, *, owner: str = "alice", **names: str) -> list[Notification]:
-    watch = alert("160.00", owner=owner, wine=wine(owner, **names) if names else None)
+    price_alert = alert("160.00", owner=owner, wine=wine(owner, **names) if names else None)
     return Notification.objects.bulk_create(
         Notification(
-            alert=watch,
+            alert=price_alert,
             event_id=f"evt_{owner}_{number}",
             new_price="154.00",
             target="160.00",
@@ -47,14 +47,14 @@ def create_notifications(count: int = 1, *, owner: str = "alice", **names: str) 
 
 def test_an_entry_has_a_permanent_id_and_the_text_of_the_email(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     event = price("154.00", at=merchant("9", "A & Söhne"))
     drain(["alert-matching"])
     answer = Client().get(create_feed())
     assert answer["Content-Type"] == "application/atom+xml; charset=utf-8"
     root = ET.fromstring(answer.content)
     (entry,) = root.findall(f"{ATOM}entry")
-    assert entry.findtext(f"{ATOM}id") == f"tag:cellar.example,2026:alert/{watch.pk}/{event.event_id}"
+    assert entry.findtext(f"{ATOM}id") == f"tag:cellar.example,2026:alert/{price_alert.pk}/{event.event_id}"
     assert entry.findtext(f"{ATOM}title") == "Ch. Montrose 2016 is $154.00 at A & Söhne, below your $160.00"
     assert entry.find(f"{ATOM}link").get("href") == "https://cellar.example/wines/wn_4417"  # type: ignore[union-attr]
     # What RFC 4287 asks of a feed: an id, a title, a time, an author, and where it is itself.

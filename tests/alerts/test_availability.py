@@ -32,9 +32,9 @@ def withdraw_offer(minutes: int, *, at: str = "082") -> None:
     )
 
 
-def state_of(watch: Alert) -> str:
-    watch.refresh_from_db()
-    return watch.state
+def state_of(price_alert: Alert) -> str:
+    price_alert.refresh_from_db()
+    return price_alert.state
 
 
 def list_decisions() -> list[tuple[str, str]]:
@@ -46,13 +46,13 @@ def run_matching() -> None:
 
 
 def test_an_alert_arms_when_the_only_offer_at_its_target_ends() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     observe_price("154.00", 0)
     observe_price("170.00", 0, at="083")
     run_matching()
     withdraw_offer(1)
     run_matching()
-    assert state_of(watch) == "armed"
+    assert state_of(price_alert) == "armed"
     assert list_decisions()[-1] == ("armed", "No longer available at your price.")
     observe_price("158.00", 2, at="083")
     run_matching()
@@ -60,19 +60,19 @@ def test_an_alert_arms_when_the_only_offer_at_its_target_ends() -> None:
 
 
 def test_an_alert_stays_fired_while_another_offer_is_at_its_target() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     observe_price("154.00", 0)
     observe_price("155.00", 0, at="083")
     run_matching()
     withdraw_offer(1)
     run_matching()
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert Notification.objects.count() == 1
 
 
 def test_a_withdrawn_offer_does_not_count_as_the_best_price() -> None:
     """Two are at the target; one ends, the other rises: nothing is left, so the alert watches again."""
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     observe_price("154.00", 0)
     observe_price("155.00", 0, at="083")
     run_matching()
@@ -80,19 +80,19 @@ def test_a_withdrawn_offer_does_not_count_as_the_best_price() -> None:
     run_matching()
     observe_price("190.00", 2, at="083")
     run_matching()
-    assert state_of(watch) == "armed"
+    assert state_of(price_alert) == "armed"
     assert SeenPrice.objects.get(merchant="mch_082").withdrawn
 
 
 def test_a_return_at_the_price_of_the_last_email_sends_none() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     for turn in range(4):
         observe_price("154.00", 2 * turn)
         run_matching()
-        assert state_of(watch) == "fired"
+        assert state_of(price_alert) == "fired"
         withdraw_offer(2 * turn + 1)
         run_matching()
-        assert state_of(watch) == "armed"
+        assert state_of(price_alert) == "armed"
     assert Notification.objects.count() == 1
     assert ("not_mailed", "Back in stock at $154.00, the price of your last alert.") in list_decisions()
 
@@ -123,13 +123,13 @@ def test_a_return_at_another_price_is_decided_once() -> None:
 def test_an_alert_on_a_wine_out_of_stock_fires_when_it_returns() -> None:
     observe_price("154.00", 0)
     withdraw_offer(1)
-    watch = alert("160.00", state="pending")
-    first_check(watch)
+    price_alert = alert("160.00", state="pending")
+    first_check(price_alert)
     run_matching()
     assert list_decisions() == [("armed", "Out of stock right now.")]
     observe_price("154.00", 2)
     run_matching()
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert list_decisions()[-1] == ("mailed", "back in stock below your price")
     mail = Notification.objects.get()
     assert (mail.merchant_name, mail.new_price, mail.old_price) == ("Merchant 082", 154, None)
@@ -148,7 +148,7 @@ def test_a_return_at_another_merchant_sends_an_email() -> None:
 
 
 def test_similar_alerts_with_different_last_emails_are_decided_separately() -> None:
-    told, other = alert("160.00", owner="alice"), alert("160.00", owner="bob")
+    notified, other = alert("160.00", owner="alice"), alert("160.00", owner="bob")
     observe_price("154.00", 0)
     run_matching()
     withdraw_offer(1)
@@ -158,7 +158,7 @@ def test_similar_alerts_with_different_last_emails_are_decided_separately() -> N
     with patch("django.conf.settings.ALERT_COOLDOWN", timedelta(0)):
         run_matching()
     newest = dict(Decision.objects.order_by("id").values_list("alert", "outcome"))
-    assert newest == {told.pk: "not_mailed", other.pk: "mailed"}
+    assert newest == {notified.pk: "not_mailed", other.pk: "mailed"}
 
 
 def test_a_return_that_has_ended_again_sends_no_email() -> None:
@@ -182,7 +182,7 @@ def test_a_price_of_an_offer_that_has_ended_sends_no_email() -> None:
 
 
 def test_single_messages_give_the_same_result_as_a_batch() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     maintenance.limit(name="alert-matching", batch=1)
     observe_price("154.00", 0)
     run_matching()
@@ -192,7 +192,7 @@ def test_single_messages_give_the_same_result_as_a_batch() -> None:
     observe_price("150.00", 4)
     run_matching()
     maintenance.limit(name="alert-matching", batch=None)
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "150.00"]
 
 
@@ -213,14 +213,14 @@ def test_an_offer_whose_first_event_is_queued_decides_nothing() -> None:
     observe_price("190.00", 5, at="084")
     run_matching()
     maintenance.limit(name="alert-matching", batch=None)
-    told = Notification.objects.filter(alert=back).order_by("id").values_list("new_price", flat=True)
-    assert [str(price) for price in told] == ["154.00", "180.00", "190.00"]
+    prices = Notification.objects.filter(alert=back).order_by("id").values_list("new_price", flat=True)
+    assert [str(price) for price in prices] == ["154.00", "180.00", "190.00"]
 
 
 def test_the_demo_expects_the_same_emails() -> None:
-    watch = alert("160.00")
-    since = watch.created_at
-    model = AlertModel(watch.pk, watch.wine_id, None, watch.target, is_armed=True)
+    price_alert = alert("160.00")
+    since = price_alert.created_at
+    model = AlertModel(price_alert.pk, price_alert.wine_id, None, price_alert.target, is_armed=True)
     steps = [
         lambda: observe_price("154.00", 0),
         lambda: observe_price("158.00", 0, at="083"),

@@ -74,9 +74,9 @@ def test_an_email_that_failed_at_the_provider_becomes_a_dead_letter_once() -> No
     body = json.dumps({**failed, "data": {"email_id": "e1", "failed": {"reason": "reached_daily_quota"}}}).encode()
     for _ in range(2):
         assert report(body=body).status_code == 200
-    letter = DeadLetter.objects.get()
-    assert letter.body == {"email_id": "e1", "reason": "reached_daily_quota"}
-    assert letter.reason.endswith("failed to send it: reached_daily_quota")
+    dead_letter = DeadLetter.objects.get()
+    assert dead_letter.body == {"email_id": "e1", "reason": "reached_daily_quota"}
+    assert dead_letter.reason.endswith("failed to send it: reached_daily_quota")
     assert suppressed() == []
 
 
@@ -125,10 +125,10 @@ def test_a_suppressed_address_gets_no_email_until_its_owner_lifts_it(settings: A
 
 
 def test_a_new_address_is_not_suppressed(settings: Any) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     report()
     settings.EMAIL_BACKEND = "django.core.mail.backends.locmem.EmailBackend"
-    type(watch.user).objects.filter(pk=watch.user_id).update(email="alice@elsewhere.example")
+    type(price_alert.user).objects.filter(pk=price_alert.user_id).update(email="alice@elsewhere.example")
     price("154.00")
     drain()
     assert [message.to for message in mail.outbox] == [["alice@elsewhere.example"]]

@@ -89,7 +89,7 @@ def test_while_email_is_down_the_webhook_has_its_price_and_the_email_a_newer_one
 def test_an_alert_that_a_webhook_has_announced_is_not_taken_back_with_its_email(
     receiver: Receiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
 
     def refuse(*_: Any) -> int:
         raise ConnectionRefusedError
@@ -106,8 +106,8 @@ def test_an_alert_that_a_webhook_has_announced_is_not_taken_back_with_its_email(
     assert not mail.outbox
     row = Notification.objects.get()
     assert (row.state, row.withdrawn, row.unsent_reason) == ("unwanted", False, "By then the price was $189.00.")
-    watch.refresh_from_db()
-    assert str(watch.last_notified_price) == "154.00"
+    price_alert.refresh_from_db()
+    assert str(price_alert.last_notified_price) == "154.00"
 
 
 def test_a_push_that_no_longer_holds_is_not_sent(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -122,7 +122,7 @@ def test_a_push_that_no_longer_holds_is_not_sent(settings: Any, monkeypatch: pyt
         return True
 
     monkeypatch.setattr(apprise_services, "send", send)
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("154.00", minutes=1)
     drain(["alert-matching", "channel-delivery"])
     price("189.00", minutes=2)
@@ -130,4 +130,4 @@ def test_a_push_that_no_longer_holds_is_not_sent(settings: Any, monkeypatch: pyt
     later()
     assert texts == []
     assert ChannelDelivery.objects.get().state == "unwanted"
-    assert Alert.objects.get(pk=watch.pk).last_notified_at is None
+    assert Alert.objects.get(pk=price_alert.pk).last_notified_at is None

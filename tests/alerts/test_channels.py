@@ -60,7 +60,7 @@ def get_delivery() -> ChannelDelivery:
 def test_a_notification_arrives_as_a_signed_cloud_event_and_by_email(receiver: Receiver, settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
     channel, secret = webhook(receiver)
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("189.00")
     event = price("154.00", minutes=1)
     drain()
@@ -71,12 +71,12 @@ def test_a_notification_arrives_as_a_signed_cloud_event_and_by_email(receiver: R
     )
     webhook_signatures.check_signature(signed, body, secrets=[webhook_signatures.read_secret(secret)])
     webhook_signatures.check_timestamp(signed, now=datetime.now(UTC), tolerance=timedelta(minutes=1))
-    told = json.loads(body)
-    assert headers["webhook-id"] == told["id"] == f"{event.event_id}.{watch.pk}.{channel.pk}"
-    assert (told["specversion"], told["type"]) == ("1.0", "winecellar.alert.notified")
-    assert told["data"]["message"] == "Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00"
+    payload = json.loads(body)
+    assert headers["webhook-id"] == payload["id"] == f"{event.event_id}.{price_alert.pk}.{channel.pk}"
+    assert (payload["specversion"], payload["type"]) == ("1.0", "winecellar.alert.notified")
+    assert payload["data"]["message"] == "Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00"
     assert b'"new_price":154.00' in body
-    assert told["data"]["alert_url"] == f"https://cellar.example/alerts/{watch.pk}"
+    assert payload["data"]["alert_url"] == f"https://cellar.example/alerts/{price_alert.pk}"
     assert (get_delivery().state, get_delivery().tries, len(mail.outbox)) == ("taken", 1, 1)
     channel.refresh_from_db()
     assert channel.last_delivery_at is not None
@@ -87,11 +87,11 @@ def test_the_schema_allows_one_delivery_per_alert_event_and_channel(receiver: Re
     alert("160.00")
     price("154.00")
     drain(["alert-matching"])
-    told = Notification.objects.get()
+    notification = Notification.objects.get()
     with transaction.atomic():
-        assert enqueue_deliveries([told]) == 0
+        assert enqueue_deliveries([notification]) == 0
     with pytest.raises(IntegrityError, match="alerts_channeldelivery_identity"), transaction.atomic():
-        ChannelDelivery.objects.create(channel=channel, notification=told)
+        ChannelDelivery.objects.create(channel=channel, notification=notification)
     drain()
     assert len(receiver.requests) == 1
 
@@ -114,9 +114,9 @@ def test_the_deliveries_and_the_notification_are_committed_together(
 
 
 def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(receiver: Receiver) -> None:
-    def told(count: int) -> list[Notification]:
+    def create_notifications(count: int) -> list[Notification]:
         Notification.objects.all().delete()
-        watch = [alert("160.00", owner=f"p{n}") for n in range(count)]
+        alerts = [alert("160.00", owner=f"p{n}") for n in range(count)]
         return Notification.objects.bulk_create(
             Notification(
                 alert=each,
@@ -126,7 +126,7 @@ def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(rec
                 merchant_name="m",
                 occurred_at=NOW,
             )
-            for each in watch
+            for each in alerts
         )
 
     def queries(rows: list[Notification]) -> int:
@@ -139,13 +139,13 @@ def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(rec
             enqueue_deliveries(rows)
         return len(caught)
 
-    few = told(2)
+    few = create_notifications(2)
     assert queries(few) == 1
     for number in range(2):
         services.add_webhook(user_id=few[0].alert.user_id, url=f"{receiver.url}{number}", now=NOW)
-    some = queries(told(2))
+    some = queries(create_notifications(2))
     assert ChannelDelivery.objects.count() == 2
-    assert queries(told(30)) == some
+    assert queries(create_notifications(30)) == some
 
 
 def test_a_failed_delivery_is_retried_with_the_same_id_and_without_a_dead_letter(receiver: Receiver) -> None:
@@ -240,7 +240,7 @@ def test_notifications_wait_while_a_failed_channel_pauses(receiver: Receiver) ->
 @pytest.mark.parametrize("change", ["off", "remove", "leave", "erase alert"])
 def test_notifications_that_are_no_longer_wanted_are_not_delivered(receiver: Receiver, change: str) -> None:
     channel, _ = webhook(receiver)
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("154.00")
     drain(["alert-matching"])
     match change:
@@ -251,7 +251,7 @@ def test_notifications_that_are_no_longer_wanted_are_not_delivered(receiver: Rec
         case "leave":
             type(person()).objects.update(is_active=False)
         case "erase alert":
-            watch.delete()
+            price_alert.delete()
     drain()
     assert not receiver.requests
     assert not Delivery.objects.exists()

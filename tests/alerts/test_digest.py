@@ -45,7 +45,7 @@ def parts(message: Any) -> tuple[str, str]:
 def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
     fell()
-    watch, met = watcher(target="150.00"), watcher(target="170.00")
+    price_alert, met = watcher(target="150.00"), watcher(target="170.00")
     Notification.objects.create(
         alert=met, event_id="evt_1", new_price="166.00", target="170.00",
         merchant_name="Merchant X", occurred_at=SLOT, created_at=SLOT - DAY,
@@ -68,7 +68,7 @@ def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings
             "+€200.00",
         ):
             assert fact in text, fact
-        assert f"https://cellar.example/alerts/{watch.pk}" in text
+        assert f"https://cellar.example/alerts/{price_alert.pk}" in text
         assert f"https://cellar.example/alerts/{met.pk}" in text
     assert rows(parts(message)[1]) == [
         ["Ch. Montrose 2016 Merchant X", "$164.00 $200.00 18% less"],
@@ -156,12 +156,12 @@ def test_the_link_in_the_email_unsubscribes_with_one_click() -> None:
 )
 def test_only_a_lower_best_price_counts_as_a_drop(change: str, expected: int) -> None:
     fell()
-    watch = watcher()
+    price_alert = watcher()
     from pricing.models import Offer
 
     match change:
         case "paused":
-            Alert.objects.filter(pk=watch.pk).update(state="paused")
+            Alert.objects.filter(pk=price_alert.pk).update(state="paused")
         case "gone":
             Offer.objects.update(withdrawn_at=SLOT)
         case "dearer elsewhere":

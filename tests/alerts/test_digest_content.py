@@ -86,7 +86,7 @@ def test_json_keeps_all_digits() -> None:
 
 
 @pytest.mark.parametrize(
-    ("given", "says"),
+    ("given", "expected"),
     [
         ({"drops": [drop("Ch. Montrose 2016", "200", "164")]}, "Your week: Ch. Montrose 2016 fell 18%"),
         (
@@ -97,5 +97,5 @@ def test_json_keeps_all_digits() -> None:
         ({"cellar": CellarChange("EUR", Decimal(1), Decimal(2))}, "Your week: your cellar’s value changed"),
     ],
 )
-def test_the_subject_begins_with_the_largest_drop(given: dict[str, Any], says: str) -> None:
-    assert weekly_subject(week(**given)) == says
+def test_the_subject_begins_with_the_largest_drop(given: dict[str, Any], expected: str) -> None:
+    assert weekly_subject(week(**given)) == expected

@@ -23,9 +23,9 @@ from tests.cast import alert, merchant, price, wine
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
-def state_of(watch: Alert) -> str:
-    watch.refresh_from_db()
-    return watch.state
+def state_of(price_alert: Alert) -> str:
+    price_alert.refresh_from_db()
+    return price_alert.state
 
 
 @contextmanager
@@ -36,10 +36,14 @@ def one_at_a_time() -> Iterator[None]:
     maintenance.limit(name="alert-matching", batch=None)
 
 
-def first_check(watch: Alert) -> str:
+def first_check(price_alert: Alert) -> str:
     with transaction.atomic():
         (event_id,) = publish(
-            [NewMessage(ALERT_CREATED, watch.wine_id, {"alert_id": watch.pk, "wine_id": watch.wine_id})]
+            [
+                NewMessage(
+                    ALERT_CREATED, price_alert.wine_id, {"alert_id": price_alert.pk, "wine_id": price_alert.wine_id}
+                )
+            ]
         )
     return event_id
 
@@ -60,33 +64,33 @@ def email_commands() -> list[dict[str, Any]]:
 
 
 def test_a_price_at_or_below_the_target_fires_the_alert_and_sends_one_command() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     event = price("154.00", old="189.00")
     drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     note = Notification.objects.get()
-    assert (note.alert, note.event_id, note.state) == (watch, event.event_id, "queued")
+    assert (note.alert, note.event_id, note.state) == (price_alert, event.event_id, "queued")
     assert (str(note.old_price), str(note.new_price), str(note.target)) == ("189.00", "154.00", "160.00")
-    assert email_commands() == [{"notification_id": note.pk, "alert_id": watch.pk, "event_id": event.event_id}]
+    assert email_commands() == [{"notification_id": note.pk, "alert_id": price_alert.pk, "event_id": event.event_id}]
     decision = Decision.objects.get()
     assert (decision.outcome, decision.reason, decision.merchant_name) == ("mailed", "below your price", "Merchant X")
 
 
 def test_a_price_above_the_target_changes_nothing_and_writes_nothing() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("161.00")
     drain(["alert-matching"])
-    assert state_of(watch) == "armed"
+    assert state_of(price_alert) == "armed"
     assert not Decision.objects.exists()
     assert not email_commands()
 
 
 def test_a_fired_alert_sends_no_email_until_the_price_has_risen_above_the_target() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     for number, amount in enumerate(["154.00", "152.50", "165.00", "159.00"]):
         price(amount, minutes=number)
         drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert list(Decision.objects.order_by("id").values_list("outcome", flat=True)) == [
         "mailed",
         "not_mailed",
@@ -97,11 +101,11 @@ def test_a_fired_alert_sends_no_email_until_the_price_has_risen_above_the_target
 
 
 def test_a_superseded_price_sends_no_email() -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("154.00")
     price("170.00", minutes=1)
     drain(["alert-matching"])
-    assert state_of(watch) == "armed"
+    assert state_of(price_alert) == "armed"
     assert "newer price" in Decision.objects.get().reason
     assert not email_commands()
 
@@ -119,11 +123,11 @@ def test_a_rise_and_a_drop_in_one_batch_send_one_email() -> None:
 def test_a_queued_price_does_not_affect_earlier_events() -> None:
     """Two merchants; the second falls while the first one's rise is still in the queue: it did rise above."""
     first, second = merchant("1", "First"), merchant("2", "Second")
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("150.00", at=first)
     price("170.00", at=second)
     drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     price("165.00", at=first, minutes=1)
     with one_at_a_time():
         price("155.00", at=second, minutes=2)
@@ -136,8 +140,8 @@ def test_a_first_check_and_a_queued_price_send_one_email() -> None:
     price("170.00", at=shop)
     price("180.00", at=other)
     drain(["alert-matching"])
-    watch = alert("160.00", state="pending")
-    first_check(watch)
+    price_alert = alert("160.00", state="pending")
+    first_check(price_alert)
     price("185.00", at=other, minutes=1)
     last = price("150.00", at=shop, minutes=2)
     with one_at_a_time():
@@ -147,59 +151,59 @@ def test_a_first_check_and_a_queued_price_send_one_email() -> None:
 
 def test_another_merchants_rise_does_not_arm_an_alert_that_is_still_met() -> None:
     cheap, dear = merchant("1", "Cheap"), merchant("2", "Dear")
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("150.00", at=cheap)
     price("170.00", at=dear)
     drain(["alert-matching"])
     price("175.00", at=dear, minutes=1)
     drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert len(email_commands()) == 1
 
 
 def test_an_alert_for_one_merchant_ignores_the_others() -> None:
     mine, other = merchant("1", "Mine"), merchant("2", "Other")
-    watch = alert("160.00", merchant=mine)
+    price_alert = alert("160.00", merchant=mine)
     price("150.00", at=other)
     drain(["alert-matching"])
-    assert state_of(watch) == "armed"
+    assert state_of(price_alert) == "armed"
     price("155.00", at=mine)
     drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
 
 
 def test_a_paused_alert_is_not_checked() -> None:
-    watch = alert("160.00", state="paused")
+    price_alert = alert("160.00", state="paused")
     price("150.00")
     drain(["alert-matching"])
-    assert state_of(watch) == "paused"
+    assert state_of(price_alert) == "paused"
     assert not Decision.objects.exists()
 
 
 def test_the_first_check_of_a_reached_target_sends_one_email() -> None:
     price("150.00")
     drain(["alert-matching"])
-    watch = alert("160.00", state="pending")
-    event_id = first_check(watch)
+    price_alert = alert("160.00", state="pending")
+    event_id = first_check(price_alert)
     drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert [c["event_id"] for c in email_commands()] == [event_id]
     assert Decision.objects.get().reason == "below your price"
 
 
 def test_the_first_check_of_an_alert_not_met_arms_it() -> None:
     price("170.00")
-    watch = alert("160.00", state="pending")
-    first_check(watch)
+    price_alert = alert("160.00", state="pending")
+    first_check(price_alert)
     drain(["alert-matching"])
-    assert state_of(watch) == "armed"
+    assert state_of(price_alert) == "armed"
     assert not email_commands()
 
 
 def test_a_first_check_of_a_deleted_alert_is_acked() -> None:
-    watch = alert("160.00", state="pending")
-    first_check(watch)
-    watch.delete()
+    price_alert = alert("160.00", state="pending")
+    first_check(price_alert)
+    price_alert.delete()
     drain(["alert-matching"])
     assert not Delivery.objects.filter(subscription__name="alert-matching").exists()
     assert not DeadLetter.objects.exists()
@@ -227,13 +231,13 @@ def test_the_courses_malformed_event_is_a_dead_letter_that_says_what_is_wrong() 
     with transaction.atomic():
         publish([NewMessage("wine.price_changed", "wn_4417", body, event_id="evt_9f31")])
     drain()
-    letters = DeadLetter.objects.order_by("subscription_name")
-    assert [(d.subscription_name, d.receive_count, d.cause) for d in letters] == [
+    dead_letters = DeadLetter.objects.order_by("subscription_name")
+    assert [(d.subscription_name, d.receive_count, d.cause) for d in dead_letters] == [
         ("alert-matching", 1, "permanent"),
         ("analytics-rollup", 1, "permanent"),
         ("price-history", 1, "permanent"),
     ]
-    assert {d.reason for d in letters} == {"new_price_usd required; currency 'USD ' not ISO-4217"}
+    assert {d.reason for d in dead_letters} == {"new_price_usd required; currency 'USD ' not ISO-4217"}
 
 
 def test_a_redrive_that_the_ledger_has_forgotten_sends_no_second_email() -> None:
@@ -250,14 +254,14 @@ def test_a_redrive_that_the_ledger_has_forgotten_sends_no_second_email() -> None
 
 def test_similar_alerts_with_different_earlier_decisions_are_decided_separately() -> None:
     """One was told of the price before; the other, alike in all that the rules look at, was not."""
-    told = alert("160.00", owner="alice")
+    notified = alert("160.00", owner="alice")
     price("154.00")
     drain(["alert-matching"])
     untold = alert("160.00", owner="bob")
     Alert.objects.update(state="armed", last_notified_at=None, last_notified_price=None)
     redrive_all_prices()
     drain(["alert-matching"])
-    assert [c["alert_id"] for c in email_commands()] == [told.pk, untold.pk]
+    assert [c["alert_id"] for c in email_commands()] == [notified.pk, untold.pk]
     assert not DeadLetter.objects.exists()
 
 
@@ -265,15 +269,15 @@ def test_similar_alerts_have_their_own_first_checks() -> None:
     price("154.00")
     drain(["alert-matching"])
     watches = [alert("160.00", state="pending", owner=owner) for owner in ("alice", "bob")]
-    events = [first_check(watch) for watch in watches]
+    events = [first_check(price_alert) for price_alert in watches]
     drain(["alert-matching"])
     decisions = Decision.objects.order_by("id").values_list("alert_id", "event_id")
-    assert list(decisions) == [(watch.pk, event) for watch, event in zip(watches, events, strict=True)]
+    assert list(decisions) == [(price_alert.pk, event) for price_alert, event in zip(watches, events, strict=True)]
 
 
 def test_finding_earlier_decisions_uses_the_right_indexes() -> None:
     """The planner would rather go by the event, of which it expects few decisions, and read them all each time."""
-    watch = alert()
+    price_alert = alert()
     price("154.00")
     drain(["alert-matching"])
     (event_id,) = Decision.objects.values_list("event_id", flat=True)
@@ -281,12 +285,12 @@ def test_finding_earlier_decisions_uses_the_right_indexes() -> None:
         cursor.execute(
             "INSERT INTO alerts_alert (user_id, wine_id, target, state)"
             " SELECT user_id, wine_id, target, 'armed' FROM alerts_alert, generate_series(1, 2000) WHERE id = %s",
-            [watch.pk],
+            [price_alert.pk],
         )
         cursor.execute(
             "INSERT INTO alerts_decision (alert_id, event_id, outcome, reason, price, merchant_name, decided_at)"
             " SELECT id, %s, 'not_mailed', '', 154, '', now() FROM alerts_alert WHERE id <> %s",
-            [event_id, watch.pk],
+            [event_id, price_alert.pk],
         )
         cursor.execute("ANALYZE alerts_decision")
         asked = {"alerts": list(Alert.objects.values_list("pk", flat=True)[:500]), "events": [event_id]}
@@ -339,11 +343,11 @@ def test_an_alert_created_while_a_price_is_queued_is_covered_by_its_first_check(
     drain(["alert-matching"])
     price("150.00", of=bottle, minutes=1)
     with one_at_a_time():
-        watch = alert("160.00", wine=bottle, state=Alert.State.PENDING)
-        Alert.objects.filter(pk=watch.pk).update(state=Alert.State.PAUSED)  # as if it were not there yet
+        price_alert = alert("160.00", wine=bottle, state=Alert.State.PENDING)
+        Alert.objects.filter(pk=price_alert.pk).update(state=Alert.State.PAUSED)  # as if it were not there yet
         drain(["alert-matching"])
-        Alert.objects.filter(pk=watch.pk).update(state=Alert.State.PENDING)
-        first_check(watch)
+        Alert.objects.filter(pk=price_alert.pk).update(state=Alert.State.PENDING)
+        first_check(price_alert)
         drain(["alert-matching"])
-    assert state_of(watch) == "fired"
+    assert state_of(price_alert) == "fired"
     assert len(email_commands()) == 1

@@ -84,10 +84,10 @@ def subjects() -> list[str]:
     return [sent.subject.removeprefix("Ch. Montrose 2016 is ") for sent in mail.outbox]
 
 
-def log_of(watch: Alert) -> str:
+def log_of(price_alert: Alert) -> str:
     client = Client()
-    client.force_login(watch.user)
-    return Page(client.get(reverse("alert", args=[watch.pk])).content.decode()).words
+    client.force_login(price_alert.user)
+    return Page(client.get(reverse("alert", args=[price_alert.pk])).content.decode()).words
 
 
 def change_price(amount: str, minutes: int, **options: Any) -> None:
@@ -96,7 +96,7 @@ def change_price(amount: str, minutes: int, **options: Any) -> None:
 
 
 def test_after_an_outage_the_email_has_the_price_as_it_is_then(outage: Any) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
     change_price("152.00", 2)
     change_price("150.00", 3)
@@ -105,39 +105,39 @@ def test_after_an_outage_the_email_has_the_price_as_it_is_then(outage: Any) -> N
     assert subjects() == ["$150.00 at Merchant X, below your $160.00"]
     assert "$154.00" not in str(mail.outbox[0].body)
     assert "9:15 AM UTC" in str(mail.outbox[0].body), "since when it has been that price"
-    watch.refresh_from_db()
-    assert (watch.state, str(watch.last_notified_price)) == ("fired", "150.00")
-    assert "Below your price Email sent. The price had changed to $150.00 at Merchant X." in log_of(watch)
-    assert "emailed" not in log_of(watch), "of prices that were not"
+    price_alert.refresh_from_db()
+    assert (price_alert.state, str(price_alert.last_notified_price)) == ("fired", "150.00")
+    assert "Below your price Email sent. The price had changed to $150.00 at Merchant X." in log_of(price_alert)
+    assert "emailed" not in log_of(price_alert), "of prices that were not"
 
 
-def test_a_price_that_no_longer_qualifies_is_not_sent_and_the_next_one_is_judged_as_if_nothing_had_been(
+def test_a_price_that_no_longer_qualifies_is_not_sent_and_the_next_one_is_matched_normally(
     outage: Any, provider: Provider
 ) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
     change_price("189.00", 2)
     outage()
     assert not mail.outbox
-    assert "Email not sent. By then the price was $189.00." in log_of(watch)
-    watch.refresh_from_db()
-    assert (watch.state, watch.last_notified_price, watch.last_notified_at) == ("armed", None, None)
+    assert "Email not sent. By then the price was $189.00." in log_of(price_alert)
+    price_alert.refresh_from_db()
+    assert (price_alert.state, price_alert.last_notified_price, price_alert.last_notified_at) == ("armed", None, None)
     change_price("155.00", 3)
     assert subjects() == ["$155.00 at Merchant X, below your $160.00"], "however soon after the first"
     assert Notification.objects.filter(withdrawn=True).count() == 1
 
 
 def test_what_was_not_sent_is_in_no_inbox_and_no_feed(outage: Any) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
     change_price("189.00", 2)
     outage()
-    token = services_feed(watch.user_id)
+    token = services_feed(price_alert.user_id)
     client = Client()
-    client.force_login(watch.user)
+    client.force_login(price_alert.user)
     assert "$154.00" not in client.get(reverse("notifications")).content.decode()
     assert "$154.00" not in client.get(reverse("atom-feed", args=[token])).content.decode()
-    assert count_unread(user_id=watch.user_id) == 0
+    assert count_unread(user_id=price_alert.user_id) == 0
 
 
 def services_feed(user_id: int) -> str:
@@ -149,10 +149,10 @@ def services_feed(user_id: int) -> str:
 
 
 def test_a_further_fall_that_ended_leaves_the_last_email_as_the_last(provider: Provider) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
-    watch.refresh_from_db()
-    before = watch.last_notified_at
+    price_alert.refresh_from_db()
+    before = price_alert.last_notified_at
     provider.before = ConnectionRefusedError()
     change_price("140.00", 2)
     change_price("150.00", 3)
@@ -160,17 +160,21 @@ def test_a_further_fall_that_ended_leaves_the_last_email_as_the_last(provider: P
     wait_for_end()
     drain()
     assert subjects() == ["$154.00 at Merchant X, below your $160.00"]
-    watch.refresh_from_db()
-    assert (watch.state, str(watch.last_notified_price), watch.last_notified_at) == ("fired", "154.00", before)
-    said = "Email not sent. By then the price was $150.00. Only 2.6% less than $154.00, the price of your last alert."
-    assert said in log_of(watch)
+    price_alert.refresh_from_db()
+    assert (price_alert.state, str(price_alert.last_notified_price), price_alert.last_notified_at) == (
+        "fired",
+        "154.00",
+        before,
+    )
+    reason = "Email not sent. By then the price was $150.00. Only 2.6% less than $154.00, the price of your last alert."
+    assert reason in log_of(price_alert)
     change_price("146.00", 4)
     assert subjects()[1:] == ["$146.00 at Merchant X, below your $160.00"], "5% less than what was emailed"
 
 
 @pytest.mark.parametrize("newest_first", [False, True])
 def test_several_falls_during_an_outage_make_one_email(outage: Any, newest_first: bool) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
     change_price("140.00", 2)
     change_price("130.00", 3)
@@ -180,20 +184,20 @@ def test_several_falls_during_an_outage_make_one_email(outage: Any, newest_first
         Delivery.objects.exclude(pk=newest.pk).update(visible_at=timezone.now() + timedelta(days=30))
     outage()
     assert subjects() == ["$130.00 at Merchant X, below your $160.00"]
-    assert log_of(watch).count("Email not sent. There was a newer price by then.") == 2
-    watch.refresh_from_db()
-    assert str(watch.last_notified_price) == "130.00"
+    assert log_of(price_alert).count("Email not sent. There was a newer price by then.") == 2
+    price_alert.refresh_from_db()
+    assert str(price_alert.last_notified_price) == "130.00"
 
 
 def test_several_falls_that_all_ended_return_the_alert_to_the_time_before_them(outage: Any) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
     change_price("140.00", 2)
     change_price("170.00", 3)
     outage()
     assert not mail.outbox
-    watch.refresh_from_db()
-    assert (watch.state, watch.last_notified_price) == ("armed", None)
+    price_alert.refresh_from_db()
+    assert (price_alert.state, price_alert.last_notified_price) == ("armed", None)
 
 
 @pytest.mark.parametrize("kind", ["threshold", "low", "back"])
@@ -202,14 +206,14 @@ def test_a_wine_that_sold_out_is_not_announced(outage: Any, kind: str) -> None:
     if kind == "back":
         Offer.objects.update(withdrawn_at=timezone.now())
     drain()
-    watch = alert("160.00" if kind == "threshold" else None, kind=kind)
+    price_alert = alert("160.00" if kind == "threshold" else None, kind=kind)
     price("154.00", minutes=1)
     Offer.objects.update(withdrawn_at=None)
     drain()
     Offer.objects.update(withdrawn_at=timezone.now())
     outage()
     assert not mail.outbox
-    assert "Email not sent. It was out of stock by then." in log_of(watch)
+    assert "Email not sent. It was out of stock by then." in log_of(price_alert)
 
 
 @pytest.mark.parametrize(("now", "expected"), [("150.00", 1), ("156.00", 0)])
@@ -299,12 +303,12 @@ def test_an_email_that_was_dead_lettered_has_the_price_of_the_day_it_is_redriven
 
 
 def test_a_dead_lettered_email_is_no_longer_shown_as_sending(provider: Provider, settings: Any) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("154.00", minutes=1)
     drain(["alert-matching"])
     client = Client()
-    client.force_login(watch.user)
-    pages = [reverse("alert", args=[watch.pk]), reverse("notifications")]
+    client.force_login(price_alert.user)
+    pages = [reverse("alert", args=[price_alert.pk]), reverse("notifications")]
     for page in pages:
         assert "Sending email" in client.get(page).content.decode()
     dead_letter_email(provider, settings)
@@ -315,18 +319,18 @@ def test_a_dead_lettered_email_is_no_longer_shown_as_sending(provider: Provider,
 
 @pytest.mark.parametrize("way", ["pause", "delete"])
 def test_an_alert_that_was_turned_off_before_the_email_begins_anew(outage: Any, way: str) -> None:
-    watch, now = alert("160.00"), timezone.now()
+    price_alert, now = alert("160.00"), timezone.now()
     change_price("154.00", 1)
     if way == "pause":
-        services.pause(alert=watch, now=now)
+        services.pause(alert=price_alert, now=now)
     else:
-        services.delete_alert(alert=watch, now=now)
+        services.delete_alert(alert=price_alert, now=now)
     outage()
     assert not mail.outbox
     if way == "pause":
-        services.resume(alert=watch, now=now)
+        services.resume(alert=price_alert, now=now)
     else:
-        services.restore(user_id=watch.user_id, ids=[watch.pk], now=now)
+        services.restore(user_id=price_alert.user_id, ids=[price_alert.pk], now=now)
     drain()
     assert subjects() == ["$154.00 at Merchant X, below your $160.00"]
 
@@ -337,9 +341,9 @@ def test_an_alert_that_was_turned_off_before_the_email_begins_anew(outage: Any, 
 def test_an_alert_that_was_changed_sends_only_what_it_asks_for_now(
     outage: Any, target: str, expected: list[str]
 ) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     change_price("154.00", 1)
-    services.change_alert(alert=watch, alert_request=AlertRequest(target=_decimal(target)), now=timezone.now())
+    services.change_alert(alert=price_alert, alert_request=AlertRequest(target=_decimal(target)), now=timezone.now())
     drain(["alert-matching"])
     outage()
     assert subjects() == expected

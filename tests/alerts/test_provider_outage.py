@@ -156,9 +156,9 @@ def test_an_operator_closes_the_breaker(provider: Provider) -> None:
     asked = CircuitBreaker("one")
     asked.failed("429", retry_after=3_600, token=None)
     assert asked.circuit_state() is CircuitState.OPEN
-    told = StringIO()
-    call_command("subscriptions", stdout=told)
-    assert "one has been unavailable since" in told.getvalue()
+    output = StringIO()
+    call_command("subscriptions", stdout=output)
+    assert "one has been unavailable since" in output.getvalue()
     call_command("subscriptions", "retry", "one", stdout=StringIO())
     assert asked.circuit_state() is CircuitState.CLOSED
     with pytest.raises(CommandError, match="No open circuit breaker is called another"):

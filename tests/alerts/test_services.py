@@ -189,8 +189,8 @@ def test_resuming_what_is_not_paused_changes_nothing(state: str) -> None:
 def test_actions_do_not_overwrite_the_columns_of_matching(act: str) -> None:
     """The caller's copy is older than what matching wrote meanwhile."""
     one = alert("160", state="paused" if act == "resume" else "armed")
-    told = {"last_notified_at": NOW, "last_notified_price": Decimal("155.00")}
-    Alert.objects.filter(pk=one.pk).update(**told)
+    notified = {"last_notified_at": NOW, "last_notified_price": Decimal("155.00")}
+    Alert.objects.filter(pk=one.pk).update(**notified)
     actions: dict[str, Callable[[], None]] = {
         "rename": lambda: services.change_alert(
             alert=one, alert_request=AlertRequest(target=one.target, name="Gift"), now=NOW
@@ -199,7 +199,7 @@ def test_actions_do_not_overwrite_the_columns_of_matching(act: str) -> None:
         "resume": lambda: services.resume(alert=one, now=NOW),
     }
     actions[act]()
-    assert Alert.objects.values(*told).get(pk=one.pk) == told
+    assert Alert.objects.values(*notified).get(pk=one.pk) == notified
 
 
 @pytest.mark.django_db

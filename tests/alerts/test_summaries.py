@@ -74,7 +74,7 @@ def collect(amount: str = "154.00", *, minutes: int = 0, number: str = "4417") -
 
 def test_the_summary_has_the_price_of_the_time_it_is_sent() -> None:
     subscriber()
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     collect()
     collect("150.00", minutes=1)
     assert not mail.outbox
@@ -82,20 +82,20 @@ def test_the_summary_has_the_price_of_the_time_it_is_sent() -> None:
     assert "$150.00 at Merchant X" in str(mail.outbox[0].body)
     assert "$154.00" not in str(mail.outbox[0].body)
     assert Notification.objects.get().state == "sent"
-    watch.refresh_from_db()
-    assert str(watch.last_notified_price) == "150.00"
+    price_alert.refresh_from_db()
+    assert str(price_alert.last_notified_price) == "150.00"
 
 
 def test_without_a_price_that_holds_there_is_no_summary_and_the_alert_begins_anew() -> None:
     subscriber()
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     collect()
     price("189.00", minutes=1)
     drain()
     assert run_daily(FRIDAY.replace(hour=8)) == []
     assert not Digest.objects.exists()
-    watch.refresh_from_db()
-    assert (watch.state, watch.last_notified_at) == ("armed", None)
+    price_alert.refresh_from_db()
+    assert (price_alert.state, price_alert.last_notified_at) == ("armed", None)
     collect("155.00", minutes=2)
     assert run_daily((FRIDAY + timedelta(days=1)).replace(hour=8)) == ["Ch. Montrose 2016 is at your price"]
 
@@ -103,7 +103,7 @@ def test_without_a_price_that_holds_there_is_no_summary_and_the_alert_begins_ane
 @pytest.mark.parametrize("now", ["150.00", "189.00"])
 def test_a_summary_that_waits_for_the_provider_is_checked_again(monkeypatch: pytest.MonkeyPatch, now: str) -> None:
     subscriber()
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     collect()
 
     def refuse(*_: Any) -> int:
@@ -123,8 +123,8 @@ def test_a_summary_that_waits_for_the_provider_is_checked_again(monkeypatch: pyt
     else:
         assert not mail.outbox
         assert not Digest.objects.exists(), "the inbox shows no empty summary"
-        watch.refresh_from_db()
-        assert (watch.state, watch.last_notified_at) == ("armed", None)
+        price_alert.refresh_from_db()
+        assert (price_alert.state, price_alert.last_notified_at) == ("armed", None)
 
 
 def test_after_an_unknown_outcome_the_same_summary_is_sent_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -179,11 +179,18 @@ def test_the_weekly_digest_has_the_prices_of_the_time_it_is_sent() -> None:
     fell("2", before="90.00", now="80.00")
     close = watcher(target="150.00")
     met = watcher(number="2", target="85.00")
-    for watch, amount in ((close, "149.00"), (met, "80.00")):
+    for price_alert, amount in ((close, "149.00"), (met, "80.00")):
         Notification.objects.create(
-            alert=watch, event_id="evt_1", state="sent", settled_at=SLOT, new_price=amount, target=watch.target,
-            merchant_name="Merchant X", occurred_at=SLOT, created_at=SLOT - timedelta(days=1),
-        )  # fmt: skip
+            alert=price_alert,
+            event_id="evt_1",
+            state="sent",
+            settled_at=SLOT,
+            new_price=amount,
+            target=price_alert.target,
+            merchant_name="Merchant X",
+            occurred_at=SLOT,
+            created_at=SLOT - timedelta(days=1),
+        )
     assert make() == 1
     Offer.objects.filter(wine=wine()).update(price_usd="170.00")
     Offer.objects.filter(wine=wine("2")).update(price_usd="95.00")

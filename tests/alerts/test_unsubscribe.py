@@ -43,10 +43,10 @@ def path(choice: UnsubscribeRequest) -> str:
     return f"/unsubscribe/{make_token(choice)}"
 
 
-def wish_of(scope: Scope) -> UnsubscribeRequest:
+def unsubscribe_request(scope: Scope) -> UnsubscribeRequest:
     if scope is Scope.ALERT:
-        watch = alert("160.00")
-        return UnsubscribeRequest(scope, watch.user_id, watch.pk)
+        price_alert = alert("160.00")
+        return UnsubscribeRequest(scope, price_alert.user_id, price_alert.pk)
     return UnsubscribeRequest(scope, person().pk)
 
 
@@ -59,7 +59,7 @@ def is_stopped(choice: UnsubscribeRequest) -> bool:
 
 @pytest.mark.parametrize("scope", Scope)
 def test_get_changes_nothing_and_post_unsubscribes_with_undo(mailbox: Client, scope: Scope) -> None:
-    choice = wish_of(scope)
+    choice = unsubscribe_request(scope)
     for _ in range(2):  # a scanner opens every link
         shown = mailbox.get(path(choice))
         assert (shown.status_code, is_stopped(choice)) == (200, False)
@@ -81,11 +81,11 @@ def test_get_changes_nothing_and_post_unsubscribes_with_undo(mailbox: Client, sc
 
 
 def test_unsubscribing_from_one_kind_of_email_keeps_the_others(mailbox: Client) -> None:
-    mailbox.post(path(wish_of(Scope.DIGEST)), **ONE_CLICK)
-    assert not is_stopped(wish_of(Scope.ALERTS))
-    mailbox.post(path(wish_of(Scope.ALERTS)), **ONE_CLICK)
-    mailbox.post(path(wish_of(Scope.DIGEST)), {"undo": "1"})
-    assert is_stopped(wish_of(Scope.ALERTS))
+    mailbox.post(path(unsubscribe_request(Scope.DIGEST)), **ONE_CLICK)
+    assert not is_stopped(unsubscribe_request(Scope.ALERTS))
+    mailbox.post(path(unsubscribe_request(Scope.ALERTS)), **ONE_CLICK)
+    mailbox.post(path(unsubscribe_request(Scope.DIGEST)), {"undo": "1"})
+    assert is_stopped(unsubscribe_request(Scope.ALERTS))
 
 
 def test_unsubscribed_people_get_no_alert_emails(mailbox: Client) -> None:
@@ -93,20 +93,20 @@ def test_unsubscribed_people_get_no_alert_emails(mailbox: Client) -> None:
     alert("160.00", owner="bob")
     price("154.00")
     drain(["alert-matching"])
-    mailbox.post(path(wish_of(Scope.ALERTS)), **ONE_CLICK)  # after it was decided on, before it is sent
+    mailbox.post(path(unsubscribe_request(Scope.ALERTS)), **ONE_CLICK)  # after it was decided on, before it is sent
     drain()
     assert [message.to for message in mail.outbox] == [["bob@winecellar.example"]]
     assert sorted(Notification.objects.values_list("state", flat=True)) == ["sent", "unwanted"]
 
 
 def test_the_email_has_one_click_headers_and_both_links(mailbox: Client) -> None:
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     price("154.00")
     drain()
     (sent,) = mail.outbox
     one, everything = (
-        UnsubscribeRequest(Scope.ALERT, watch.user_id, watch.pk),
-        UnsubscribeRequest(Scope.ALERTS, watch.user_id),
+        UnsubscribeRequest(Scope.ALERT, price_alert.user_id, price_alert.pk),
+        UnsubscribeRequest(Scope.ALERTS, price_alert.user_id),
     )
     raw = sent.message().as_bytes()
     assert sent.extra_headers["List-Unsubscribe-Post"] == "List-Unsubscribe=One-Click"
@@ -169,7 +169,7 @@ def test_links_work_with_former_secret_keys(settings: Any) -> None:
     ],
 )
 def test_a_forged_link_does_nothing(mailbox: Client, tamper: Any) -> None:
-    key = tamper(make_token(wish_of(Scope.ALERTS)))
+    key = tamper(make_token(unsubscribe_request(Scope.ALERTS)))
     for answer in (mailbox.get(f"/unsubscribe/{key}"), mailbox.post(f"/unsubscribe/{key}", **ONE_CLICK)):
         assert answer.status_code in {400, 404}
     assert "This link doesn’t work" in mailbox.get("/unsubscribe/alerts-1.cut").content.decode()
@@ -178,23 +178,23 @@ def test_a_forged_link_does_nothing(mailbox: Client, tamper: Any) -> None:
 
 def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
     """Also an alert that is another person's by now cannot be: its id is signed with its owner's."""
-    watch = alert("160.00")
+    price_alert = alert("160.00")
     gone = [
-        UnsubscribeRequest(Scope.ALERT, watch.user_id, watch.pk),
-        UnsubscribeRequest(Scope.ALERT, person("bob").pk, watch.pk),
+        UnsubscribeRequest(Scope.ALERT, price_alert.user_id, price_alert.pk),
+        UnsubscribeRequest(Scope.ALERT, person("bob").pk, price_alert.pk),
     ]
     assert mailbox.post(path(gone[1]), **ONE_CLICK).status_code == 200
-    watch.refresh_from_db()
-    assert watch.state == "armed"
-    watch.delete()
+    price_alert.refresh_from_db()
+    assert price_alert.state == "armed"
+    price_alert.delete()
     nobody = [UnsubscribeRequest(scope, 999_999, 1 if scope is Scope.ALERT else None) for scope in Scope]
     answers = [mailbox.post(path(choice), **ONE_CLICK) for choice in (*gone, *nobody)]
     assert {answer.status_code for answer in answers} == {200}
-    said = [Page(answer.content.decode()).words for answer in answers]
-    assert all("This alert no longer exists, so we won’t email you about it." in words for words in said[:2])
-    assert all("This account no longer exists, so we won’t email you." in words for words in said[2:])
-    type(person())._default_manager.filter(pk=watch.user_id).update(is_active=False)
-    closed = Page(mailbox.get(path(UnsubscribeRequest(Scope.ALERTS, watch.user_id))).content.decode())
+    texts = [Page(answer.content.decode()).words for answer in answers]
+    assert all("This alert no longer exists, so we won’t email you about it." in words for words in texts[:2])
+    assert all("This account no longer exists, so we won’t email you." in words for words in texts[2:])
+    type(person())._default_manager.filter(pk=price_alert.user_id).update(is_active=False)
+    closed = Page(mailbox.get(path(UnsubscribeRequest(Scope.ALERTS, price_alert.user_id))).content.decode())
     assert "This account is closed, so we won’t email you." in closed.words
     assert not EmailPreference.objects.exists()
 

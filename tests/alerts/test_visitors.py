@@ -128,7 +128,7 @@ def test_an_account_without_a_password_is_signed_in_again() -> None:
     assert User.objects.count() == 1
 
 
-def test_an_unconfirmed_account_becomes_confirmed_and_whoever_signed_up_is_locked_out() -> None:
+def test_an_unconfirmed_account_becomes_confirmed_and_its_creator_is_locked_out() -> None:
     intruder = Client()
     intruder.post("/sign-up", {"email": NORA, "password1": PASSWORD})
     intruder.post("/sign-in", {"login": NORA, "password": PASSWORD})
@@ -227,7 +227,7 @@ def test_a_wine_that_is_gone_by_then_is_refused_with_the_reason() -> None:
 
 
 @pytest.mark.parametrize(
-    ("fields", "says"),
+    ("fields", "expected"),
     [
         ({"email": ""}, "Enter your email address."),
         ({"email": "nora"}, "Enter a valid email address."),
@@ -236,10 +236,10 @@ def test_a_wine_that_is_gone_by_then_is_refused_with_the_reason() -> None:
         ({"kind": "sell"}, "Select a valid choice"),
     ],
 )
-def test_an_invalid_form_is_shown_again_and_sends_nothing(fields: dict[str, str], says: str) -> None:
+def test_an_invalid_form_is_shown_again_and_sends_nothing(fields: dict[str, str], expected: str) -> None:
     response = ask(**fields)
     assert response.status_code == 200
-    assert says in words(response)
+    assert expected in words(response)
     assert Page(response.content.decode()).faults == []
     assert not PendingAlert.objects.exists()
     assert mails() == []

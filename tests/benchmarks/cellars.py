@@ -160,10 +160,10 @@ def beside() -> tuple[dict[str, float], dict[str, float]]:
 def child(what: str, *arguments: str) -> Any:
     """Runs a part of this module in a process with Django on the benchmark's database."""
     with start(what, *arguments) as process:
-        told, complained = process.communicate()
+        output, errors = process.communicate()
     if process.returncode:
-        raise RuntimeError(f"{what}: {told[-2000:]}{complained[-4000:]}")
-    return json.loads(told.splitlines()[-1])
+        raise RuntimeError(f"{what}: {output[-2000:]}{errors[-4000:]}")
+    return json.loads(output.splitlines()[-1])
 
 
 def start(what: str, *arguments: str) -> subprocess.Popen[str]:

@@ -90,12 +90,12 @@ def _measure(count: int) -> None:
 
     pages = {**PAGES, "one case file": f"/admin/jobs/deadletter/{last}/change/"}
     for name, at in pages.items():
-        _say(name, page(at))
+        _print_timing(name, page(at))
     now = database.now()
-    _say("what the alarms ask", lambda: store.count_undecided(now))
+    _print_timing("what the alarms ask", lambda: store.count_undecided(now))
 
 
-def _say(name: str, do: Callable[[], object]) -> None:
+def _print_timing(name: str, do: Callable[[], object]) -> None:
     times = []
     for _ in range(11):
         began = time.perf_counter()

@@ -80,10 +80,10 @@ def _without_type_parameters() -> str:
 
 
 def _python_version() -> tuple[int, int]:
-    said = subprocess.run(
+    output = subprocess.run(
         [PYTHON, "-c", "import sys; print(*sys.version_info[:2])"], capture_output=True, text=True, check=True
     )
-    major, minor = said.stdout.split()
+    major, minor = output.stdout.split()
     return int(major), int(minor)
 
 
@@ -122,8 +122,8 @@ def _run(command: list[str | Path], cwd: Path | None = None) -> str:
         return type(error).__name__
     if done.returncode == 0:
         return ""
-    said = [line for line in (done.stderr or done.stdout).splitlines() if "ERROR" in line or "ERR!" in line]
+    errors = [line for line in (done.stderr or done.stdout).splitlines() if "ERROR" in line or "ERR!" in line]
     wanted = re.search(r"Requires-Python (\S+)", done.stderr)
     if wanted:
         return f"asks for Python {wanted[1].rstrip(';,')}, here is {sys.version_info.major}.{sys.version_info.minor}"
-    return said[-1][:200] if said else f"exit {done.returncode}"
+    return errors[-1][:200] if errors else f"exit {done.returncode}"

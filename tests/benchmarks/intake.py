@@ -44,7 +44,7 @@ def percentile(values: list[float], part: float) -> float:
     return sorted(values)[min(int(len(values) * part), len(values) - 1)]
 
 
-def figures(sent: list[SendResult]) -> dict[str, float]:
+def summarize(sent: list[SendResult]) -> dict[str, float]:
     refused = [text for each in sent for text in each.refused]
     if refused:
         raise RuntimeError(f"{len(refused)} requests were refused, such as {refused[0]}")
@@ -110,7 +110,7 @@ def single(runs: int, seconds: float) -> float:
         for run in range(runs):
             found.append({})
             for name, port, path, idempotent in turns:
-                shown = found[-1][name] = figures(_single(port, path, keys, seconds, idempotent=idempotent))
+                shown = found[-1][name] = summarize(_single(port, path, keys, seconds, idempotent=idempotent))
                 line = f"run {run + 1}  {name:21}{shown['rate']:>12,.0f}{shown['p50']:>9.2f}{shown['p99']:>9.2f}"
                 print(f"{line}{shown['longest']:>9.1f}", flush=True)
     for name in (BARE, BARER):
@@ -148,7 +148,7 @@ def burst(times: float, scale: float, *, together: int = 1) -> float:
         sent = _at_rate(port, keys, times * PER_SECOND, BURST_SECONDS * scale, together=together)
         ended, share = time.monotonic(), stolen.share()
         _drain()
-    found = figures(sent)
+    found = summarize(sent)
     print(
         f"burst, {times * PER_SECOND:,.0f} a second for {BURST_SECONDS * scale:.0f} s, {together} in a request: "
         f"{found['count'] * together:,.0f} prices, "
@@ -239,7 +239,7 @@ def promise(scale: float) -> float:
             "SELECT count(*) FROM jobs_deadletter",
         )
     )
-    found = figures(sent)
+    found = summarize(sent)
     print(
         f"promise: {found['count']:,.0f} prices in {seconds:.0f} s with two brownouts of {seconds / 3:.0f} s; "
         f"{due} mails due, {len({mail['message_id'] for mail in mails})} came, "

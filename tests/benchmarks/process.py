@@ -114,8 +114,8 @@ class Workers:
         for process in self._processes:
             if process.poll() is not None:
                 self._errors.seek(0)
-                said = self._errors.read().strip().splitlines()
-                raise BenchError(f"a worker ended with {process.returncode}: {said[-1][:200] if said else ''}")
+                errors = self._errors.read().strip().splitlines()
+                raise BenchError(f"a worker ended with {process.returncode}: {errors[-1][:200] if errors else ''}")
 
     def cpu_seconds(self) -> float:
         """Returns the CPU time of the processes and their children since their start."""

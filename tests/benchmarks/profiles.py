@@ -47,7 +47,7 @@ def single_price(folder: Path) -> str:
             for name, task in tasks.items():
                 before = server_cpu_seconds()
                 sent = send_all([task])
-                postgres[name].append(1000 * (server_cpu_seconds() - before) / intake.figures(sent)["count"])
+                postgres[name].append(1000 * (server_cpu_seconds() - before) / intake.summarize(sent)["count"])
     columns = [read_stages(folder / name, stopwatch.WEB) | {"Postgres": median(postgres[name])} for name in VIEWS]
     rows = [[stage, *(number(column[stage] or None, 2) for column in columns)] for stage in columns[0]]
     return table(["CPU ms per request", *VIEWS], rows)

@@ -116,7 +116,7 @@ def _through(chosen: argparse.Namespace) -> None:
         _until(lambda: not Purchase.objects.exclude(state="completed").exists())
         seconds = time.perf_counter() - began
         count = Purchase.objects.count()
-        spent = used.told(count)
+        spent = used.summary(count)
     how = "Stripe's library and a simulated provider" if chosen.http else "a provider that answers at once"
     print(f"{count:,} purchases by {how}: {count / seconds:,.0f} a second end to end, {count / bought:,.0f} reserved")
     print(f"processor for each purchase: {spent}")
@@ -133,7 +133,7 @@ class _Used:
     def _now(self) -> dict[str, float]:
         return {"workers": cpu_seconds(*self._workers), "Postgres": server_cpu_seconds()}
 
-    def told(self, count: int) -> str:
+    def summary(self, count: int) -> str:
         seconds = {"buyers": self.by_buyers, **{who: now - self._before[who] for who, now in self._now().items()}}
         spent = {who: 1e3 * used / count for who, used in seconds.items()}
         return f"{sum(spent.values()):.2f} ms ({', '.join(f'{who} {ms:.2f}' for who, ms in spent.items())})"

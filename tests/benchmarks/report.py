@@ -85,12 +85,12 @@ def versions(peers: set[str]) -> str:
     in_python = [package.replace("==", " ") for group in groups() if name_of(group[0]) in peers for package in group]
     in_node = [f"{name} {number}" for name, number in node.items() if name in peers]
     ours = f"ours on Python {platform.python_version()}, Django {version('django')}, psycopg {version('psycopg')}"
-    theirs = [f"{_said(PYTHON)}: {', '.join(in_python)}"] if in_python else []
-    theirs += [f"Node.js {_said(NODE)}: {', '.join(in_node)}"] if in_node else []
+    theirs = [f"{_program_version(PYTHON)}: {', '.join(in_python)}"] if in_python else []
+    theirs += [f"Node.js {_program_version(NODE)}: {', '.join(in_node)}"] if in_node else []
     return "; ".join([ours, *theirs])
 
 
-def _said(program: Path) -> str:
+def _program_version(program: Path) -> str:
     try:
         return subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
     except (OSError, subprocess.CalledProcessError):

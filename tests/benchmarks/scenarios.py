@@ -59,8 +59,8 @@ class Bench:
         except BenchError as error:
             record["failed"] = str(error)
         self.records.append(record)
-        figures = {key: value for key, value in record.items() if key not in ("scenario", "system", "run", "case")}
-        text = "  ".join(f"{key} {shown(value)}" for key, value in figures.items() if not isinstance(value, tuple))
+        values = {key: value for key, value in record.items() if key not in ("scenario", "system", "run", "case")}
+        text = "  ".join(f"{key} {shown(value)}" for key, value in values.items() if not isinstance(value, tuple))
         print(f"{time.monotonic() - self.began:6.0f} s  {scenario} {case}, run {run + 1}: {system}: {text}", flush=True)
 
 

@@ -77,7 +77,7 @@ class _Client:
         self.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.due = began
         self.asked: float | None = None  # when the current request was due
-        self.said = b""
+        self.received = b""
         self._plan(began)
 
     def _plan(self, now: float) -> None:
@@ -88,7 +88,7 @@ class _Client:
         return self.asked is None and max(self.due, now) >= self.began + self.task.seconds
 
     def ask(self) -> None:
-        self.asked, self.said = self.due, b""
+        self.asked, self.received = self.due, b""
         self.connection.sendall(next(self.requests))
 
     def hear(self) -> None:
@@ -96,8 +96,8 @@ class _Client:
         data = self.connection.recv(65_536)
         if not data:
             raise ConnectionError("the server hung up")
-        self.said += data
-        head, found, body = self.said.partition(b"\r\n\r\n")
+        self.received += data
+        head, found, body = self.received.partition(b"\r\n\r\n")
         if not found or len(body) < int(LENGTH.search(head)[1]):  # type: ignore[index]
             return
         now = time.perf_counter()
@@ -122,8 +122,8 @@ def _send(tasks: Sequence[Task]) -> list[SendResult]:
                 if client.asked is None and client.due <= now:
                     client.ask()
             next_due = min((client.due for client in at_work if client.asked is None), default=None)
-            patience = ANSWER_SECONDS if next_due is None else max(next_due - time.perf_counter(), 0.0)
-            heard = selector.select(patience)
+            timeout = ANSWER_SECONDS if next_due is None else max(next_due - time.perf_counter(), 0.0)
+            heard = selector.select(timeout)
             if next_due is None and not heard:
                 raise TimeoutError(f"no answer within {ANSWER_SECONDS:.0f} s")
             for key, _ in heard:

@@ -39,7 +39,7 @@ class Process:
             pass_fds=keeps,
         )
 
-    def said(self) -> str:
+    def output(self) -> str:
         self.log.flush()
         self.log.seek(0)
         return self.log.read()
@@ -48,7 +48,7 @@ class Process:
         deadline = time.monotonic() + READY_SECONDS
         while not ready():
             if self.process.poll() is not None or time.monotonic() > deadline:
-                raise RuntimeError(f"{what} did not become ready:\n{self.said()[-2000:]}")
+                raise RuntimeError(f"{what} did not become ready:\n{self.output()[-2000:]}")
             time.sleep(0.05)
 
     def stop(self) -> None:
@@ -127,8 +127,8 @@ def mail_sink(log: Path, *brownouts: str) -> Iterator[int]:
     command = ["-m", "winecellar.demo.stubs.mail_server", "--log", str(log), *brownouts]
     process = Process(command)
     try:
-        process.wait_until(lambda: process.said().rstrip().endswith("}"), "the mail sink")
-        yield int(json.loads(process.said().splitlines()[-1])["smtp_port"])
+        process.wait_until(lambda: process.output().rstrip().endswith("}"), "the mail sink")
+        yield int(json.loads(process.output().splitlines()[-1])["smtp_port"])
     finally:
         process.stop()
 

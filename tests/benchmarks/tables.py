@@ -136,9 +136,9 @@ def snapshot(bench: Bench, readings: Readings) -> str:
 def latency(bench: Bench, readings: Readings) -> str:
     rows = []
     for name, case in [*((name, "idle") for name in SYSTEMS), (OURS, "without LISTEN")]:
-        figures = [readings.median("latency", name, case, figure) for figure in ("p50", "p99", "longest")]
-        if figures[0] is not None:
-            rows.append([name if case == "idle" else f"{name} {case}", *(number(f, 1) for f in figures)])
+        medians = [readings.median("latency", name, case, figure) for figure in ("p50", "p99", "longest")]
+        if medians[0] is not None:
+            rows.append([name if case == "idle" else f"{name} {case}", *(number(f, 1) for f in medians)])
     return LATENCY.format(count=bench.size.pace) + "\n" + table(["", "p50", "p99", "longest"], rows)
 
 

@@ -17,6 +17,6 @@ def database() -> Iterator[None]:
         server.drop(matching.DATABASE)
 
 
-def test_everybody_who_watches_one_wine_is_told_at_once_and_of_many_wines_some() -> None:
+def test_all_alerts_of_one_wine_fire_and_some_alerts_of_many_wines() -> None:
     assert matching.child("hot")["commands"] == 300
     assert 300 < matching.child("batches", "40", "1")["mails"] < 700

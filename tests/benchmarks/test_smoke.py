@@ -40,7 +40,7 @@ def test_a_thousand_messages_are_published_and_drained_by_two_real_workers() -> 
     assert server.execute("SELECT count(*) FROM processed_messages", f"bench-{OURS}") == [(1_000,)]
 
 
-def test_scenarios_run_and_their_figures_reach_the_bars_and_the_report(tmp_path: Path) -> None:
+def test_scenarios_run_and_their_results_reach_the_bars_and_the_report(tmp_path: Path) -> None:
     bench = Bench(TINY)
     for scenario in (scenarios.effect, scenarios.latency, scenarios.publish):
         scenario(bench)

@@ -22,8 +22,8 @@ PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-c
 CHROMIUM = next(filter(None, map(shutil.which, PROGRAMS)), None)
 REQUIRED = os.environ.get("BROWSER_TESTS") == "required"
 ZONE = "America/New_York"  # so that prices are in dollars
-PATIENCE = 60_000  # milliseconds until something that should be on a page is missed
-expect.set_options(timeout=PATIENCE)
+WAIT_TIMEOUT = 60_000  # milliseconds until something that should be on a page is missed
+expect.set_options(timeout=WAIT_TIMEOUT)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -75,7 +75,7 @@ def visit(browser: Browser, site: Site) -> Iterator[Visit]:
             }
         )
         contexts.append(context)
-        context.set_default_timeout(PATIENCE)
+        context.set_default_timeout(WAIT_TIMEOUT)
 
         def note(message: ConsoleMessage) -> None:
             # An answer that is an error page is so on purpose, and the browser says so.

@@ -23,7 +23,7 @@ from winecellar.demo.incident.walkthrough import BROKEN, MESSAGES
 
 pytestmark = pytest.mark.soak
 KINDS = "/admin/jobs/deadletter/"
-LETTERS = f"{KINDS}letters/?subscription=price-history&decision=open"
+DEAD_LETTERS = f"{KINDS}letters/?subscription=price-history&decision=open"
 ACTS = ("redrive", "readapt", "discard", "superseded", "quarantine", "assign", "comment", "reopen")
 # What each is offered about a letter that waits.
 OFFERED = {
@@ -76,9 +76,9 @@ class Staff:
 @pytest.fixture(scope="module")
 def cookies(site: Site) -> dict[str, dict[str, str]]:
     """The incident has happened, and nobody has looked; who may look is signed in."""
-    said = loaded.run("-m", "tests.browser.staff", **site.environment)
+    output = loaded.run("-m", "tests.browser.staff", **site.environment)
     wait_until(lambda: waiting(site) == MESSAGES, what="all are dead-lettered")
-    found: dict[str, dict[str, str]] = json.loads(said.splitlines()[-1])
+    found: dict[str, dict[str, str]] = json.loads(output.splitlines()[-1])
     return found
 
 
@@ -104,7 +104,7 @@ def waiting(site: Site) -> Any:
     )
 
 
-def a_letter(site: Site, *, which: int = 100) -> int:
+def dead_letter_id(site: Site, *, which: int = 100) -> int:
     found = site.ask(
         "SELECT id FROM jobs_deadletter WHERE subscription_name = 'price-history' ORDER BY id OFFSET %s LIMIT 1", which
     )
@@ -113,13 +113,13 @@ def a_letter(site: Site, *, which: int = 100) -> int:
 
 
 def test_who_may_do_nothing_is_offered_nothing_and_a_forged_request_is_refused(by: By, site: Site) -> None:
-    letter, dora = a_letter(site), by("dora")
-    for path in (KINDS, LETTERS, f"{KINDS}{letter}/change/"):
+    dead_letter, dora = dead_letter_id(site), by("dora")
+    for path in (KINDS, DEAD_LETTERS, f"{KINDS}{dead_letter}/change/"):
         dora.opens(path)
         assert dora.main.locator("a[href*=decide], [formaction*=decide], input[type=checkbox]").count() == 0
     token = dora.page.locator("input[name=csrfmiddlewaretoken]").first.input_value()
     for act in ACTS:
-        form = {"csrfmiddlewaretoken": token, "confirm": "1", "note": "forged", "ids": str(letter)}
+        form = {"csrfmiddlewaretoken": token, "confirm": "1", "note": "forged", "ids": str(dead_letter)}
         answer = dora.page.request.post(f"{site.address}{KINDS}decide/{act}/", form=form)
         assert answer.status == 403, act
         assert "CSRF" not in answer.text(), "it is refused for who they are, not for how they ask"
@@ -129,7 +129,7 @@ def test_who_may_do_nothing_is_offered_nothing_and_a_forged_request_is_refused(b
 def test_each_is_offered_what_they_may_and_a_raw_body_is_for_those_who_may_view_it(by: By, site: Site) -> None:
     for name, offered in OFFERED.items():
         person = by(name)
-        person.opens(f"{KINDS}{a_letter(site)}/change/")
+        person.opens(f"{KINDS}{dead_letter_id(site)}/change/")
         assert person.main.locator(".dl-acts a").all_inner_texts() == offered, name
         raw = person.main.locator(".dl-raw")
         expect(raw).to_contain_text("154.0" if name == "vera" else "You need the permission to view stored requests")
@@ -138,7 +138,7 @@ def test_each_is_offered_what_they_may_and_a_raw_body_is_for_those_who_may_view_
 
 
 def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) -> None:
-    letter = a_letter(site)
+    dead_letter = dead_letter_id(site)
 
     # Detect and diagnose: one kind, one merchant, twenty minutes; nothing is consumed.
     dora = by("dora")
@@ -155,19 +155,19 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
 
     # Said, assigned, and one put aside for somebody who is not here.
     cole = by("cole")
-    cole.opens(f"{KINDS}{letter}/change/")
+    cole.opens(f"{KINDS}{dead_letter}/change/")
     cole.clicks(cole.link("Comment"))
     cole.decides("Comment", "adapter 4.1 loses new_price_usd; 4.2 is being built")
     cole.sees("Comment added to 1 dead letter.")
     cole.sees("4.2 is being built")
     ann = by("ann")
-    ann.opens(LETTERS)
+    ann.opens(DEAD_LETTERS)
     ann.all_like_this("Assign")
     ann.sees(f"{MESSAGES} need a decision")
     ann.decides("Assign", "it is his adapter", Assign_to="bob")
     ann.sees(f"{MESSAGES} dead letters assigned to ")
     quin = by("quin")
-    quin.opens(LETTERS)
+    quin.opens(DEAD_LETTERS)
     quin.main.locator("input[type=checkbox]").first.check()
     quin.clicks(quin.main.get_by_role("button", name="Quarantine"))
     quin.decides(
@@ -181,7 +181,7 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
 
     # Too early: all would fail again, so no redrive is offered.
     rita = by("rita")
-    rita.opens(LETTERS)
+    rita.opens(DEAD_LETTERS)
     assert rita.main.get_by_role("link", name="Redrive", exact=True).count() == 0
     rita.opens(f"{KINDS}decide/redrive/?subscription=price-history&decision=open")
     rita.sees(f"0 of {MESSAGES} would pass now. {MESSAGES} would fail again")
@@ -191,7 +191,7 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
 
     # Adapter 4.2 is out: the raw bodies are read again.
     rhea = by("rhea")
-    rhea.opens(LETTERS)
+    rhea.opens(DEAD_LETTERS)
     rhea.all_like_this("Re-adapt and redrive")
     rhea.sees(f"{MESSAGES - BROKEN} of {MESSAGES} would pass now. {BROKEN} would fail again")
     rhea.sees("2: the request has no price for this wine")
@@ -204,7 +204,7 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
 
     # The three that nothing can help, and the record of it all.
     drew = by("drew")
-    drew.opens(LETTERS)
+    drew.opens(DEAD_LETTERS)
     assert drew.main.locator("tbody tr").count() == BROKEN
     for box in drew.main.locator("input[type=checkbox]").all():
         box.check()
@@ -213,7 +213,7 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
     drew.decides("Discard", "mch_082 has sent them again")
     drew.sees(f"{BROKEN} dead letters discarded.")
     assert waiting(site) == 0
-    dora.opens(f"{KINDS}{letter}/change/")
+    dora.opens(f"{KINDS}{dead_letter}/change/")
     for words in ("Comment by cole@", "Assigned by ann@", "Re-adapted by rhea@"):
         dora.sees(words)
     dora.sees("processed by price-history")
@@ -222,5 +222,5 @@ def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) ->
 @pytest.mark.parametrize("path", ["", "letters/", "{letter}/change/", "decide/readapt/?subscription=analytics-rollup"])
 def test_a_page_of_dead_letters_has_no_fault(by: By, site: Site, path: str) -> None:
     rhea = by("rhea")
-    rhea.opens(KINDS + path.format(letter=a_letter(site)))
+    rhea.opens(KINDS + path.format(letter=dead_letter_id(site)))
     assert faults(rhea.page) == []

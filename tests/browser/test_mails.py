@@ -35,10 +35,10 @@ def html_of(mail: EmailMultiAlternatives | None) -> str:
 
 def alert() -> str:
     wine = Wine(pk="wn_1", name=LONG, producer=LONG, region=LONG, country="DE", vintage=2016)
-    watch = Alert(pk=1, user=ALICE, wine=wine, target=RICH, currency="USD", name=LONG)
-    told = Notification(
+    price_alert = Alert(pk=1, user=ALICE, wine=wine, target=RICH, currency="USD", name=LONG)
+    notification = Notification(
         pk=1,
-        alert=watch,
+        alert=price_alert,
         event_id="evt_1",
         currency="USD",
         old_price=RICH * 2,
@@ -47,7 +47,7 @@ def alert() -> str:
         merchant_name=LONG,
         occurred_at=datetime(2026, 3, 14, 9, 13, tzinfo=UTC),
     )
-    return html_of(email_handler.compose(told))
+    return html_of(email_handler.compose(notification))
 
 
 def digest() -> str:
@@ -65,7 +65,7 @@ def digest() -> str:
 
 
 def purchase(kind: str, state: PurchaseState) -> str:
-    told = purchases_emails.PurchaseEmail(
+    email = purchases_emails.PurchaseEmail(
         id=1,
         kind=kind,
         purchase_id=1,
@@ -84,7 +84,7 @@ def purchase(kind: str, state: PurchaseState) -> str:
         ship_to=f"{LONG}\n{LONG}",
         tracking=LONG,
     )
-    return html_of(purchases_emails.compose(told))
+    return html_of(purchases_emails.compose(email))
 
 
 MAILS: dict[str, Callable[[], str]] = {
@@ -102,7 +102,7 @@ MAILS: dict[str, Callable[[], str]] = {
 
 
 @pytest.mark.parametrize("name", MAILS)
-def test_a_mail_fits_a_phone_whatever_it_tells_of(browser: Browser, name: str) -> None:
+def test_every_email_fits_a_phone(browser: Browser, name: str) -> None:
     page = browser.new_page(viewport={"width": 320, "height": 900})
     try:
         page.set_content(MAILS[name]())

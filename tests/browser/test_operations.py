@@ -122,8 +122,8 @@ def test_a_price_is_followed_from_the_search_to_the_mail_it_caused(operator: Pag
     assert faults_within(operator, "#content-main") == []
     with operator.expect_navigation():
         operator.locator(".eh-found a").first.click()
-    lane = operator.locator(".eh-timeline", has=operator.get_by_role("heading", name=re.compile("^price-history")))
-    expect(lane).to_contain_text("processed")
+    timeline = operator.locator(".eh-timeline", has=operator.get_by_role("heading", name=re.compile("^price-history")))
+    expect(timeline).to_contain_text("processed")
     assert faults_within(operator, "#content-main") == []
     operator.goto("/admin/jobs/journey/?q=evt_nobody_knows")
     expect(operator.locator("#content-main")).to_contain_text("No event found for evt_nobody_knows")

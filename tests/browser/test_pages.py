@@ -159,7 +159,7 @@ def names(patterns: list[URLPattern | URLResolver]) -> Iterator[str]:
             yield pattern.name
 
 
-def test_every_page_is_looked_at_or_it_is_said_why_not() -> None:
+def test_every_page_is_checked_or_excluded_with_a_reason() -> None:
     looked_at = {page.name for page in PAGES} - ERRORS
     left_out = set().union(*NO_PAGES.values())
     assert looked_at & left_out == set()
@@ -174,11 +174,11 @@ def faults(page: Page) -> list[str]:
         page.set_viewport_size({"width": width, "height": 800})
         page.emulate_media(color_scheme=scheme)  # type: ignore[arg-type]
         found |= dict.fromkeys(f"{scheme}, {width} px: {fault}" for fault in page.evaluate(AXE))
-    for width, letters in ((320, 100), (640, 100), (1280, 100), (1280, 200)):
+    for width, font_size in ((320, 100), (640, 100), (1280, 100), (1280, 200)):
         page.set_viewport_size({"width": width, "height": 800})
-        page.evaluate("size => { document.documentElement.style.fontSize = size }", f"{letters}%")
+        page.evaluate("size => { document.documentElement.style.fontSize = size }", f"{font_size}%")
         if over := page.evaluate(SIDEWAYS):
-            found[f"at {width} px with letters at {letters} % it scrolls sideways by {over}"] = None
+            found[f"at {width} px with letters at {font_size} % it scrolls sideways by {over}"] = None
     return list(found)
 
 
@@ -227,10 +227,10 @@ def test_the_faults_would_be_found(visit: Visit) -> None:
             document.querySelector("main").append(p);
         }"""
     )
-    said = "\n".join(faults(page))
-    assert "color-contrast" in said
-    assert "image-alt" in said
-    assert "scrolls sideways" in said
+    report = "\n".join(faults(page))
+    assert "color-contrast" in report
+    assert "image-alt" in report
+    assert "scrolls sideways" in report
 
 
 assert {at.who for at in PAGES} == {STRANGER, DANA}

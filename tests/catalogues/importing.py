@@ -26,10 +26,10 @@ def shelf(count: int, first: int = 1) -> None:
         cast.wine(str(n), name=f"Cuvée {n}", producer="Domaine Essai", vintage=2019, region="")
 
 
-def row(n: int, price: str | int = 20, **said: str) -> str:
+def row(n: int, price: str | int = 20, **overrides: str) -> str:
     """Returns the row of wine n, with the ID sku-n."""
-    told = {"id": f"sku-{n}", "title": f"Cuvée {n}", "size": "75cl", "vintage": "2019", "currency": "USD", **said}
-    return f"{told['id']},{told['title']},{told['size']},{told['vintage']},{price},{told['currency']}"
+    cells = {"id": f"sku-{n}", "title": f"Cuvée {n}", "size": "75cl", "vintage": "2019", "currency": "USD", **overrides}
+    return f"{cells['id']},{cells['title']},{cells['size']},{cells['vintage']},{price},{cells['currency']}"
 
 
 def received(

@@ -39,9 +39,9 @@ def test_absent_listings_are_withdrawn_with_that_policy(merchant, before):
     assert counts(file) == {"unchanged": 8, "absent": 2, "withdrawn": 2}
     assert sorted(prices()) == [f"wn_{n}" for n in range(1, 9)]
     assert Listing.objects.get(source_id="sku-9").price is None
-    told = [(m["type"], m["key"], m["body"]["why"], m["attributes"]) for m in published()[10:]]
+    events = [(m["type"], m["key"], m["body"]["why"], m["attributes"]) for m in published()[10:]]
     attributes = {"catalogue_file": str(file.pk)}
-    assert told == [
+    assert events == [
         ("wine.offer_withdrawn", key, "no longer in the catalogue", attributes) for key in ("wn_10", "wn_9")
     ]
 

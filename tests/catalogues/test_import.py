@@ -16,7 +16,7 @@ from tests.pricing.observed import published, seen
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
-def shop_says(merchant, n, price, *, hours, title=None):
+def send_shop_price(merchant, n, price, *, hours, title=None):
     """A webhook of the merchant's shop about listing n."""
     listed = read_listing(title or f"Cuvée {n}", size="75cl", vintage="2019")
     ask = ListedPrice(f"sku-{n}", listed, Decimal(price), "USD", at(hours))
@@ -58,7 +58,7 @@ def test_every_row_is_counted_once_by_its_result(merchant):
     shelf(6)
     shelf(1, 10)
     taken(merchant, csv(*(row(n) for n in range(1, 6))))
-    shop_says(merchant, 5, "19.00", hours=30)
+    send_shop_price(merchant, 5, "19.00", hours=30)
     file = taken(
         merchant,
         csv(
@@ -78,9 +78,9 @@ def test_every_row_is_counted_once_by_its_result(merchant):
     expected = {"unchanged": 1, "changed": 1, "held": 2, "rejected": 1, "stale": 1, "kept": 1, "unmatched": 2}
     assert counts(file) == {**expected, "unread": 1}
     assert (file.rows, file.seen) == (9, 10)
-    told = CatalogueRemark.objects.order_by("line").values_list("kind", "line", "field", "source_id")
-    assert list(told[:1]) == [("rejected", 5, "price", "sku-4")]
-    assert [each[:2] for each in told] == [("rejected", 5), ("unread", 10)]
+    remarks = CatalogueRemark.objects.order_by("line").values_list("kind", "line", "field", "source_id")
+    assert list(remarks[:1]) == [("rejected", 5, "price", "sku-4")]
+    assert [each[:2] for each in remarks] == [("rejected", 5), ("unread", 10)]
     assert dict(HeldPrice.objects.values_list("wine_id", "cause")) == {"wn_3": "jump", "wn_6": "no_rate"}
 
 
@@ -146,7 +146,7 @@ def test_the_later_price_of_a_webhook_and_a_file_counts(merchant, hours):
     shelf(1)
     data = csv(row(1))
     taken(merchant, data)
-    shop_says(merchant, 1, "18.00", hours=hours)
+    send_shop_price(merchant, 1, "18.00", hours=hours)
     file = taken(merchant, data, hours=24)
     assert counts(file) == ({"changed": 1} if hours == 23 else {"stale": 1})
     assert prices() == {"wn_1": "20.00" if hours == 23 else "18.00"}
@@ -165,7 +165,7 @@ def test_a_late_webhook_does_not_replace_a_price_that_a_file_has_confirmed(merch
     data = csv("sku-1,Cuvée 1,75cl,2019,20.00,USD")
     for hours in (0, 24):
         taken(merchant, data, hours=hours)
-    shop_says(merchant, 1, "18.00", hours=12)
+    send_shop_price(merchant, 1, "18.00", hours=12)
     assert Listing.objects.get().price == 20
 
 

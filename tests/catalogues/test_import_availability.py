@@ -18,15 +18,15 @@ pytestmark = pytest.mark.django_db(transaction=True)
 HEAD = f"{importing.HEAD},availability"
 
 
-def row(n: int, price: str | int = 20, stock: str = "in stock", **said: Any) -> str:
-    return f"{importing.row(n, price, **said)},{stock}"
+def row(n: int, price: str | int = 20, stock: str = "in stock", **overrides: Any) -> str:
+    return f"{importing.row(n, price, **overrides)},{stock}"
 
 
 def stock(*rows: str) -> bytes:
     return csv(*rows, head=HEAD)
 
 
-def told(since=0):
+def events_since(since=0):
     return [(message["type"].removeprefix("wine."), message["key"]) for message in published()[since:]]
 
 
@@ -40,7 +40,7 @@ def test_a_sold_out_row_withdraws_the_offer_once_and_it_returns_when_in_stock(me
     [gone] = published()[2:]
     assert (gone["type"], gone["key"], gone["body"]["why"]) == ("wine.offer_withdrawn", "wn_1", "out of stock")
     assert counts(taken(merchant, stock(row(1), row(2)), hours=72)) == {"changed": 1, "unchanged": 1}
-    assert told(since=3) == [("offer_returned", "wn_1")]
+    assert events_since(since=3) == [("offer_returned", "wn_1")]
     assert prices() == {"wn_1": "20.00", "wn_2": "20.00"}
 
 
@@ -83,7 +83,7 @@ def test_a_sold_out_row_does_not_withdraw_the_offer_of_another_listing(merchant)
     for night in (1, 2):
         assert counts(taken(merchant, stock(row(1, stock="0")), hours=24 * night)) == {"kept": 1}
         assert prices() == {"wn_1": "20.00"}
-    assert told() == [("price_changed", "wn_1")]
+    assert events_since() == [("price_changed", "wn_1")]
 
 
 @pytest.mark.parametrize("chunk", [1, 2, 1_000])
@@ -94,7 +94,7 @@ def test_swapped_titles_swap_prices_with_any_chunk_size(merchant, settings, chun
     rows = row(1, 20, title="Cuvée 2"), row(2, 30, title="Cuvée 3"), row(3, 40, title="Cuvée 1")
     assert counts(taken(merchant, stock(*rows), hours=24)) == {"changed": 3}
     assert prices() == {"wn_1": "40.00", "wn_2": "20.00", "wn_3": "30.00"}
-    assert all(kind != "late_price_observed" for kind, _ in told())
+    assert all(kind != "late_price_observed" for kind, _ in events_since())
     assert counts(taken(merchant, stock(*rows), hours=48)) == {"unchanged": 3}
 
 
@@ -106,7 +106,7 @@ def test_the_cheapest_remaining_listing_sets_the_price_with_any_chunk_size(merch
     rows = row(1, 24), row(1, 20, "sold out", id="sku-b"), row(1, 22, "sold out", id="sku-c")
     taken(merchant, stock(*rows), hours=24)
     assert prices() == {"wn_1": "24.00"}
-    assert all(kind != "late_price_observed" for kind, _ in told())
+    assert all(kind != "late_price_observed" for kind, _ in events_since())
     gone = [row(1, 24, "sold out"), *rows[1:]]
     assert counts(taken(merchant, stock(*gone), hours=48)) == {"kept": 3}
     assert prices() == {}
@@ -166,15 +166,15 @@ def test_shortened_ids_withdraw_no_offer(merchant):
     assert sorted(prices()) == ["wn_1", "wn_2", "wn_3"]
 
 
-@pytest.mark.parametrize("said", [{"vintage": "2O19"}, {"size": "case"}, {"title": "Cuvée 1 Magnum"}])
-def test_a_row_with_unclear_details_keeps_the_offer(merchant, said):
+@pytest.mark.parametrize("overrides", [{"vintage": "2O19"}, {"size": "case"}, {"title": "Cuvée 1 Magnum"}])
+def test_a_row_with_unclear_details_keeps_the_offer(merchant, overrides):
     shelf(1)
     taken(merchant, stock(row(1)))
     for night in (1, 2):
-        assert counts(taken(merchant, stock(row(1, 18, **said)), hours=24 * night)) == {"unmatched": 1}
+        assert counts(taken(merchant, stock(row(1, 18, **overrides)), hours=24 * night)) == {"unmatched": 1}
         assert prices() == {"wn_1": "20.00"}
-    assert counts(taken(merchant, stock(row(1, 18, stock="sold out", **said)), hours=72)) == {"kept": 1}
+    assert counts(taken(merchant, stock(row(1, 18, stock="sold out", **overrides)), hours=72)) == {"kept": 1}
     assert prices() == {}
-    assert counts(taken(merchant, stock(row(1, 18, **said)), hours=96)) == {"unmatched": 1}
+    assert counts(taken(merchant, stock(row(1, 18, **overrides)), hours=96)) == {"unmatched": 1}
     assert counts(taken(merchant, stock(row(1, 18)), hours=120)) == {"changed": 1}
     assert prices() == {"wn_1": "18.00"}

@@ -204,11 +204,11 @@ def test_imports_and_webhooks_of_the_same_listings_do_not_deadlock(merchant, set
             thread.join(timeout=60)
     assert errors == []
     last = {message["key"]: message for message in published() if message["type"] == "wine.price_changed"}
-    standing = {offer.wine_id: (offer.price_usd, offer.event_id) for offer in Offer.objects.all()}
-    assert {key: (each["body"]["new_price_usd"], each["event_id"]) for key, each in last.items()} == standing
+    current = {offer.wine_id: (offer.price_usd, offer.event_id) for offer in Offer.objects.all()}
+    assert {key: (each["body"]["new_price_usd"], each["event_id"]) for key, each in last.items()} == current
 
 
-def somebody_waits_for_a_lock():
+def is_lock_awaited():
     waiting = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = current_database()"
     with connection.cursor() as cursor:
         cursor.execute(waiting)
@@ -244,7 +244,7 @@ def test_a_feed_price_during_a_comparison_is_not_overwritten(merchant, hours, ex
         try:
             assert has_lock.wait(60)
             refreshed = threads.submit(take)
-            wait_until(somebody_waits_for_a_lock, "the refresh to wait for the wine")
+            wait_until(is_lock_awaited, "the refresh to wait for the wine")
         finally:
             let_go.set()
         fed.result()

@@ -15,8 +15,8 @@ pytestmark = pytest.mark.django_db(transaction=True)
 DAYS = ("2026-03-14", "2026-03-15", "2026-03-16")
 
 
-def euros(n, price=20, **said):
-    return row(n, price, currency="EUR", **said)
+def euros(n, price=20, **overrides):
+    return row(n, price, currency="EUR", **overrides)
 
 
 def offers():
@@ -24,13 +24,15 @@ def offers():
     return [(wine_id, str(dollars), str(native), currency) for wine_id, dollars, native, currency in rows]
 
 
-@pytest.mark.parametrize(("tax", "said"), [("included", "with tax"), ("excluded", "without tax"), ("", None)])
-def test_the_wine_page_shows_whether_a_price_includes_tax(merchant, tax, said):
+@pytest.mark.parametrize(("tax", "expected"), [("included", "with tax"), ("excluded", "without tax"), ("", None)])
+def test_the_wine_page_shows_whether_a_price_includes_tax(merchant, tax, expected):
     shelf(1)
     taken(merchant, csv(row(1)), tax=tax)
     assert Offer.objects.get().tax == tax
     page = Client().get("/wines/wn_1").content.decode()
-    assert [words for words in ("with tax", "without tax") if f"<small>{words}</small>" in page] == [said] * bool(said)
+    assert [words for words in ("with tax", "without tax") if f"<small>{words}</small>" in page] == [expected] * bool(
+        expected
+    )
 
 
 def test_a_new_tax_setting_updates_the_offers_without_new_events(merchant):

@@ -87,7 +87,7 @@ def test_a_price_in_cents_with_decimals_is_refused():
 
 
 @pytest.mark.parametrize(
-    ("text", "said", "usual", "currency"),
+    ("text", "row_currency", "usual", "currency"),
     [
         ("15.00", "EUR", "USD", "EUR"),
         ("15.00", "eur", "", "EUR"),
@@ -107,12 +107,12 @@ def test_a_price_in_cents_with_decimals_is_refused():
         ("15", "", "GBP", "GBP"),
     ],
 )
-def test_the_currency_is_that_of_the_row_the_cell_or_the_merchant(text, said, usual, currency):
-    assert read_currency(text, row_currency=said, default=usual) == currency
+def test_the_currency_is_that_of_the_row_the_cell_or_the_merchant(text, row_currency, usual, currency):
+    assert read_currency(text, row_currency=row_currency, default=usual) == currency
 
 
 @pytest.mark.parametrize(
-    ("text", "said", "usual", "why"),
+    ("text", "row_currency", "usual", "why"),
     [
         ("15 USD", "EUR", "EUR", "different currency"),
         ("€ 15 GBP", "", "", "different currency"),
@@ -125,6 +125,6 @@ def test_the_currency_is_that_of_the_row_the_cell_or_the_merchant(text, said, us
         ("15", "XAU", "EUR", "not a currency"),
     ],
 )
-def test_unknown_and_contradictory_currencies_are_refused(text, said, usual, why):
+def test_unknown_and_contradictory_currencies_are_refused(text, row_currency, usual, why):
     with pytest.raises(InvalidCurrencyError, match=why):
-        read_currency(text, row_currency=said, default=usual)
+        read_currency(text, row_currency=row_currency, default=usual)

@@ -47,7 +47,7 @@ def ask(key, address):
     return Client().get(address, headers={"Authorization": f"Bearer {key}"})
 
 
-def told(response):
+def error_of(response):
     error = response.json()["error"]
     return response.status_code, error["code"], error["field"]
 
@@ -142,7 +142,7 @@ def test_the_declared_charset_of_an_upload_is_used(merchant, key):
 
 def test_a_file_above_the_size_limit_is_refused(key, settings):
     settings.CATALOGUE_MAX_BYTES = 20
-    assert told(send(key, csv(row(1)))) == (413, "payload_too_large", None)
+    assert error_of(send(key, csv(row(1)))) == (413, "payload_too_large", None)
     assert not CatalogueFile.objects.exists()
 
 
@@ -160,7 +160,7 @@ def test_a_file_above_the_size_limit_is_refused(key, settings):
 )
 def test_an_invalid_upload_is_refused_and_stores_nothing(merchant, key, change, expected):
     query = change.pop("query", "")
-    assert told(send(change.pop("key", key), csv(row(1)), query, **change)) == expected
+    assert error_of(send(change.pop("key", key), csv(row(1)), query, **change)) == expected
     assert not CatalogueFile.objects.exists()
 
 
@@ -169,7 +169,7 @@ def test_an_incomplete_upload_stores_nothing(merchant, key):
     always = {"CONTENT_LENGTH": str(len(data) + 5), "CONTENT_TYPE": "text/csv", "wsgi.input": BytesIO(data)}
     sent = {"Authorization": f"Bearer {key}"}
     response = Client().generic("PUT", ADDRESS, data, "text/csv", headers=sent, **always)
-    assert told(response) == (400, "incomplete_body", None)
+    assert error_of(response) == (400, "incomplete_body", None)
     assert not CatalogueFile.objects.exists()
     assert published() == []
 
@@ -177,9 +177,9 @@ def test_an_incomplete_upload_stores_nothing(merchant, key):
 def test_only_the_merchant_can_read_its_report(merchant, key):
     address = send(key, csv(row(1))).json()["report"]
     other = credentials.create_key(merchant=cast.merchant("083", "Y"), note="", now=timezone.now())[1]
-    assert told(ask(other, address)) == (404, "unknown_file", None)
-    assert told(ask(key, f"{ADDRESS}/{10**17}")) == (404, "unknown_file", None)
-    assert told(ask("nonsense", address))[0] == 401
+    assert error_of(ask(other, address)) == (404, "unknown_file", None)
+    assert error_of(ask(key, f"{ADDRESS}/{10**17}")) == (404, "unknown_file", None)
+    assert error_of(ask("nonsense", address))[0] == 401
 
 
 # --- In the admin -----------------------------------------------------------------------------------------------
@@ -309,8 +309,8 @@ def test_a_dry_run_counts_the_differences_and_leaves_nothing_behind(merchant, st
     taken(merchant, csv(row(1), row(2), row(3)))
     before = published(), prices(), list(Listing.objects.order_by("pk").values())
     stock.write_bytes(csv(row(1), row(2, 18), row(4)))
-    told = json.loads(run("mch_082", stock, "--dry-run", "--json"))
-    counted = {name: told[name] for name in ("read", "new", "asked_anew", "same", "absent")}
+    report = json.loads(run("mch_082", stock, "--dry-run", "--json"))
+    counted = {name: report[name] for name in ("read", "new", "asked_anew", "same", "absent")}
     assert counted == {"read": 3, "new": 1, "asked_anew": 1, "same": 1, "absent": 1}
     assert (published(), prices(), list(Listing.objects.order_by("pk").values())) == before
     assert (CatalogueFile.objects.count(), stages()) == (1, [])
@@ -362,10 +362,10 @@ def test_workers_import_files_in_the_order_of_their_arrival(merchant, settings):
 def test_a_file_whose_command_is_lost_delays_the_next_one_only_for_a_while(merchant, settings):
     received(merchant, csv(row(1)), send=True)
     second = received(merchant, csv(row(1)), hours=1, send=True)
-    patience = settings.CATALOGUE_ORDER_TIMEOUT
+    timeout = settings.CATALOGUE_ORDER_TIMEOUT
     with pytest.raises(files.ImportRunningError):
-        files.claim(file_id=second.pk, now=at(1) + patience)
-    assert files.claim(file_id=second.pk, now=at(1) + patience + timedelta(seconds=1)).pk == second.pk
+        files.claim(file_id=second.pk, now=at(1) + timeout)
+    assert files.claim(file_id=second.pk, now=at(1) + timeout + timedelta(seconds=1)).pk == second.pk
 
 
 def test_a_file_that_is_not_queued_delays_no_other(merchant):

@@ -222,10 +222,10 @@ def test_data_after_the_root_is_refused_after_the_products():
     assert "not valid XML" in taken.fault.reason
 
 
-@pytest.mark.parametrize("said", ["iso-8859-1", "UTF-8", "windows-1252"])
-def test_the_encoding_of_an_xml_declaration_is_used_if_the_file_is_not_utf_8(said):
-    text = RSS.replace("UTF-8", said).format(ITEM.replace("Montrose", "Château"))
-    for real in {said, "utf-8"}:
+@pytest.mark.parametrize("declared", ["iso-8859-1", "UTF-8", "windows-1252"])
+def test_the_encoding_of_an_xml_declaration_is_used_if_the_file_is_not_utf_8(declared):
+    text = RSS.replace("UTF-8", declared).format(ITEM.replace("Montrose", "Château"))
+    for real in {declared, "utf-8"}:
         assert whole(text.encode(real))[0].title == "Ch. Château 2016"
     assert whole(text.encode("utf-16"))[0].title == "Ch. Château 2016"
 

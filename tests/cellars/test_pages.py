@@ -253,8 +253,10 @@ def test_a_wine_is_found_and_added(alice: Client) -> None:
     assert "/cellar/add/wn_4417" in [link.get("href") for link in page.all("a")]
     form = get(alice, "/cellar/add/wn_4417")
     assert {"Ch. Montrose", "2016"} <= {field.get("value") for field in form.all("input")}
-    said = post(alice, "/cellar/add/wn_4417", **DETAILS | {"name": "Ch. Montrose", "vintage": "2016", "paid": "99.5"})
-    assert "Added 2 bottles" in said.words
+    response = post(
+        alice, "/cellar/add/wn_4417", **DETAILS | {"name": "Ch. Montrose", "vintage": "2016", "paid": "99.5"}
+    )
+    assert "Added 2 bottles" in response.words
     one = Bottle.objects.get()
     assert (one.wine_id, one.quantity, one.paid, one.paid_currency) == ("wn_4417", 2, Decimal("99.50"), "EUR")
     assert (one.own_value, one.own_currency) == (None, "")
@@ -523,7 +525,7 @@ def test_each_count_of_an_import_is_beside_its_label(alice: Client) -> None:
     one.save()
     counts = get(alice, f"/cellar/imports/{one.pk}").table("In this file")
     assert [count for _, count in counts] == [*(str(10 + n) for n in range(9)), "€70.00"]
-    labels = [said for said, _ in counts]
+    labels = [label for label, _ in counts]
     assert labels[:2] == ["New bottles", "Already in your cellar"]
     assert labels[4:7] == ["On order", "Delivered since your last import", "New entries in “What I drank”"]
     assert labels[7].startswith("Already drunk, without a date We don’t import them.")

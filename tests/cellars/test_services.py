@@ -83,7 +83,7 @@ def test_bottles_on_order_count_towards_the_limit(settings: LazySettings) -> Non
         services.add_bottles(cellar=one.cellar, quantity=1, details={"name": "More"}, wine=None, now=SLOT)
 
 
-def test_a_link_is_corrected_by_its_owner_and_taken_away() -> None:
+def test_a_link_is_corrected_and_removed_by_its_owner() -> None:
     one = bottle()
     services.link_wine(cellar=one.cellar, bottle_id=one.pk, wine=wine(), now=SLOT)
     one.refresh_from_db()

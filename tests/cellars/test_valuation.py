@@ -266,15 +266,15 @@ def test_an_interrupted_run_resumes_with_the_same_result(stops_after: int, setti
             if entered > stops_after:
                 raise LockLostError("taken over")
 
-    told: list[tuple[int, int]] = []
+    reports: list[tuple[int, int]] = []
     with pytest.raises(LockLostError):
         value(fenced=dies)
     # Chunks before the loss are kept, and the one in which it was noticed is not.
     assert Valuation.objects.count() == min(2 * max(stops_after - 1, 0), 5)
     offered("1.00", hours=0.5)  # the prices are frozen by the first run, if it came so far
-    again = value(progress=lambda done, total, **_: told.append((done, total)))
+    again = value(progress=lambda done, total, **_: reports.append((done, total)))
     assert again.cellars == 5 - min(2 * max(stops_after - 1, 0), 5)
-    assert told[-1:] == ([(5, 5)] if again.cellars else [])
+    assert reports[-1:] == ([(5, 5)] if again.cellars else [])
     if stops_after:
         assert result() == expected
 
@@ -283,9 +283,11 @@ def test_progress_reports_valued_cellars_and_unvalued_bottles(settings: LazySett
     settings.VALUATION_CHUNK = 2
     five_cellars()
     bottle(inside=cellar("owner0"), quantity=7)
-    told: list[tuple[object, ...]] = []
-    value(progress=lambda done, total, **counts: told.append((done, total, counts["cellars"], counts["without_value"])))
-    assert told == [(2, 5, 2, 7), (4, 5, 4, 7), (5, 5, 5, 7)]
+    reports: list[tuple[object, ...]] = []
+    value(
+        progress=lambda done, total, **counts: reports.append((done, total, counts["cellars"], counts["without_value"]))
+    )
+    assert reports == [(2, 5, 2, 7), (4, 5, 4, 7), (5, 5, 5, 7)]
 
 
 def test_lines_and_prices_of_old_nights_go_and_totals_stay(settings: LazySettings) -> None:

@@ -172,7 +172,7 @@ def main() -> None:
     scripts = ScriptSequence()
     server = PaymentServer(0, bank, scripts).start()
     print(json.dumps({"url": server.url}), flush=True)
-    threading.Thread(target=_watch, args=(banks,), daemon=True).start()
+    threading.Thread(target=_poll, args=(banks,), daemon=True).start()
     for line in sys.stdin:
         command, _, rest = line.strip().partition(" ")
         match command:
@@ -189,7 +189,7 @@ def main() -> None:
                 print(reports.waiting() + banks.waiting(), flush=True)
 
 
-def _watch(banks: BankSimulation) -> None:
+def _poll(banks: BankSimulation) -> None:
     while True:
         time.sleep(0.2)
         banks.look()
@@ -216,7 +216,7 @@ class Payments:
         assert self.process.stdout is not None
         self.url = str(json.loads(self.process.stdout.readline())["url"])
 
-    def tell(self, line: str) -> None:
+    def send_command(self, line: str) -> None:
         with self._lock:
             self._write(line)
 

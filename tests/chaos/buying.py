@@ -68,10 +68,10 @@ class Buyer(Client):
 
     def look(self, user: int, item: int, quantity: int) -> Form | None:
         """Opens the page and returns its form, if there is one. It has fewer bottles if fewer are left."""
-        said = self._ask("GET", user, f"{item}?quantity={quantity}")
-        if isinstance(said, str) or said[0].status in NOT_NOW:
+        response = self._ask("GET", user, f"{item}?quantity={quantity}")
+        if isinstance(response, str) or response[0].status in NOT_NOW:
             return None
-        answer, body = said
+        answer, body = response
         page = html.unescape(body.decode())
         form = read(page)
         if answer.status != 302 and form is None and NONE_LEFT not in page:
@@ -94,19 +94,19 @@ class Buyer(Client):
 
         Whether anybody gets an answer does not matter: the checks compare what became of the order.
         """
-        said = self._send("GET", user, f"/purchases/{purchase}")
-        found = None if isinstance(said, str) else REFERENCE.search(said[1])
+        response = self._send("GET", user, f"/purchases/{purchase}")
+        found = None if isinstance(response, str) else REFERENCE.search(response[1])
         key = SIGNER.sign(found[0].decode()) if found else "forged"
         steps = [f"/ship/{key}", f"/purchases/{purchase}/cancel", f"/purchases/{purchase}/arrived"]
         for path in self.source.sample(steps, self.source.randint(1, 3)):
             self._send("POST", user, path, urlencode({"tracking": "1Z999", "csrfmiddlewaretoken": CSRF}).encode())
 
-    def _answered(self, user: int, token: str, said: Answer | str) -> bool:
+    def _answered(self, user: int, token: str, response: Answer | str) -> bool:
         """Records a response. Returns whether it is conclusive."""
-        if isinstance(said, str):
-            self.history.note(self.name, "buy", "unknown", token, why=said)
+        if isinstance(response, str):
+            self.history.note(self.name, "buy", "unknown", token, why=response)
             return False
-        answer, body = said
+        answer, body = response
         location = answer.headers.get("Location", "")
         if answer.status in NOT_NOW:
             self.history.note(self.name, "buy", "unknown", token, why=str(answer.status))
@@ -118,8 +118,10 @@ class Buyer(Client):
         elif answer.status == 302:  # the user's account was deleted
             self.history.note(self.name, "buy", "signed out", token)
         else:
-            told = REFUSED.search(html.unescape(body.decode(errors="replace")))
-            self.history.note(self.name, "buy", "fail", token, user=user, why=told[1] if told else f"{answer.status}")
+            refusal = REFUSED.search(html.unescape(body.decode(errors="replace")))
+            self.history.note(
+                self.name, "buy", "fail", token, user=user, why=refusal[1] if refusal else f"{answer.status}"
+            )
         return True
 
     def _ask(self, method: str, user: int, item: str, body: bytes | None = None) -> Answer | str:

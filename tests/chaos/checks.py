@@ -87,7 +87,7 @@ class FinalState:
     types: Mapping[str, set[str]] = field(default_factory=dict)  # by subscription
     ledger: Mapping[str, set[str]] = field(default_factory=dict)  # by subscription
     effects: Mapping[str, Sequence[Effect]] = field(default_factory=dict)  # by subscription
-    letters: Sequence[FinalDeadLetter] = ()
+    dead_letters: Sequence[FinalDeadLetter] = ()
     mail_keys: Mapping[str, str] = field(default_factory=dict)
     mails: Sequence[AcceptedMail] = ()
     audit: Sequence[tuple[str, tuple[int, ...]]] = ()  # by whom, on which dead letters
@@ -132,7 +132,7 @@ class ClientHistory:
             elif what == "prices":
                 story._price(line, how, by, id_)
             elif what == "redrive" and how == "ok":
-                story.redriven.append((by, tuple(line["letters"])))
+                story.redriven.append((by, tuple(line["dead_letters"])))
             elif what == "erase":
                 story._erase(line, how)
                 story.sales.take(line)
@@ -177,8 +177,8 @@ def torn_transactions(story: ClientHistory, facts: FinalState) -> list[str]:
 def unprocessed_messages(story: ClientHistory, facts: FinalState) -> list[str]:
     """I1: every subscription applied or dead-lettered each of its messages."""
     dead_lettered = defaultdict(set)
-    for letter in facts.letters:
-        dead_lettered[letter.subscription].add(letter.event_id)
+    for dead_letter in facts.dead_letters:
+        dead_lettered[dead_letter.subscription].add(dead_letter.event_id)
     found = []
     for name, types in facts.types.items():
         settled = facts.ledger.get(name, set()) | dead_lettered[name]
@@ -216,7 +216,7 @@ def double_effects(story: ClientHistory, facts: FinalState) -> list[str]:
 
 def effects_out_of_order(story: ClientHistory, facts: FinalState) -> list[str]:
     """I5: the effects of each key are in the order of publication. Dead letters do not block their key."""
-    dead_lettered = {letter.event_id for letter in facts.letters}
+    dead_lettered = {dead_letter.event_id for dead_letter in facts.dead_letters}
     found = []
     for name, effects in facts.effects.items():
         last: dict[str, tuple[int, str]] = {}
@@ -301,64 +301,70 @@ def lost_alerts(story: ClientHistory, facts: FinalState) -> list[str]:
 
 def wrong_dead_letters(story: ClientHistory, facts: FinalState) -> list[str]:
     """I7: each poison message is a dead letter with the right number of receives and the right cause."""
-    by_message = {(letter.subscription, letter.event_id): letter for letter in facts.letters}
+    by_message = {(dead_letter.subscription, dead_letter.event_id): dead_letter for dead_letter in facts.dead_letters}
     found = []
     for event_id, kind in story.poison.items():
         if event_id not in facts.log:
             continue  # it was not acknowledged; another check covers whether it must exist
         for name in REFUSING.get(kind, (OWN,)):
-            letter = by_message.get((name, event_id))
-            why = "is no dead letter" if letter is None else describe_error(kind, letter)
+            dead_letter = by_message.get((name, event_id))
+            why = "is no dead letter" if dead_letter is None else describe_error(kind, dead_letter)
             if why:
                 found.append(f"{name}: {event_id}, {kind}, {why}")
     return found
 
 
-def describe_error(kind: str, letter: FinalDeadLetter) -> str:
+def describe_error(kind: str, dead_letter: FinalDeadLetter) -> str:
     """Returns what is wrong with the dead letter of this kind of poison message, or an empty string."""
-    silent = letter.error_class == WORKER_CRASH
-    own = letter.failures[:-1] if silent else letter.failures
+    silent = dead_letter.error_class == WORKER_CRASH
+    own = dead_letter.failures[:-1] if silent else dead_letter.failures
     natural, cause = EXPECTED_FAILURES[kind]
-    if [receive for receive, _ in own] != list(range(1, letter.receive_count + 1)):
-        return f"says {letter.receive_count} receives and tells of {[receive for receive, _ in own]}"
+    if [receive for receive, _ in own] != list(range(1, dead_letter.receive_count + 1)):
+        return f"says {dead_letter.receive_count} receives and tells of {[receive for receive, _ in own]}"
     if strange := {error for _, error in own} - natural - FAULT_ERRORS:
         return f"failed with {', '.join(sorted(strange))}"
     if silent:
-        right = letter.cause == "worker_crash" and letter.receive_count == MAX_RECEIVES and own[-1][1] == "LeaseExpired"
+        right = (
+            dead_letter.cause == "worker_crash"
+            and dead_letter.receive_count == MAX_RECEIVES
+            and own[-1][1] == "LeaseExpired"
+        )
         return (
-            "" if right else f"stopped responding and was dead-lettered as {letter.cause} after {letter.receive_count}"
+            ""
+            if right
+            else f"stopped responding and was dead-lettered as {dead_letter.cause} after {dead_letter.receive_count}"
         )
     if not natural:
-        return f"takes its worker along, and was dead-lettered with {letter.error_class}"
-    if letter.cause != cause or own[-1][1] not in natural:
-        return f"was dead-lettered as {letter.cause} with {own[-1][1]}"
+        return f"takes its worker along, and was dead-lettered with {dead_letter.error_class}"
+    if dead_letter.cause != cause or own[-1][1] not in natural:
+        return f"was dead-lettered as {dead_letter.cause} with {own[-1][1]}"
     if cause == "permanent" and sum(error in natural for _, error in own) != 1:
         return "was tried again, though it can never succeed"
-    if cause != "permanent" and letter.receive_count != MAX_RECEIVES:
-        return f"was dead-lettered after {letter.receive_count} receives"
+    if cause != "permanent" and dead_letter.receive_count != MAX_RECEIVES:
+        return f"was dead-lettered after {dead_letter.receive_count} receives"
     return ""
 
 
 def unexpected_dead_letters(story: ClientHistory, facts: FinalState) -> list[str]:
     """I7: no other message is a dead letter."""
     return [
-        f"{letter.subscription}: {letter.event_id} was dead-lettered as {letter.cause}: {letter.error_class}"
-        for letter in facts.letters
-        if letter.event_id not in story.poison
+        f"{dead_letter.subscription}: {dead_letter.event_id} was dead-lettered "
+        f"as {dead_letter.cause}: {dead_letter.error_class}"
+        for dead_letter in facts.dead_letters
+        if dead_letter.event_id not in story.poison
     ]
 
 
 def wrong_redrives(story: ClientHistory, facts: FinalState) -> list[str]:
     """I3, I13: every acknowledged redrive was applied once, by one decision, which is in the audit log."""
-    by_id = {letter.id: letter for letter in facts.letters}
+    by_id = {dead_letter.id: dead_letter for dead_letter in facts.dead_letters}
     found = []
     for by, ids in story.redriven:
         for id_ in ids:
-            letter = by_id.get(id_)
-            if letter is None or letter.outcome not in {"applied", "older", "suppressed"}:
-                found.append(
-                    f"letter {id_}, redriven by {by}, ended as {letter.outcome or 'nothing' if letter else 'gone'}"
-                )
+            dead_letter = by_id.get(id_)
+            if dead_letter is None or dead_letter.outcome not in {"applied", "older", "suppressed"}:
+                outcome = (dead_letter.outcome or "nothing") if dead_letter else "gone"
+                found.append(f"dead letter {id_}, redriven by {by}, ended as {outcome}")
     entries = [ids for _, ids in facts.audit]
     decided = Counter(id_ for ids in entries for id_ in ids)
     found += [f"letter {id_} was redriven by {count} decisions" for id_, count in decided.items() if count > 1]

@@ -40,19 +40,19 @@ def power_cut(server: ChaosCluster, folder: Path, *, synchronous_commit: str) ->
     """Publishes messages, kills the server meanwhile, starts it again, and runs the checks."""
     with server.connect() as session:
         session.execute(f"ALTER DATABASE {DATABASE} SET synchronous_commit = {synchronous_commit}")
-    told = history.History(folder / f"{synchronous_commit}.jsonl")
-    target = Target(server, told, SiteData({}, {}), (), RATE, feed=False)
+    recorded = history.History(folder / f"{synchronous_commit}.jsonl")
+    target = Target(server, recorded, SiteData({}, {}), (), RATE, feed=False)
     publishers = [Publisher(number, target, seed=number) for number in range(2)]
     for publisher in publishers:
         publisher.start()
     deadline = time.monotonic() + DEADLINE
-    while told.counts["publish ok events"] < ENOUGH and time.monotonic() < deadline:
+    while recorded.counts["publish ok events"] < ENOUGH and time.monotonic() < deadline:
         time.sleep(0.05)
     server.kill_all()
     stop(publishers)
-    told.close()
+    recorded.close()
     server.start()
-    story = checks.ClientHistory.of(history.read(told.path))
+    story = checks.ClientHistory.of(history.read(recorded.path))
     with server.connect() as session:
         rows = session.execute("SELECT event_id, id, type, key FROM jobs_message").fetchall()
     facts = checks.FinalState(log={event_id: checks.LoggedRow(*rest) for event_id, *rest in rows})

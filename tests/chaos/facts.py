@@ -23,7 +23,7 @@ EFFECTS = {
     "chaos-strict": "SELECT event_id, key, seq FROM chaos_effect WHERE key <> 'nap' ORDER BY id",
     "chaos-naps": "SELECT event_id, event_id, seq FROM chaos_effect WHERE key = 'nap' ORDER BY id",
 }
-LETTERS = """
+DEAD_LETTERS = """
 SELECT id, subscription_name, event_id, cause, error_class, receive_count, failures, outcome FROM jobs_deadletter
 """
 PURCHASES = """
@@ -64,9 +64,9 @@ def read_final_state(session: psycopg.Connection, mails: Path, money: Path, stoc
         types=types,
         ledger=ledger,
         effects={name: [Effect(*row) for row in rows(sql)] for name, sql in EFFECTS.items()},
-        letters=[
+        dead_letters=[
             FinalDeadLetter(*row[:6], tuple((each["receive"], each["error_class"]) for each in row[6]), row[7])
-            for row in rows(LETTERS)
+            for row in rows(DEAD_LETTERS)
         ],
         mail_keys=mail_keys() | {sales_key(*names): state for names, state in sold.mails.items()},
         mails=took,
@@ -101,7 +101,7 @@ def _sales(rows: Rows, took: Sequence[AcceptedMail], money: Path, stock: Mapping
             for currency in [line["currency"].upper()]
         ],
         mails=mails,
-        told=[kinds[mail.key] for mail in took if mail.key in kinds],
+        sent_emails=[kinds[mail.key] for mail in took if mail.key in kinds],
         audit=[(by, purchase, action.removeprefix("purchase-")) for by, purchase, action in rows(DECISIONS)],
     )
 

@@ -39,9 +39,9 @@ from winecellar.demo.stubs.scripts import EmailScript
 
 DONE, NOTHING = "ok", "fail"
 FEW_FILES = 64
-PATIENCE = 20.0  # seconds that a strike waits for a server that another one has stopped
+WAIT_TIMEOUT = 20.0  # seconds that a strike waits for a server that another one has stopped
 UNLIMITED = "-c default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=5s"
-AWAY = (psycopg.OperationalError, psycopg.InterfaceError)
+CONNECTION_ERRORS = (psycopg.OperationalError, psycopg.InterfaceError)
 MENDABLE = fingerprint("chaos-strict", POISONED, "PermanentError", "chaos: broken until somebody mends it")
 OTHERS = "datname = current_database() AND pid <> pg_backend_pid() AND backend_type = 'client backend'"
 
@@ -72,16 +72,16 @@ class FaultContext:
         try:
             with self._session() as session:
                 yield session
-        except AWAY as error:
+        except CONNECTION_ERRORS as error:
             raise NoTargetError(str(error)[:80]) from error
 
     def _session(self) -> psycopg.Connection:
         """Connects as soon as the server accepts connections. Another strike may have stopped it."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + WAIT_TIMEOUT
         while True:
             try:
                 return self.site.server.connect(options=UNLIMITED)
-            except AWAY:
+            except CONNECTION_ERRORS:
                 if time.monotonic() > deadline or self.stopping.is_set():
                     raise
             self.pause(0.2)
@@ -96,43 +96,43 @@ class FaultContext:
 # --- Processes --------------------------------------------------------------------------------------------------
 
 
-def kill_worker(scene: FaultContext, strike: Strike) -> None:
+def kill_worker(context: FaultContext, strike: Strike) -> None:
     """Kills the worker, or its supervisor, whose worker then ends by itself."""
-    kept = scene.site.named("worker", strike.choice)
+    kept = context.site.named("worker", strike.choice)
     _kill(_pid(kept) if strike.mode == "supervisor" else _working(kept))
 
 
-def tell_worker_to_stop(scene: FaultContext, strike: Strike) -> None:
-    _signal(_pid(scene.site.named("worker", strike.choice)), signal.SIGTERM)
+def terminate_worker(context: FaultContext, strike: Strike) -> None:
+    _signal(_pid(context.site.named("worker", strike.choice)), signal.SIGTERM)
 
 
-def pause_worker(scene: FaultContext, strike: Strike) -> None:
-    pid = _working(scene.site.named("worker", strike.choice))
+def pause_worker(context: FaultContext, strike: Strike) -> None:
+    pid = _working(context.site.named("worker", strike.choice))
     _signal(pid, signal.SIGSTOP)
     try:
-        scene.pause(scene.site.lease + strike.seconds)
+        context.pause(context.site.lease + strike.seconds)
     finally:
         send_signal(pid, signal.SIGCONT)
 
 
-def kill_scheduler(scene: FaultContext, strike: Strike) -> None:
-    _kill(_pid(scene.site.named("scheduler", strike.choice)))
+def kill_scheduler(context: FaultContext, strike: Strike) -> None:
+    _kill(_pid(context.site.named("scheduler", strike.choice)))
 
 
-def kill_watchman(scene: FaultContext, strike: Strike) -> None:
-    _kill(_pid(scene.site.named("watchman", strike.choice)))
+def kill_monitor(context: FaultContext, strike: Strike) -> None:
+    _kill(_pid(context.site.named("watchman", strike.choice)))
 
 
-def kill_web(scene: FaultContext, strike: Strike) -> None:
+def kill_web(context: FaultContext, strike: Strike) -> None:
     """Kills the process of one web server that handles requests; gunicorn starts another."""
-    kept = scene.site.named("web", strike.choice)
+    kept = context.site.named("web", strike.choice)
     below = [pid for pid in descendants(_pid(kept)) if pid != kept.pid]
     _kill(below[0] if below else _pid(kept))
 
 
-def few_files(scene: FaultContext, strike: Strike) -> None:
+def few_files(context: FaultContext, strike: Strike) -> None:
     """Prevents a worker from opening files and sockets for a while."""
-    pid = _working(scene.site.named("worker", strike.choice))
+    pid = _working(context.site.named("worker", strike.choice))
     try:
         before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (min(FEW_FILES, _open_files(pid)), before[1]))
@@ -140,9 +140,9 @@ def few_files(scene: FaultContext, strike: Strike) -> None:
         raise NoTargetError(str(error)) from error
     try:
         # Ends some connections, since the limit matters only when the worker opens something.
-        with suppress(NoTargetError), scene.superuser() as session:
+        with suppress(NoTargetError), context.superuser() as session:
             session.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE {OTHERS} LIMIT 10")
-        scene.pause(strike.seconds)
+        context.pause(strike.seconds)
     finally:
         with suppress(ProcessLookupError):
             resource.prlimit(pid, resource.RLIMIT_NOFILE, before)
@@ -151,24 +151,24 @@ def few_files(scene: FaultContext, strike: Strike) -> None:
 # --- The server -------------------------------------------------------------------------------------------------
 
 
-def stop_postgres(scene: FaultContext, strike: Strike) -> None:
-    site = scene.site
-    with scene.whole_server():
+def stop_postgres(context: FaultContext, strike: Strike) -> None:
+    site = context.site
+    with context.whole_server():
         site.postgres_wanted.clear()
         try:
             if strike.mode == "kill -9":
                 site.server.kill_all()
             else:
                 site.server.stop(strike.mode)
-            scene.pause(strike.seconds)
+            context.pause(strike.seconds)
             site.server.start()
         finally:
             site.postgres_wanted.set()
 
 
-def end_backends(scene: FaultContext, strike: Strike) -> None:
+def end_backends(context: FaultContext, strike: Strike) -> None:
     """Ends three random sessions."""
-    with scene.superuser() as session:
+    with context.superuser() as session:
         session.execute("SELECT setseed(%s)", [strike.choice])
         session.execute(
             "SELECT pg_terminate_backend(pid) FROM"
@@ -176,112 +176,112 @@ def end_backends(scene: FaultContext, strike: Strike) -> None:
         )
 
 
-def cancel_backends(scene: FaultContext, strike: Strike) -> None:
-    with scene.superuser() as session:
+def cancel_backends(context: FaultContext, strike: Strike) -> None:
+    with context.superuser() as session:
         session.execute(f"SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE {OTHERS} AND state = 'active'")
 
 
-def short_patience(scene: FaultContext, strike: Strike) -> None:
+def short_timeouts(context: FaultContext, strike: Strike) -> None:
     """Limits statements and locks of every new session to 50 to 500 milliseconds."""
     limit = 50 + int(450 * strike.choice)
-    with scene.whole_server():
+    with context.whole_server():
         try:
-            _set(scene, statement_timeout=f"{limit}ms", lock_timeout=f"{limit}ms")
-            scene.pause(strike.seconds)
+            _set(context, statement_timeout=f"{limit}ms", lock_timeout=f"{limit}ms")
+            context.pause(strike.seconds)
         finally:
-            _reset(scene, "statement_timeout", "lock_timeout")
+            _reset(context, "statement_timeout", "lock_timeout")
 
 
-def read_only(scene: FaultContext, strike: Strike) -> None:
-    with scene.whole_server():
+def read_only(context: FaultContext, strike: Strike) -> None:
+    with context.whole_server():
         try:
-            _set(scene, default_transaction_read_only="on")
-            scene.pause(strike.seconds)
+            _set(context, default_transaction_read_only="on")
+            context.pause(strike.seconds)
         finally:
-            _reset(scene, "default_transaction_read_only")
+            _reset(context, "default_transaction_read_only")
 
 
-def take_all_slots(scene: FaultContext, strike: Strike) -> None:
+def take_all_slots(context: FaultContext, strike: Strike) -> None:
     """Ends all sessions and takes every connection slot."""
     hoard: list[psycopg.Connection] = []
-    with scene.whole_server(), scene.superuser() as session:
+    with context.whole_server(), context.superuser() as session:
         try:
             session.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE {OTHERS}")
             with suppress(psycopg.Error):
                 while len(hoard) < 200:
-                    hoard.append(psycopg.connect(scene.site.server.url("postgres"), connect_timeout=5))
-            scene.pause(strike.seconds)
+                    hoard.append(psycopg.connect(context.site.server.url("postgres"), connect_timeout=5))
+            context.pause(strike.seconds)
         finally:
             for held in hoard:
                 held.close()
 
 
-def fill_disk(scene: FaultContext, strike: Strike) -> None:
-    if not scene.has_disk:
+def fill_disk(context: FaultContext, strike: Strike) -> None:
+    if not context.has_disk:
         raise NoTargetError("the log has no disk of its own here")
-    with scene.whole_server():
-        scene.site.server.fill_disk(strike.seconds)
-        scene.site.wait(scene.site.database_answers, 60, "Postgres answers after its disk was full")
+    with context.whole_server():
+        context.site.server.fill_disk(strike.seconds)
+        context.site.wait(context.site.database_answers, 60, "Postgres answers after its disk was full")
 
 
-def deadlock(scene: FaultContext, strike: Strike) -> None:
+def deadlock(context: FaultContext, strike: Strike) -> None:
     """Locks wines in the reverse of the usual order."""
     last = int(strike.choice * (WINES - 60)) + 59
-    with scene.superuser() as session, suppress(psycopg.errors.DeadlockDetected), session.transaction():
+    with context.superuser() as session, suppress(psycopg.errors.DeadlockDetected), session.transaction():
         for number in range(last, last - 60, -1):
             session.execute("SELECT FROM pricing_wine WHERE id = %s FOR NO KEY UPDATE", [wine_id(number)])
             time.sleep(strike.seconds / 60)
 
 
-def lock_a_wine(scene: FaultContext, strike: Strike) -> None:
+def lock_a_wine(context: FaultContext, strike: Strike) -> None:
     """Locks a wine for longer than the feed's timeout."""
-    with scene.superuser() as session, session.transaction():
+    with context.superuser() as session, session.transaction():
         session.execute("SELECT FROM pricing_wine WHERE id = %s FOR UPDATE", [wine_id(int(strike.choice * WINES))])
-        scene.pause(strike.seconds)
+        context.pause(strike.seconds)
 
 
-def pin_horizon(scene: FaultContext, strike: Strike) -> None:
-    with scene.superuser() as session:
+def pin_horizon(context: FaultContext, strike: Strike) -> None:
+    with context.superuser() as session:
         session.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT pg_current_xact_id()")
-        scene.pause(strike.seconds)
+        context.pause(strike.seconds)
         session.execute("COMMIT")
 
 
-def no_vacuum(scene: FaultContext, strike: Strike) -> None:
+def no_vacuum(context: FaultContext, strike: Strike) -> None:
     tables = ("jobs_delivery", "pricing_offer")
     try:
-        with scene.superuser() as session:
+        with context.superuser() as session:
             for table in tables:
                 session.execute(f"SET lock_timeout = '2s'; ALTER TABLE {table} SET (autovacuum_enabled = off)")
-        scene.pause(strike.seconds)
+        context.pause(strike.seconds)
     finally:
-        _until_done(scene, *(f"ALTER TABLE {table} RESET (autovacuum_enabled)" for table in tables))
+        _until_done(context, *(f"ALTER TABLE {table} RESET (autovacuum_enabled)" for table in tables))
 
 
 # --- Between processes ------------------------------------------------------------------------------------------
 
 
-def break_network(scene: FaultContext, strike: Strike) -> None:
-    with scene.lock:
-        scene.site.network.break_(strike.mode)
+def break_network(context: FaultContext, strike: Strike) -> None:
+    with context.lock:
+        context.site.network.break_(strike.mode)
         try:
-            scene.pause(strike.seconds)
+            context.pause(strike.seconds)
         finally:
-            scene.site.network.heal()
+            context.site.network.heal()
 
 
-def provider(scene: FaultContext, strike: Strike) -> None:
+def provider(context: FaultContext, strike: Strike) -> None:
     """Changes how the email provider behaves from its next request on."""
-    scene.site.provider.script = EmailScript(strike.mode, hangs=1.0)
+    context.site.provider.script = EmailScript(strike.mode, hangs=1.0)
 
 
-def rude_client(scene: FaultContext, strike: Strike) -> None:
+def rude_client(context: FaultContext, strike: Strike) -> None:
     """Aborts a merchant's request, then repeats it properly. Its prices must be applied once."""
     merchant = f"mch_{MERCHANTS}"
-    source = random.Random(f"{scene.seed}:{strike.number}")
-    port = scene.site.web_ports[int(strike.choice * 2)]
-    with scene.rude:
-        body, prices, headers = write_request(merchant, scene.filled.keys[merchant], source, strike.number)
+    source = random.Random(f"{context.seed}:{strike.number}")
+    port = context.site.web_ports[int(strike.choice * 2)]
+    with context.rude:
+        body, prices, headers = write_request(merchant, context.filled.keys[merchant], source, strike.number)
         head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         length = f"Host: 127.0.0.1\r\nContent-Length: {len(body)}\r\n\r\n"
         whole = f"POST {PRICES} HTTP/1.1\r\n{head}{length}".encode() + body
@@ -289,32 +289,32 @@ def rude_client(scene: FaultContext, strike: Strike) -> None:
             if strike.mode == "slow loris":
                 for byte in whole[:40]:
                     client.sendall(bytes([byte]))
-                    scene.pause(strike.seconds / 40)
+                    context.pause(strike.seconds / 40)
             elif strike.mode == "stops in the body":
                 client.sendall(whole[: len(whole) // 2])
-                scene.pause(min(strike.seconds, 1.0))
+                context.pause(min(strike.seconds, 1.0))
             else:
                 client.sendall(whole)
-        site = Connection(scene.site.web_ports)
-        send_prices(site, scene.history, merchant, body, prices, headers, scene.always)
+        site = Connection(context.site.web_ports)
+        send_prices(site, context.history, merchant, body, prices, headers, context.always)
         site.close()
 
 
 # --- People -----------------------------------------------------------------------------------------------------
 
 
-def redrive(scene: FaultContext, strike: Strike) -> None:
+def redrive(context: FaultContext, strike: Strike) -> None:
     """Redrives the same dead letters by two clicks at once."""
-    clicks = [threading.Thread(target=redrive_once, args=(scene, f"operator-{n}")) for n in range(2)]
+    clicks = [threading.Thread(target=redrive_once, args=(context, f"operator-{n}")) for n in range(2)]
     for click in clicks:
         click.start()
     for click in clicks:
         click.join()
 
 
-def redrive_once(scene: FaultContext, by: str) -> list[int] | None:
+def redrive_once(context: FaultContext, by: str) -> list[int] | None:
     """Returns the ids of the dead letters that were acknowledged as redriven; None if the outcome is unknown."""
-    note = scene.history.note
+    note = context.history.note
     note(by, "redrive", "invoke")
     try:
         done = services.redrive(
@@ -330,27 +330,27 @@ def redrive_once(scene: FaultContext, by: str) -> list[int] | None:
         return None
     finally:
         close()
-    note(by, "redrive", "ok", letters=done.ids)
+    note(by, "redrive", "ok", dead_letters=done.ids)
     return done.ids
 
 
-def erase_account(scene: FaultContext, strike: Strike) -> None:
+def erase_account(context: FaultContext, strike: Strike) -> None:
     """Deletes a user's account, possibly while emails to the user are being sent."""
-    with scene.lock:
-        people = sorted(scene.filled.sessions)
+    with context.lock:
+        people = sorted(context.filled.sessions)
         if len(people) < 20:
             raise NoTargetError("few are left")
         user = people[int(strike.choice * len(people))]
-        del scene.filled.sessions[user]
+        del context.filled.sessions[user]
     by = f"user-{user}"
     try:
         person = User.objects.get(pk=user)
-        scene.history.note(by, "erase", "invoke", str(user), email=person.email)
+        context.history.note(by, "erase", "invoke", str(user), email=person.email)
         personal_data.erase_account(user=person)
     except DatabaseError as error:
-        scene.history.note(by, "erase", "unknown", str(user), why=str(error)[:80])
+        context.history.note(by, "erase", "unknown", str(user), why=str(error)[:80])
     else:
-        scene.history.note(by, "erase", "ok", str(user), email=person.email)
+        context.history.note(by, "erase", "ok", str(user), email=person.email)
     finally:
         close()
 
@@ -385,32 +385,32 @@ def _open_files(pid: int) -> int:
     return len(list(Path(f"/proc/{pid}/fd").iterdir()))
 
 
-def _set(scene: FaultContext, **settings: str) -> None:
+def _set(context: FaultContext, **settings: str) -> None:
     """Changes settings for new sessions, and ends all existing ones."""
-    with scene.superuser() as session:
+    with context.superuser() as session:
         for name, value in settings.items():
             session.execute(f"ALTER DATABASE {DATABASE} SET {name} = '{value}'")
         session.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE {OTHERS}")
 
 
-def _reset(scene: FaultContext, *names: str) -> None:
-    _until_done(scene, *(f"ALTER DATABASE {DATABASE} RESET {name}" for name in names))
+def _reset(context: FaultContext, *names: str) -> None:
+    _until_done(context, *(f"ALTER DATABASE {DATABASE} RESET {name}" for name in names))
 
 
-def _until_done(scene: FaultContext, *statements: str) -> None:
+def _until_done(context: FaultContext, *statements: str) -> None:
     """Runs these statements as soon as the server is available, then ends all sessions with the old settings."""
     end = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE " + OTHERS
 
     def tried() -> bool:
         try:
-            with scene.site.server.connect(options=UNLIMITED) as session:
+            with context.site.server.connect(options=UNLIMITED) as session:
                 for statement in (*statements, end):
                     session.execute(statement)
         except psycopg.Error:
             return False
         return True
 
-    scene.site.wait(tried, 120, "the server is as it was")
+    context.site.wait(tried, 120, "the server is as it was")
 
 
 def close() -> None:
@@ -424,10 +424,10 @@ FAULTS: dict[str, Callable[[FaultContext, Strike], None]] = {
         kill_worker,
         stop_postgres,
         end_backends,
-        tell_worker_to_stop,
+        terminate_worker,
         pause_worker,
         cancel_backends,
-        short_patience,
+        short_timeouts,
         break_network,
         take_all_slots,
         read_only,
@@ -438,7 +438,7 @@ FAULTS: dict[str, Callable[[FaultContext, Strike], None]] = {
         no_vacuum,
         kill_scheduler,
         kill_web,
-        kill_watchman,
+        kill_monitor,
         provider,
         redrive,
         rude_client,

@@ -107,8 +107,8 @@ class Site:
         self._connection: http.client.HTTPConnection | None = None
 
     def post(self, path: str, body: bytes, headers: dict[str, str]) -> tuple[int, bytes]:
-        answer, said = self.ask("POST", path, body, headers)
-        return answer.status, said
+        answer, content = self.ask("POST", path, body, headers)
+        return answer.status, content
 
     def ask(
         self, method: str, path: str, body: bytes | None, headers: dict[str, str]
@@ -181,18 +181,18 @@ def send_prices(
     history.note(by, "prices", "invoke", id_)
     while True:
         try:
-            status, said = site.post(PRICES, body, headers)
+            status, content = site.post(PRICES, body, headers)
         except OSError as error:
             history.note(by, "prices", "unknown", id_, why=str(error)[:80])
         else:
             if status == 202:
-                answer = json.loads(said)
+                answer = json.loads(content)
                 history.note(
                     by, "prices", "ok", id_, event_ids=answer["event_ids"], prices=prices, again=answer["duplicate"]
                 )
                 return
             if status not in NOT_NOW:
-                history.note(by, "prices", "fail", id_, status=status, said=said[:300].decode(errors="replace"))
+                history.note(by, "prices", "fail", id_, status=status, response=content[:300].decode(errors="replace"))
                 return
             history.note(by, "prices", "unknown", id_, why=str(status))
             site.close()

@@ -21,19 +21,19 @@ assert set(FAULTS) == set(FAULT_INTERVALS)
 class Nemesis:
     """`counts`: strikes that had a target, by fault and by mode. `broken`: errors in the fault injection itself."""
 
-    def __init__(self, scene: FaultContext, strikes: Sequence[Strike]) -> None:
-        self.scene, self.strikes = scene, strikes
+    def __init__(self, context: FaultContext, strikes: Sequence[Strike]) -> None:
+        self.context, self.strikes = context, strikes
         self.counts: Counter[str] = Counter()
         self.broken: list[str] = []
         self._threads: list[threading.Thread] = []
 
-    def run(self, seconds: float, tell: Callable[[float], None] = lambda left: None) -> None:
+    def run(self, seconds: float, on_progress: Callable[[float], None] = lambda left: None) -> None:
         """Injects faults for this time and waits until all have ended. Passes the remaining seconds to `tell`."""
         began = time.monotonic()
 
         def until(at: float) -> None:
             while (left := began + at - time.monotonic()) > 0:
-                tell(began + seconds - time.monotonic())
+                on_progress(began + seconds - time.monotonic())
                 time.sleep(min(left, 0.5))
 
         for strike in self.strikes:
@@ -42,23 +42,23 @@ class Nemesis:
             thread.start()
             self._threads.append(thread)
         until(seconds)
-        self.scene.stopping.set()
+        self.context.stopping.set()
         for thread in self._threads:
             thread.join(HEALING_SECONDS)
             if thread.is_alive():
                 self.broken.append(f"{thread.name} did not end")
-        self.scene.stopping.clear()
-        self.scene.site.provider.script = EmailScript()
-        if self.scene.site.payments:
-            self.scene.site.payments.tell("calm")
+        self.context.stopping.clear()
+        self.context.site.provider.script = EmailScript()
+        if self.context.site.payments:
+            self.context.site.payments.send_command("calm")
 
     def _strike(self, strike: Strike) -> None:
         """Repeats the first strike of each fault until it has a target."""
-        note = self.scene.history.note
+        note = self.context.history.note
         began = time.monotonic()
         while True:
             try:
-                FAULTS[strike.fault](self.scene, strike)
+                FAULTS[strike.fault](self.context, strike)
                 break
             except NoTargetError as why:
                 note("nemesis", f"strike: {strike.fault}", NOTHING, str(strike.number), why=str(why))

@@ -33,75 +33,75 @@ REFUNDED = Purchase.objects.filter(state=PurchaseState.REFUNDED)
 FOR_A_PERSON = Purchase.objects.filter(state__in=[state.value for state in NEEDS_OPERATOR])
 
 
-def payments(scene: FaultContext, strike: Strike) -> None:
+def payments(context: FaultContext, strike: Strike) -> None:
     """Changes how the provider behaves from its next request of each kind on."""
-    _payments(scene).tell(f"script {strike.mode}")
+    _payments(context).send_command(f"script {strike.mode}")
 
 
-def freeze_payments(scene: FaultContext, strike: Strike) -> None:
+def freeze_payments(context: FaultContext, strike: Strike) -> None:
     """Pauses the provider: it accepts connections, but responds only afterwards."""
-    pid = _payments(scene).process.pid
+    pid = _payments(context).process.pid
     send_signal(pid, signal.SIGSTOP)
     try:
-        scene.pause(strike.seconds)
+        context.pause(strike.seconds)
     finally:
         send_signal(pid, signal.SIGCONT)
 
 
-def repeat_reports(scene: FaultContext, strike: Strike) -> None:
+def repeat_reports(context: FaultContext, strike: Strike) -> None:
     """Repeats the last forty webhooks, twice each, in any order."""
-    _payments(scene).tell("again")
+    _payments(context).send_command("again")
 
 
-def operator(scene: FaultContext, strike: Strike) -> None:
+def operator(context: FaultContext, strike: Strike) -> None:
     """Cancels or resumes one purchase by two clicks at once."""
     event = Event(strike.mode)
     if event is Event.COMPENSATE:
-        _payments(scene).tell(f"first {SLOW}")
-        scene.pause(SLOW_SECONDS / 2)
-    purchase = _chosen(scene, strike, event)
-    clicks = [threading.Thread(target=decide, args=(scene, f"cashier-{n}", purchase, event)) for n in range(2)]
+        _payments(context).send_command(f"first {SLOW}")
+        context.pause(SLOW_SECONDS / 2)
+    purchase = _chosen(context, strike, event)
+    clicks = [threading.Thread(target=decide, args=(context, f"cashier-{n}", purchase, event)) for n in range(2)]
     for click in clicks:
         click.start()
     for click in clicks:
         click.join()
 
 
-def decide(scene: FaultContext, by: str, purchase: int, event: Event) -> None:
+def decide(context: FaultContext, by: str, purchase: int, event: Event) -> None:
     """Clicks again until there is a response."""
     id_ = str(purchase)
     for _ in range(TRIES):
-        scene.history.note(by, "decide", "invoke", id_, event=event.value)
+        context.history.note(by, "decide", "invoke", id_, event=event.value)
         try:
             services.intervene(purchase_id=purchase, event=event, by=by, note="chaos", now=timezone.now())
         except PurchaseRefusedError as error:
-            return scene.history.note(by, "decide", "fail", id_, event=event.value, why=str(error)[:80])
+            return context.history.note(by, "decide", "fail", id_, event=event.value, why=str(error)[:80])
         except DatabaseError as error:
-            scene.history.note(by, "decide", "unknown", id_, event=event.value, why=str(error)[:80])
-            scene.pause(0.3)
+            context.history.note(by, "decide", "unknown", id_, event=event.value, why=str(error)[:80])
+            context.pause(0.3)
         else:
-            return scene.history.note(by, "decide", "ok", id_, event=event.value)
+            return context.history.note(by, "decide", "ok", id_, event=event.value)
         finally:
             close()
     return None
 
 
-def undo_until_refunded(scene: FaultContext) -> None:
+def undo_until_refunded(context: FaultContext) -> None:
     """Cancels purchases without any fault, until one is refunded."""
     for number in range(TRIES):
         if _ids(REFUNDED):
             return
         with suppress(NoTargetError):
-            operator(scene, Strike(0.0, "operator", 0.0, 0.0, Event.COMPENSATE.value, number))
+            operator(context, Strike(0.0, "operator", 0.0, 0.0, Event.COMPENSATE.value, number))
 
 
-def resume_all(scene: FaultContext) -> None:
+def resume_all(context: FaultContext) -> None:
     """Resumes every purchase that waits for an operator."""
     for purchase in _ids(FOR_A_PERSON):
-        decide(scene, "cashier-last", purchase, Event.RESUME)
+        decide(context, "cashier-last", purchase, Event.RESUME)
 
 
-def _chosen(scene: FaultContext, strike: Strike, event: Event) -> int:
+def _chosen(context: FaultContext, strike: Strike, event: Event) -> int:
     """Returns a suitable purchase. Few are in progress at a time, so it may wait for one."""
     wanted = FOR_A_PERSON if event is Event.RESUME else UNDER_WAY
     until = time.monotonic() + (0.0 if event is Event.RESUME else WAITS)
@@ -112,9 +112,9 @@ def _chosen(scene: FaultContext, strike: Strike, event: Event) -> int:
             some = []
         if some:
             return some[int(strike.choice * len(some))]
-        if time.monotonic() > until or scene.stopping.is_set():
+        if time.monotonic() > until or context.stopping.is_set():
             raise NoTargetError("no such purchase")
-        scene.pause(0.01)
+        context.pause(0.01)
 
 
 def _ids(wanted: object) -> Sequence[int]:
@@ -124,9 +124,9 @@ def _ids(wanted: object) -> Sequence[int]:
         close()
 
 
-def _payments(scene: FaultContext) -> Payments:
-    assert scene.site.payments is not None
-    return scene.site.payments
+def _payments(context: FaultContext) -> Payments:
+    assert context.site.payments is not None
+    return context.site.payments
 
 
 FAULTS: dict[str, Callable[[FaultContext, Strike], None]] = {

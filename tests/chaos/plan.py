@@ -16,10 +16,10 @@ FAULT_INTERVALS: dict[str, tuple[float, float]] = {
     "kill_worker": (5.0, 0.0),  # F3
     "stop_postgres": (25.0, 3.0),  # F8, F9
     "end_backends": (5.0, 0.0),  # F6
-    "tell_worker_to_stop": (45.0, 0.0),  # F4
+    "terminate_worker": (45.0, 0.0),  # F4
     "pause_worker": (60.0, 2.0),  # F5: this much longer than its lease
     "cancel_backends": (20.0, 0.0),  # F7
-    "short_patience": (120.0, 3.0),  # F7
+    "short_timeouts": (120.0, 3.0),  # F7
     "break_network": (30.0, 6.0),  # F2, F10
     "take_all_slots": (120.0, 3.0),  # F11
     "read_only": (150.0, 3.0),  # F14
@@ -30,7 +30,7 @@ FAULT_INTERVALS: dict[str, tuple[float, float]] = {
     "no_vacuum": (200.0, 30.0),  # F18
     "kill_scheduler": (120.0, 0.0),  # F22, F23
     "kill_web": (90.0, 0.0),
-    "kill_watchman": (300.0, 0.0),
+    "kill_monitor": (300.0, 0.0),
     "provider": (25.0, 15.0),  # F25
     "redrive": (15.0, 0.0),  # F30
     "rude_client": (8.0, 5.0),  # F34

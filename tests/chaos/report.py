@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from tests.chaos import plan
-from tests.chaos.run import ORPHAN_PATIENCE, TARGET_RATIO, Result
+from tests.chaos.run import ORPHAN_GRACE, TARGET_RATIO, Result
 from winecellar.embedded_postgres import ROOT
 
 PAGE = ROOT / "docs" / "chaos.md"
@@ -17,10 +17,10 @@ NAMES = {
     "kill_worker": "worker killed by SIGKILL (F3)",
     "stop_postgres": "Postgres stopped and started (F8, F9)",
     "end_backends": "three sessions ended (F6)",
-    "tell_worker_to_stop": "worker told to stop by SIGTERM (F4)",
+    "terminate_worker": "worker told to stop by SIGTERM (F4)",
     "pause_worker": "worker paused past its lease (F5)",
     "cancel_backends": "running statements cancelled (F7)",
-    "short_patience": "statements and locks limited to 50–500 ms (F7)",
+    "short_timeouts": "statements and locks limited to 50–500 ms (F7)",
     "break_network": "network broken (F2, F10)",
     "take_all_slots": "connection slots exhausted (F11)",
     "read_only": "database read-only (F14)",
@@ -31,7 +31,7 @@ NAMES = {
     "no_vacuum": "autovacuum off (F18)",
     "kill_scheduler": "scheduler killed (F22, F23)",
     "kill_web": "web server killed",
-    "kill_watchman": "monitor killed",
+    "kill_monitor": "monitor killed",
     "provider": "email provider misbehaves (F25)",
     "redrive": "dead letters redriven, by two clicks at once (F30)",
     "rude_client": "client aborts or drips (F34)",
@@ -47,7 +47,7 @@ NAMES = {
 def rows(result: Result) -> list[tuple[str, str]]:
     """Returns what happened and what the checks found."""
     c, o = result.counts, result.options
-    told = [
+    rows = [
         ("messages in the log", f"{c['messages']:,}"),
         ("of them acknowledged", f"{c['acknowledged']:,}"),
         ("deliveries applied", f"{c['deliveries applied']:,}"),
@@ -75,11 +75,11 @@ def rows(result: Result) -> list[tuple[str, str]]:
         ),
         (
             "a killed worker's message ran again after",
-            ", ".join(f"{each:.1f} s" for each in result.orphans) + f" (asked: {o.lease + ORPHAN_PATIENCE:g} s)",
+            ", ".join(f"{each:.1f} s" for each in result.orphans) + f" (asked: {o.lease + ORPHAN_GRACE:g} s)",
         ),
     ]
     return [
-        *told,
+        *rows,
         *((name, "0" if not found else f"{len(found):,}: {found[0]}") for name, found in result.violations.items()),
     ]
 
@@ -112,7 +112,7 @@ def verdict(result: Result) -> str:
 def format_result(result: Result, *, has_disk: bool) -> str:
     table = [("", ""), *faults(result, has_disk=has_disk), ("", ""), *rows(result)]
     width = max(len(name) for name, _ in table)
-    lines = [f"  {name:<{width}}  {said}".rstrip() for name, said in table]
+    lines = [f"  {name:<{width}}  {value}".rstrip() for name, value in table]
     return "\n".join(
         [f"Chaos for {result.options.seconds:g} s, seed {result.options.seed}", *lines, "", verdict(result)]
     )
@@ -127,8 +127,8 @@ def write(result: Result, *, has_disk: bool) -> None:
         f" **{verdict(result)}**"
     )
     lines = [head, "", "| fault | times |", "| --- | --- |"]
-    lines += [f"| {name} | {said} |" for name, said in faults(result, has_disk=has_disk)]
-    lines += ["", "| what | found |", "| --- | --- |", *(f"| {name} | {said} |" for name, said in rows(result))]
+    lines += [f"| {name} | {value} |" for name, value in faults(result, has_disk=has_disk)]
+    lines += ["", "| what | found |", "| --- | --- |", *(f"| {name} | {value} |" for name, value in rows(result))]
     put("run", "\n".join(lines))
 
 

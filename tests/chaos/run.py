@@ -29,7 +29,7 @@ from tests.chaos.site import Site, send_signal
 
 TARGET_RATIO = 0.95
 # Another worker takes over after the lease and its next poll. This includes a margin for two busy cores.
-ORPHAN_PATIENCE = 5.0
+ORPHAN_GRACE = 5.0
 NAP_SECONDS = 2.0
 # Rows of effects, which measure the throughput: those of the product's slowest projection of prices, and the tests'
 # own.
@@ -78,7 +78,7 @@ class Options:
         return 1 if self.quick else 3 if self.lease < 10 else 5
 
     @property
-    def patience(self) -> float:
+    def wait_timeout(self) -> float:
         """How long to wait for work after the faults. A message that kills its worker needs five leases."""
         return 20 * self.lease + 120
 
@@ -110,7 +110,7 @@ class Result:
 
     @property
     def orphans_in_time(self) -> bool:
-        return all(seconds <= self.options.lease + ORPHAN_PATIENCE for seconds in self.orphans)
+        return all(seconds <= self.options.lease + ORPHAN_GRACE for seconds in self.orphans)
 
     @property
     def is_fast_again(self) -> bool:
@@ -145,46 +145,49 @@ class Run:
         self.options, self.server, self.folder = options, server, folder
         self.result = Result(options)
         self.history = history.History(folder / "history.jsonl")
-        self._said_at = 0.0
+        self._printed_at = 0.0
         self._began = time.monotonic()
 
     def run(self, *, has_disk: bool) -> Result:
-        self.say("filling the site")
+        self.print_progress("filling the site")
         filled = fill_site(scarce=self.options.scarce)
         size = {"workers": 2, "schedulers": 0} if self.options.quick else {}
         site = Site(self.server, self.folder, lease=self.options.lease, seed=self.options.seed, **size)
-        scene = FaultContext(site, self.history, filled, self.options.seed, has_disk=has_disk)
+        context = FaultContext(site, self.history, filled, self.options.seed, has_disk=has_disk)
         try:
-            self.say("starting its processes")
+            self.print_progress("starting its processes")
             site.start()
             o = self.options
             target = Target(self.server, self.history, filled, site.web_ports, o.rate, purchases=o.purchases)
             load = Load(target, o.seed)
             load.clients += buyers(target, o.seed)
             load.start()
-            self._through(site, scene, load, target)
-            self._settle(site, scene)
-            self._judge(site, filled)
+            self._through(site, context, load, target)
+            self._settle(site, context)
+            self._verify(site, filled)
         finally:
             self.history.close()
             site.stop()
         self.result.seconds = time.monotonic() - self._began
         return self.result
 
-    def _through(self, site: Site, scene: FaultContext, load: Load, target: Target) -> None:
+    def _through(self, site: Site, context: FaultContext, load: Load, target: Target) -> None:
         """Measures the throughput before and after the faults."""
         seed, seconds = self.options.seed, self.options.seconds
         faults, poison = (
             (plan.QUICK_FAULTS, plan.QUICK_POISON) if self.options.quick else (plan.FAULT_INTERVALS, plan.POISON)
         )
-        nemesis = Nemesis(scene, plan.plan_strikes(seed, seconds, faults))
+        nemesis = Nemesis(context, plan.plan_strikes(seed, seconds, faults))
         poisoner = Poisoner(target, seed, plan.plan_poison(seed, seconds, poison))
         try:
             site.wait(lambda: site.execute(WORKING)[0][0], 60, "the first effects")
             self._wait(site, lambda: self._is_calm(site), "what came all at once at the beginning is being done")
             self.result.before = self._rate(site, "undisturbed")
             poisoner.start()
-            nemesis.run(seconds, lambda left: self.say(f"in chaos, {left:.0f} s more, {self._told(nemesis)}"))
+            nemesis.run(
+                seconds,
+                lambda left: self.print_progress(f"in chaos, {left:.0f} s more, {self._fault_summary(nemesis)}"),
+            )
             stop([poisoner])
             self.result.struck = nemesis.counts
             self.result.broken += nemesis.broken
@@ -193,8 +196,8 @@ class Run:
             self._orphans(site)
             if self.options.purchases:
                 self._wait(site, lambda: site.execute(BOTH_ENDS)[0][0], "some cards pay and some are declined")
-                self.say("operators undo purchases")
-                undo_until_refunded(scene)
+                self.print_progress("operators undo purchases")
+                undo_until_refunded(context)
         finally:
             load.stop()
             self.result.broken += [client.broken for client in (*load.clients, poisoner) if client.broken]
@@ -209,7 +212,7 @@ class Run:
         (position,), began = site.execute(POSITION), time.monotonic()
         until = began + self.options.calm
         while (left := until - time.monotonic()) > 0:
-            self.say(f"{what}, {left:.0f} s more")
+            self.print_progress(f"{what}, {left:.0f} s more")
             time.sleep(min(left, 0.5))
         ((count,),) = site.execute(COUNT, *position)
         return float(count) / (time.monotonic() - began)
@@ -232,27 +235,27 @@ class Run:
         lines = map(json.loads, site.naps.read_text().splitlines())
         return [line for line in lines if line["event_id"] == event_id]
 
-    def _settle(self, site: Site, scene: FaultContext) -> None:
+    def _settle(self, site: Site, context: FaultContext) -> None:
         """Waits until all work is done, with the dead letters that can be redriven."""
         self._wait(site, lambda: not site.execute(WAITING)[0][0], "the rest is being done")
-        while redrive_once(scene, "operator-last"):
+        while redrive_once(context, "operator-last"):
             pass
         done = lambda: not site.execute(WAITING)[0][0] and not site.execute(REDRIVES_RUNNING)[0][0]  # noqa: E731
         self._wait(site, done, "what was mended is redriven")
-        self._wait(site, lambda: self._all_ended(site, scene), "every purchase comes to its end")
+        self._wait(site, lambda: self._all_ended(site, context), "every purchase comes to its end")
 
-    def _all_ended(self, site: Site, scene: FaultContext) -> bool:
+    def _all_ended(self, site: Site, context: FaultContext) -> bool:
         """Returns whether every purchase has ended and nothing can change one: no webhook, refund or delivery is
         pending.
         """
         assert site.payments is not None
         end_reservations()
-        resume_all(scene)
+        resume_all(context)
         quiet = not site.payments.waiting() and not site.execute(WAITING)[0][0]
         return quiet and not site.execute(UNENDED)[0][0]
 
-    def _judge(self, site: Site, filled: SiteData) -> None:
-        self.say("reading the history")
+    def _verify(self, site: Site, filled: SiteData) -> None:
+        self.print_progress("reading the history")
         self.history.close()
         story = checks.ClientHistory.of(history.read(self.history.path))
         with self.server.connect() as session:
@@ -265,7 +268,7 @@ class Run:
                 "acknowledged": len(story.acknowledged),
                 "messages": len(found.log),
                 "deliveries applied": sum(map(len, found.ledger.values())),
-                "dead letters": len(found.letters),
+                "dead letters": len(found.dead_letters),
                 "mails": len(found.mails),
                 "redriven": sum(len(ids) for _, ids in story.redriven),
                 **sales.count_sales(found.sales),
@@ -278,29 +281,29 @@ class Run:
         """Waits until the condition is true; records an error if it takes too long."""
 
         def looked() -> bool:
-            self.say(what)
+            self.print_progress(what)
             try:
                 return condition()
             except psycopg.Error:
                 return False
 
         try:
-            site.wait(looked, self.options.patience, what)
+            site.wait(looked, self.options.wait_timeout, what)
         except TimeoutError as late:
             self.result.broken.append(str(late))
 
-    def _told(self, nemesis: Nemesis) -> str:
+    def _fault_summary(self, nemesis: Nemesis) -> str:
         struck = nemesis.counts
         total = sum(struck[fault] for fault in plan.FAULT_INTERVALS)
         return f"{struck['kill_worker']} workers killed, {struck['stop_postgres']} servers stopped, {total} faults"
 
-    def say(self, what: str) -> None:
+    def print_progress(self, what: str) -> None:
         """Prints the progress: on a terminal in one line that changes, elsewhere every ten seconds."""
         now, counts = time.monotonic(), self.history.counts
-        told = counts["prices ok events"] + counts["publish ok events"]
-        line = f"{now - self._began:6.0f} s  {told:>8,} acknowledged  {what}"
+        acknowledged = counts["prices ok events"] + counts["publish ok events"]
+        line = f"{now - self._began:6.0f} s  {acknowledged:>8,} acknowledged  {what}"
         if sys.stdout.isatty():
             print(f"\r\033[K{line[: os.get_terminal_size().columns - 1]}", end="", flush=True)
-        elif now - self._said_at > 10 or not self._said_at:
-            self._said_at = now
+        elif now - self._printed_at > 10 or not self._printed_at:
+            self._printed_at = now
             print(line, flush=True)

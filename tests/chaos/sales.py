@@ -134,7 +134,7 @@ class SalesState:
     ours: Sequence[Movement] = ()
     theirs: Sequence[Movement] = ()
     mails: Mapping[tuple[str, str], str] = field(default_factory=dict)
-    told: Sequence[tuple[str, str]] = ()
+    sent_emails: Sequence[tuple[str, str]] = ()
     audit: Sequence[Decided] = ()
 
 
@@ -203,12 +203,15 @@ def unbalanced_money(story: SalesHistory, facts: SalesState) -> list[str]:
     for reference, each in known.items():
         taken, entered = theirs[reference], ours[reference]
         if each.state != "charge_unclear" and taken != entered:
-            found.append(f"{reference}, {each.state}: the provider has {_said(taken)}, our books {_said(entered)}")
+            found.append(
+                f"{reference}, {each.state}: the provider has {_format_balance(taken)}, "
+                f"our books {_format_balance(entered)}"
+            )
         expected = {(each.currency, each.amount)} if each.state in SOLD else set()
         if each.is_shipped and each.state not in SOLD:
             found.append(f"{reference} was shipped, and is {each.state}")
         if each.state in SOLD | WITHOUT_MONEY and set(taken) != expected:
-            found.append(f"{reference}, {each.state}, cost {each.amount}: the provider has {_said(taken)}")
+            found.append(f"{reference}, {each.state}, cost {each.amount}: the provider has {_format_balance(taken)}")
     return found
 
 
@@ -223,7 +226,7 @@ def _balances(movements: Sequence[Movement]) -> dict[str, frozenset[tuple[str, D
     return left
 
 
-def _said(balance: frozenset[tuple[str, Decimal]]) -> str:
+def _format_balance(balance: frozenset[tuple[str, Decimal]]) -> str:
     return ", ".join(f"{currency} {amount}" for currency, amount in sorted(balance)) or "nothing"
 
 
@@ -251,7 +254,7 @@ def wrong_purchase_emails(story: SalesHistory, facts: SalesState) -> list[str]:
     canceled = {each.reference for each in facts.purchases if each.is_canceled}
     found = [
         f"a mail “{kind}” was taken for {reference}, which is {state.get(reference, 'no purchase')}"
-        for reference, kind in facts.told
+        for reference, kind in facts.sent_emails
         if state.get(reference) not in TRUE_IN[kind] and not (reference in canceled and kind in ("bought", "sold"))
     ]
     for each in facts.purchases:

@@ -34,7 +34,7 @@ POSITION, COUNT = "SELECT coalesce(max(id), 0) FROM chaos_effect", "SELECT count
 @dataclass(frozen=True)
 class ScenarioContext:
     site: Site
-    scene: FaultContext
+    context: FaultContext
     target: Target
     seconds: float
     seed: int
@@ -44,24 +44,24 @@ Stress = Callable[[ScenarioContext], None]
 
 
 def postgres_restart(stage: ScenarioContext) -> None:
-    stop_postgres(stage.scene, _strike("fast"))
+    stop_postgres(stage.context, _strike("fast"))
     time.sleep(stage.seconds)
 
 
 def pg_backend_kill(stage: ScenarioContext) -> None:
     source = random.Random(stage.seed)
     for _ in range(int(stage.seconds * BACKENDS_A_SECOND)):
-        end_backends(stage.scene, _strike(choice=source.random()))
+        end_backends(stage.context, _strike(choice=source.random()))
         time.sleep(1 / BACKENDS_A_SECOND)
 
 
 def pool_exhaustion(stage: ScenarioContext) -> None:
-    take_all_slots(stage.scene, _strike(seconds=stage.seconds))
+    take_all_slots(stage.context, _strike(seconds=stage.seconds))
 
 
 def crash_recovery(stage: ScenarioContext) -> None:
     """Kills the first worker and starts it again after the phase."""
-    with _away(stage.site, stage.site.workers()[0]):
+    with _stopped(stage.site, stage.site.workers()[0]):
         time.sleep(stage.seconds)
 
 
@@ -122,12 +122,12 @@ class ScenarioResult:
 
 def main(server: ChaosCluster, folder: Path, chosen: argparse.Namespace) -> int:
     """Runs all scenarios on one site. Returns the exit code."""
-    told = history.History(folder / "history.jsonl")
+    recorded = history.History(folder / "history.jsonl")
     filled = fill_site()
     site = Site(server, folder, lease=float(chosen.lease or 30.0), workers=2, whole=False)
-    target = Target(server, told, SiteData({}, {}), (), chosen.rate, feed=False)
+    target = Target(server, recorded, SiteData({}, {}), (), chosen.rate, feed=False)
     stage = ScenarioContext(
-        site, FaultContext(site, told, SiteData({}, {}), chosen.seed), target, chosen.seconds, chosen.seed
+        site, FaultContext(site, recorded, SiteData({}, {}), chosen.seed), target, chosen.seconds, chosen.seed
     )
     found: list[ScenarioResult] = []
     load = Load(target, chosen.seed)
@@ -145,11 +145,11 @@ def main(server: ChaosCluster, folder: Path, chosen: argparse.Namespace) -> int:
             load.stop()
         site.wait(lambda: not site.execute("SELECT count(*) FROM jobs_delivery")[0][0], 300, "all is done")
     finally:
-        told.close()
+        recorded.close()
         site.stop()
     with server.connect() as session:
         there = facts.read_final_state(session, folder / "mails.jsonl", folder / "money.jsonl", filled.stock)
-    violations = checks.check(checks.ClientHistory.of(history.read(told.path)), there)
+    violations = checks.check(checks.ClientHistory.of(history.read(recorded.path)), there)
     wrong = [f"{name}: {some[0]}" for name, some in violations.items() if some]
     print("\n".join(wrong) or f"Nothing of {len(there.log):,} messages was lost, doubled or out of order.")
     if chosen.report:
@@ -198,7 +198,7 @@ def _strike(mode: str = "", *, choice: float = 0.5, seconds: float = 0.0) -> Str
 
 
 @contextmanager
-def _away(site: Site, kept: SupervisedProcess) -> Iterator[None]:
+def _stopped(site: Site, kept: SupervisedProcess) -> Iterator[None]:
     kept.held = True
     try:
         _kill(kept)

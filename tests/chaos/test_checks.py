@@ -42,7 +42,7 @@ HISTORY: list[dict[str, Any]] = [
     {"what": "prices", "is": "ok", "id": "m1", "by": "mch_1", "event_ids": ["w1", "w2"], "prices": {"wn_1": "10.00"}},
     {"what": "poison", "is": "invoke", "id": "mendable", "by": "poisoner", "event_ids": ["e-poison"]},
     {"what": "poison", "is": "ok", "id": "mendable", "by": "poisoner", "event_ids": ["e-poison"]},
-    {"what": "redrive", "is": "ok", "id": "", "by": "operator", "letters": [1]},
+    {"what": "redrive", "is": "ok", "id": "", "by": "operator", "dead_letters": [1]},
     {"what": "create alert", "is": "ok", "id": "a", "by": "person", "user": 5, "alert": 50},
     {"what": "erase", "is": "invoke", "id": "6", "by": "user-6", "email": "gone@x"},
     {"what": "erase", "is": "ok", "id": "6", "by": "user-6", "email": "gone@x", "at": 100.0},
@@ -81,7 +81,7 @@ def clean_sales() -> SalesState:
         ours=MONEY,
         theirs=MONEY,
         mails={("pur_1", "bought"): "sent", ("pur_1", "sold"): "sent", ("pur_2", "refunded"): "sent"},
-        told=[("pur_1", "bought"), ("pur_1", "sold"), ("pur_2", "refunded")],
+        sent_emails=[("pur_1", "bought"), ("pur_1", "sold"), ("pur_2", "refunded")],
         audit=[("cashier", 2, "compensate")],
     )
 
@@ -101,7 +101,7 @@ def clean() -> tuple[ClientHistory, FinalState]:
             "chaos-strict": [Effect("e1", "k", 1), Effect("e2", "k", 2), Effect("e-poison", "poison-1")],
             "price-history": [Effect("w1", "wn_1"), Effect("w2", "wn_1")],
         },
-        letters=[WELL],
+        dead_letters=[WELL],
         mail_keys={"alert-50.w1@x": "sent"},
         mails=[AcceptedMail("alert-50.w1@x", "a@x", 50.0), AcceptedMail("alert-9.w1@x", "gone@x", 105.0)],
         audit=[("operator", (1,))],
@@ -187,15 +187,15 @@ def lose_alert(story: ClientHistory, facts: FinalState) -> None:
 
 
 def dead_letter_innocent(story: ClientHistory, facts: FinalState) -> None:
-    facts.letters = [WELL, FinalDeadLetter(2, "price-history", "w1", "exhausted", "OperationalError", 5)]
+    facts.dead_letters = [WELL, FinalDeadLetter(2, "price-history", "w1", "exhausted", "OperationalError", 5)]
 
 
 def count_wrongly(story: ClientHistory, facts: FinalState) -> None:
-    facts.letters = [replace(WELL, receive_count=2)]
+    facts.dead_letters = [replace(WELL, receive_count=2)]
 
 
 def redrive_to_nowhere(story: ClientHistory, facts: FinalState) -> None:
-    facts.letters = [replace(WELL, outcome="sent")]
+    facts.dead_letters = [replace(WELL, outcome="sent")]
 
 
 def redrive_twice(story: ClientHistory, facts: FinalState) -> None:
@@ -221,7 +221,7 @@ def lose_purchase(story: ClientHistory, facts: FinalState) -> None:
     """Removes a purchase and everything that followed from it, like a lost commit."""
     facts.sales = replace(clean_sales(), purchases=[bought(2, "refunded")], ours=MONEY[1:], theirs=MONEY[1:], mails={})
     facts.sales.mails = {("pur_2", "refunded"): "sent"}
-    facts.sales.told = [("pur_2", "refunded")]
+    facts.sales.sent_emails = [("pur_2", "refunded")]
     facts.sales.stock = {1: Stock(10, 10, 0)}
 
 
@@ -293,11 +293,11 @@ def jump(story: ClientHistory, facts: FinalState) -> None:
     turn(facts, 1, changes=(("charging", "asking"), ("calling_off", "refunding"), ("refunding", "refunded")))
 
 
-def tell_of_nothing(story: ClientHistory, facts: FinalState) -> None:
-    facts.sales.told = [*facts.sales.told, ("pur_2", "bought")]
+def send_a_false_email(story: ClientHistory, facts: FinalState) -> None:
+    facts.sales.sent_emails = [*facts.sales.sent_emails, ("pur_2", "bought")]
 
 
-def tell_nobody(story: ClientHistory, facts: FinalState) -> None:
+def omit_an_email(story: ClientHistory, facts: FinalState) -> None:
     facts.sales.mails = {("pur_1", "bought"): "sent", ("pur_2", "refunded"): "sent"}
 
 
@@ -349,8 +349,8 @@ def decide_by_nobody(story: ClientHistory, facts: FinalState) -> None:
         (charge_a_stranger, "money that does not balance, to the cent"),
         (leave_a_saga, "unfinished purchases"),
         (jump, "unfinished purchases"),
-        (tell_of_nothing, "wrong or missing purchase emails"),
-        (tell_nobody, "wrong or missing purchase emails"),
+        (send_a_false_email, "wrong or missing purchase emails"),
+        (omit_an_email, "wrong or missing purchase emails"),
         (decide_unseen, "decisions about purchases that differ from the audit log"),
         (decide_by_nobody, "decisions about purchases that differ from the audit log"),
     ],
@@ -379,7 +379,7 @@ def test_a_merchant_who_waits_for_an_answer_is_held_to_no_price() -> None:
     assert not any(check(story, facts).values())
 
 
-def test_somebody_who_is_being_erased_may_have_no_card_any_more_but_gets_no_500() -> None:
+def test_a_user_who_is_being_erased_and_has_no_card_gets_no_500() -> None:
     story, facts = clean()
     story.sales.refusals.append((6, "Add a card first."))
     assert not any(check(story, facts).values())
@@ -398,18 +398,18 @@ def test_what_waits_for_a_person_is_left_to_them_and_need_not_balance_while_nobo
     story, facts = clean()
     turn(facts, 1, state="charge_unclear", changes=(("charging", "lapsed"), ("lapsed", "charge_unclear")))
     facts.sales.ours = MONEY[:1]
-    facts.sales.told = facts.sales.told[:2]
+    facts.sales.sent_emails = facts.sales.sent_emails[:2]
     assert not any(check(story, facts).values())
 
 
 LEASE, TRANSIENT, DATABASE = "LeaseExpired", "TransientError", "OperationalError"
 
 
-def letter(cause: str, error: str, receives: int, *classes: str) -> FinalDeadLetter:
+def make_dead_letter(cause: str, error: str, receives: int, *classes: str) -> FinalDeadLetter:
     """Returns a dead letter with a failure per receive, and one more if its worker never reported a result."""
-    told = [(number, name) for number, name in enumerate(classes, start=1)]
+    failures = [(number, name) for number, name in enumerate(classes, start=1)]
     own = [(receives, error)] if error == "WorkerCrashError" else []
-    return FinalDeadLetter(1, "chaos-strict", "e", cause, error, receives, (*told, *own))
+    return FinalDeadLetter(1, "chaos-strict", "e", cause, error, receives, (*failures, *own))
 
 
 CRASH = "WorkerCrashError"
@@ -418,24 +418,28 @@ CRASH = "WorkerCrashError"
 @pytest.mark.parametrize(
     ("kind", "dead_lettered", "is_right"),
     [
-        ("permanent", letter("permanent", "PermanentError", 1, "PermanentError"), True),
-        ("permanent", letter("permanent", "PermanentError", 2, LEASE, "PermanentError"), True),
-        ("permanent", letter("permanent", "PermanentError", 2, "PermanentError", "PermanentError"), False),
-        ("permanent", letter("exhausted", "PermanentError", 1, "PermanentError"), False),
-        ("transient", letter("exhausted", TRANSIENT, 5, *[TRANSIENT] * 5), True),
-        ("transient", letter("exhausted", TRANSIENT, 5, TRANSIENT, LEASE, DATABASE, TRANSIENT, TRANSIENT), True),
-        ("transient", letter("exhausted", TRANSIENT, 4, *[TRANSIENT] * 4), False),
-        ("transient", letter("exhausted", TRANSIENT, 6, *[TRANSIENT] * 6), False),
-        ("transient", letter("exhausted", TRANSIENT, 5, *[TRANSIENT] * 4), False),
-        ("transient", letter("worker_crash", CRASH, 5, *[TRANSIENT] * 4, LEASE), True),
-        ("transient", letter("worker_crash", CRASH, 5, *[TRANSIENT] * 5), False),
-        ("transient", letter("exhausted", TRANSIENT, 5, *["KeyError"] * 4, TRANSIENT), False),
-        ("exit", letter("worker_crash", CRASH, 5, *[LEASE] * 5), True),
-        ("exit", letter("worker_crash", CRASH, 4, *[LEASE] * 4), False),
-        ("exit", letter("exhausted", TRANSIENT, 5, *[TRANSIENT] * 5), False),
-        ("memory", letter("worker_crash", "MemoryError", 5, *["MemoryError"] * 5), True),
-        ("memory", letter("exhausted", "MemoryError", 5, *["MemoryError"] * 5), False),
+        ("permanent", make_dead_letter("permanent", "PermanentError", 1, "PermanentError"), True),
+        ("permanent", make_dead_letter("permanent", "PermanentError", 2, LEASE, "PermanentError"), True),
+        ("permanent", make_dead_letter("permanent", "PermanentError", 2, "PermanentError", "PermanentError"), False),
+        ("permanent", make_dead_letter("exhausted", "PermanentError", 1, "PermanentError"), False),
+        ("transient", make_dead_letter("exhausted", TRANSIENT, 5, *[TRANSIENT] * 5), True),
+        (
+            "transient",
+            make_dead_letter("exhausted", TRANSIENT, 5, TRANSIENT, LEASE, DATABASE, TRANSIENT, TRANSIENT),
+            True,
+        ),
+        ("transient", make_dead_letter("exhausted", TRANSIENT, 4, *[TRANSIENT] * 4), False),
+        ("transient", make_dead_letter("exhausted", TRANSIENT, 6, *[TRANSIENT] * 6), False),
+        ("transient", make_dead_letter("exhausted", TRANSIENT, 5, *[TRANSIENT] * 4), False),
+        ("transient", make_dead_letter("worker_crash", CRASH, 5, *[TRANSIENT] * 4, LEASE), True),
+        ("transient", make_dead_letter("worker_crash", CRASH, 5, *[TRANSIENT] * 5), False),
+        ("transient", make_dead_letter("exhausted", TRANSIENT, 5, *["KeyError"] * 4, TRANSIENT), False),
+        ("exit", make_dead_letter("worker_crash", CRASH, 5, *[LEASE] * 5), True),
+        ("exit", make_dead_letter("worker_crash", CRASH, 4, *[LEASE] * 4), False),
+        ("exit", make_dead_letter("exhausted", TRANSIENT, 5, *[TRANSIENT] * 5), False),
+        ("memory", make_dead_letter("worker_crash", "MemoryError", 5, *["MemoryError"] * 5), True),
+        ("memory", make_dead_letter("exhausted", "MemoryError", 5, *["MemoryError"] * 5), False),
     ],
 )
-def test_a_letter_is_held_to_what_its_poison_does(kind: str, dead_lettered: FinalDeadLetter, is_right: bool) -> None:
+def test_a_dead_letter_must_match_its_poison(kind: str, dead_lettered: FinalDeadLetter, is_right: bool) -> None:
     assert (describe_error(kind, dead_lettered) == "") is is_right

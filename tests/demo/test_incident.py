@@ -52,7 +52,7 @@ def test_the_incident_is_solved_with_default_settings(monkeypatch: pytest.Monkey
     assert RawBody.objects.latest("received_at").received_at < DeadLetter.objects.earliest("published_at").published_at
     text = printed.getvalue()
     assert "Subject: Dead letters from merchant mch_082 still need a decision" in text
-    letters = len(FAILING) * messages
-    assert f"{letters:,} dead letters need a decision" in text
-    assert f"0 of {letters:,} would pass now" in text
-    assert f"{solved:,} of {letters:,} would pass now" in text
+    dead_letters = len(FAILING) * messages
+    assert f"{dead_letters:,} dead letters need a decision" in text
+    assert f"0 of {dead_letters:,} would pass now" in text
+    assert f"{solved:,} of {dead_letters:,} would pass now" in text

@@ -65,9 +65,9 @@ def test_before_migrate_the_doctor_says_it_once_and_not_for_each_table(
     with pytest.raises(SystemExit) as ended:
         manage("manage.py", ["doctor", "--no-color"])
     assert ended.value.code == 1
-    said = capfd.readouterr().out
-    assert said.count(MIGRATE) == 1
-    assert said.count("FAIL") <= 2, said  # the tests' server runs without fsync
+    output = capfd.readouterr().out
+    assert output.count(MIGRATE) == 1
+    assert output.count("FAIL") <= 2, output  # the tests' server runs without fsync
 
 
 @pytest.mark.parametrize("path", ["/", "/wines"])

@@ -33,12 +33,12 @@ def sql(*statements: str) -> None:
 
 
 @contextmanager
-def broken(how: str, mend: str) -> Iterator[None]:
+def broken(how: str, repair: str) -> Iterator[None]:
     sql(how)
     try:
         yield
     finally:
-        sql(mend)
+        sql(repair)
 
 
 @contextmanager
@@ -86,7 +86,7 @@ def test_a_healthy_deployment_has_no_problems(well: None) -> None:
 
 
 @pytest.mark.parametrize(
-    ("check", "how", "mend", "level", "words"),
+    ("check", "how", "repair", "level", "words"),
     [
         (
             database.check_triggers,
@@ -185,10 +185,10 @@ def test_a_healthy_deployment_has_no_problems(well: None) -> None:
     ),
 )
 def test_database_problems_are_reported(
-    well: None, check: Check, how: str, mend: str, level: FindingLevel, words: tuple[str, ...]
+    well: None, check: Check, how: str, repair: str, level: FindingLevel, words: tuple[str, ...]
 ) -> None:
     assert worst(check).level == FindingLevel.OK, worst(check)
-    with broken(how, mend):
+    with broken(how, repair):
         assert_names(check, level, *words)
 
 
@@ -367,11 +367,11 @@ def test_production_settings_are_checked(settings: Any) -> None:
 def test_other_checks_run_without_a_database(well: None, monkeypatch: pytest.MonkeyPatch) -> None:
     from django.db import OperationalError
 
-    def away() -> None:
+    def unavailable() -> None:
         raise OperationalError("connection refused\nwith a second line")
 
     with monkeypatch.context() as patch:
-        patch.setattr(connection, "ensure_connection", away)
+        patch.setattr(connection, "ensure_connection", unavailable)
         findings = run_checks()
     (finding,) = [each for each in findings if each.check == "database"]
     assert "connection refused" in finding.message

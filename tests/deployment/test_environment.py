@@ -94,8 +94,8 @@ def test_a_wrong_variable_is_named_in_one_line_with_an_example_and_without_its_s
     assert words in line
     assert "Example: " in line
     if "URL" in name or "SECRET" in name:
-        said = line.partition("Example:")[0].removeprefix(f"{name}: ")
-        assert not any(part in said for part in value.split("/") if part)
+        description = line.partition("Example:")[0].removeprefix(f"{name}: ")
+        assert not any(part in description for part in value.split("/") if part)
 
 
 def test_no_variable_of_the_settings_is_left_out_here(deploy: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -193,8 +193,8 @@ def test_in_production_nothing_starts_without_a_secret_key_or_in_an_unknown_envi
         [sys.executable, *command], cwd=settings.BASE_DIR, env=variables, capture_output=True, text=True, check=False
     )
     assert done.returncode != 0
-    said = [line for line in (done.stdout + done.stderr).splitlines() if not line.startswith("[")]  # gunicorn's own
-    assert [line.partition(":")[0] for line in said] == ["WINECELLAR_ENV", "SECRET_KEY"]
+    lines = [line for line in (done.stdout + done.stderr).splitlines() if not line.startswith("[")]  # gunicorn's own
+    assert [line.partition(":")[0] for line in lines] == ["WINECELLAR_ENV", "SECRET_KEY"]
 
 
 def test_an_image_build_collects_static_files_without_secrets(tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ from tests.jobs.conftest import rows
 from tests.run import PRODUCTION
 from winecellar.deployment.database_roles import Role, role_name
 
-SAY = """
+PRINT_SETTINGS = """
 import django, json
 django.setup()
 from django.conf import settings
@@ -34,10 +34,10 @@ def in_production(*command: str) -> "subprocess.CompletedProcess[str]":
 
 @pytest.fixture(scope="module")
 def deployed() -> dict[str, Any]:
-    done = in_production("-c", SAY)
+    done = in_production("-c", PRINT_SETTINGS)
     assert done.returncode == 0, done.stderr
-    said: dict[str, Any] = json.loads(done.stdout)
-    return said
+    result: dict[str, Any] = json.loads(done.stdout)
+    return result
 
 
 def test_a_deployments_cookies_are_for_this_host_over_tls_alone(deployed: dict[str, Any]) -> None:
@@ -82,8 +82,8 @@ def test_signed_in_pages_are_not_cached() -> None:
 def test_security_txt_names_the_contact(settings: Any) -> None:
     assert Client().get("/.well-known/security.txt").status_code == 404
     settings.SECURITY_CONTACT = "security@cellar.example"
-    said = Client().get("/.well-known/security.txt").content.decode()
-    assert said.startswith("Contact: mailto:security@cellar.example\nExpires: 20")
+    text = Client().get("/.well-known/security.txt").content.decode()
+    assert text.startswith("Contact: mailto:security@cellar.example\nExpires: 20")
 
 
 @pytest.mark.django_db(transaction=True)

@@ -79,8 +79,12 @@ def unsubscribe_links() -> list[str]:
 def links_of_the_release() -> list[str]:
     """Signed as release 2be6da4 signed them."""
     signer = signing.Signer(salt="alerts.unsubscribe", sep=".")
-    watch = alert("160.00")
-    values = (f"alert-{watch.user_id}-{watch.pk}", f"alerts-{watch.user_id}", f"digest-{watch.user_id}")
+    price_alert = alert("160.00")
+    values = (
+        f"alert-{price_alert.user_id}-{price_alert.pk}",
+        f"alerts-{price_alert.user_id}",
+        f"digest-{price_alert.user_id}",
+    )
     return [f"/unsubscribe/{signer.sign(value)}" for value in values]
 
 

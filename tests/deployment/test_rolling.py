@@ -21,7 +21,7 @@ import psycopg
 import pytest
 from django.db import connection
 
-from tests.processes.conftest import PATIENCE, ROOT, Processes, database_url, wait_until
+from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, database_url, wait_until
 from tests.released import RELEASES
 from winecellar.demo.traffic import FeedClient, SentPrice, write_body
 
@@ -145,7 +145,7 @@ class Release:
     def end(self) -> list[int]:
         for process in self.running:
             process.send_signal(signal.SIGTERM)
-        codes = [process.wait(timeout=PATIENCE) for process in self.running]
+        codes = [process.wait(timeout=WAIT_TIMEOUT) for process in self.running]
         self.running.clear()
         return codes
 

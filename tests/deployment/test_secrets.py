@@ -85,7 +85,7 @@ def test_no_secret_is_in_any_log_or_answer_whatever_fails(server: Server, proces
     wine()
     alert("160.00")
     price("154.00", at=merchant())
-    said = list(answers_to_requests(server, key))
+    responses = list(answers_to_requests(server, key))
     with connection.cursor() as cursor:
         cursor.execute("ALTER TABLE pricing_feedkey RENAME TO pricing_feedkey_gone")  # now our own code fails
     try:
@@ -120,7 +120,7 @@ def test_no_secret_is_in_any_log_or_answer_whatever_fails(server: Server, proces
 
     places = {"web's log": server.log.read_text(), "worker's log": processes.log(worker)}
     places |= {f"command {n}": each for n, each in enumerate(commands)}
-    places |= {f"answer {n}": each for n, each in enumerate([*said, *failing])}
+    places |= {f"answer {n}": each for n, each in enumerate([*responses, *failing])}
     secrets = {*ALL, key, key.rpartition("_")[2]}
     assert [(place, secret) for place, text in places.items() for secret in secrets if secret in text] == []
 
@@ -151,8 +151,8 @@ def test_sign_ins_and_credential_changes_are_logged_by_user_id(
         ("account.signed_in", alice.pk),
         ("account.signed_out", alice.pk),
     ]
-    told = "\n".join(str(record.msg) for record in lines.records)
-    assert not any(secret in told for secret in (PASSWORD, WRONG, alice.email))
+    logged = "\n".join(str(record.msg) for record in lines.records)
+    assert not any(secret in logged for secret in (PASSWORD, WRONG, alice.email))
 
 
 def test_requests_cannot_forge_log_lines() -> None:

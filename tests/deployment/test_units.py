@@ -32,8 +32,8 @@ def seconds(unit: str) -> int:
 
 @pytest.mark.parametrize("unit", SERVICES, ids=lambda unit: unit.name)
 def test_a_unit_runs_an_existing_command_as_an_unprivileged_user(unit: Path) -> None:
-    said = lines(unit)
-    (command,) = said["ExecStart"]
+    directives = lines(unit)
+    (command,) = directives["ExecStart"]
     assert command.startswith(PYTHON)
     what = command.removeprefix(PYTHON).split()
     if what[0] == "manage.py":
@@ -41,10 +41,10 @@ def test_a_unit_runs_an_existing_command_as_an_unprivileged_user(unit: Path) -> 
     else:
         assert what == ["-m", "gunicorn", "winecellar.wsgi", "-c", "winecellar/gunicorn_conf.py"]
         assert (Path(settings.BASE_DIR) / what[-1]).exists()
-    assert said["User"] == ["winecellar"]
-    assert said["CapabilityBoundingSet"] == [""]
+    assert directives["User"] == ["winecellar"]
+    assert directives["CapabilityBoundingSet"] == [""]
     for hardening in ("NoNewPrivileges", "PrivateTmp", "PrivateDevices", "ProtectHome", "RestrictSUIDSGID"):
-        assert said[hardening] == ["yes"], hardening
+        assert directives[hardening] == ["yes"], hardening
 
 
 def test_stop_timeouts_are_longer_than_graceful_shutdowns() -> None:
@@ -61,10 +61,10 @@ def test_the_procfile_and_the_units_start_the_same() -> None:
     winecellar.service runs all of them on one server.
     """
     processes = dict(re.findall(r"^(\w+): python (.+)$", (DEPLOY / "Procfile").read_text(), re.MULTILINE))
-    said = {unit.name: lines(unit) for unit in SERVICES}
+    directives = {unit.name: lines(unit) for unit in SERVICES}
     units = {
         name: each["ExecStart"][0].removeprefix(PYTHON)
-        for name, each in said.items()
+        for name, each in directives.items()
         if each["Type"] != ["oneshot"] and name != "winecellar.service"
     }
     assert len(units) == 4
@@ -99,6 +99,6 @@ def test_systemd_understands_every_line(copies: Path) -> None:
 
 @pytest.mark.parametrize("name", [unit.name for unit in SERVICES])
 def test_systemd_calls_no_service_exposed(copies: Path, name: str) -> None:
-    told = analyze("security", "--offline=true", "--no-pager", str(copies / name))
-    (level,) = re.findall(r"Overall exposure level for \S+: ([0-9.]+)", told)
+    report = analyze("security", "--offline=true", "--no-pager", str(copies / name))
+    (level,) = re.findall(r"Overall exposure level for \S+: ([0-9.]+)", report)
     assert float(level) <= MAX_EXPOSED

@@ -33,7 +33,7 @@ def fill(key_file: Path) -> dict[str, int]:
 
 def send(key_file: Path, first: int, last: int) -> dict[str, int]:
     """Request n prices each wine at 100 + n dollars, at minute n."""
-    told = {"taken": 0, "duplicate": 0}
+    counts = {"taken": 0, "duplicate": 0}
     for number in range(first, last + 1):
         at = (FIRST + timedelta(minutes=number)).isoformat()
         rows = [
@@ -48,8 +48,8 @@ def send(key_file: Path, first: int, last: int) -> dict[str, int]:
         )
         if answer.status_code != 202:
             raise SystemExit(f"{answer.status_code} {answer.content!r}")
-        told["duplicate" if answer.json()["duplicate"] else "taken"] += 1
-    return told
+        counts["duplicate" if answer.json()["duplicate"] else "taken"] += 1
+    return counts
 
 
 if __name__ == "__main__":

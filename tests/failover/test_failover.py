@@ -36,8 +36,8 @@ def test_when_the_primary_is_lost_its_standby_goes_on_and_workers_find_it(
     for _ in range(2):
         process = processes.start("manage.py", "run_worker", **pair.environment)
         wait_until(lambda process=process: "worker.started" in processes.log(process), what="the worker starts")
-    told = history.History(tmp_path / "history.jsonl")
-    target: Any = Target(pair, told, SiteData({}, {}), (), RATE, feed=False)  # type: ignore[arg-type]
+    recorded = history.History(tmp_path / "history.jsonl")
+    target: Any = Target(pair, recorded, SiteData({}, {}), (), RATE, feed=False)  # type: ignore[arg-type]
     publishers = [Publisher(number, target, seed=number) for number in range(2)]
     for publisher in publishers:
         publisher.start()
@@ -56,9 +56,9 @@ def test_when_the_primary_is_lost_its_standby_goes_on_and_workers_find_it(
     resumed = time.monotonic() - lost_at
     time.sleep(AFTER_SECONDS)
     stop(publishers)
-    told.close()
+    recorded.close()
     wait_until(lambda: pair.execute("SELECT count(*) FROM jobs_delivery") == [(0,)], what="all is done")
-    story = checks.ClientHistory.of(history.read(told.path))
+    story = checks.ClientHistory.of(history.read(recorded.path))
     facts = gathered(pair)
     lost = checks.lost_messages(story, facts)
     with capsys.disabled():

@@ -48,8 +48,8 @@ class Drill:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         # The embedded server's own copy of this program cannot even print its version.
-        told = subprocess.run([cluster().bin / "pg_verifybackup", "--version"], capture_output=True, check=False)
-        self.verifies = told.returncode == 0
+        result = subprocess.run([cluster().bin / "pg_verifybackup", "--version"], capture_output=True, check=False)
+        self.verifies = result.returncode == 0
         user = _server_user()
         self.as_user: dict[str, Any] = {}
         if user:
@@ -87,9 +87,9 @@ class Drill:
                 **self.as_user,
             )
             output.seek(0)
-            said = output.read()
-        assert done.returncode == 0, f"{commands}\n{said}"
-        return said.splitlines()
+            text = output.read()
+        assert done.returncode == 0, f"{commands}\n{text}"
+        return text.splitlines()
 
     def page(self, heading: str, **variables: str) -> list[str]:
         return [line for block in blocks("sh")[heading] for line in self.run(block, **variables)]
@@ -98,8 +98,8 @@ class Drill:
         return loaded.run(*command, DATABASE_URL=url, EMAIL_URL="memorymail://", LOG_LEVEL="WARNING")
 
     def feed(self, *words: str, url: str) -> dict[str, int]:
-        said = self.python("-m", "tests.failover.feed", str(self.folder / "key"), *words, url=url)
-        return dict(json.loads(said.splitlines()[-1]))
+        output = self.python("-m", "tests.failover.feed", str(self.folder / "key"), *words, url=url)
+        return dict(json.loads(output.splitlines()[-1]))
 
     def work(self, url: str) -> None:
         self.python("manage.py", "run_worker", "--until-empty", url=url)

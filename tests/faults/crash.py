@@ -58,7 +58,7 @@ class Points:
         if self.seen == self.number and self.when == when:
             os._exit(CRASHED)
 
-    def around(self, call: Callable[[], Any], lose: Callable[[], Any] | None = None, sql: object = "") -> Any:
+    def wrap(self, call: Callable[[], Any], lose: Callable[[], Any] | None = None, sql: object = "") -> Any:
         """Makes `call` a crash point. `lose` breaks the connection, if losing the response can be tried here."""
         self.reads.append(isinstance(sql, str) and bool(A_READ.match(sql)))
         self.reach("before")
@@ -84,10 +84,10 @@ def count_points(points: Points) -> Iterator[None]:
     commit = BaseDatabaseWrapper._commit  # COMMIT does not pass through execute wrappers
 
     def counted_commit(self: BaseDatabaseWrapper) -> Any:
-        return points.around(lambda: commit(self))
+        return points.wrap(lambda: commit(self))
 
     def statement(execute: Callable[..., Any], sql: str, params: Any, many: bool, context: Any) -> Any:
-        return points.around(lambda: execute(sql, params, many, context), sql=sql)
+        return points.wrap(lambda: execute(sql, params, many, context), sql=sql)
 
     BaseDatabaseWrapper._commit = counted_commit  # type: ignore[method-assign]
     try:
@@ -133,15 +133,15 @@ def run_child(act: Callable[[Points], None], number: int, when: str) -> int:
 
 def find_points(act: Callable[[Points], None]) -> list[bool]:
     """Runs `act` to its end in a child. Returns for each crash point whether it is a plain read."""
-    told, tells = os.pipe()
+    read_end, write_end = os.pipe()
 
-    def tell(points: Points) -> None:
+    def report_reads(points: Points) -> None:
         act(points)
-        os.write(tells, bytes(points.reads))
+        os.write(write_end, bytes(points.reads))
 
-    status = run_child(tell, 0, "")
-    os.close(tells)
-    with os.fdopen(told, "rb") as kinds:
+    status = run_child(report_reads, 0, "")
+    os.close(write_end)
+    with os.fdopen(read_end, "rb") as kinds:
         assert status == FINISHED, f"the child failed by itself: {status}"
         return [bool(each) for each in kinds.read()]
 

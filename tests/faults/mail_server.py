@@ -26,7 +26,7 @@ class WritingBackend(BaseEmailBackend):
                 accepted.writelines(f"{message.extra_headers['Message-ID']}\n" for message in messages)
             return len(messages)
 
-        return int(points.around(accept)) if points else accept()
+        return int(points.wrap(accept)) if points else accept()
 
 
 def begin(path: Path | None) -> None:

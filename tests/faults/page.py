@@ -21,12 +21,12 @@ def published() -> dict[str, int]:
 
 def check_points(name: str, points: int) -> None:
     """Checks that the page has this number, or writes it there."""
-    told = published()
+    documented = published()
     if os.environ.get("CRASH_POINTS") == "write":
-        _write({**told, name: points})
+        _write({**documented, name: points})
     else:
-        assert told.get(name) == points, (
-            f"docs/chaos.md says that {name} has {told.get(name, 'no')} crash points, and it has {points}: "
+        assert documented.get(name) == points, (
+            f"docs/chaos.md says that {name} has {documented.get(name, 'no')} crash points, and it has {points}: "
             "run tests/faults with CRASH_POINTS=write"
         )
 

@@ -77,7 +77,7 @@ from pricing.sources import services as sources
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import NOW, alert, merchant, person, price, wine, with_app
 from tests.catalogues.importing import csv, received, row, shelf, taken
-from tests.jobs.dead_letters.conftest import letter
+from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.pricing.observed import seen
 from tests.pricing.test_listings import VAGUE, ask, take
 from tests.sources.conftest import cuvees
@@ -196,7 +196,7 @@ def woken() -> Any:
     return list(Alert.objects.values_list("state")), asked
 
 
-def a_letter() -> None:
+def queue_account_email() -> None:
     accounts.queue_email(
         to="alice@winecellar.example",
         user=person(),
@@ -225,7 +225,7 @@ def create_fixed_dead_letters() -> None:
     """Creates two dead letters of price events that would pass now, after a fix."""
     two_prices()
     for message in LoggedMessage.objects.filter(type="wine.price_changed"):
-        letter(
+        make_dead_letter(
             message.id,
             message_id=message.id,
             event_id=message.event_id,
@@ -314,7 +314,7 @@ ROUTES = [
     route("channel-delivery", notified_channel, posted),
     route("digest-delivery", a_week, digests),
     route("alert-waking", an_unconfirmed_watcher, woken),
-    route("account-mail", a_letter, account_mails),
+    route("account-mail", queue_account_email, account_mails),
     route("catalogue-refresh", a_list_of_wines, offered, turns=True),
     route("picture-fetching", a_new_picture, picture_attempts),
     route("source-checking", a_followed_shop, shop_prices, others=("catalogue-refresh",), turns=True),
@@ -550,12 +550,12 @@ def purged_at_last() -> Any:
 
 
 def long_waiting() -> None:
-    letter(1)
+    make_dead_letter(1)
     store.insert_missing_jobs(list(load_schedule().values()))
 
 
 def evaluate() -> None:
-    """Evaluates the alarms, as the watchman and the job `alarm-evaluation` do."""
+    """Evaluates the alarms, as the monitor and the job `alarm-evaluation` do."""
     from jobs.incidents import monitor
 
     monitor.evaluate(database.now())
@@ -596,20 +596,20 @@ def decide(act: str) -> Any:
 
 def decided() -> Any:
     marks = sorted(DeadLetter.objects.values_list("decision", "assigned_to"))
-    told = [
+    audit = [
         (entry.action, len(entry.dead_letter_ids))
         for entry in AuditEntry.objects.filter(id__gt=audit_from[0]).order_by("id")
     ]
-    return marks, told, Redrive.objects.count(), LoggedMessage.objects.filter(type="run_redrive").count()
+    return marks, audit, Redrive.objects.count(), LoggedMessage.objects.filter(type="run_redrive").count()
 
 
 def ignore_repetitions(act: str) -> Any:
     """Ignores how often an action was logged, if it may be repeated."""
-    marks, told, redrives, commands = decided()
-    return marks, bool(told), redrives, commands
+    marks, audit, redrives, commands = decided()
+    return marks, bool(audit), redrives, commands
 
 
-def of_letters(act: str) -> Subject:
+def dead_letter_action(act: str) -> Subject:
     words = ["dead_letters", act, "--subscription", "price-history", "--by", "charlie", "--note", "why"]
     words += ["--wake-at", (timezone.now() + timedelta(days=1)).isoformat()] if act == "quarantine" else []
     words += ["--to", "bob"] if act == "assign" else []
@@ -619,8 +619,10 @@ def of_letters(act: str) -> Subject:
         message = LoggedMessage.objects.order_by("id").first()
         assert message is not None
         attributes = raw_price(message.key) if act == "readapt" else {}
-        letter(1, body=message.body, key=message.key, published_at=message.published_at, attributes=attributes)
-        letter(2)
+        make_dead_letter(
+            1, body=message.body, key=message.key, published_at=message.published_at, attributes=attributes
+        )
+        make_dead_letter(2)
         if act == "reopen":
             decide("discard")
 
@@ -789,7 +791,7 @@ COMMANDS = [
         "run_job", old_answers, lambda: run("run_job", "feed-answers"), purged_at_last, again=run_again, turns=True
     ),
     command("run_watchman", long_waiting, evaluate, incidents, turns=True),
-    *(of_letters(act) for act in ACTIONS),
+    *(dead_letter_action(act) for act in ACTIONS),
     command("dead_letters stop", create_fixed_dead_letters, stop_redrive, stopping),
 ]
 
@@ -892,7 +894,7 @@ def set_aside() -> list[bool]:
 
 def confirm_in_admin(act: str) -> Subject:
     """Tests the confirmation page of an action on dead letters."""
-    plain = of_letters(act)
+    plain = dead_letter_action(act)
     form: dict[str, Any] = {"confirm": "1", "subscription": "price-history", "note": "why"}
     form |= {"to": "bob"} if act == "assign" else {}
     form |= {"rate_per_second": "50", "stop_share": "0.1"} if ACTIONS[act].redrives else {}

@@ -77,14 +77,14 @@ def _world(transactional_db: None, tmp_path: Path, settings: Any, monkeypatch: p
     def counted_send(self: Any, *given: Any, **more: Any) -> Any:
         """Makes each request to the provider a crash point: before it is sent, and after the response."""
         points = mail_server.points
-        return points.around(lambda: send(self, *given, **more)) if points else send(self, *given, **more)
+        return points.wrap(lambda: send(self, *given, **more)) if points else send(self, *given, **more)
 
     monkeypatch.setattr(requests.Session, "send", counted_send)
     yield
     mail_server.begin(None)
 
 
-def told() -> Counter[str]:
+def emails_by_kind() -> Counter[str]:
     ids = mail_server.accepted()
     return Counter(each.partition(".")[0].strip("<").rpartition("-")[2].partition("@")[0] for each in ids)
 
@@ -126,7 +126,7 @@ def sweep_purchase(
             assert state_of(row) in ends, (where, row.state)
         check_books(provider, bottles={StockItem.objects.get().pk: bottles})
         happened = Counter(Purchase.objects.values_list("state", flat=True))
-        assert bool(told()[email[0]]) == bool(happened[email[1]]), where
+        assert bool(emails_by_kind()[email[0]]) == bool(happened[email[1]]), where
 
     def no_half_truth() -> None:
         for item in StockItem.objects.all():

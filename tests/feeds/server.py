@@ -124,10 +124,10 @@ class Conversation:
 
     def read_all(self) -> str:
         """Everything until the server hangs up; raises TimeoutError when it does not."""
-        said = b""
+        received = b""
         while piece := self.socket.recv(65536):
-            said += piece
-        return said.decode("latin-1")
+            received += piece
+        return received.decode("latin-1")
 
     def close(self) -> None:
         self.socket.close()

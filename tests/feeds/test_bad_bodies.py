@@ -162,8 +162,8 @@ def test_a_bad_body_gets_an_error_that_names_the_problem(feed, wine, body, statu
     response = feed.post(body)
     assert refusal(response) == (status, code, field)
     assert nothing_written()
-    said = {**response.json()["error"], "request_id": ""}  # which is random, and may hold any four digits
-    assert not any(sent in json.dumps(said) for sent in NEVER_REPEATED)
+    error = {**response.json()["error"], "request_id": ""}  # which is random, and may hold any four digits
+    assert not any(sent in json.dumps(error) for sent in NEVER_REPEATED)
 
 
 def test_row_85_five_minutes_ahead_is_the_limit(feed, wine):

@@ -74,8 +74,8 @@ def test_a_generated_client_sends_prices_and_files(tmp_path, server, key, wine, 
     subprocess.run([sys.executable, "-m", "venv", tmp_path / "venv"], check=True)
     subprocess.run([tmp_path / "venv/bin/pip", "install", "--quiet", *packages], check=True)
     run(f"{tmp_path}/venv/bin/{generate[0]}", *generate[1:])
-    said = run(f"{tmp_path}/venv/bin/python", "send.py", f"http://127.0.0.1:{server.port}", key)
-    assert said == "1 True 2 unchanged uploaded\n"
+    output = run(f"{tmp_path}/venv/bin/python", "send.py", f"http://127.0.0.1:{server.port}", key)
+    assert output == "1 True 2 unchanged uploaded\n"
     assert {offer.wine_id: str(offer.price_usd) for offer in Offer.objects.all()} == {
         "wn_4417": "10.02",
         "wn_4418": "21.50",

@@ -16,7 +16,7 @@ GUIDE = (settings.BASE_DIR / "docs" / "feeds.md").read_text()
 
 def test_the_guide_lists_every_error_with_the_text_from_the_code():
     in_guide = re.findall(r"^\| (\d{3}) \| `([a-z_]+)` \| (.+) \|$", GUIDE, re.MULTILINE)
-    assert in_guide == [(str(told.status), code, told.meaning) for code, told in ERROR_CODES.items()]
+    assert in_guide == [(str(error.status), code, error.meaning) for code, error in ERROR_CODES.items()]
 
 
 def test_the_guide_has_the_numbers_of_the_settings():

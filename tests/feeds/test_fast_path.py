@@ -120,12 +120,12 @@ def test_the_fast_path_takes_two_statements_and_writes_the_same_as_the_slow_path
     ids=["another wine first", "another wine in a text", "two ids", "an escaped id", "too long to guess from", "plain"],
 )
 def test_a_wrong_guess_makes_no_difference(feed, wine, body, id_):
-    told = {"Idempotency_Key": id_} if id_ else {}
+    headers = {"Idempotency_Key": id_} if id_ else {}
     sent = body % dumps(observation()).strip("{}").encode()
-    first = accepted(feed.post(sent, **told))
+    first = accepted(feed.post(sent, **headers))
     assert first["results"][0]["wine_id"] == "wn_4417"
     assert first["results"][0]["applied"]
-    assert accepted(feed.post(sent, **told)) == {**first, "duplicate": True}
+    assert accepted(feed.post(sent, **headers)) == {**first, "duplicate": True}
     assert FeedAnswer.objects.get().key == "d-1"
     assert len(published()) == 1
 
@@ -162,12 +162,12 @@ class HangsUp(io.BytesIO):
 
 
 def test_a_bad_key_is_reported_before_an_incomplete_body(feed, key, wine):
-    for sent, said in ((key, (400, "incomplete_body")), ("wck_abcdefgh_" + "x" * 43, (401, "invalid_credentials"))):
-        told = {"HTTP_AUTHORIZATION": f"Bearer {sent}", "CONTENT_LENGTH": "120", "CONTENT_TYPE": "application/json"}
+    for sent, expected in ((key, (400, "incomplete_body")), ("wck_abcdefgh_" + "x" * 43, (401, "invalid_credentials"))):
+        headers = {"HTTP_AUTHORIZATION": f"Bearer {sent}", "CONTENT_LENGTH": "120", "CONTENT_TYPE": "application/json"}
         response = feed.client.request(
-            REQUEST_METHOD="POST", PATH_INFO="/feeds/v1/price-changes", **told, **{"wsgi.input": HangsUp()}
+            REQUEST_METHOD="POST", PATH_INFO="/feeds/v1/price-changes", **headers, **{"wsgi.input": HangsUp()}
         )
-        assert refusal(response)[:2] == said
+        assert refusal(response)[:2] == expected
     assert nothing_written()
 
 
@@ -175,10 +175,10 @@ def between(monkeypatch, act):
     """Do something once after a request has read the offer, and before it writes."""
     write = intake.write_price
 
-    def later(*args, **told):
+    def later(*args, **kwargs):
         monkeypatch.setattr(intake, "write_price", write)
         act()
-        written = write(*args, **told)
+        written = write(*args, **kwargs)
         assert not written, "it wrote although something had changed"
         return written
 

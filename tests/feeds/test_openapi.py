@@ -62,9 +62,9 @@ def test_every_refusal_is_named_at_some_address() -> None:
 
 
 def test_every_address_of_the_feeds_is_described_and_nothing_else() -> None:
-    told = [pattern for pattern in urlpatterns if "v1/" in str(pattern.pattern)]
+    patterns = [pattern for pattern in urlpatterns if "v1/" in str(pattern.pattern)]
     reached = {resolve(address(template)).route for template in paths()}
-    assert reached == {f"feeds/{str(pattern.pattern).lstrip('^')}" for pattern in told}
+    assert reached == {f"feeds/{str(pattern.pattern).lstrip('^')}" for pattern in patterns}
 
 
 @pytest.mark.parametrize("endpoint", document.ENDPOINTS, ids=lambda endpoint: endpoint.name)

@@ -55,27 +55,27 @@ def test_nothing_says_which_server_this_is(server, key, wine):
     _, headers, _ = server.post(key, observation())
     assert headers["server"] == "winecellar"
     with server.raw(b"nonsense\r\n\r\n") as conversation:
-        said = conversation.read_all().lower()
-    assert said.startswith("http/1.1 400")
-    assert "gunicorn" not in said
-    assert "python" not in said
+        response = conversation.read_all().lower()
+    assert response.startswith("http/1.1 400")
+    assert "gunicorn" not in response
+    assert "python" not in response
 
 
 @pytest.mark.parametrize("method", [b"TRACE", b"CONNECT", b"DELETE", b"BREW"])
 def test_rows_18_and_19_other_methods_are_a_405(server, key, method):
     with server.raw(head(key, b"Connection: close", method=method)) as conversation:
-        said = conversation.read_all()
-    assert said.startswith("HTTP/1.1 405")
-    assert "\r\nAllow: POST\r\n" in said
+        response = conversation.read_all()
+    assert response.startswith("HTTP/1.1 405")
+    assert "\r\nAllow: POST\r\n" in response
 
 
 def test_row_25_a_chunked_body_is_a_411_and_ends_the_connection(server, key, wine):
     chunks = b"%x\r\n%s\r\n0\r\n\r\n" % (len(BODY), BODY)
     with server.raw(head(key, b"Transfer-Encoding: chunked"), chunks) as conversation:
-        said = conversation.read_all()
-    assert said.startswith("HTTP/1.1 411")
-    assert '"length_required"' in said
-    assert said.count("HTTP/1.1") == 1
+        response = conversation.read_all()
+    assert response.startswith("HTTP/1.1 411")
+    assert '"length_required"' in response
+    assert response.count("HTTP/1.1") == 1
     assert not Offer.objects.exists()
 
 
@@ -97,19 +97,19 @@ def test_row_25_a_chunked_body_is_a_411_and_ends_the_connection(server, key, win
 )
 def test_row_27_framing_in_doubt_is_a_400_and_ends_the_connection(server, key, wine, lines):
     with server.raw(head(key, *lines), BODY) as conversation:
-        said = conversation.read_all()
-    assert said.startswith("HTTP/1.1 400")
-    assert said.count("HTTP/1.1") == 1
+        response = conversation.read_all()
+    assert response.startswith("HTTP/1.1 400")
+    assert response.count("HTTP/1.1") == 1
     assert not Offer.objects.exists()
 
 
 def test_row_28_a_body_above_the_limit_is_refused_unread_and_ends_the_connection(server, key, settings):
     declared = b"Content-Length: %d" % (settings.FEED_MAX_BODY_BYTES + 1)
     with server.raw(head(key, declared)) as conversation:  # and not a byte of the body
-        said = conversation.read_all()
-    assert said.startswith("HTTP/1.1 413")
-    assert "\r\nConnection: close\r\n" in said
-    assert '"payload_too_large"' in said
+        response = conversation.read_all()
+    assert response.startswith("HTTP/1.1 413")
+    assert "\r\nConnection: close\r\n" in response
+    assert '"payload_too_large"' in response
 
 
 def test_row_28_the_answer_arrives_although_the_body_was_sent(server, key, settings):

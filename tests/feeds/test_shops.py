@@ -412,7 +412,7 @@ def test_a_product_with_too_many_variants_is_unreadable(settings):
 
 
 @pytest.mark.parametrize("merchant_id", ["mch_082", "mch_nobody"])
-def test_the_unsigned_ping_is_answered_with_exactly_200_and_tells_nothing(merchant_id):
+def test_the_unsigned_ping_is_answered_with_exactly_200_and_reveals_nothing(merchant_id):
     response = Client().post(
         f"/feeds/v1/woocommerce/{merchant_id}", b"webhook_id=12", "application/x-www-form-urlencoded"
     )
@@ -465,15 +465,15 @@ def test_a_variation_is_named_by_its_options():
     }
 
 
-def said(minute, **product):
+def send_product(minute, **product):
     """Send a product as it is at that minute. Returns the offers that stand."""
     number = {DELIVERY["woocommerce"]: f"{minute}-{product['id']}"}
     topic = {"X-WC-Webhook-Topic": product.pop("topic")} if "topic" in product else {}
     when = {"date_modified_gmt": f"2026-03-14T09:{minute}:00"}
     document = {"id": product["id"]} if topic else woo_product(**when | product)
     assert "unreadable" not in woo(document, **number, **topic).json()
-    standing = Offer.objects.filter(withdrawn_at__isnull=True).order_by("wine_id")
-    return {offer.wine_id: str(offer.price_usd) for offer in standing}
+    current = Offer.objects.filter(withdrawn_at__isnull=True).order_by("wine_id")
+    return {offer.wine_id: str(offer.price_usd) for offer in current}
 
 
 def variation(id_, size, **fields):
@@ -487,38 +487,38 @@ SHOP = {"id": 794, "type": "variable", "price": "795.00", "variations": [795, 79
 @pytest.fixture
 def variations(wine):
     cast.wine("4418", size_ml=1500)
-    said("10", **variation(795, "75cl"))
-    both = said("10", **variation(796, "Magnum"))
+    send_product("10", **variation(795, "75cl"))
+    both = send_product("10", **variation(796, "Magnum"))
     assert both == {"wn_4417": "795.00", "wn_4418": "796.00"}
     return both
 
 
 def test_variations_follow_their_products_status(variations):
-    assert said("10", **SHOP) == variations
-    assert said("11", **SHOP | {"status": "draft"}) == {}
+    assert send_product("10", **SHOP) == variations
+    assert send_product("11", **SHOP | {"status": "draft"}) == {}
     # Published variations of a draft, which nobody can buy: what they ask counts later.
-    assert said("12", **variation(795, "75cl", price="700.00")) == {}
-    assert said("13", **SHOP | {"status": "draft"}) == {}
-    assert said("14", **SHOP) == {"wn_4417": "700.00", "wn_4418": "796.00"}
+    assert send_product("12", **variation(795, "75cl", price="700.00")) == {}
+    assert send_product("13", **SHOP | {"status": "draft"}) == {}
+    assert send_product("14", **SHOP) == {"wn_4417": "700.00", "wn_4418": "796.00"}
 
 
 def test_variations_of_a_deleted_product_are_gone_until_it_is_restored(variations):
-    assert said("10", **SHOP) == variations
-    assert said("11", **SHOP | {"topic": "product.deleted"}) == {}
+    assert send_product("10", **SHOP) == variations
+    assert send_product("11", **SHOP | {"topic": "product.deleted"}) == {}
     later = timezone.now() + timedelta(seconds=1)
-    assert said("12", **SHOP, date_modified_gmt=f"{later:%Y-%m-%dT%H:%M:%S}") == variations
+    assert send_product("12", **SHOP, date_modified_gmt=f"{later:%Y-%m-%dT%H:%M:%S}") == variations
 
 
 def test_a_variation_that_its_product_no_longer_lists_is_gone(variations):
-    assert said("11", **SHOP | {"variations": [796]}) == {"wn_4418": "796.00"}
-    assert said("12", **variation(795, "75cl")) == variations  # made anew; its product's webhook comes later
-    assert said("13", **SHOP | {"type": "simple", "name": "Gift card", "variations": []}) == {}
+    assert send_product("11", **SHOP | {"variations": [796]}) == {"wn_4418": "796.00"}
+    assert send_product("12", **variation(795, "75cl")) == variations  # made anew; its product's webhook comes later
+    assert send_product("13", **SHOP | {"type": "simple", "name": "Gift card", "variations": []}) == {}
 
 
 def test_variations_that_were_known_before_their_product_follow_it_too(variations):
     VariableProduct.objects.all().delete()
-    assert said("11", **SHOP | {"status": "private"}) == {}
-    assert said("12", **SHOP) == variations
+    assert send_product("11", **SHOP | {"status": "private"}) == {}
+    assert send_product("12", **SHOP) == variations
 
 
 @pytest.mark.parametrize("status", ["draft", "private", "pending", "trash"])

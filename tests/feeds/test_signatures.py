@@ -85,9 +85,9 @@ def test_one_right_signature_in_the_list_is_enough(secret, wine):
     body = json.dumps(observation()).encode()
     timestamp = str(math.floor(timezone.now().timestamp()))
     right = signature(secret, body, timestamp=timestamp)
-    for around in (f"v1,AAAA {right}", f"{right} v1,AAAA", f"v1a,{right[3:]} {right}", f"  {right} "):
-        answer = send(secret, body, Webhook_Timestamp=timestamp, Webhook_Signature=around)
-        assert answer.status_code == 202, around
+    for signatures in (f"v1,AAAA {right}", f"{right} v1,AAAA", f"v1a,{right[3:]} {right}", f"  {right} "):
+        answer = send(secret, body, Webhook_Timestamp=timestamp, Webhook_Signature=signatures)
+        assert answer.status_code == 202, signatures
 
 
 def bad_signatures(secret, body, timestamp):

@@ -70,16 +70,20 @@ def test_it_becomes_a_dead_letter_with_the_body_the_error_and_the_merchant(syste
     before = timezone.now()
     response = send(system, body, {})
     assert unreadable(response) == (code, field)
-    letter, raw = DeadLetter.objects.get(), RawBody.objects.get()
-    assert (letter.subscription_name, letter.message_type) == ("feed-intake", "feed.webhook_unreadable")
-    assert (letter.cause, letter.receive_count, letter.message_id) == ("permanent", 1, None)
-    assert letter.error_class == "FeedError"
-    assert letter.reason.startswith(f"{code} at {field}: " if field else f"{code}: ")
-    assert (letter.key, letter.body["merchant_id"], letter.body["source"]) == ("mch_082", "mch_082", system)
-    assert letter.attributes["request_id"] == response["X-Request-ID"]
-    assert letter.event_id.startswith("evt_")
-    assert [failure["reason"] for failure in letter.failures] == [letter.reason]
-    assert before <= letter.published_at == letter.first_received_at <= timezone.now()
+    dead_letter, raw = DeadLetter.objects.get(), RawBody.objects.get()
+    assert (dead_letter.subscription_name, dead_letter.message_type) == ("feed-intake", "feed.webhook_unreadable")
+    assert (dead_letter.cause, dead_letter.receive_count, dead_letter.message_id) == ("permanent", 1, None)
+    assert dead_letter.error_class == "FeedError"
+    assert dead_letter.reason.startswith(f"{code} at {field}: " if field else f"{code}: ")
+    assert (dead_letter.key, dead_letter.body["merchant_id"], dead_letter.body["source"]) == (
+        "mch_082",
+        "mch_082",
+        system,
+    )
+    assert dead_letter.attributes["request_id"] == response["X-Request-ID"]
+    assert dead_letter.event_id.startswith("evt_")
+    assert [failure["reason"] for failure in dead_letter.failures] == [dead_letter.reason]
+    assert before <= dead_letter.published_at == dead_letter.first_received_at <= timezone.now()
     assert bytes(raw.body) == body
     assert published() == []
     assert not Listing.objects.exists()
@@ -194,12 +198,12 @@ def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypat
     assert "the request still cannot be read" in still.summary
     broken = shopify.adapt
 
-    def mended(headers, document, **given):
+    def fixed_adapter(headers, document, **given):
         for variant in document["variants"]:
             variant["price"] = variant["price"].replace(",", ".")
         return broken(headers, document, **given)
 
-    monkeypatch.setattr(shopify, "adapt", mended)
+    monkeypatch.setattr(shopify, "adapt", fixed_adapter)
     assert dry_run.check_selection(one, kind=DeadLetterDecision.READAPT, now=timezone.now()).would_pass == 1
     run = services.redrive(
         selection=one, kind=DeadLetterDecision.READAPT, by="x", note="mended", now=timezone.now()

@@ -78,13 +78,13 @@ def test_the_next_later_price_brings_it_back(feed, wine):
     assert Offer.objects.get().withdrawn_at is None
 
 
-SAID = [observation("189.00", occurred_at=T1), withdrawal(T2), observation("150.00", occurred_at=T3)]
+OBSERVATIONS = [observation("189.00", occurred_at=T1), withdrawal(T2), observation("150.00", occurred_at=T3)]
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 def test_the_latest_observation_wins_in_any_order_of_arrival(feed, wine, order):
     for index in order:
-        results(feed.post(SAID[index]))
+        results(feed.post(OBSERVATIONS[index]))
     offer = Offer.objects.get()
     assert (offer.price_usd, offer.withdrawn_at) == (Decimal("150.00"), None)
 

@@ -55,7 +55,7 @@ def finish(run: Redrive | None, *subscriptions: str, steps: int = 200) -> Redriv
 
 
 @pytest.mark.parametrize("malformed", [41, pytest.param(MESSAGES, marks=pytest.mark.soak)], indirect=True)
-def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: list[str]) -> None:
+def test_the_341_dead_letters_are_detected_diagnosed_decided_and_redriven(malformed: list[str]) -> None:
     count = len(malformed)
     # Detect: nobody has looked for a quarter of an hour.
     assert monitor.evaluate(timezone.now() + timedelta(minutes=16))
@@ -66,10 +66,10 @@ def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: 
     # Diagnose, without consuming: body, reason, receive count, siblings, the raw body.
     [group] = store.load_groups(now=timezone.now())
     assert (group.count, group.waiting, group.some_origins, sum(group.spark)) == (count, count, ["mch_082"], count)
-    letter = DeadLetter.objects.get(event_id=malformed[30])
-    assert letter.receive_count == 1
-    assert letter.reason == "new_price_usd required; currency 'USD ' not ISO-4217"
-    details = selectors.load_details(letter, now=timezone.now())
+    dead_letter = DeadLetter.objects.get(event_id=malformed[30])
+    assert dead_letter.receive_count == 1
+    assert dead_letter.reason == "new_price_usd required; currency 'USD ' not ISO-4217"
+    details = selectors.load_details(dead_letter, now=timezone.now())
     assert {f.name: f.wrong for f in details.fields if f.wrong} == {
         "new_price_usd": "missing",
         "currency": "not 'USD'",
@@ -80,7 +80,7 @@ def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: 
     assert DeadLetter.objects.count() == count
 
     # Decide: as they are all would fail again; from their raw bodies all but three pass.
-    near = siblings("mch_082", letter.dead_lettered_at, timedelta(minutes=20))
+    near = siblings("mch_082", dead_letter.dead_lettered_at, timedelta(minutes=20))
     as_is = dry_run.check_selection(near, kind=DeadLetterDecision.REDRIVE, now=timezone.now())
     assert (as_is.total, as_is.would_pass) == (count, 0)
     readapted = dry_run.check_selection(near, kind=DeadLetterDecision.READAPT, now=timezone.now())
@@ -113,7 +113,7 @@ def test_the_341_letters_are_detected_diagnosed_decided_and_redriven(malformed: 
         "the request has no price for this wine": 2,
         "the original request has been deleted": 1,
     }
-    acts = AuditEntry.objects.filter(dead_letter_ids__contains=[letter.pk], action="readapt")
+    acts = AuditEntry.objects.filter(dead_letter_ids__contains=[dead_letter.pk], action="readapt")
     assert {act.by for act in acts} == {"price-pipeline on-call"}
 
 
@@ -169,7 +169,7 @@ def test_the_redrive_subscription_runs_a_redrive_in_the_background(malformed: li
     assert (run.state, run.counts) == (Redrive.State.DONE, {"applied": 5})
 
 
-def test_letters_that_the_ledger_has_as_applied_are_suppressed(malformed: list[str]) -> None:
+def test_dead_letters_that_the_ledger_has_as_applied_are_suppressed(malformed: list[str]) -> None:
     with connection.cursor() as cursor:
         cursor.execute("INSERT INTO processed_messages VALUES ('price-history', %s)", [malformed[15]])
     one = Selection(event_id=malformed[15])
@@ -192,7 +192,7 @@ def test_repeated_and_competing_decisions_have_one_effect(malformed: list[str]) 
     assert Redrive.objects.count() == 1
 
 
-def test_the_unsent_letters_of_a_stopped_redrive_are_undecided_again(malformed: list[str]) -> None:
+def test_the_unsent_dead_letters_of_a_stopped_redrive_are_undecided_again(malformed: list[str]) -> None:
     run = services.redrive(selection=HISTORY, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive
     assert run is not None
     redrive.step(run.pk)
@@ -206,7 +206,7 @@ def test_the_unsent_letters_of_a_stopped_redrive_are_undecided_again(malformed: 
     assert PriceHistory.objects.count() == 10 - refused
 
 
-def test_letters_older_than_the_ledger_need_a_confirmation(malformed: list[str]) -> None:
+def test_dead_letters_older_than_the_ledger_need_a_confirmation(malformed: list[str]) -> None:
     old = DeadLetter.objects.filter(event_id__in=malformed[10:12])
     old.update(published_at=timezone.now() - timedelta(days=8))
     selection = Selection(ids=tuple(old.values_list("pk", flat=True)))
@@ -221,7 +221,7 @@ def test_letters_older_than_the_ledger_need_a_confirmation(malformed: list[str])
     assert entry.details["told"] == "support, by phone"
 
 
-def test_superseded_letters_are_counted_and_can_be_discarded(malformed: list[str]) -> None:
+def test_superseded_dead_letters_are_counted_and_can_be_discarded(malformed: list[str]) -> None:
     Offer.objects.filter(wine="wn_7020").update(occurred_at=timezone.now(), event_id="evt_newer")
     chosen = Selection(ids=tuple(DeadLetter.objects.filter(event_id__in=malformed[20:22]).values_list("pk", flat=True)))
     assert dry_run.check_selection(chosen, kind=DeadLetterDecision.READAPT, now=timezone.now()).superseded == 1
@@ -236,7 +236,9 @@ def test_superseded_letters_are_counted_and_can_be_discarded(malformed: list[str
     assert run.counts == {"older": 1}, "it is history now, and was told apart"
 
 
-def test_discarding_superseded_letters_of_a_filter_without_letters_changes_no_others(malformed: list[str]) -> None:
+def test_discarding_superseded_dead_letters_of_a_filter_without_dead_letters_changes_no_others(
+    malformed: list[str],
+) -> None:
     Offer.objects.update(occurred_at=timezone.now(), event_id="evt_newer")
     done = services.discard_superseded(selection=Selection(origin="mch_other"), now=timezone.now(), **ON_CALL)
     assert done.ids == []
@@ -266,7 +268,7 @@ def test_decisions_need_a_name_a_reason_and_a_filter(malformed: list[str]) -> No
     assert not DeadLetter.objects.exclude(decision="").exists()
 
 
-def test_quarantined_letters_raise_no_alarm_until_their_date(malformed: list[str]) -> None:
+def test_quarantined_dead_letters_raise_no_alarm_until_their_date(malformed: list[str]) -> None:
     now = timezone.now()
     services.quarantine(selection=HISTORY, wake_at=now + timedelta(days=3), now=now, **ON_CALL)
     monitor.evaluate(now + timedelta(days=2))

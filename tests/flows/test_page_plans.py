@@ -67,9 +67,11 @@ def fill() -> dict[str, Any]:
     left("083", days=1)
     project()
     alice, montrose = person("alice"), wine()
-    watch, mine = alert("140.00"), bottle(montrose)
-    Decision.objects.create(alert=watch, event_id="evt_1", outcome="mailed", reason="below your price")
-    Notification.objects.create(alert=watch, event_id="evt_1", new_price=1, merchant_name="Merchant X", occurred_at=NOW)
+    price_alert, mine = alert("140.00"), bottle(montrose)
+    Decision.objects.create(alert=price_alert, event_id="evt_1", outcome="mailed", reason="below your price")
+    Notification.objects.create(
+        alert=price_alert, event_id="evt_1", new_price=1, merchant_name="Merchant X", occurred_at=NOW
+    )
     digest = Digest.objects.create(user=alice, monday=NOW.date(), facts={}, created_at=NOW)
     Consumption.objects.create(bottle=mine, quantity=1, on=NOW.date(), note="Superb")
     night = {"cellar": Cellar.objects.get(), "day": timezone.now().date()}
@@ -101,7 +103,7 @@ def fill() -> dict[str, Any]:
         cursor.execute("SET LOCAL jit = off")
         cursor.execute("SET LOCAL enable_seqscan = off")  # so Postgres scans a table only if no index helps
         cursor.execute(f"ANALYZE {', '.join(COPIES)}")
-    return {"alert": watch.pk, "bottle": mine.pk, "digest": digest.pk, "purchase": purchase.pk}
+    return {"alert": price_alert.pk, "bottle": mine.pk, "digest": digest.pk, "purchase": purchase.pk}
 
 
 def test_pages_read_growing_tables_by_index() -> None:

@@ -143,7 +143,7 @@ def test_six_prices_in_every_merchants_order_end_in_the_same_current_price() -> 
         assert [str(p) for p in by_time] == prices
 
 
-def test_an_alert_made_through_the_page_is_checked_and_told_once() -> None:
+def test_an_alert_made_through_the_page_is_checked_and_emailed_once() -> None:
     wine()
     shop = Shop()
     shop.ask("154.00")

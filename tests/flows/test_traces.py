@@ -24,10 +24,16 @@ CONSUMERS = ("price-history", "alert-matching", "search-index", "analytics-rollu
 
 
 def ask(shop: Shop, price: str = "154.00", headers: dict[str, str] | None = None, **body: Any) -> dict[str, Any]:
-    said = {"wine_id": "wn_4417", "price": price, "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z", **body}
+    observation = {
+        "wine_id": "wn_4417",
+        "price": price,
+        "currency": "USD",
+        "occurred_at": "2026-03-14T09:12:04Z",
+        **body,
+    }
     answer = Client().post(
         "/feeds/v1/price-changes",
-        said,
+        observation,
         "application/json",
         headers={"Authorization": f"Bearer {shop.key}", **(headers or {})},
     )
@@ -66,9 +72,9 @@ def test_a_merchants_request_four_consumers_and_a_mail() -> None:
     assert links(delivery) == [format_traceparent(command)]
     assert handed.parent is not None
     assert handed.parent.span_id == delivery.get_span_context().span_id
-    told = repr([(span.name, span.attributes, span.events, span.status.description) for span in spans.all()])
-    assert "alice" not in told
-    assert shop.key not in told
+    exported = repr([(span.name, span.attributes, span.events, span.status.description) for span in spans.all()])
+    assert "alice" not in exported
+    assert shop.key not in exported
 
 
 def test_without_an_sdk_the_merchants_trace_goes_as_far_as_the_mails_command() -> None:
@@ -76,8 +82,8 @@ def test_without_an_sdk_the_merchants_trace_goes_as_far_as_the_mails_command() -
     alert("160.00")
     ask(Shop(), headers={"traceparent": THEIRS})
     drain()
-    said = LoggedMessage.objects.filter(type__in=["wine.price_changed", "send_alert_email"])
-    assert [message.attributes["traceparent"] for message in said] == [THEIRS, THEIRS]
+    messages = LoggedMessage.objects.filter(type__in=["wine.price_changed", "send_alert_email"])
+    assert [message.attributes["traceparent"] for message in messages] == [THEIRS, THEIRS]
 
 
 def test_a_price_that_is_held_and_released_later_still_belongs_to_the_request_that_brought_it() -> None:

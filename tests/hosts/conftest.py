@@ -35,8 +35,8 @@ class NetworkDatabase(Cluster):
             settings.write("wal_level = logical\nshared_buffers = '32MB'\n")
 
     def _pg_ctl(self, action: str, *arguments: str, check: bool = True) -> None:
-        told = [argument.replace("-h ''", f"-h '{self.address}'") for argument in arguments]
-        super()._pg_ctl(action, *told, check=check)
+        adjusted = [argument.replace("-h ''", f"-h '{self.address}'") for argument in arguments]
+        super()._pg_ctl(action, *adjusted, check=check)
 
 
 @pytest.fixture(scope="session")

@@ -10,7 +10,7 @@ from jobs.messages import NewMessage, dumps
 from jobs.outbox import INSERT_MESSAGES
 from tests.hosts.network import DATABASE_ADDRESS, Network
 from tests.processes.cluster import Sandbox
-from tests.processes.conftest import PATIENCE, Processes, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 
 pytestmark = pytest.mark.processes
 EVENTS, KEYS = 400, 24
@@ -74,7 +74,7 @@ def test_a_host_that_is_cut_off_in_the_middle_of_a_batch_doubles_nothing_and_hol
     network.heal(CUT_OFF)
     for host in set(network.hosts) - {CUT_OFF}:
         workers[host].send_signal(signal.SIGTERM)
-        assert workers[host].wait(timeout=PATIENCE) == 0
+        assert workers[host].wait(timeout=WAIT_TIMEOUT) == 0
     published += publish(database, len(published), KEYS)
     wait_until(lambda: len(database.effects()) >= len(published), what="the healed host works alone")
     assert sorted(database.effects()) == sorted(published)

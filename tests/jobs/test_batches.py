@@ -308,12 +308,12 @@ def test_a_message_that_kills_five_workers_is_dead_lettered_and_its_mates_are_ap
                 take(suspect_crashes=ISOLATED)
     drain(["strict"])
     assert killer not in effects()
-    letter = DeadLetter.objects.get()
-    assert (letter.event_id, letter.receive_count, letter.cause) == (killer, 5, "worker_crash")
-    silent = [failure for failure in letter.failures if failure["error_class"] == "LeaseExpired"]
+    dead_letter = DeadLetter.objects.get()
+    assert (dead_letter.event_id, dead_letter.receive_count, dead_letter.cause) == (killer, 5, "worker_crash")
+    silent = [failure for failure in dead_letter.failures if failure["error_class"] == "LeaseExpired"]
     assert [(failure["receive"], failure["worker"]) for failure in silent] == [(n, "host:1") for n in range(1, 6)]
     assert waiting() == []
-    assert {first, last}.isdisjoint({letter.event_id})
+    assert {first, last}.isdisjoint({dead_letter.event_id})
 
 
 @pytest.mark.parametrize(("code", "receives"), [(errno.EMFILE, 1), (errno.ENFILE, 1), (errno.ENOENT, 3)])

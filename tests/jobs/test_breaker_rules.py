@@ -58,7 +58,7 @@ def test_the_waits_double_to_a_minute_and_are_never_shorter_than_the_other_side_
     assert asked.probe_at == NOW + 300 * S
 
 
-def test_half_an_hour_away_costs_some_forty_tries_and_never_more_than_one_at_a_time() -> None:
+def test_a_half_hour_outage_costs_about_forty_tries_and_never_more_than_one_at_a_time() -> None:
     for jitter in (0.5, 1.0):
         state = failures(5, every=timedelta(0))
         now, tries = NOW, 0
@@ -114,8 +114,8 @@ def test_nothing_is_counted_while_nothing_has_failed() -> None:
 def test_the_counts_stay_small_and_a_breaker_that_is_open_knows_when_it_is_tried(course: list[bool]) -> None:
     state = BreakerRow()
     for number, well in enumerate(course):
-        said = state.after_success(1, None)
-        state = said if well else fail(state, at=number * S)
+        updated = state.after_success(1, None)
+        state = updated if well else fail(state, at=number * S)
         assert state.failed + state.succeeded <= MAX_COUNT_FACTOR * settings.BREAKER_FAILURES
         assert state.is_open is (state.probe_at is not None)
 

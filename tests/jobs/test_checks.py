@@ -38,7 +38,7 @@ def test_settings_that_contradict_a_promise_are_refused(settings: Any, name: str
 
 
 @pytest.mark.django_db
-def test_a_subscription_without_a_route_is_said_when_the_database_is_checked() -> None:
+def test_a_subscription_without_a_route_is_reported_when_the_database_is_checked() -> None:
     Subscription.objects.create(name="forgotten", message_types=["t.x"], ordered=True, partitions=1)
     messages = [m for m in run_checks(databases=["default"]) if m.id == "jobs.W001"]
     assert [m.msg for m in messages] == ["The subscription 'forgotten' has no route."]
@@ -110,7 +110,7 @@ def test_schedules_that_cannot_work_are_refused(
 
 
 @pytest.mark.django_db
-def test_a_cron_that_nobody_migrated_is_said_when_the_database_is_checked() -> None:
+def test_a_cron_that_nobody_migrated_is_reported_when_the_database_is_checked() -> None:
     ScheduledJob.objects.filter(name="ledger-purge").update(cron="0 9 * * *")
     messages = [m for m in run_checks(databases=["default"]) if m.id == "jobs.W002"]
     assert [m.msg for m in messages] == [

@@ -107,7 +107,7 @@ def test_a_statement_of_a_pipeline_sees_what_was_committed_while_the_one_before_
             connection.close()
             done.set()
 
-    def watch():
+    def poll_locks():
         try:
             while not done.is_set():
                 with connection.cursor() as cursor:
@@ -118,7 +118,7 @@ def test_a_statement_of_a_pipeline_sees_what_was_committed_while_the_one_before_
         finally:
             connection.close()
 
-    threads = [threading.Thread(target=hold, daemon=True), threading.Thread(target=watch, daemon=True)]
+    threads = [threading.Thread(target=hold, daemon=True), threading.Thread(target=poll_locks, daemon=True)]
     try:
         threads[0].start()
         assert held.wait(30)

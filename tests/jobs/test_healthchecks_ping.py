@@ -48,7 +48,7 @@ def outside(settings: Any) -> Iterator[type[Outside]]:
     server.server_close()
 
 
-def test_it_is_told_of_start_success_and_failure_by_name(outside: type[Outside]) -> None:
+def test_it_is_notified_of_start_success_and_failure_by_name(outside: type[Outside]) -> None:
     healthchecks_ping.ping("nightly/start")
     healthchecks_ping.ping("nightly")
     healthchecks_ping.ping("nightly/fail")

@@ -1,4 +1,4 @@
-"""The loop of scheduler and watchman: it stops when told, survives a step that fails, and ends when one hangs."""
+"""The loop of scheduler and monitor: it stops when told, survives a step that fails, and ends when one hangs."""
 
 import os
 import signal

@@ -78,5 +78,5 @@ def test_a_pause_is_not_charged_and_a_lost_answer_is_tried_three_times_and_then_
         make_visible()
         drain(["outside"])
     assert rows("SELECT event_id, receive_count FROM jobs_delivery") == [(paused, 0)]
-    letter = DeadLetter.objects.get()
-    assert (letter.event_id, letter.receive_count, letter.cause) == (lost, 3, "exhausted")
+    dead_letter = DeadLetter.objects.get()
+    assert (dead_letter.event_id, dead_letter.receive_count, dead_letter.cause) == (lost, 3, "exhausted")

@@ -71,7 +71,7 @@ def test_failures_are_classified_by_class_and_never_by_their_text(error: Excepti
     assert classify(error) is kind
 
 
-def test_a_database_that_is_away_is_transient() -> None:
+def test_an_unavailable_database_is_transient() -> None:
     assert classify(OperationalError("connection refused")) is FailureKind.TRANSIENT
 
 

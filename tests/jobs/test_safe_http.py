@@ -46,7 +46,7 @@ def test_internet_addresses_are_public(address: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("url", "says"),
+    ("url", "expected"),
     [
         ("http://hooks.example.org/", "must start with https://"),
         ("ftp://hooks.example.org/", "must start with https://"),
@@ -67,8 +67,8 @@ def test_internet_addresses_are_public(address: str) -> None:
         ("https://hooks.example.org/" + "a" * 500, "at most 500"),
     ],
 )
-def test_an_invalid_url_is_refused_with_a_reason(url: str, says: str) -> None:
-    with pytest.raises(RefusedAddressError, match=says):
+def test_an_invalid_url_is_refused_with_a_reason(url: str, expected: str) -> None:
+    with pytest.raises(RefusedAddressError, match=expected):
         read_url(url)
 
 

@@ -101,13 +101,13 @@ def test_a_permanent_failure_is_dead_lettered_at_its_first_receive_and_its_mates
     fail_on([ids[4]], PermanentError("new_price_usd required"))
     drain(["strict"])
     assert effects() == ids[:4] + ids[5:]
-    letter = DeadLetter.objects.get()
-    assert (letter.event_id, letter.receive_count, letter.cause) == (ids[4], 1, "permanent")
-    assert letter.reason == "new_price_usd required"
-    assert letter.error_class == "PermanentError"
-    assert "PermanentError" in letter.traceback
-    assert letter.failures[0]["receive"] == 1
-    assert letter.first_received_at <= letter.dead_lettered_at, "the event history shows them in this order"
+    dead_letter = DeadLetter.objects.get()
+    assert (dead_letter.event_id, dead_letter.receive_count, dead_letter.cause) == (ids[4], 1, "permanent")
+    assert dead_letter.reason == "new_price_usd required"
+    assert dead_letter.error_class == "PermanentError"
+    assert "PermanentError" in dead_letter.traceback
+    assert dead_letter.failures[0]["receive"] == 1
+    assert dead_letter.first_received_at <= dead_letter.dead_lettered_at, "the event history shows them in this order"
     assert not ProcessedMessage.objects.filter(event_id=ids[4]).exists()
 
 
@@ -137,9 +137,9 @@ def test_an_unknown_failure_is_retried_and_dead_lettered_at_the_fifth_receive(se
         drain(["strict"])
         dead_lettered = DeadLetter.objects.filter(event_id=bad)
         assert dead_lettered.exists() is (receive == 5)
-    letter = DeadLetter.objects.get()
-    assert (letter.cause, letter.receive_count) == ("exhausted", 5)
-    assert [failure["receive"] for failure in letter.failures] == [1, 2, 3, 4, 5]
+    dead_letter = DeadLetter.objects.get()
+    assert (dead_letter.cause, dead_letter.receive_count) == ("exhausted", 5)
+    assert [failure["receive"] for failure in dead_letter.failures] == [1, 2, 3, 4, 5]
     drain(["strict"])
     assert effects() == [later], "the key's later messages flow on"
 
@@ -157,9 +157,9 @@ def test_a_nul_byte_and_half_a_surrogate_in_an_error_are_still_written(send: Any
     (event_id,) = send("a", type_="do_loosely")
     fail_on([event_id], PermanentError("bad \x00 text \ud800" + "x" * 100_000))
     drain(["loose"])
-    letter = DeadLetter.objects.get()
-    assert letter.reason.startswith("bad \N{REPLACEMENT CHARACTER} text \N{REPLACEMENT CHARACTER}xxx")
-    assert len(letter.reason) == 2_000
+    dead_letter = DeadLetter.objects.get()
+    assert dead_letter.reason.startswith("bad \N{REPLACEMENT CHARACTER} text \N{REPLACEMENT CHARACTER}xxx")
+    assert len(dead_letter.reason) == 2_000
 
 
 def test_a_type_this_code_does_not_know_is_put_back_uncharged_and_blocks_only_its_key(send: Any) -> None:

@@ -11,10 +11,10 @@ from tests.jobs.conftest import Publish, effects, make_visible, rows
 
 def play(batches: int, *, took: float, every: float | None = None) -> tuple[float, list[float]]:
     """So many small batches, as soon as they may begin or `every` so many seconds; how long it took, and the rests."""
-    rests, now, found = SmallBatchPauses(0.0), 0.0, []
+    pauses, now, found = SmallBatchPauses(0.0), 0.0, []
     for number in range(batches):
         now = max(now, number * every) if every else now
-        found.append(rests.after(took, now + took))
+        found.append(pauses.after(took, now + took))
         now += took + found[-1]
     return now, found
 

@@ -26,7 +26,7 @@ def test_a_span_of_time_in_words(time: timedelta, words: str) -> None:
     assert span(time) == words
 
 
-def test_a_time_is_said_in_utc_whatever_its_zone() -> None:
+def test_a_time_is_shown_in_utc_whatever_its_zone() -> None:
     kathmandu = timezone(timedelta(hours=5, minutes=45))
     assert utc(datetime(2026, 3, 14, 7, 45, tzinfo=kathmandu)) == utc(datetime(2026, 3, 14, 2, 0, tzinfo=UTC))
     assert utc(datetime(2026, 3, 14, 2, 0, tzinfo=UTC)) == "2026-03-14 02:00 UTC"

@@ -52,7 +52,7 @@ def test_without_an_sdk_no_span_is_made_and_no_trace_is_minted(send: Publish) ->
     assert LoggedMessage.objects.get(event_id=event_id).attributes == {}
 
 
-def test_without_an_sdk_what_the_sender_said_goes_with_the_messages_of_its_request_and_no_others(send: Publish) -> None:
+def test_without_an_sdk_the_senders_context_goes_with_the_messages_of_its_request_and_no_others(send: Publish) -> None:
     with tracing.request("POST", THEIRS, "vendor=1"):
         (during,) = send("a")
     (after,) = send("a")
@@ -68,7 +68,7 @@ def test_a_messages_own_context_is_not_mixed_with_another_senders_state(queue_db
 
 
 @pytest.mark.parametrize(
-    "said",
+    "header",
     [
         "",
         "00-00000000000000000000000000000000-00f067aa0ba902b7-01",
@@ -79,8 +79,8 @@ def test_a_messages_own_context_is_not_mixed_with_another_senders_state(queue_db
         THEIRS + "-extra",
     ],
 )
-def test_what_is_no_trace_context_is_not_carried(said: str) -> None:
-    assert tracing.parse_context(said, "vendor=1") == {}
+def test_what_is_no_trace_context_is_not_carried(header: str) -> None:
+    assert tracing.parse_context(header, "vendor=1") == {}
 
 
 def test_a_tracestate_that_is_too_long_or_no_text_is_left_out_and_the_trace_is_kept() -> None:
@@ -158,7 +158,7 @@ def test_retry_dead_lettering_and_redrive_leave_the_context_and_every_attempt_is
     send: Publish, spans: RecordedSpans
 ) -> None:
     (event_id,) = send("a")
-    said, sent = traceparent(event_id), format_traceparent(spans.one("send thing.happened"))
+    stored, sent = traceparent(event_id), format_traceparent(spans.one("send thing.happened"))
     fail_on([event_id], RuntimeError("a body may stand here"))
     drain(["strict"])
     routes.before_effect.clear()
@@ -166,10 +166,10 @@ def test_retry_dead_lettering_and_redrive_leave_the_context_and_every_attempt_is
     make_visible()
     drain(["strict"])
     routes.before_effect.clear()
-    letter = DeadLetter.objects.get()
-    assert letter.attributes["traceparent"] == said
+    dead_letter = DeadLetter.objects.get()
+    assert dead_letter.attributes["traceparent"] == stored
     run = services.redrive(
-        selection=Selection(ids=(letter.pk,)), kind=DeadLetterDecision.REDRIVE, by="b", note="n", now=now()
+        selection=Selection(ids=(dead_letter.pk,)), kind=DeadLetterDecision.REDRIVE, by="b", note="n", now=now()
     ).redrive
     assert run is not None
     redrive.step(run.pk)
@@ -177,12 +177,12 @@ def test_retry_dead_lettering_and_redrive_leave_the_context_and_every_attempt_is
     assert effects() == [event_id]
     attempts = spans.named("process strict")
     assert [links(attempt) for attempt in attempts] == [[sent]] * 3
-    assert LoggedMessage.objects.get(event_id=event_id).attributes["traceparent"] == said
+    assert LoggedMessage.objects.get(event_id=event_id).attributes["traceparent"] == stored
     failed = [(a.attributes or {}).get(error_attributes.ERROR_TYPE) for a in attempts]
     assert failed == ["RuntimeError", "PermanentError", None]
-    told = repr([(a.status.description, a.events, a.attributes) for a in attempts])
-    assert "a body may stand here" not in told
-    assert "nor here" not in told
+    exported = repr([(a.status.description, a.events, a.attributes) for a in attempts])
+    assert "a body may stand here" not in exported
+    assert "nor here" not in exported
 
 
 def test_what_a_handler_publishes_has_the_handlers_span_as_its_producer(send: Publish, spans: RecordedSpans) -> None:

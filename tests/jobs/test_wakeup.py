@@ -56,7 +56,7 @@ def test_a_commit_is_announced_with_the_partitions_it_wrote(ears: psycopg.Connec
     assert len(ready._parse(payload)) == 2, "one partition of each of its two subscriptions"
 
 
-def test_a_process_that_publishes_and_ends_has_it_said(ears: psycopg.Connection) -> None:
+def test_a_process_that_publishes_and_ends_notifies_the_workers(ears: psycopg.Connection) -> None:
     program = (
         "import django; django.setup()\n"
         "from django.db import transaction\n"
@@ -84,7 +84,7 @@ def test_what_was_rolled_back_is_not_announced(ears: psycopg.Connection) -> None
     assert [len(partitions) for partitions in announced] == [1], "only the second transaction"
 
 
-def test_what_comes_while_the_announcer_waits_is_said_in_one_breath(
+def test_messages_that_arrive_during_a_pause_share_one_notification(
     ears: psycopg.Connection, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = threading.Event()

@@ -61,7 +61,7 @@ class Batches(Publishing):
         if worker.phase == WORKS:
             yield from self._handle(w, number, worker)
         elif worker.phase == FAILED:
-            yield self._say(w, number, worker)
+            yield self._report_failure(w, number, worker)
         else:
             yield self._settle(w, number, worker)
         if self.crash:
@@ -193,7 +193,7 @@ class Batches(Publishing):
 
     # --- Failures -----------------------------------------------------------------------------------------------
 
-    def _say(self, w: World, number: int, worker: Worker) -> Step:
+    def _report_failure(self, w: World, number: int, worker: Worker) -> Step:
         """Reports a failure. Then the worker tries halves of the batch, or settles the one message that failed."""
         if self.broken is not PlantedBug.FAILURE_IS_A_DEATH and w.attempts[worker.sub][1] == number:
             w = w._replace(attempts=put(w.attempts, worker.sub, NOTHING))
@@ -219,7 +219,7 @@ class Batches(Publishing):
             if self.broken in (PlantedBug.DEAD_LETTER_DELETES_FIRST, PlantedBug.DEAD_LETTER_INSERTS_FIRST):
                 half = self._with(self._dead_letter(w, row, half=1), number, worker._replace(half=True))
                 return Step(f"worker {number} half dead-letters {row.id}", half)
-            dead_lettered = self.with_letter(self._without(w, row), row)
+            dead_lettered = self.with_dead_letter(self._without(w, row), row)
             return Step(f"worker {number} dead-letters {row.id}", self._with(dead_lettered, number, idle))
         count = row._replace(receives=row.receives + 1, handed=row.handed + 1, visible=False, suspect=False)
         back = w._replace(rows=tuple(count if each == row else each for each in w.rows))
@@ -227,7 +227,7 @@ class Batches(Publishing):
 
     def _dead_letter(self, w: World, row: Row, *, half: int) -> World:
         deletes = (half == 1) == (self.broken is PlantedBug.DEAD_LETTER_DELETES_FIRST)
-        return self._without(w, row) if deletes else self.with_letter(w, row)
+        return self._without(w, row) if deletes else self.with_dead_letter(w, row)
 
     @staticmethod
     def _without(w: World, row: Row) -> World:

@@ -95,7 +95,7 @@ class Leases(Publishing):
             return Step(f"worker {number} {what} {held.id}", self._with(after, number, rest), broken=rule)
 
         gone = w._replace(rows=tuple(each for each in w.rows if each != row))
-        dead_lettered = self.with_letter(gone, held)
+        dead_lettered = self.with_dead_letter(gone, held)
         if held.receives > self.max_receives:
             yield end("dead-letters", dead_lettered, PlantedBug.DEAD_LETTER_WITHOUT_TOKEN)
             return

@@ -231,13 +231,13 @@ class QueueMachine(RuleBasedStateMachine):
             cursor.execute("UPDATE jobs_delivery SET visible_at = clock_timestamp() - interval '1 ms'")
         self.reference.run_out()
 
-    @precondition(lambda self: self.reference.letters)
+    @precondition(lambda self: self.reference.dead_letters)
     @rule(data=st.data())
     def redrive(self, data: st.DataObject) -> None:
-        letters = rows("SELECT id, subscription_name, event_id, key FROM jobs_deadletter ORDER BY id")
-        letter, consumer, event, key = data.draw(st.sampled_from(letters), label="letter")
+        dead_letters = rows("SELECT id, subscription_name, event_id, key FROM jobs_deadletter ORDER BY id")
+        dead_letter, consumer, event, key = data.draw(st.sampled_from(dead_letters), label="letter")
         with transaction.atomic():
-            self.reference.add(redrive(letter), consumer, event, key)
+            self.reference.add(redrive(dead_letter), consumer, event, key)
         self.redriven[consumer, event] += 1
         COUNTS["redrives"] += 1
 
@@ -275,8 +275,8 @@ class QueueMachine(RuleBasedStateMachine):
             " FROM jobs_deadletter ORDER BY id"
         )
         assert found == [
-            (letter.consumer, letter.event, letter.cause, letter.receives, letter.failures)
-            for letter in self.reference.letters
+            (dead_letter.consumer, dead_letter.event, dead_letter.cause, dead_letter.receives, dead_letter.failures)
+            for dead_letter in self.reference.dead_letters
         ]
 
     @invariant()
@@ -286,13 +286,13 @@ class QueueMachine(RuleBasedStateMachine):
             rows("SELECT s.name, d.event_id FROM jobs_delivery d JOIN jobs_subscription s ON s.id = d.subscription_id")
         )
         effects = rows("SELECT consumer, event_id FROM model_effect ORDER BY id")
-        letters = Counter(rows("SELECT subscription_name, event_id FROM jobs_deadletter"))
+        dead_letters = Counter(rows("SELECT subscription_name, event_id FROM jobs_deadletter"))
         for consumer in CONSUMERS:
             for event, _, type_ in self.published:
                 if type_ in load_routes()[consumer].message_types:
                     one = (consumer, event)
-                    assert waiting[one] or letters[one] or one in effects, "lost"
-                    assert waiting[one] + letters[one] + (one in effects) <= 1 + self.redriven[one], "doubled"
+                    assert waiting[one] or dead_letters[one] or one in effects, "lost"
+                    assert waiting[one] + dead_letters[one] + (one in effects) <= 1 + self.redriven[one], "doubled"
         number = {event: n for n, (event, _, _) in enumerate(self.published)}
         key_of = {event: key for event, key, _ in self.published}
         for consumer in self.reference.ordered:
@@ -300,6 +300,6 @@ class QueueMachine(RuleBasedStateMachine):
                 seen = [
                     number[event]
                     for name, event in effects
-                    if name == consumer and key_of[event] == key and not letters[consumer, event]
+                    if name == consumer and key_of[event] == key and not dead_letters[consumer, event]
                 ]
                 assert seen == sorted(seen), "out of order"

@@ -30,9 +30,9 @@ from pricing.feeds import intake
 from pricing.offers import rules
 from pricing.offers import services as offers_services
 from tests.model import redriving
-from tests.model import scenarios_around as around
 from tests.model import scenarios_batches as taking
 from tests.model import scenarios_leases as leasing
+from tests.model import scenarios_pipeline as pipeline
 from tests.model import scenarios_redrive as redrives
 from tests.model.planting import Plant, edit_source, edit_sql, replace_attribute, replace_text
 
@@ -137,10 +137,10 @@ def _commit_unheard(self: BaseDatabaseWrapper) -> None:
 commit = BaseDatabaseWrapper._commit  # type: ignore[attr-defined]
 
 
-def _write_unheard(*args: Any, **told: Any) -> bool:
+def _write_unheard(*args: Any, **kwargs: Any) -> bool:
     """Reports success for a statement that is its own transaction, whatever the server responds."""
     with suppress(DatabaseError):
-        write(*args, **told)
+        write(*args, **kwargs)
     return True
 
 
@@ -171,7 +171,7 @@ corrected AS ("""
 # Splits a step into two transactions: the first half commits early.
 SEND = "    sent, partitions = settle.redrive(bodies)\n"
 COMMITTED = "    connection.connection.commit()\n"
-SAID_SENT = "    store.save_outcomes(run.pk, dict.fromkeys(bodies, RedriveOutcome.SENT.value), superseded=set())\n"
+MARK_SENT = "    store.save_outcomes(run.pk, dict.fromkeys(bodies, RedriveOutcome.SENT.value), superseded=set())\n"
 
 
 # --- The table ----------------------------------------------------------------------------------------------------
@@ -349,7 +349,7 @@ MUTATIONS = [
     Mutation(
         "delay by now() instead of clock_timestamp()",
         "I7",
-        around.a_delay_counts_from_when_it_was_published,
+        pipeline.a_delay_counts_from_when_it_was_published,
         edit_sql(outbox, "clock_timestamp() + %(delay)s", "now() + %(delay)s", "INSERT_MESSAGES"),
     ),
     Mutation(
@@ -380,19 +380,19 @@ MUTATIONS = [
     Mutation(
         "outbox insert via on_commit",
         "I2",
-        around.a_change_and_its_message_exist_together,
+        pipeline.a_change_and_its_message_exist_together,
         replace_attribute(outbox, "write_messages", _write_after_commit),
     ),
     Mutation(
         "202 sent before COMMIT",
         "I1",
-        around.accepted_is_said_only_of_what_is_committed,
+        pipeline.only_committed_prices_are_accepted,
         replace_attribute(BaseDatabaseWrapper, "_commit", _commit_unheard),
     ),
     Mutation(
         "202 sent whatever became of the single statement",
         "I1",
-        around.accepted_is_said_only_of_what_is_committed,
+        pipeline.only_committed_prices_are_accepted,
         replace_attribute(intake, "write_price", _write_unheard),
     ),
     # The low-water mark
@@ -433,7 +433,7 @@ MUTATIONS = [
     Mutation(
         "sequence drawn before the lock",
         "I5",
-        around.prices_of_one_wine_draw_their_ids_one_after_another,
+        pipeline.prices_of_one_wine_draw_their_ids_one_after_another,
         replace_attribute(offers_services, "LOCK_WINES", offers_services.LOCK_WINES.replace("FOR NO KEY UPDATE", "")),
     ),
     # Redrive
@@ -468,19 +468,19 @@ MUTATIONS = [
     Mutation(
         "operators' redrive clears the ledger",
         "I3",
-        redrives.a_letter_whose_event_was_applied_meanwhile_changes_nothing,
+        redrives.a_dead_letter_whose_event_was_applied_meanwhile_changes_nothing,
         _all(edit_sql(settle, KNOWN, "", "REDRIVE"), edit_sql(settle, "corrected AS (\n", f"{FORGOTTEN}\n", "REDRIVE")),
     ),
     Mutation(
         "operators' redrive does not ask the ledger",
         "I3",
-        redrives.a_letter_whose_event_was_applied_meanwhile_changes_nothing,
+        redrives.a_dead_letter_whose_event_was_applied_meanwhile_changes_nothing,
         edit_sql(settle, KNOWN, "", "REDRIVE"),
     ),
     Mutation(
         "operators' redrive keeps the old count",
         "I7",
-        redrives.a_redriven_letter_has_all_its_receives_again,
+        redrives.a_redriven_dead_letter_has_all_its_receives_again,
         _all(
             edit_sql(settle, "l.attributes, s.id", "l.attributes, l.receive_count, s.id", "REDRIVE"),
             edit_sql(settle, "chosen.event_id,\n", "chosen.event_id, chosen.receive_count,\n", "REDRIVE"),
@@ -495,13 +495,13 @@ MUTATIONS = [
     Mutation(
         "letters that are decided are taken again",
         "I7",
-        redrives.a_letter_is_decided_once_however_often_somebody_asks,
+        redrives.a_dead_letter_is_decided_only_once,
         edit_source(store, "lock_dead_letters", "undecided=undecided", "undecided=False"),
     ),
     Mutation(
         "redrive forgets what it has sent",
         "I7",
-        redrives.a_letter_is_sent_once_however_many_steps_there_are,
+        redrives.a_dead_letter_is_sent_once_however_many_steps_there_are,
         edit_source(
             redrive, "_send", "store.save_outcomes(run.pk, outcomes, superseded=superseded & bodies.keys())", "pass"
         ),
@@ -509,7 +509,7 @@ MUTATIONS = [
     Mutation(
         "two steps of a redrive at once",
         "I7",
-        redrives.a_letter_is_sent_once_by_two_steps_at_once,
+        redrives.a_dead_letter_is_sent_once_by_two_steps_at_once,
         _all(
             edit_source(redrive, "step", "select_for_update(skip_locked=True).", ""),
             edit_source(store, "lock_queued", " FOR NO KEY UPDATE", ""),
@@ -518,26 +518,26 @@ MUTATIONS = [
     Mutation(
         "redrive as two transactions, mark first",
         "I1",
-        redrives.whoever_redrives_may_die_at_any_statement,
-        edit_source(redrive, "_send", SEND, SAID_SENT + COMMITTED + SEND),
+        redrives.a_redrive_survives_a_crash_at_any_statement,
+        edit_source(redrive, "_send", SEND, MARK_SENT + COMMITTED + SEND),
     ),
     Mutation(
         "redrive as two transactions, delivery first",
         "I7",
-        redrives.whoever_redrives_may_die_at_any_statement,
+        redrives.a_redrive_survives_a_crash_at_any_statement,
         edit_source(redrive, "_send", SEND, SEND + COMMITTED),
     ),
     # Before and after the queue
     Mutation(
         "stale guard off by the equals sign",
         "I5",
-        around.of_two_prices_with_one_time_the_first_stays,
+        pipeline.of_two_prices_with_one_time_the_first_stays,
         edit_source(rules, "decide", "<= offer.seen_at", "< offer.seen_at"),
     ),
     Mutation(
         "email key per attempt instead of per crossing",
         "I3",
-        around.each_try_of_a_mail_has_the_same_message_id,
+        pipeline.each_try_of_a_mail_has_the_same_message_id,
         replace_attribute(email_handler, "message_id", lambda notification: f"<{uuid4()}@winecellar.example>"),
     ),
 ]

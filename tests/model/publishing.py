@@ -13,7 +13,7 @@ from tests.model.world import (
     HALF,
     LOCKED,
     WAITING,
-    Letter,
+    DeadLetterState,
     Mark,
     Row,
     Setup,
@@ -36,12 +36,12 @@ class Publishing(Setup):
         each = range(len(self.keys))
         return World(
             publishers=tuple((WAITING, 0) for _ in each),
-            said=frozenset(),
+            accepted=frozenset(),
             last_id=0,
             rows=(),
             ledger=frozenset(),
             applied=tuple(tuple(False for _ in each) for _ in range(self.subs)),
-            letters=tuple(tuple(Letter() for _ in each) for _ in range(self.subs)),
+            dead_letters=tuple(tuple(DeadLetterState() for _ in each) for _ in range(self.subs)),
             workers=tuple(self.new_worker() for _ in range(self.workers)),
             attempts=((0, 0),) * self.subs,
         )
@@ -88,8 +88,8 @@ class Publishing(Setup):
                 yield Step(f"{who} commits its change", self._stage(w, message, HALF, drawn))
             else:
                 yield Step(f"{who} commits", self._insert(w, message))
-            if self.broken is PlantedBug.SAID_BEFORE_COMMIT and message not in w.said:
-                yield Step(f"{who} says 202", w._replace(said=w.said | {message}))
+            if self.broken is PlantedBug.ACCEPTED_BEFORE_COMMIT and message not in w.accepted:
+                yield Step(f"{who} says 202", w._replace(accepted=w.accepted | {message}))
             if self.aborts:
                 yield Step(f"{who} aborts", self._stage(w, message, ABORTED, 0), fault=True)
         elif stage == HALF:
@@ -114,7 +114,7 @@ class Publishing(Setup):
     def _insert(self, w: World, message: int) -> World:
         drawn = w.publishers[message][1]
         rows = [Row(sub, drawn, message) for sub in range(self.subs)]
-        after = w._replace(rows=tuple(sorted([*w.rows, *rows])), said=w.said | {message})
+        after = w._replace(rows=tuple(sorted([*w.rows, *rows])), accepted=w.accepted | {message})
         return self._stage(after, message, COMMITTED, 0)
 
     def running(self, w: World) -> int:
@@ -148,34 +148,36 @@ class Publishing(Setup):
                 broken = broken or TWICE
             for earlier in range(message):
                 same_key = self.ordered and self.keys[earlier] == self.keys[message]
-                there = w.publishers[earlier][0] == COMMITTED and not w.letters[sub][earlier].written
+                there = w.publishers[earlier][0] == COMMITTED and not w.dead_letters[sub][earlier].written
                 if same_key and there and not applied[sub][earlier]:
                     broken = broken or ORDER
             applied = put2(applied, sub, message, True)
         return w._replace(applied=applied), broken
 
-    def with_letter(self, w: World, row: Row) -> World:
-        letter = w.letters[row.sub][row.message]
-        written = letter._replace(
-            written=letter.written + 1,
+    def with_dead_letter(self, w: World, row: Row) -> World:
+        dead_letter = w.dead_letters[row.sub][row.message]
+        written = dead_letter._replace(
+            written=dead_letter.written + 1,
             receives=self.max_receives if self.broken is PlantedBug.REDRIVE_KEEPS_COUNT else 0,
             id=row.id if self.broken is PlantedBug.REDRIVE_REUSES_ID else 0,
         )
-        return w._replace(letters=put2(w.letters, row.sub, row.message, written))
+        return w._replace(dead_letters=put2(w.dead_letters, row.sub, row.message, written))
 
     def _redrive(self, w: World) -> Iterator[Step]:
         for sub in range(self.subs):
-            for message, letter in enumerate(w.letters[sub]):
-                if not letter.written or letter.redriven >= self.redrives:
+            for message, dead_letter in enumerate(w.dead_letters[sub]):
+                if not dead_letter.written or dead_letter.redriven >= self.redrives:
                     continue
-                new_id = letter.id if self.broken is PlantedBug.REDRIVE_REUSES_ID else w.last_id + 1
-                row = Row(sub, new_id, message, receives=letter.receives)
+                new_id = dead_letter.id if self.broken is PlantedBug.REDRIVE_REUSES_ID else w.last_id + 1
+                row = Row(sub, new_id, message, receives=dead_letter.receives)
                 forgets = {(sub, message)} if self.broken is PlantedBug.REDRIVE_CLEARS_LEDGER else set()
                 after = w._replace(
                     rows=tuple(sorted([*w.rows, row])),
                     last_id=max(w.last_id, new_id),
                     ledger=w.ledger - forgets,
-                    letters=put2(w.letters, sub, message, letter._replace(redriven=letter.redriven + 1)),
+                    dead_letters=put2(
+                        w.dead_letters, sub, message, dead_letter._replace(redriven=dead_letter.redriven + 1)
+                    ),
                 )
                 yield Step(f"an operator redrives message {message} as {row.id}", after, fault=True)
 
@@ -191,18 +193,18 @@ class Publishing(Setup):
             ):  # one may be too many, if deliveries appeared between a death and its discovery
                 return "I7: receives are charged that were none"
         for message, (stage, _) in enumerate(state.publishers):
-            if stage == ABORTED and message in state.said:
+            if stage == ABORTED and message in state.accepted:
                 return "I1: acknowledged, and not there"
             if stage != COMMITTED:
                 continue
             for sub in range(self.subs):
-                letter, applied = state.letters[sub][message], state.applied[sub][message]
-                lives, given = alive[sub][message] + letter.written, 1 + letter.redriven
+                dead_letter, applied = state.dead_letters[sub][message], state.applied[sub][message]
+                lives, given = alive[sub][message] + dead_letter.written, 1 + dead_letter.redriven
                 if applied and lives >= given:
                     return "I3: applied, and yet to be applied or dead-lettered"
                 if not applied and lives != given:
                     return "I1: neither applied nor waiting nor dead-lettered, or twice"
-                if self.poison is not None and letter.written and message != self.poison:
+                if self.poison is not None and dead_letter.written and message != self.poison:
                     return "I7: dead-lettered for what another message did"
         return None
 

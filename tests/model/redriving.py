@@ -24,8 +24,8 @@ RETURNING id
 """
 
 
-def redrive(letter: int) -> int:
+def redrive(dead_letter: int) -> int:
     """Offers a dead letter's message to its subscription again and returns the id of the new delivery."""
     with connection.cursor() as cursor:
-        cursor.execute(REDRIVE, {"letter": letter})
+        cursor.execute(REDRIVE, {"letter": dead_letter})
         return int(cursor.fetchone()[0])

@@ -25,7 +25,7 @@ class Delivery:
 
 
 @dataclass(frozen=True)
-class Letter:
+class DeadLetterState:
     consumer: str
     event: str
     cause: str
@@ -42,7 +42,7 @@ class Reference:
     deliveries: dict[int, Delivery] = field(default_factory=dict)
     ledger: set[tuple[str, str]] = field(default_factory=set)
     effects: list[tuple[str, str]] = field(default_factory=list)
-    letters: list[Letter] = field(default_factory=list)
+    dead_letters: list[DeadLetterState] = field(default_factory=list)
     died: dict[str, int] = field(default_factory=dict)
     charged: int = 0  # receives that were charged for deaths
 
@@ -97,7 +97,9 @@ class Reference:
 
     def dead_letter(self, delivery: Delivery, cause: str, receives: int) -> None:
         del self.deliveries[delivery.id]
-        self.letters.append(Letter(delivery.consumer, delivery.event, cause, receives, delivery.failures + 1))
+        self.dead_letters.append(
+            DeadLetterState(delivery.consumer, delivery.event, cause, receives, delivery.failures + 1)
+        )
 
     # --- Deaths -------------------------------------------------------------------------------------------------
 

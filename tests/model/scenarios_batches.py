@@ -140,10 +140,10 @@ def a_worker_may_die_at_any_statement() -> None:
             died = dies_at(number, when, partial(turn, "loose", handler))
             empty("loose", handler)
             where = f"after a death {when} statement {number}"
-            done, letters = effects(), list(DeadLetter.objects.values_list("event_id", flat=True))
+            done, dead_letters = effects(), list(DeadLetter.objects.values_list("event_id", flat=True))
             check_promise(len(done) == len(set(done)), f"I3: an effect happens twice, {where}")
             check_promise(set(done) == {good, last}, f"I1: an effect is lost, {where}")
-            check_promise(letters == [bad], f"I1: a message is lost or in two places, {where}")
+            check_promise(dead_letters == [bad], f"I1: a message is lost or in two places, {where}")
         check_promise(number > 8, "the scenario itself: it has many statements")
 
 
@@ -235,20 +235,20 @@ def _dead_letter_one(*, receives: int = 1) -> tuple[str, int]:
     for receive in range(1, receives + 1):
         make_visible()
         turn("loose", failing(event, permanent() if receive == receives else transient()))
-    letter = DeadLetter.objects.get(event_id=event)
-    check_promise(letter.receive_count == receives, "the scenario itself: it is dead-lettered at that receive")
-    return event, letter.pk
+    dead_letter = DeadLetter.objects.get(event_id=event)
+    check_promise(dead_letter.receive_count == receives, "the scenario itself: it is dead-lettered at that receive")
+    return event, dead_letter.pk
 
 
-def _redrive(letter: int) -> None:
+def _redrive(dead_letter: int) -> None:
     with transaction.atomic():
-        redriving.redrive(letter)
+        redriving.redrive(dead_letter)
 
 
 def a_redrive_of_what_was_applied_changes_nothing() -> None:
-    event, letter = _dead_letter_one()
+    event, dead_letter = _dead_letter_one()
     for _ in range(2):
-        _redrive(letter)
+        _redrive(dead_letter)
         empty("loose")
         check_promise(event in effects(), "I1: an effect is lost")
     check_promise(effects() == [event], "I3: a second redrive repeats the effect")
@@ -256,8 +256,8 @@ def a_redrive_of_what_was_applied_changes_nothing() -> None:
 
 
 def a_redriven_message_has_all_its_receives_again() -> None:
-    event, letter = _dead_letter_one(receives=settings.MAX_RECEIVES)
-    _redrive(letter)
+    event, dead_letter = _dead_letter_one(receives=settings.MAX_RECEIVES)
+    _redrive(dead_letter)
     check_promise(delivery(event) == (0, None, True), "I7: it starts with the old receive count")
     empty("loose")
     check_promise(effects() == [event], "I7: it is dead-lettered again without having run")
@@ -265,9 +265,9 @@ def a_redriven_message_has_all_its_receives_again() -> None:
 
 def a_redriven_message_is_seen_by_every_worker() -> None:
     partitions = PartitionTracker()
-    event, letter = _dead_letter_one()
+    event, dead_letter = _dead_letter_one()
     ((old,),) = rows("SELECT last_value FROM jobs_delivery_id")
     check_promise(move_mark_past(partitions, "loose", old), "I8: the mark stays behind")
-    _redrive(letter)
+    _redrive(dead_letter)
     turn("loose", partitions=partitions)
     check_promise(event in effects(), "I1: a worker whose mark has passed it never sees it")

@@ -72,7 +72,7 @@ def _queued() -> int:
     return int(count)
 
 
-def a_letter_whose_event_was_applied_meanwhile_changes_nothing() -> None:
+def a_dead_letter_whose_event_was_applied_meanwhile_changes_nothing() -> None:
     """A replay applied the event before the operator decided."""
     event = _dead_letter_one()
     rows(
@@ -89,7 +89,7 @@ def a_letter_whose_event_was_applied_meanwhile_changes_nothing() -> None:
     )
 
 
-def a_redriven_letter_has_all_its_receives_again() -> None:
+def a_redriven_dead_letter_has_all_its_receives_again() -> None:
     event = _dead_letter_one(receives=settings.MAX_RECEIVES)
     _step(_decided())
     check_promise(delivery(event) == (0, None, True), "I7: it starts with the old receive count")
@@ -97,7 +97,7 @@ def a_redriven_letter_has_all_its_receives_again() -> None:
     check_promise(effects() == [event], "I7: it is dead-lettered again without having run")
 
 
-def a_letter_is_decided_once_however_often_somebody_asks() -> None:
+def a_dead_letter_is_decided_only_once() -> None:
     """An operator clicks twice, or two operators use the same page."""
     _dead_letter_one()
     for _ in range(2):
@@ -106,7 +106,7 @@ def a_letter_is_decided_once_however_often_somebody_asks() -> None:
     check_promise(_queued() == 1, "I7: it is in the queue twice, with twice its receives")
 
 
-def a_letter_is_sent_once_however_many_steps_there_are() -> None:
+def a_dead_letter_is_sent_once_however_many_steps_there_are() -> None:
     """The command is delivered again while its messages wait in the queue."""
     _dead_letter_one()
     run = _decided()
@@ -115,24 +115,24 @@ def a_letter_is_sent_once_however_many_steps_there_are() -> None:
     check_promise(_queued() == 1, "I7: it is in the queue twice, with twice its receives")
 
 
-def a_letter_is_sent_once_by_two_steps_at_once() -> None:
+def a_dead_letter_is_sent_once_by_two_steps_at_once() -> None:
     """The command's lease expired while its first worker was in the middle of a step."""
     _dead_letter_one()
     run = _decided()
     with elsewhere() as first, elsewhere() as second:
         begun = Open(first, lambda: redrive.step(run.pk))
         other = second.start(lambda: redrive.step(run.pk))
-        wait_until(lambda: other.done() or _somebody_waits(), "the second step to pass by, or to wait")
+        wait_until(lambda: other.done() or _is_lock_awaited(), "the second step to pass by, or to wait")
         begun.end()
         other.result(20)
     check_promise(_queued() == 1, "I7: it is in the queue twice, with twice its receives")
 
 
-def _somebody_waits() -> bool:
+def _is_lock_awaited() -> bool:
     return bool(rows("SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"))
 
 
-def whoever_redrives_may_die_at_any_statement() -> None:
+def a_redrive_survives_a_crash_at_any_statement() -> None:
     """Kills the process before and after each statement of a step. Then its command is delivered again."""
     for when in ("before", "after"):
         number = 0

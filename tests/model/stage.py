@@ -145,7 +145,7 @@ def a_turn_stalled_after_its_snapshot(name: str) -> Iterator[Callable[[], int]]:
         batches.TAKE = replace_text(plain, "AS suspect FROM ready", gate)
         stalled = other.start(lambda: turn(name))
         try:
-            wait_until(_somebody_waits_at_the_gate, "the turn to take its snapshot")
+            wait_until(_is_claim_blocked, "the turn to take its snapshot")
         finally:
             batches.TAKE = plain
 
@@ -160,7 +160,7 @@ def a_turn_stalled_after_its_snapshot(name: str) -> Iterator[Callable[[], int]]:
             cursor.execute("SELECT pg_advisory_unlock_all()")
 
 
-def _somebody_waits_at_the_gate() -> bool:
+def _is_claim_blocked() -> bool:
     return bool(rows("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND objid = %s AND NOT granted", GATE))
 
 

@@ -68,7 +68,7 @@ CAUGHT: dict[PlantedBug, tuple[Publishing, str]] = {
     PlantedBug.PUT_BACK_WITHOUT_TOKEN: (Leases("a", transient=True), "I6"),
     PlantedBug.DEAD_LETTER_WITHOUT_TOKEN: (Leases("a", permanent=True), "I6"),
     PlantedBug.OUTBOX_ON_COMMIT: (Batches("a", late=True), "I1"),
-    PlantedBug.SAID_BEFORE_COMMIT: (Batches("a", late=True, aborts=True), "I1"),
+    PlantedBug.ACCEPTED_BEFORE_COMMIT: (Batches("a", late=True, aborts=True), "I1"),
     PlantedBug.MARK_UNGATED: (Batches("ab", workers=1, late=True, marks=True), "stuck"),
     PlantedBug.MARK_IS_A_CURSOR: (Batches("ab", workers=1, late=True, marks=True), "stuck"),
     PlantedBug.XID_AFTER_ID: (Batches("abc", workers=1, late=True, marks=True), "stuck"),

@@ -17,7 +17,7 @@ SCENARIOS = sorted({mutation.scenario for mutation in MUTATIONS}, key=lambda sce
 # These try many crashes or races and take seconds.
 SLOW = {
     "a_worker_may_die_at_any_statement",
-    "whoever_redrives_may_die_at_any_statement",
+    "a_redrive_survives_a_crash_at_any_statement",
     "the_newest_transaction_is_not_overtaken_when_it_drew_its_id_first",
 }
 

@@ -27,7 +27,7 @@ class PlantedBug(StrEnum):
     DEAD_LETTER_WITHOUT_TOKEN = "dead-lettering without token"
     # Publishing
     OUTBOX_ON_COMMIT = "outbox insert via on_commit"
-    SAID_BEFORE_COMMIT = "202 sent before COMMIT"
+    ACCEPTED_BEFORE_COMMIT = "202 sent before COMMIT"
     XID_AFTER_ID = "id drawn before the transaction has its own"
     ID_BEFORE_LOCK = "sequence drawn before the lock"
     # The low-water mark

@@ -37,7 +37,7 @@ class Mark(NamedTuple):
     running: int = 0  # one bit for each publisher
 
 
-class Letter(NamedTuple):
+class DeadLetterState(NamedTuple):
     """A message's dead letters in one subscription. Only variants with misuse keep `receives` and `id`."""
 
     written: int = 0
@@ -50,12 +50,12 @@ class World(NamedTuple):
     """`workers` depend on the protocol. `attempts`: the sequence's value for each subscription."""
 
     publishers: tuple[tuple[int, int], ...]  # per message: stage, id
-    said: frozenset[int]  # messages whose sender received a 202
+    accepted: frozenset[int]  # messages whose sender received a 202
     last_id: int
     rows: tuple[Row, ...]  # by subscription and id
     ledger: frozenset[tuple[int, int]]
     applied: tuple[tuple[bool, ...], ...]  # per subscription and message
-    letters: tuple[tuple[Letter, ...], ...]  # per subscription and message
+    dead_letters: tuple[tuple[DeadLetterState, ...], ...]  # per subscription and message
     workers: tuple[object, ...]
     attempts: tuple[tuple[int, int], ...] = ()  # the last delivery's id, and its worker
 

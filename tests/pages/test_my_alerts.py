@@ -204,8 +204,8 @@ def test_wines_are_sorted_by_the_rules_of_language(as_alice: Client) -> None:
 def test_each_alert_is_on_one_page_in_every_order(as_alice: Client, sort: str) -> None:
     bottles = [wine(str(number), name=f"Wine {number % 2}") for number in range(1, 5)]
     for number in range(60):
-        told = timezone.now() - timedelta(hours=number % 7) if number % 3 else None
-        alert(str(number + 1), wine=bottles[number % 4], last_notified_at=told)
+        notified_at = timezone.now() - timedelta(hours=number % 7) if number % 3 else None
+        alert(str(number + 1), wine=bottles[number % 4], last_notified_at=notified_at)
     where, seen = f"/alerts?sort={sort}", []
     for _ in range(3):
         one = page(as_alice, where)
@@ -235,7 +235,7 @@ def bulk(client: Client, act: str, *alerts: Alert) -> Page:
 
 
 @pytest.mark.parametrize(
-    ("act", "says", "done", "undone"),
+    ("act", "expected", "done", "undone"),
     [
         ("pause", "2 alerts paused.", {"state": "paused"}, {"state": "pending"}),
         ("snooze-week", "2 alerts snoozed for a week.", {"state": "armed", "asleep": True}, {"state": "pending"}),
@@ -243,7 +243,7 @@ def bulk(client: Client, act: str, *alerts: Alert) -> Page:
     ],
 )
 def test_an_action_for_several_alerts_is_done_at_once_and_can_be_undone(
-    as_alice: Client, act: str, says: str, done: dict[str, Any], undone: dict[str, Any]
+    as_alice: Client, act: str, expected: str, done: dict[str, Any], undone: dict[str, Any]
 ) -> None:
     one, two, bobs = alert("150"), alert("140"), alert("130", owner="bob")
 
@@ -252,7 +252,7 @@ def test_an_action_for_several_alerts_is_done_at_once_and_can_be_undone(
         flags = {"asleep": which.snoozed_until is not None, "deleted": which.deleted_at is not None}
         return {"state": which.state, **{name: True for name, flag in flags.items() if flag}}
 
-    assert f"{says} Undo" in bulk(as_alice, act, one, two, bobs).words
+    assert f"{expected} Undo" in bulk(as_alice, act, one, two, bobs).words
     assert [stored(one), stored(two), stored(bobs)] == [done, done, {"state": "armed"}]
     as_alice.post("/alerts/undo")
     assert [stored(one), stored(two)] == [undone] * 2

@@ -24,11 +24,11 @@ SECRET = re.compile(r"whsec_[A-Za-z0-9+/=]{40,}")
 FEED = re.compile(r"/alerts/feed/([\w-]{43})")
 
 
-def told(count: int = 1, *, owner: str = "alice", first: int = 0) -> list[Notification]:
-    watch = alert("160.00", owner=owner, wine=wine(f"{owner}{first}"))
+def create_notifications(count: int = 1, *, owner: str = "alice", first: int = 0) -> list[Notification]:
+    price_alert = alert("160.00", owner=owner, wine=wine(f"{owner}{first}"))
     return Notification.objects.bulk_create(
         Notification(
-            alert=watch,
+            alert=price_alert,
             event_id=f"evt_{owner}_{number}",
             new_price="154.00",
             target="160.00",
@@ -60,7 +60,7 @@ def text(client: Client, url: str = "/notifications") -> str:
 
 
 def test_each_notification_is_listed_with_its_channels_and_their_states(alice: User, as_alice: Client) -> None:
-    (row,) = told()
+    (row,) = create_notifications()
     Notification.objects.filter(pk=row.pk).update(state="sent", settled_at=NOW)
     ChannelDelivery.objects.create(channel=channel(alice), notification=row, answer="The server answered 503.", tries=1)
     week(alice)
@@ -72,7 +72,7 @@ def test_each_notification_is_listed_with_its_channels_and_their_states(alice: U
 
 
 def test_it_holds_nothing_of_others_and_a_stranger_signs_in_first(as_alice: Client, stranger: Client) -> None:
-    told(owner="bob")
+    create_notifications(owner="bob")
     week(person("bob"))
     assert "Nothing yet" in text(as_alice)
     assert stranger.get("/notifications")["Location"].startswith("/sign-in?")
@@ -85,11 +85,11 @@ def test_every_page_shows_how_much_is_unread_for_one_query_more(alice: User, as_
             as_alice.get("/")
         return [query["sql"] for query in queries if "read_at" in query["sql"]]
 
-    told(3)
+    create_notifications(3)
     week(alice)
     assert len(counting()) <= 2
     assert re.search(r">Inbox <span[^>]*>4<", text(as_alice, "/"))
-    told(120, first=10)
+    create_notifications(120, first=10)
     assert re.search(r">Inbox <span[^>]*>99\+<", text(as_alice, "/"))
 
 
@@ -100,12 +100,12 @@ def test_nobody_is_counted_for_who_is_not_signed_in(stranger: Client) -> None:
 
 
 def test_marking_marks_what_was_shown_and_not_what_came_since(alice: User, as_alice: Client) -> None:
-    told(2)
+    create_notifications(2)
     week(alice)
     until = as_alice.get("/notifications").context["until"]
-    (late,) = told(1, first=50)
+    (late,) = create_notifications(1, first=50)
     Notification.objects.filter(pk=late.pk).update(created_at=timezone.now())
-    told(1, owner="bob")
+    create_notifications(1, owner="bob")
     as_alice.post("/notifications/read", {"until": until})
     assert count_unread(user_id=alice.pk) == 1
     assert Notification.objects.filter(read_at=None).count() == 2
@@ -119,7 +119,7 @@ def test_marking_is_by_post_alone(as_alice: Client) -> None:
 
 
 def test_its_pages_hold_everything_once_in_order_and_cost_the_same_queries(alice: User, as_alice: Client) -> None:
-    told(70)
+    create_notifications(70)
     for minutes in (-1, 7, 500):
         week(alice, minutes=minutes)
     expected = [("alert", pk) for pk in Notification.objects.values_list("pk", flat=True)]
@@ -156,7 +156,7 @@ def test_its_pages_hold_everything_once_in_order_and_cost_the_same_queries(alice
     ],
 )
 def test_an_odd_cursor_is_no_error(as_alice: Client, cursor: str) -> None:
-    told(2)
+    create_notifications(2)
     assert as_alice.get("/notifications", {"before": cursor}).status_code in {200, 400}
 
 
@@ -186,7 +186,7 @@ def test_a_webhooks_secret_is_shown_once_and_never_kept_in_the_browser(as_alice:
 
 
 @pytest.mark.parametrize(
-    ("address", "says"),
+    ("address", "expected"),
     [
         ("", "Enter the address of the channel."),
         ("http://hooks.example.org/", "must start with https://"),
@@ -198,11 +198,11 @@ def test_a_webhooks_secret_is_shown_once_and_never_kept_in_the_browser(as_alice:
         ("https://hooks.example.org/\x00", "Null characters"),
     ],
 )
-def test_a_refused_address_stays_in_its_field_with_the_error(as_alice: Client, address: str, says: str) -> None:
+def test_a_refused_address_stays_in_its_field_with_the_error(as_alice: Client, address: str, expected: str) -> None:
     answer = as_alice.post(f"{SETTINGS}/channels", {"address": address})
     assert answer.status_code == 200
     page = answer.content.decode()
-    assert says in page
+    assert expected in page
     assert 'class="error"' in page
     assert not Channel.objects.exists()
 

@@ -27,7 +27,7 @@ from jobs.models import AuditEntry, Incident, Process
 from jobs.scheduler import store
 from tests.cast import with_app
 from tests.jobs.conftest import queue_db, send
-from tests.jobs.dead_letters.conftest import letter
+from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.jobs.metrics.conftest import counting, pass_time
 from winecellar.accounts.models import User
 from winecellar.web import health
@@ -115,7 +115,7 @@ def test_subscriptions_that_no_worker_handles_are_red(dora: Client, counting: Co
 
 def test_each_incident_says_since_when_and_leads_to_what_helps(dora: Client, counting: Count) -> None:
     alive()
-    letter()
+    make_dead_letter()
     counting()
     now = database.now()
     found = [
@@ -265,10 +265,10 @@ def test_who_may_only_look_at_incidents_sees_no_buttons_and_cannot_act(dora: Cli
 
 
 def status(*options: str) -> tuple[str, int]:
-    said = StringIO()
+    output = StringIO()
     with pytest.raises(SystemExit) as ended:
-        call_command("status", *options, stdout=said)
-    return said.getvalue(), int(ended.value.code or 0)
+        call_command("status", *options, stdout=output)
+    return output.getvalue(), int(ended.value.code or 0)
 
 
 def alive() -> None:
@@ -292,9 +292,9 @@ def test_status_shows_the_state_and_exits_with_its_severity(send: Any, counting:
     counting()
     assert status()[1] == 2
     document, code = status("--json")
-    told = json.loads(document)
-    assert (told["level"], code) == ("page", 2)
-    (waiting,) = [p for p in told["subscriptions"]["strict"]["partitions"] if p["depth"]]
+    parsed = json.loads(document)
+    assert (parsed["level"], code) == ("page", 2)
+    (waiting,) = [p for p in parsed["subscriptions"]["strict"]["partitions"] if p["depth"]]
     assert waiting["waiting_seconds"] >= 300
     assert waiting["growing"]
 
@@ -370,12 +370,12 @@ def test_not_ready_has_a_reason_and_health_asks_nobody(
         )
     answer = Client().get("/readyz")
     assert (answer.status_code, answer.content) == (503, b"migrations-missing\n")
-    with monkeypatch.context() as away:
-        away.setattr(connection, "cursor", _away)
+    with monkeypatch.context() as outage:
+        outage.setattr(connection, "cursor", _unavailable)
         answer = Client().get("/readyz")
         assert (answer.status_code, answer.content) == (503, b"database-away\n")
         assert Client().get("/healthz").status_code == 200
 
 
-def _away(*_: Any) -> Any:
+def _unavailable(*_: Any) -> Any:
     raise OperationalError("the server is away")

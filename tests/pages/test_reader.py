@@ -148,11 +148,11 @@ def history(client: Client, path: str) -> str:
 
 
 def test_times_are_in_the_readers_time_zone(as_alice: Client) -> None:
-    watch = alert("150")
-    watch.decisions.create(
+    price_alert = alert("150")
+    price_alert.decisions.create(
         event_id="evt_1", outcome="armed", reason="x", decided_at=datetime(2019, 7, 1, 22, 30, tzinfo=UTC)
     )
-    path = f"/alerts/{watch.pk}"
+    path = f"/alerts/{price_alert.pk}"
     assert "1 Jul 2019, 10:30 PM" in history(as_alice, path)
     from_zone("Europe/Berlin", as_alice)
     assert "2 Jul 2019, 12:30 AM" in history(as_alice, path)
@@ -176,11 +176,11 @@ def test_an_alert_ends_at_the_end_of_the_day_where_the_person_is(as_alice: Clien
 
 def test_operators_see_utc_in_the_admin() -> None:
     charlie = with_app(User.objects.create_superuser("charlie@winecellar.example", time_zone="Asia/Tokyo"))
-    watch = alert("150")
+    price_alert = alert("150")
     Alert.objects.update(created_at=datetime(2019, 7, 1, 22, 30, tzinfo=UTC))
     client = from_zone("Asia/Tokyo")
     client.force_login(charlie)
-    page = words(client, f"/admin/alerts/alert/{watch.pk}/change/")
+    page = words(client, f"/admin/alerts/alert/{price_alert.pk}/change/")
     assert "10:30 p.m." in page
     assert "7:30 a.m." not in page
 

@@ -61,12 +61,12 @@ def test_the_prices_of_an_alert(as_alice: Client) -> None:
 
 @pytest.mark.django_db
 def test_the_weekly_digest(alice: User, as_alice: Client) -> None:
-    told = Week(
+    week = Week(
         drops=[DigestDrop("wn_1", "Bandol", Decimal("200.00"), Decimal("164.00"), "Merchant X")],
         fired=[SentAlert(1, "Talbot", "EUR", Decimal("54.00"), Decimal("60.00"), "Merchant Y")],
         close=[NearTarget(2, "Montrose", "GBP", Decimal("81.00"), Decimal("70.00"))],
     )
-    digest = Digest.objects.create(user=alice, monday=date(2026, 3, 16), facts=to_json(told), created_at=NOW)
+    digest = Digest.objects.create(user=alice, monday=date(2026, 3, 16), facts=to_json(week), created_at=NOW)
     fell, fired, close = (rows[1:] for rows in read(as_alice, f"/notifications/weeks/{digest.pk}").tables)
     assert fell == [["Bandol Merchant X", "$164.00 18% less than $200.00"]]
     assert fired == [["Talbot Merchant Y", "€54.00 your price €60.00"]]

@@ -164,8 +164,8 @@ def test_prices_and_withdrawals_of_the_same_wines_at_once_never_deadlock(merchan
     with ThreadPoolExecutor(4) as threads:
         for done in [threads.submit(work, number) for number in range(4)]:
             done.result(timeout=120)
-    last_said = {(offer.withdrawn_at is not None, offer.seen_at) for offer in Offer.objects.all()}
-    assert last_said == {(True, NOW + 59 * HOUR)}
+    final_states = {(offer.withdrawn_at is not None, offer.seen_at) for offer in Offer.objects.all()}
+    assert final_states == {(True, NOW + 59 * HOUR)}
 
 
 # --- Listings ---------------------------------------------------------------------------------------------------

@@ -242,14 +242,14 @@ def test_a_title_with_an_unclear_size_is_not_read(title):
         find_packing(title)
 
 
-@pytest.mark.parametrize("around", ["{}", "Ch. Montrose 2016 {}", "{} Ch. Montrose"])
-def test_a_case_or_another_size_never_passes_for_a_bottle(around):
+@pytest.mark.parametrize("template", ["{}", "Ch. Montrose 2016 {}", "{} Ch. Montrose"])
+def test_a_case_or_another_size_never_passes_for_a_bottle(template):
     """Also where the words are not understood: then they stay in the name, which is then another one."""
-    name = find_packing(around.format(""))[1]
+    name = find_packing(template.format(""))[1]
 
     def passes_for_a_bottle(text):
         try:
-            packing, rest = find_packing(around.format(text))
+            packing, rest = find_packing(template.format(text))
         except UnclearSizeError:
             return False
         return packing in (None, Packing(1, 750)) and rest == name

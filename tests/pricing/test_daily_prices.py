@@ -23,30 +23,30 @@ def rows(*observations: ObservedPrice) -> list[Day]:
     return ledger.changed
 
 
-def figures(day: Day) -> tuple[str, ...]:
+def values_of(day: Day) -> tuple[str, ...]:
     return tuple(str(each) for each in (day.day.day, day.low, day.high, day.close, day.average, day.offers))
 
 
 def test_a_day_has_the_low_high_and_close_of_the_best_price() -> None:
     made = rows(at(0.1, "20"), at(0.2, "24", "b"), at(0.5, "30"), at(2.5, "18", "b"), at(2.6, "40", "b"))
-    assert [figures(day) for day in made] == [
+    assert [values_of(day) for day in made] == [
         ("1", "20", "24", "24", "27.00", "2"),
         ("3", "18", "30", "30", "35.00", "2"),
     ]
 
 
 def test_a_day_opens_with_the_close_of_the_day_before() -> None:
-    assert [figures(day) for day in rows(at(0, "20"), at(4, "25"))][1] == ("5", "20", "25", "25", "25.00", "1")
+    assert [values_of(day) for day in rows(at(0, "20"), at(4, "25"))][1] == ("5", "20", "25", "25", "25.00", "1")
 
 
 def test_without_offers_there_is_no_price() -> None:
     made = rows(at(0, "20"), at(1, None), at(3, "22"))
-    assert [figures(day)[1:4] for day in made] == [("20", "20", "20"), ("20", "20", "None"), ("22", "22", "22")]
+    assert [values_of(day)[1:4] for day in made] == [("20", "20", "20"), ("20", "20", "None"), ("22", "22", "22")]
 
 
 def test_a_late_price_counts_until_the_merchants_next_price() -> None:
     made = rows(at(0, "20"), at(2, "30", "b"), at(6, "25"), at(1, "15", "b"), at(1, "15", "b"))
-    assert [figures(day)[:4] for day in made] == [
+    assert [values_of(day)[:4] for day in made] == [
         ("1", "20", "20", "20"),
         ("2", "15", "20", "15"),  # there was no row for it
         ("3", "15", "20", "20"),  # b said 30 on this day; it opened at 15
@@ -55,7 +55,9 @@ def test_a_late_price_counts_until_the_merchants_next_price() -> None:
 
 
 def test_an_older_price_of_the_same_day_can_lower_its_low() -> None:
-    assert [figures(day)[:4] for day in rows(at(0.5, "20"), at(0.4, "12"), at(0.3, "90"))] == [("1", "12", "20", "20")]
+    assert [values_of(day)[:4] for day in rows(at(0.5, "20"), at(0.4, "12"), at(0.3, "90"))] == [
+        ("1", "12", "20", "20")
+    ]
 
 
 def test_only_changed_days_are_returned() -> None:

@@ -33,7 +33,7 @@ def record(merchant, *observations, **options):
     return [outcome.verdict for outcome in outcomes]
 
 
-def standing():
+def current_price():
     offer = Offer.objects.get()
     return str(offer.price_usd), offer.native_currency, None if offer.native_price is None else str(offer.native_price)
 
@@ -62,7 +62,7 @@ def test_an_amount_is_in_dollars_to_the_cent(amount, per_eur, usd_per_eur, dolla
 def test_a_foreign_price_is_converted_and_keeps_its_original_amount(merchant, wine):
     load_rates("2026-03-14", USD="1.10", GBP="0.85")
     assert record(merchant, euros("100.00", currency="GBP")) == [PriceVerdict.APPLIED]
-    assert standing() == ("129.41", "GBP", "100.00")
+    assert current_price() == ("129.41", "GBP", "100.00")
     [message] = published()
     assert message["body"]["new_price_usd"] == Decimal("129.41")
     assert (message["body"]["native_price"], message["body"]["native_currency"]) == (Decimal("100.00"), "GBP")
@@ -71,7 +71,7 @@ def test_a_foreign_price_is_converted_and_keeps_its_original_amount(merchant, wi
 
 def test_a_price_in_dollars_has_no_another_currency_beside_it(merchant, wine):
     record(merchant, seen("100.00"))
-    assert standing() == ("100.00", "", None)
+    assert current_price() == ("100.00", "", None)
     assert len(published()[0]["body"]) == 9
 
 
@@ -90,7 +90,7 @@ def test_a_later_days_rate_is_not_that_of_today(merchant, wine):
     load_rates("2026-03-12", USD="1.20")
     load_rates("2026-03-13", USD="1.30")
     assert record(merchant, euros("100.00")) == [PriceVerdict.APPLIED]
-    assert standing()[0] == "130.00"
+    assert current_price()[0] == "130.00"
 
 
 def test_the_day_is_that_of_utc(merchant, wine):
@@ -98,7 +98,7 @@ def test_the_day_is_that_of_utc(merchant, wine):
     load_rates("2026-03-15", USD="1.20")
     late = NOW.replace(hour=23, minute=30).astimezone(tz=None)
     record(merchant, euros("100.00", late))
-    assert standing()[0] == "110.00"
+    assert current_price()[0] == "110.00"
 
 
 def test_a_currency_without_a_dollar_of_the_same_day_has_no_rate():
@@ -126,7 +126,7 @@ def test_the_same_price_is_unchanged_however_the_rate_moved(merchant, wine):
     record(merchant, euros("100.00"))
     load_rates("2026-03-15", USD="0.70")
     assert record(merchant, euros("100.00", NOW + DAY)) == [PriceVerdict.UNCHANGED]
-    assert standing()[0] == "110.00"
+    assert current_price()[0] == "110.00"
     assert len(published()) == 1
     assert Offer.objects.get().seen_at == NOW + DAY
 
@@ -142,14 +142,14 @@ def test_another_price_is_a_change_at_the_rate_of_its_own_day(merchant, wine):
     record(merchant, euros("100.00"))
     load_rates("2026-03-15", USD="1.20")
     assert record(merchant, euros("99.00", NOW + DAY)) == [PriceVerdict.APPLIED]
-    assert standing() == ("118.80", "EUR", "99.00")
+    assert current_price() == ("118.80", "EUR", "99.00")
 
 
 def test_a_new_currency_with_the_same_dollar_value_is_not_a_price_change(merchant, wine):
     load_rates("2026-03-14", USD="1.10")
     record(merchant, seen("110.00"))
     assert record(merchant, euros("100.00", NOW + HOUR)) == [PriceVerdict.UNCHANGED]
-    assert standing() == ("110.00", "EUR", "100.00")
+    assert current_price() == ("110.00", "EUR", "100.00")
     assert record(merchant, euros("100.00", NOW + 2 * HOUR)) == [PriceVerdict.UNCHANGED]
 
 
@@ -180,7 +180,7 @@ def test_what_has_no_rate_is_held_with_the_reason_and_released_when_the_rate_com
     assert release_held_prices.release_convertible(now=NOW) == 0
     load_rates("2026-03-14", USD="1.10")
     assert release_held_prices.release_convertible(now=NOW) == 1
-    assert standing() == ("110.00", "EUR", "100.00")
+    assert current_price() == ("110.00", "EUR", "100.00")
     assert Offer.objects.get().occurred_at == NOW
     assert published()[0]["attributes"] == {"request_id": "r"}
     assert not HeldPrice.objects.exists()
@@ -193,7 +193,7 @@ def test_held_prices_are_released_in_order_and_the_last_wins(merchant, wine):
     assert HeldPrice.objects.count() == 4  # what was only said again is not held again
     load_rates("2026-03-14", USD="1.10")
     assert release_held_prices.release_convertible(now=NOW) == 4
-    assert standing() == ("110.00", "EUR", "100.00")
+    assert current_price() == ("110.00", "EUR", "100.00")
     assert Offer.objects.get().seen_at == NOW + 4 * HOUR
     prices = [str(message["body"]["new_price_usd"]) for message in published()]
     assert prices == ["110.00", "99.00", "110.00", "104.50", "110.00"]
@@ -206,7 +206,7 @@ def test_many_are_released_in_several_transactions_and_still_in_their_order(merc
     load_rates("2026-03-14", USD="1.10")
     assert release_held_prices.release_convertible(now=NOW) == 3
     assert [message["type"] for message in published()] == ["wine.price_changed"] * 3
-    assert standing() == ("112.20", "EUR", "102.00")
+    assert current_price() == ("112.20", "EUR", "102.00")
 
 
 def test_a_nightly_feed_without_a_rate_holds_each_price_once(merchant, wine):
@@ -221,7 +221,7 @@ def test_a_price_released_after_a_newer_one_is_late(merchant, wine):
     record(merchant, seen("150.00", NOW + HOUR))
     load_rates("2026-03-14", USD="1.10")
     release_held_prices.release_convertible(now=NOW)
-    assert standing() == ("150.00", "", None)
+    assert current_price() == ("150.00", "", None)
     assert [message["type"] for message in published()] == ["wine.price_changed", "wine.late_price_observed"]
 
 
@@ -250,7 +250,7 @@ def test_a_person_releases_it_at_the_last_rate_however_old(merchant, wine):
     record(merchant, euros("100.00"))
     outcome = release_held_prices.release(held_id=HeldPrice.objects.get().pk, by="7", now=NOW)
     assert outcome.verdict is PriceVerdict.APPLIED
-    assert standing() == ("103.00", "EUR", "100.00")
+    assert current_price() == ("103.00", "EUR", "100.00")
     assert published()[0]["attributes"] == {"request_id": "r", "released_by": "7"}
 
 
@@ -291,7 +291,7 @@ def test_the_command_says_what_it_did_and_again_changes_nothing(tmp_path, capsys
 def test_the_command_releases_what_waited(tmp_path, capsys, merchant, wine):
     record(merchant, euros("100.00", currency="GBP"))
     assert "Published prices that waited for a rate: 1." in load(tmp_path, capsys)
-    assert standing() == ("129.41", "GBP", "100.00")
+    assert current_price() == ("129.41", "GBP", "100.00")
     assert "Published prices that waited for a rate: 0." in load(tmp_path, capsys)
 
 

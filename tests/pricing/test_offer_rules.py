@@ -12,7 +12,7 @@ from tests.pricing.observed import seen
 MINUTE = timedelta(minutes=1)
 FACTOR = Decimal(10)
 # 189.00 since nine, last confirmed at ten.
-STANDING = OfferState(Decimal("189.00"), NOW, NOW + 60 * MINUTE, "evt_1", NOW)
+CURRENT = OfferState(Decimal("189.00"), NOW, NOW + 60 * MINUTE, "evt_1", NOW)
 TABLE = [
     # price, minutes after nine, verdict
     ("154.00", 61, PriceVerdict.APPLIED),
@@ -36,7 +36,7 @@ TABLE = [
 
 @pytest.mark.parametrize(("price", "minutes", "verdict"), TABLE)
 def test_the_verdict_about_an_observation(price, minutes, verdict):
-    assert rules.decide(seen(price, NOW + minutes * MINUTE), STANDING, hold_factor=FACTOR) is verdict
+    assert rules.decide(seen(price, NOW + minutes * MINUTE), CURRENT, hold_factor=FACTOR) is verdict
 
 
 def test_the_first_price_of_a_wine_at_a_merchant_is_applied_whatever_it_is():
@@ -45,38 +45,38 @@ def test_the_first_price_of_a_wine_at_a_merchant_is_applied_whatever_it_is():
 
 @pytest.mark.parametrize(("minutes", "verdict"), [(61, PriceVerdict.APPLIED), (30, PriceVerdict.STALE)])
 def test_a_price_that_a_person_vouches_for_is_never_held(minutes, verdict):
-    assert rules.decide(seen("18900.00", NOW + minutes * MINUTE), STANDING, hold_factor=None) is verdict
+    assert rules.decide(seen("18900.00", NOW + minutes * MINUTE), CURRENT, hold_factor=None) is verdict
 
 
 def test_a_repeated_price_changes_only_seen_at():
-    later = rules.confirm_offer(STANDING, seen("189.00", NOW + 90 * MINUTE))
+    later = rules.confirm_offer(CURRENT, seen("189.00", NOW + 90 * MINUTE))
     assert later == OfferState(Decimal("189.00"), NOW, NOW + 90 * MINUTE, "evt_1", NOW)
-    assert rules.confirm_offer(STANDING, seen("189.00", NOW + MINUTE)) == STANDING
+    assert rules.confirm_offer(CURRENT, seen("189.00", NOW + MINUTE)) == CURRENT
 
 
 def replayed(observations):
-    standing = None
+    current = None
     for observation in observations:
-        verdict = rules.decide(observation, standing, hold_factor=FACTOR)
+        verdict = rules.decide(observation, current, hold_factor=FACTOR)
         if verdict is PriceVerdict.APPLIED:
-            standing = rules.apply_price(observation, event_id="evt_2", now=NOW)
+            current = rules.apply_price(observation, event_id="evt_2", now=NOW)
         elif verdict is PriceVerdict.UNCHANGED:
-            standing = rules.confirm_offer(standing, observation)
-    return standing
+            current = rules.confirm_offer(current, observation)
+    return current
 
 
 def test_the_latest_price_wins_in_all_720_orders_of_six_observations():
     prices = ["189.00", "154.00", "189.00", "189.00", "160.00", "154.00"]
     six = [seen(price, NOW + number * MINUTE) for number, price in enumerate(prices)]
     for order in permutations(six):
-        standing = replayed([*order, order[0], order[3]])
-        assert (standing.price_usd, standing.seen_at) == (Decimal("154.00"), NOW + 5 * MINUTE)
+        current = replayed([*order, order[0], order[3]])
+        assert (current.price_usd, current.seen_at) == (Decimal("154.00"), NOW + 5 * MINUTE)
 
 
 # --- Other money, and offers that end ---------------------------------------------------------------------------
 
 IN_EUROS = OfferState(Decimal("110.00"), NOW, NOW + 60 * MINUTE, "evt_1", NOW, Decimal("100.00"), "EUR")
-GONE = rules.withdraw_offer(STANDING, at=NOW + 70 * MINUTE, now=NOW)
+GONE = rules.withdraw_offer(CURRENT, at=NOW + 70 * MINUTE, now=NOW)
 
 
 def euros(price, minutes, dollars=None):
@@ -121,8 +121,8 @@ def test_the_verdict_about_a_price_of_what_was_withdrawn(price, minutes, verdict
 
 
 def test_a_stale_withdrawal_changes_nothing():
-    assert rules.withdraw_offer(STANDING, at=NOW + 59 * MINUTE, now=NOW) == STANDING
-    assert rules.withdraw_offer(STANDING, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at == NOW + 60 * MINUTE
+    assert rules.withdraw_offer(CURRENT, at=NOW + 59 * MINUTE, now=NOW) == CURRENT
+    assert rules.withdraw_offer(CURRENT, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at == NOW + 60 * MINUTE
 
 
 def test_a_repeated_withdrawal_keeps_its_first_time_and_makes_prices_in_between_late():
@@ -138,22 +138,22 @@ def test_what_returns_is_offered_since_then_at_the_price_it_had():
 
 
 def test_in_all_orders_of_prices_and_withdrawals_the_latest_says_whether_it_is_offered():
-    said = [("189.00", 0), (None, 1), ("189.00", 2), ("154.00", 3), (None, 4), ("154.00", 5)]
+    prices = [("189.00", 0), (None, 1), ("189.00", 2), ("154.00", 3), (None, 4), ("154.00", 5)]
     for length in (5, 6):
-        for order in permutations(said[:length]):
-            standing = None
+        for order in permutations(prices[:length]):
+            current = None
             for price, minutes in order:
                 at = NOW + minutes * MINUTE
                 if price is None:
-                    standing = standing and rules.withdraw_offer(standing, at=at, now=NOW)
+                    current = current and rules.withdraw_offer(current, at=at, now=NOW)
                     continue
-                verdict = rules.decide(seen(price, at), standing, hold_factor=FACTOR)
+                verdict = rules.decide(seen(price, at), current, hold_factor=FACTOR)
                 if verdict is PriceVerdict.APPLIED:
-                    standing = rules.apply_price(seen(price, at), event_id="evt_2", now=NOW)
+                    current = rules.apply_price(seen(price, at), event_id="evt_2", now=NOW)
                 elif verdict is PriceVerdict.RETURNED:
-                    standing = rules.return_offer(standing, seen(price, at), event_id="evt_2", now=NOW)
+                    current = rules.return_offer(current, seen(price, at), event_id="evt_2", now=NOW)
                 elif verdict is PriceVerdict.UNCHANGED:
-                    standing = rules.confirm_offer(standing, seen(price, at))
+                    current = rules.confirm_offer(current, seen(price, at))
             # What was never offered cannot end: a withdrawal before any price is forgotten.
             if order[0][0] is not None:
-                assert (standing.withdrawn_at is not None) == (length == 5), order
+                assert (current.withdrawn_at is not None) == (length == 5), order

@@ -36,8 +36,8 @@ def wrong() -> str:
 
 
 def test_a_removed_price_stays_removed_after_a_rebuild(wrong: str) -> None:
-    said = run("remove_price", "wn_4417", wrong)
-    assert said == f"Removed $15.40 at mch_082, {NOW:%Y-%m-%d} 09:13 UTC\n"
+    output = run("remove_price", "wn_4417", wrong)
+    assert output == f"Removed $15.40 at mch_082, {NOW:%Y-%m-%d} 09:13 UTC\n"
     assert prices() == ["154.00", "154.00"]
     assert all_days("wn_4417")[0].low == Decimal("154.00")
     assert "The history is correct" in run("rebuild", "price-history")
@@ -54,7 +54,7 @@ def test_a_removed_price_can_be_restored(wrong: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("arguments", "says"),
+    ("arguments", "expected"),
     [
         (["wn_4417", "evt_none"], "The history of wn_4417 has no price with the event ID evt_none."),
         (["wn_2", "WRONG"], "The history of wn_2 has no price with the event ID"),
@@ -62,10 +62,10 @@ def test_a_removed_price_can_be_restored(wrong: str) -> None:
         (["wn_4417", "WRONG", "--restore"], "No removed price of wn_4417 has the event ID"),
     ],
 )
-def test_unknown_and_current_prices_cannot_be_removed(wrong: str, arguments: list[str], says: str) -> None:
+def test_unknown_and_current_prices_cannot_be_removed(wrong: str, arguments: list[str], expected: str) -> None:
     wine("2")
     current = PriceHistory.objects.latest("observed_at").event_id
     named = {"WRONG": wrong, "CURRENT": current}
-    with pytest.raises(CommandError, match=says):
+    with pytest.raises(CommandError, match=expected):
         run("remove_price", *[named.get(each, each) for each in arguments])
     assert len(prices()) == 3

@@ -125,8 +125,8 @@ def test_the_command_prints_a_secret_that_works(merchant):
 
 def test_the_command_takes_a_secret_from_standard_input_and_does_not_repeat_it(merchant, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO(f"{GIVEN}\n"))
-    said = run("create_signing_secret", merchant.id, "--given")
-    assert said == f"The secret was saved under the name {SigningSecret.objects.get().prefix}.\n"
+    output = run("create_signing_secret", merchant.id, "--given")
+    assert output == f"The secret was saved under the name {SigningSecret.objects.get().prefix}.\n"
     assert lets_in(GIVEN)
 
 

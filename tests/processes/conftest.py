@@ -20,7 +20,7 @@ from tests.loaded import ForkedProcess
 
 __all__ = ["queue_db", "send"]
 ROOT = Path(__file__).resolve().parents[2]
-PATIENCE = 120.0  # seconds until a test fails, enough for a busy machine
+WAIT_TIMEOUT = 120.0  # seconds until a test fails, enough for a busy machine
 
 
 def database_url() -> str:
@@ -34,7 +34,7 @@ def database_url() -> str:
     return f"postgres://{who}{host}{f':{port}' if port else ''}/{params['dbname']}"
 
 
-def wait_until(condition: Callable[[], Any], *, seconds: float = PATIENCE, what: str = "") -> Any:
+def wait_until(condition: Callable[[], Any], *, seconds: float = WAIT_TIMEOUT, what: str = "") -> Any:
     """Waits until the condition is true and returns its value. Fails after the deadline with `what`."""
     deadline = time.monotonic() + seconds
     while True:

@@ -13,7 +13,7 @@ import pytest
 from tests import databases
 from tests.chaos.network import Network
 from tests.processes.cluster import Sandbox
-from tests.processes.conftest import PATIENCE, Processes, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 from tests.soak import choose
 from winecellar.embedded_postgres import Cluster
 
@@ -191,7 +191,7 @@ def test_told_to_stop_during_a_commit_it_exits_with_zero_and_loses_nothing(
         committing = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND query = 'COMMIT'"
         wait_until(lambda: sandbox.execute(committing), what="a COMMIT in progress")
         process.send_signal(signal.SIGTERM)
-        assert process.wait(timeout=PATIENCE) == 0
+        assert process.wait(timeout=WAIT_TIMEOUT) == 0
         held = sandbox.execute("SELECT count(*) FROM jobs_delivery WHERE lease_token IS NOT NULL")
         assert held == [(0,)]
         worker(processes, sandbox)

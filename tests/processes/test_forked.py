@@ -40,7 +40,7 @@ say("still has a session:", session() > 0)
 """
 
 
-def said(processes: Processes, work: str, then: str = "pass") -> list[str]:
+def output_of(processes: Processes, work: str, then: str = "pass") -> list[str]:
     parent = processes.start("-c", PARENT.format(work=work, then=then))
     wait_until(lambda: parent.poll() is not None, what="it ends")
     assert parent.returncode == 0, processes.log(parent)
@@ -48,7 +48,7 @@ def said(processes: Processes, work: str, then: str = "pass") -> list[str]:
 
 
 def test_it_has_a_session_of_its_own_and_ends_as_any_process_does(processes: Processes) -> None:
-    assert said(processes, "pass") == [
+    assert output_of(processes, "pass") == [
         "group of its own: True",
         "session of its own: True",
         "exit handler of the child",
@@ -60,19 +60,19 @@ def test_it_has_a_session_of_its_own_and_ends_as_any_process_does(processes: Pro
 
 def test_it_ends_without_freeing_objects_which_would_copy_shared_memory(processes: Processes) -> None:
     work = "global kept; kept = type('Kept', (), dict(__del__=lambda self, write=os.write: write(1, b'freed')))()"
-    lines = said(processes, work)
+    lines = output_of(processes, work)
     assert "ended with 7" in lines
     assert not any("freed" in line for line in lines)
 
 
 def test_one_that_raises_says_why_and_ends_with_one(processes: Processes) -> None:
-    lines = said(processes, "raise ValueError('no such vintage')")
+    lines = output_of(processes, "raise ValueError('no such vintage')")
     assert any("no such vintage" in line for line in lines)
     assert "ended with 1" in lines
 
 
 def test_a_signal_does_to_it_what_it_does_by_default_from_its_first_moment(processes: Processes) -> None:
-    lines = said(processes, "time.sleep(60)", "child.send(signal.SIGTERM)")
+    lines = output_of(processes, "time.sleep(60)", "child.send(signal.SIGTERM)")
     assert f"ended with {-signal.SIGTERM}" in lines
     assert "the parent's handler" not in lines
 

@@ -90,19 +90,19 @@ def test_a_brownout_loses_nothing_storms_nowhere_and_keeps_the_history_waiting_f
     workers = [processes.worker(**environment(server)) for _ in range(2)]
     mails_to_send(60)
 
-    def said(what: str) -> int:
+    def count_in_logs(what: str) -> int:
         return sum(processes.log(worker).count(what) for worker in workers)
 
-    wait_until(lambda: said("breaker.opened"), what="a worker opens the breaker")
+    wait_until(lambda: count_in_logs("breaker.opened"), what="a worker opens the breaker")
     before = PriceHistory.objects.count()
     price("150.00", of=wine("90"), at=merchant(), minutes=1)
     wait_until(lambda: PriceHistory.objects.count() > before, what="a price is written down meanwhile")
-    wait_until(lambda: said("breaker.still_open") >= 4, what="it is tried again and again")
-    tried, probes = len(server.requests), said("breaker.still_open")
+    wait_until(lambda: count_in_logs("breaker.still_open") >= 4, what="it is tried again and again")
+    tried, probes = len(server.requests), count_in_logs("breaker.still_open")
     server.script = EmailScript()
     wait_until(lambda: not Delivery.objects.exists(), what="all are sent")
     assert not DeadLetter.objects.exists()
     assert sorted(keys(tmp_path)) == expected_keys()
     # Sixteen requests are in progress at the start, and sixteen more before both workers know of the failure.
     assert tried <= 32 + 8 + probes, f"{tried} tries, {probes} of them probes"
-    assert said("breaker.closed") == 1
+    assert count_in_logs("breaker.closed") == 1

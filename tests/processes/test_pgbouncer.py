@@ -102,7 +102,7 @@ def test_two_workers_behind_a_transaction_pooler_apply_each_message_once(
 
 @pytest.mark.soak
 @pytest.mark.parametrize("pooled", [1], indirect=True)
-def test_a_pool_of_one_connection_that_somebody_leaks_for_a_while_comes_to_no_deadlock(
+def test_a_pool_of_one_connection_that_is_leaked_for_a_while_comes_to_no_deadlock(
     pooled: tuple[Sandbox, str], processes: Processes
 ) -> None:
     """F12: no worker waits for a second connection while it holds one, so one connection is enough for all."""

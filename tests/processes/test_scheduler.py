@@ -1,4 +1,4 @@
-"""Tests the real scheduler and watchman processes: killed, stopped, paused until their lock expires, and with a wrong
+"""Tests the real scheduler and monitor processes: killed, stopped, paused until their lock expires, and with a wrong
 clock.
 """
 
@@ -14,7 +14,7 @@ from jobs.lib import database
 from jobs.models import Incident, JobLock, JobRun, Process
 from jobs.scheduler import control
 from tests.jobs.scheduler.conftest import DAY, chunks, known_since, schedule
-from tests.processes.conftest import PATIENCE, Processes, children, is_running, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 
 __all__ = ["schedule"]
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
@@ -54,7 +54,7 @@ def test_a_slot_runs_in_a_process_of_its_own_and_the_scheduler_stops_with_zero(
     assert run().owner.endswith(f":{scheduler.pid}")
     assert "run.finished" in processes.log(scheduler)
     scheduler.send_signal(signal.SIGTERM)
-    assert scheduler.wait(timeout=PATIENCE) == 0
+    assert scheduler.wait(timeout=WAIT_TIMEOUT) == 0
     assert not Process.objects.exists(), "it signed off"
 
 
@@ -65,7 +65,7 @@ def test_told_to_stop_in_the_middle_it_gives_the_slot_back_and_the_next_one_goes
     ask(schedule)
     wait_until(lambda: len(chunks()) >= 2, what="it is in the middle")
     first.send_signal(signal.SIGTERM)
-    assert first.wait(timeout=PATIENCE) == 0
+    assert first.wait(timeout=WAIT_TIMEOUT) == 0
     given_back = run()
     assert (given_back.outcome, given_back.attempt) == ("waiting", 0), "a stop is not charged"
     assert JobLock.objects.get(job=JOB).token is None
@@ -82,7 +82,7 @@ def test_a_job_deaf_to_the_stop_is_ended_within_the_grace_and_given_back(schedul
     ask(schedule)
     wait_until(chunks, what="it hangs")
     scheduler.send_signal(signal.SIGTERM)
-    assert scheduler.wait(timeout=PATIENCE) == 0
+    assert scheduler.wait(timeout=WAIT_TIMEOUT) == 0
     assert (run().outcome, run().attempt) == ("waiting", 0)
 
 
@@ -114,7 +114,7 @@ def test_a_run_paused_past_its_locks_life_wakes_up_and_commits_nothing_more(
     wait_until(lambda: old != run().token and len(set(tokens())) == 2, what="a scheduler took over")
     before = tokens().count(old)
     sleeper.send_signal(signal.SIGCONT)
-    assert sleeper.wait(timeout=PATIENCE) == 1
+    assert sleeper.wait(timeout=WAIT_TIMEOUT) == 1
     assert "run.lock_lost" in processes.log(sleeper)
     wait_until(lambda: run().outcome == "ran", what="the new owner finishes")
     assert tokens().count(old) == before, "not one chunk under the old token"
@@ -129,7 +129,7 @@ def test_a_run_stopped_within_a_chunk_loses_its_session_and_the_lock(schedule: A
     start(processes, SCHEDULE_TTL="10")  # long enough for a busy machine
     wait_until(lambda: run().outcome == "ran", what="a scheduler took over")
     sleeper.send_signal(signal.SIGCONT)
-    sleeper.wait(timeout=PATIENCE)
+    sleeper.wait(timeout=WAIT_TIMEOUT)
     assert len(chunks()) == 1, "what the sleeper had written in its chunk is gone"
 
 
@@ -178,21 +178,21 @@ def test_a_scheduler_whose_connections_are_cut_goes_on(schedule: Any, processes:
 
 
 @pytest.mark.soak
-def test_the_watchman_says_that_the_scheduler_died_and_closes_when_it_is_back(
+def test_the_monitor_reports_that_the_scheduler_died_and_closes_when_it_is_back(
     schedule: Any, processes: Processes
 ) -> None:
     """A dead scheduler cannot report itself. Deployments take less than PROCESS_SILENT_AFTER."""
     victim = start(processes)
     wait_until(lambda: Process.objects.filter(kind="scheduler"), what="it beats")
-    watchman = processes.start("manage.py", "run_watchman", **UNDER_TEST)
-    wait_until(lambda: Process.objects.filter(kind="watchman"), what="the watchman watches")
+    monitor = processes.start("manage.py", "run_watchman", **UNDER_TEST)
+    wait_until(lambda: Process.objects.filter(kind="watchman"), what="the monitor runs")
     os.kill(victim.pid, signal.SIGSTOP)
     incident = wait_until(
         lambda: Incident.objects.filter(alarm="scheduler-silent", opened_at__isnull=False).first(), what="it opens"
     )
     assert (incident.severity, incident.state) == ("page", "open")
-    wait_until(lambda: processes.log(watchman).count("incident.opened") == 1, what="it says so, once")
+    wait_until(lambda: processes.log(monitor).count("incident.opened") == 1, what="it says so, once")
     os.kill(victim.pid, signal.SIGCONT)
     wait_until(lambda: Incident.objects.get(pk=incident.pk).closed_at, what="it closes")
-    watchman.send_signal(signal.SIGTERM)
-    assert watchman.wait(timeout=PATIENCE) == 0
+    monitor.send_signal(signal.SIGTERM)
+    assert monitor.wait(timeout=WAIT_TIMEOUT) == 0

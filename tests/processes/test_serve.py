@@ -17,7 +17,7 @@ from django.core.management import CommandError
 
 from jobs.lib.processes import Heartbeat
 from jobs.models import Process
-from tests.processes.conftest import PATIENCE, Processes, children, is_running, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 from winecellar import gunicorn_conf
 from winecellar.deployment import serve as serving
 from winecellar.deployment.management.commands import serve
@@ -85,7 +85,7 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
     wait_until(lambda: answers(address), what="the website answers again")
     last = tree(site.pid)
     site.send_signal(signal.SIGTERM)
-    assert site.wait(timeout=PATIENCE) == 0, processes.log(site)
+    assert site.wait(timeout=WAIT_TIMEOUT) == 0, processes.log(site)
     assert not any(map(is_running, last))
     ended = re.findall(r"monitor\.stopped|scheduler\.stopped|worker\.stopped", processes.log(site))
     assert ended == ["monitor.stopped", "scheduler.stopped", "worker.stopped"]
@@ -104,11 +104,11 @@ def test_what_cannot_work_is_named_before_anything_starts(processes: Processes) 
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         site = processes.start("manage.py", "serve", BIND=f"127.0.0.1:{port}")
-        assert site.wait(timeout=PATIENCE) == 1
+        assert site.wait(timeout=WAIT_TIMEOUT) == 1
         assert f"Cannot listen on 127.0.0.1:{port}: Address already in use." in processes.log(site)
         assert "BIND=" in processes.log(site)
     site = processes.start("manage.py", "serve", "wbe")
-    assert site.wait(timeout=PATIENCE) == 1
+    assert site.wait(timeout=WAIT_TIMEOUT) == 1
     assert "There is no program wbe. Programs: worker, scheduler, monitor, web." in processes.log(site)
 
 
@@ -183,11 +183,11 @@ def test_programs_start_in_order_after_what_prepares_them_and_stop_in_reverse(
     site = processes.start("-c", SUPERVISED.replace("{folder!r}", repr(str(tmp_path))))
     wait_until(lambda: processes.log(site).count("starts") == 3, what="all have started")
     site.send_signal(signal.SIGTERM)
-    assert site.wait(timeout=PATIENCE) == 0, processes.log(site)
-    said = [line for line in processes.log(site).splitlines() if line.split()[0] in {"first", "second", "third"}]
-    assert said[0] == "first starts"
-    assert set(said[1:3]) == {"second starts", "third starts"}
-    assert said[3:] == ["third ends", "second ends", "first ends"]
+    assert site.wait(timeout=WAIT_TIMEOUT) == 0, processes.log(site)
+    output = [line for line in processes.log(site).splitlines() if line.split()[0] in {"first", "second", "third"}]
+    assert output[0] == "first starts"
+    assert set(output[1:3]) == {"second starts", "third starts"}
+    assert output[3:] == ["third ends", "second ends", "first ends"]
     text = processes.log(site)
     assert text.count("prepare\n") == 2, "it failed once and was tried again"
     assert text.rindex("prepare\n") < min(text.index("second starts"), text.index("third starts"))

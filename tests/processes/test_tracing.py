@@ -15,7 +15,7 @@ from jobs.messages import NewMessage
 from jobs.models import Delivery
 from jobs.outbox import publish
 from tests.jobs.test_tracing import THEIRS
-from tests.processes.conftest import PATIENCE, Processes, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 
 pytestmark = pytest.mark.processes
 
@@ -76,7 +76,7 @@ def test_a_worker_that_is_told_to_stop_has_exported_its_spans_with_their_links(
     )
     wait_until(lambda: not Delivery.objects.exists(), what="both have applied it")
     os.kill(worker.pid, signal.SIGTERM)
-    assert worker.wait(timeout=PATIENCE) == 0
+    assert worker.wait(timeout=WAIT_TIMEOUT) == 0
     spans = {span.name: span for _, span in collector.spans}
     assert {service for service, _ in collector.spans} == {"cellar-worker"}
     for name in ("process strict", "process second"):

@@ -12,7 +12,7 @@ from jobs.models import DeadLetter
 from jobs.queue.batches import IN_FLIGHT
 from jobs.worker.worker import HUNG
 from tests.jobs.conftest import effects, rows
-from tests.processes.conftest import PATIENCE, Processes, children, is_running, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
 DEADLY = {"exit", "segfault", "loop"}
@@ -33,7 +33,7 @@ def test_an_idle_worker_handles_what_is_published_and_stops_with_zero_when_told(
     wait_until(lambda: len(effects()) == 5, what="five effects")
     assert sorted(effects()) == sorted(ids)
     worker.send_signal(signal.SIGTERM)
-    assert worker.wait(timeout=PATIENCE) == 0
+    assert worker.wait(timeout=WAIT_TIMEOUT) == 0
     assert "worker.stopped" in processes.log(worker)
 
 
@@ -47,7 +47,7 @@ def test_without_listen_polling_finds_the_work(send: Any, processes: Processes) 
 @pytest.mark.soak
 def test_an_unknown_subscription_is_refused_in_words(queue_db: None, processes: Processes) -> None:
     process = processes.start("manage.py", "run_worker", "nonsense", **UNDER_TEST)
-    assert process.wait(timeout=PATIENCE) != 0
+    assert process.wait(timeout=WAIT_TIMEOUT) != 0
     assert "There is no subscription nonsense. Subscriptions: strict, second, loose, outside." in processes.log(process)
 
 
@@ -64,13 +64,13 @@ def test_a_message_that_kills_its_worker_is_dead_lettered_after_five_receives_an
     after = send("a", "b", "c")
     worker = processes.worker("strict", QUEUE_FAULTS="1", **UNDER_TEST)
     wait_until(lambda: DeadLetter.objects.exists() and not left(), what="the killer is dead-lettered, the rest done")
-    letter = DeadLetter.objects.get()
-    assert (letter.event_id, letter.receive_count, letter.cause) == (killer, 5, "worker_crash")
+    dead_letter = DeadLetter.objects.get()
+    assert (dead_letter.event_id, dead_letter.receive_count, dead_letter.cause) == (killer, 5, "worker_crash")
     assert sorted(effects()) == sorted(before + after)
     deaths = processes.log(worker).count("worker.died")
     assert deaths == (5 if fault in DEADLY else 0), "five deaths, or five failures that Python could still catch"
     if fault in DEADLY:
-        held = [failure["worker"] for failure in letter.failures if failure["error_class"] == "LeaseExpired"]
+        held = [failure["worker"] for failure in dead_letter.failures if failure["error_class"] == "LeaseExpired"]
         assert len(set(held)) == 5, "each attempt names the worker that stopped responding, and they were five"
         assert all(name.startswith(f"{socket.gethostname()}:") for name in held)
 
@@ -142,7 +142,7 @@ def test_a_worker_that_shows_no_sign_of_life_is_replaced_by_its_supervisor(send:
     (event_id,) = send("a")
     wait_until(lambda: event_id in effects(), what="its successor works")
     supervisor.send_signal(signal.SIGTERM)
-    assert supervisor.wait(timeout=PATIENCE) == 0, processes.log(supervisor)
+    assert supervisor.wait(timeout=WAIT_TIMEOUT) == 0, processes.log(supervisor)
 
 
 def test_a_worker_whose_supervisor_was_killed_ends_by_itself(send: Any, processes: Processes) -> None:
@@ -203,7 +203,7 @@ def test_told_to_stop_in_the_middle_a_worker_finishes_or_gives_back_uncharged(se
     send(*["a"] * SLOW_MESSAGES, fault="slow")
     wait_until(effects, what="it is in the middle")
     worker.send_signal(signal.SIGTERM)
-    assert worker.wait(timeout=PATIENCE) == 0
+    assert worker.wait(timeout=WAIT_TIMEOUT) == 0
     assert 0 < len(effects()) < SLOW_MESSAGES
     leased = rows(
         "SELECT count(*), coalesce(max(receive_count), 0) FROM jobs_delivery d JOIN jobs_subscription s"

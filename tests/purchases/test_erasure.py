@@ -29,7 +29,7 @@ from winecellar.purchases.services import BuyRefusedError
 from winecellar.purchases.state_machine import ENDED, NEEDS_OPERATOR, PurchaseState
 
 pytestmark = pytest.mark.django_db(transaction=True)
-PATIENCE = 30
+WAIT_TIMEOUT = 30
 ADDRESS = "alice@winecellar.example"
 
 
@@ -137,7 +137,7 @@ def test_buying_and_erasing_at_once_leaves_no_charge(provider: PaymentServer) ->
         barrier, failures = threading.Barrier(2), []
 
         def at_once(what: Any, barrier: threading.Barrier = barrier, failures: list[BaseException] = failures) -> None:
-            barrier.wait(PATIENCE)
+            barrier.wait(WAIT_TIMEOUT)
             try:
                 what()
             except (IntegrityError, BuyRefusedError):
@@ -154,7 +154,7 @@ def test_buying_and_erasing_at_once_leaves_no_charge(provider: PaymentServer) ->
         for thread in threads:
             thread.start()
         for thread in threads:
-            thread.join(PATIENCE)
+            thread.join(WAIT_TIMEOUT)
         assert failures == []
     work(waits=True)
     assert not Purchase.objects.exclude(state=PurchaseState.RELEASED).exists()

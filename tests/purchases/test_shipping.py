@@ -35,7 +35,7 @@ def paid(provider: PaymentServer, quantity: int = 2) -> Purchase:
     return purchase
 
 
-def told(address: str) -> list[str]:
+def subjects_to(address: str) -> list[str]:
     return [message.subject for message in mail.outbox if message.to == [address]]
 
 
@@ -52,7 +52,7 @@ def test_the_merchant_confirms_shipping_by_the_link_in_the_email(provider: Payme
     assert "Shipping confirmed today" in page and "Tracking number: 1Z999" in page
     assert "Confirm shipping" not in page
     work()
-    assert told("alice@winecellar.example")[1:] == ["Shipped: 2 bottles of Ch. Montrose 2016"]
+    assert subjects_to("alice@winecellar.example")[1:] == ["Shipped: 2 bottles of Ch. Montrose 2016"]
     assert "1Z999" in str(mail.outbox[-1].body)
     client = signed_in(person())
     page = read(client.get(f"/purchases/{purchase.pk}")).words
@@ -79,7 +79,10 @@ def test_the_merchant_corrects_the_tracking_number_until_the_order_has_arrived(p
     assert "Tracking number: 1Z997" in shown and "1Z998" not in shown
     assert shown.count("The shop shipped the order") == 1
     bottles = "2 bottles of Ch. Montrose 2016"
-    assert told("alice@winecellar.example")[1:] == [f"Shipped: {bottles}", *[f"New tracking number: {bottles}"] * 2]
+    assert subjects_to("alice@winecellar.example")[1:] == [
+        f"Shipped: {bottles}",
+        *[f"New tracking number: {bottles}"] * 2,
+    ]
     assert "1Z997" in str(mail.outbox[-1].body)
     assert len({message.extra_headers["Message-ID"] for message in mail.outbox}) == len(mail.outbox)
     alice.post(f"/purchases/{purchase.pk}/arrived")
@@ -105,8 +108,8 @@ def test_a_paid_order_is_canceled_and_refunded_until_it_is_shipped(provider: Pay
     assert StockItem.objects.get().on_hand == 12, "the bottles are for sale again"
     work(waits=True)
     assert state_of(purchase) is PurchaseState.REFUNDED
-    assert told("orders@merchant.example")[1:] == ["Canceled, please don’t ship: 2 bottles of Ch. Montrose 2016"]
-    assert told("alice@winecellar.example")[1:] == ["Your refund: $308.00 for 2 bottles of Ch. Montrose 2016"]
+    assert subjects_to("orders@merchant.example")[1:] == ["Canceled, please don’t ship: 2 bottles of Ch. Montrose 2016"]
+    assert subjects_to("alice@winecellar.example")[1:] == ["Your refund: $308.00 for 2 bottles of Ch. Montrose 2016"]
     page = read(client.get(f"/purchases/{purchase.pk}")).words
     assert "You canceled this order. We refunded the full amount." in page and "You canceled the order" in page
     link = f"/ship/{SIGNER.sign(purchase.reference)}"
@@ -136,7 +139,7 @@ def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider:
     work(waits=True)
     purchase.refresh_from_db()
     assert (purchase.state, purchase.shipped_at, purchase.arrived_at) == (PurchaseState.REFUNDED, None, None)
-    assert [subject.partition(":")[0] for subject in told("orders@merchant.example")] == [
+    assert [subject.partition(":")[0] for subject in subjects_to("orders@merchant.example")] == [
         "Sold",
         "Canceled, please don’t ship",
     ]

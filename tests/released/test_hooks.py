@@ -14,7 +14,7 @@ from jobs.apps import JobsConfig
 from jobs.dead_letters.selectors import load_details
 from jobs.messages import NewMessage
 from jobs.outbox import publish
-from tests.jobs.dead_letters.conftest import letter
+from tests.jobs.dead_letters.conftest import make_dead_letter
 
 LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
 
@@ -36,7 +36,7 @@ def run(*arguments: str) -> str:
 
 
 def test_case_files_describe_a_dead_letter(own_hooks) -> None:
-    failed = letter()
+    failed = make_dead_letter()
     details = load_details(failed, now=timezone.now())
     assert "hidden" in details.body
     assert "mch_082" not in details.body

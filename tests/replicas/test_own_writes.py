@@ -19,7 +19,7 @@ from winecellar.replicas.router import ReadRouting
 pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__")]
 
 
-def watch(client: Client, target: str) -> Alert:
+def create_alert(client: Client, target: str) -> Alert:
     """Through the form of the wine's page."""
     assert client.post("/wines/wn_4417", {"target": target}).status_code == 302
     return Alert.objects.get(target=target)
@@ -31,7 +31,7 @@ def test_an_alert_is_on_the_list_as_soon_as_it_is_created_changed_or_deleted(
     assert look(as_alice, "/alerts").on_replica, "until then her pages come from the replica"
     replica.delay("5min")
 
-    alert = watch(as_alice, "123.45")
+    alert = create_alert(as_alice, "123.45")
     listed = look(as_alice, "/alerts")
     assert "$123.45" in listed.text
     assert not listed.on_replica
@@ -52,7 +52,7 @@ def test_others_read_from_the_replica_what_it_has(
     replica: Standby, as_alice: Client, stranger: Client, look: Look
 ) -> None:
     replica.delay("5min")
-    watch(as_alice, "123.45")
+    create_alert(as_alice, "123.45")
     Wine.objects.filter(pk="wn_4417").update(name="Ch. Brand New")
     theirs = look(stranger, "/wines/wn_4417")
     assert theirs.on_replica
@@ -67,7 +67,7 @@ def test_once_the_replica_has_replayed_the_write_it_is_read_from_again(
     replica: Standby, as_alice: Client, look: Look
 ) -> None:
     replica.delay("5min")
-    watch(as_alice, "123.45")
+    create_alert(as_alice, "123.45")
     assert not look(as_alice, "/alerts").on_replica
     wine("99")  # the log goes on: a position may lie behind a page's header, where no record has ended yet
     replica.catch_up()
@@ -101,7 +101,7 @@ def test_a_replica_adds_one_short_query_per_page(
     replica: Standby, as_alice: Client, stranger: Client, look: Look
 ) -> None:
     look(as_alice, "/alerts")
-    watch(as_alice, "123.45")
+    create_alert(as_alice, "123.45")
     replica.catch_up()
     page = look(as_alice, "/alerts")
     assert page.how_far == 1
@@ -136,7 +136,7 @@ def test_a_write_whose_position_is_unknown_is_seen_on_the_primary(
     replica.delay("5min")
     with monkeypatch.context() as patch:
         patch.setattr(middleware, "primary_position", gone)
-        watch(as_alice, "123.45")
+        create_alert(as_alice, "123.45")
     assert "$123.45" in look(as_alice, "/alerts").text
 
 

@@ -41,7 +41,7 @@ def test_no_other_modules_speak_sql_to_the_queues_tables() -> None:
     assert found - {"winecellar/demo/report/queries.py"} == QUEUE_SQL
 
 
-def test_the_census_changes_nothing_of_the_queue() -> None:
+def test_sampling_does_not_change_the_queue() -> None:
     text = (ROOT / "jobs/metrics/queue_sampler.py").read_text()
     changed = set(re.findall(r"(?:INSERT INTO|UPDATE|DELETE FROM)\s+(\w+)", text)) - {"SET", "SKIP"}
     assert changed == {"jobs_census", "jobs_minute", "jobs_occurrence", "jobs_sampler"}
@@ -49,11 +49,11 @@ def test_the_census_changes_nothing_of_the_queue() -> None:
 
 def test_only_one_module_speaks_sql_to_the_schedules_tables() -> None:
     speaks = re.compile(r"\b(INTO|FROM|UPDATE|JOIN|TABLE)\s+jobs_(job|run|lock|process|incident)\b")
-    said = {str(path.relative_to(ROOT)): {what for _, what in speaks.findall(path.read_text())} for path in modules()}
+    found = {str(path.relative_to(ROOT)): {what for _, what in speaks.findall(path.read_text())} for path in modules()}
     in_queue = {"jobs/queue/batches.py", "jobs/queue/leases.py"}
-    assert {module for module, tables in said.items() if tables} == {"jobs/scheduler/store.py", *in_queue}
+    assert {module for module, tables in found.items() if tables} == {"jobs/scheduler/store.py", *in_queue}
     for name in in_queue:
-        assert said[name] == {"process"}, "one statement: who it was that died or stopped responding"
+        assert found[name] == {"process"}, "one statement: who it was that died or stopped responding"
         assert not re.search(r"(INTO|UPDATE)\s+jobs_process", (ROOT / name).read_text()), "it is read there"
 
 
@@ -241,5 +241,5 @@ def _requires(name: str) -> list[str]:
 def test_make_help_lists_every_target_in_a_line() -> None:
     text = (ROOT / "Makefile").read_text()
     (phony,) = re.findall(r"^\.PHONY: (.+)$", text, re.MULTILINE)
-    told = subprocess.run(["make", "-s", "help"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert {line.split()[0] for line in told.splitlines()} == set(phony.split())
+    output = subprocess.run(["make", "-s", "help"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    assert {line.split()[0] for line in output.splitlines()} == set(phony.split())

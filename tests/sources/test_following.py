@@ -377,15 +377,15 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
         broken.setattr(importer, "step", lambda *_, **__: 1 / 0)
         services.follow(source=source, now=timezone.now())
         drain(SUBSCRIPTIONS)
-    letter = DeadLetter.objects.get()
-    assert letter.subscription_name == "catalogue-refresh"
-    raw = load_details(letter, now=timezone.now()).raw
+    dead_letter = DeadLetter.objects.get()
+    assert dead_letter.subscription_name == "catalogue-refresh"
+    raw = load_details(dead_letter, now=timezone.now()).raw
     assert raw is not None
     assert "Cuvée 1 2019" in raw.text
     [condition] = find_failing_sources(timezone.now() + timedelta(days=4))
     assert "See the dead letters" in condition.summary
     dead_letters.redrive(
-        selection=Selection(ids=(letter.pk,)),
+        selection=Selection(ids=(dead_letter.pk,)),
         kind=DeadLetterDecision.REDRIVE,
         by="on-call",
         note="fixed",

@@ -44,7 +44,7 @@ def open_with(open_shop: OpenShop, *bottles: ShopBottle, system: str = "pages") 
     return shop
 
 
-def watch(client: Client, url: str, **data: str) -> str:
+def submit_page(client: Client, url: str, **data: str) -> str:
     """Sends the form, has the page read, and returns what the person sees then."""
     asked = client.post("/alerts/add", {"url": url, **data})
     if asked.status_code != 302:
@@ -71,7 +71,7 @@ def read_again() -> None:
 def test_a_bottles_page_becomes_an_alert(client: Client, open_shop: OpenShop, system: str) -> None:
     cast.wine()
     shop = open_with(open_shop, MONTROSE, system=system)
-    assert "Ch. Montrose" in watch(client, shop.page_of(MONTROSE), target="120")
+    assert "Ch. Montrose" in submit_page(client, shop.page_of(MONTROSE), target="120")
     alert = Alert.objects.get()
     assert (alert.wine_id, alert.kind, str(alert.target)) == ("wn_4417", "threshold", "120.00")
     assert prices() == {"wn_4417": "154.00"}
@@ -81,7 +81,7 @@ def test_a_bottles_page_becomes_an_alert(client: Client, open_shop: OpenShop, sy
 
 def test_an_unchanged_page_is_not_sent_again_and_confirms_its_price(client: Client, open_shop: OpenShop) -> None:
     shop = open_with(open_shop, MONTROSE)
-    watch(client, shop.page_of(MONTROSE))
+    submit_page(client, shop.page_of(MONTROSE))
     seen_at = Offer.objects.get().seen_at
     read_again()
     read_again()
@@ -95,7 +95,7 @@ def test_an_unchanged_page_is_not_sent_again_and_confirms_its_price(client: Clie
 def test_a_wine_that_we_lack_is_added(client: Client, open_shop: OpenShop) -> None:
     assert "Leave this empty to get an email when it reaches a new low." in client.get("/alerts/add").content.decode()
     shop = open_with(open_shop, BAROLO)
-    assert "Barolo Monprivato" in watch(client, shop.page_of(BAROLO))
+    assert "Barolo Monprivato" in submit_page(client, shop.page_of(BAROLO))
     assert Alert.objects.get().kind == "low"
     assert Wine.objects.get().producer == "Giuseppe Mascarello"
 
@@ -104,7 +104,7 @@ def test_a_sold_out_bottle_is_watched_until_it_is_back(client: Client, open_shop
     shop = open_with(open_shop, MONTROSE)
     cast.wine()
     shop.change(MONTROSE.title, in_stock=False)
-    watch(client, shop.page_of(MONTROSE))
+    submit_page(client, shop.page_of(MONTROSE))
     alert = Alert.objects.get()
     assert (alert.kind, alert.merchant) == ("back", Merchant.objects.get())
     shop.change(MONTROSE.title, in_stock=True)
@@ -116,7 +116,7 @@ def test_an_uncertain_wine_is_asked_about(client: Client, open_shop: OpenShop) -
     cast.wine()
     misspelt = ShopBottle("Château Montroze 2016 Saint-Estèphe", "154.00")
     shop = open_with(open_shop, misspelt)
-    question = watch(client, shop.page_of(misspelt))
+    question = submit_page(client, shop.page_of(misspelt))
     assert "Which wine is it?" in question
     assert 'value="wn_4417"' in question
     asked = PageRequest.objects.get()
@@ -130,7 +130,7 @@ def test_an_uncertain_wine_is_asked_about(client: Client, open_shop: OpenShop) -
 
 def test_a_wine_that_we_know_meanwhile_can_be_chosen(client: Client, open_shop: OpenShop) -> None:
     untold = ShopBottle("Monprivato 2016", "178.00", "Giuseppe Mascarello", category="Wine")
-    assert "What color is it?" in watch(client, open_with(open_shop, untold).page_of(untold))
+    assert "What color is it?" in submit_page(client, open_with(open_shop, untold).page_of(untold))
     known = cast.wine("9", name="Monprivato", producer="Giuseppe Mascarello", vintage=2016, region="Barolo, Piedmont")
     asked = f"/alerts/add/{PageRequest.objects.get().pk}"
     assert f'value="{known.pk}">Monprivato 2016</button>' in client.get(asked).content.decode()
@@ -156,14 +156,14 @@ def test_a_page_that_cannot_be_watched_says_why(
     shop = open_with(
         open_shop, ShopBottle("Riedel Burgundy Glass", "25.00"), ShopBottle("Surprise", "5.00", category="")
     )
-    assert reason in watch(client, shop.address + path)
+    assert reason in submit_page(client, shop.address + path)
     assert not Alert.objects.exists()
     assert not Merchant.objects.exists()
 
 
 def test_a_shop_can_be_followed_after_a_user_pasted_its_address(client: Client, open_shop: OpenShop) -> None:
     shop = open_with(open_shop, MONTROSE, system="shopify")
-    assert "find a product on this page" in watch(client, shop.address)
+    assert "find a product on this page" in submit_page(client, shop.address)
     assert follow(shop).kind == "shopify"
 
 
@@ -171,7 +171,7 @@ def test_an_odd_price_is_not_published_for_everybody(client: Client, open_shop: 
     cast.price("189.00")
     shop = open_with(open_shop, MONTROSE)
     shop.change(MONTROSE.title, price="1.00")
-    assert "very different from other shops’" in watch(client, shop.page_of(MONTROSE))
+    assert "very different from other shops’" in submit_page(client, shop.page_of(MONTROSE))
     assert prices() == {"wn_4417": "189.00"}
 
 
@@ -181,7 +181,7 @@ def test_a_page_sets_prices_only_for_its_own_host(client: Client, open_shop: Ope
     with pictures_shop() as other:
         settings.ALLOWED_PRIVATE_SERVERS = [*settings.ALLOWED_PRIVATE_SERVERS, other.host]
         url = other.shows("/bottle", status=302, headers={"Location": shop.page_of(MONTROSE)})
-        assert f"leads to {shop.host}" in watch(client, url)
+        assert f"leads to {shop.host}" in submit_page(client, url)
     assert not Offer.objects.exists()
 
 
@@ -189,7 +189,7 @@ def test_a_page_changes_no_price_of_a_merchant_that_sends_prices(client: Client,
     cast.price("189.00")
     shop = open_with(open_shop, MONTROSE)
     Merchant.objects.update(website=shop.address)
-    assert "We already get prices from Merchant X" in watch(client, shop.page_of(MONTROSE))
+    assert "We already get prices from Merchant X" in submit_page(client, shop.page_of(MONTROSE))
     assert prices() == {"wn_4417": "189.00"}
     assert Merchant.objects.count() == 1
 
@@ -200,7 +200,7 @@ def test_the_pages_of_a_merchant_with_a_key_are_no_longer_read(
 ) -> None:
     cast.wine()
     shop = open_with(open_shop, MONTROSE)
-    watch(client, shop.page_of(MONTROSE))
+    submit_page(client, shop.page_of(MONTROSE))
     merchant, now = Merchant.objects.get(), timezone.now()
     create_key(merchant=merchant, note="", now=now)
     if has_sent:
@@ -210,21 +210,21 @@ def test_the_pages_of_a_merchant_with_a_key_are_no_longer_read(
     read_again()
     assert len(shop.requests) == requests
     assert prices() == ({"wn_4417": "150.00"} if has_sent else {})
-    assert "Ch. Montrose" in watch(client, shop.page_of(MONTROSE)), "we know the wine"
+    assert "Ch. Montrose" in submit_page(client, shop.page_of(MONTROSE)), "we know the wine"
     assert len(shop.requests) == requests
 
 
 def test_an_address_that_is_none_is_refused_at_once(client: Client, db: None) -> None:
-    assert "must start with https" in watch(client, "ftp://shop.example/7")
-    assert "This is not a web address." in watch(client, "montrose")
-    assert "Paste the address" in watch(client, "")
+    assert "must start with https" in submit_page(client, "ftp://shop.example/7")
+    assert "This is not a web address." in submit_page(client, "montrose")
+    assert "Paste the address" in submit_page(client, "")
     assert not PriceSource.objects.exists()
 
 
 def test_a_page_is_read_every_day_and_its_offer_ends_with_it(client: Client, open_shop: OpenShop) -> None:
     cast.wine()
     shop = open_with(open_shop, MONTROSE)
-    watch(client, shop.page_of(MONTROSE))
+    submit_page(client, shop.page_of(MONTROSE))
     shop.change(MONTROSE.title, price="140.00")
     read_again()
     assert prices() == {"wn_4417": "140.00"}
@@ -238,7 +238,7 @@ def test_a_page_is_read_every_day_and_its_offer_ends_with_it(client: Client, ope
 def test_a_page_that_robots_txt_forbids_for_days_is_no_longer_read(client: Client, open_shop: OpenShop) -> None:
     cast.wine()
     shop = open_with(open_shop, MONTROSE)
-    watch(client, shop.page_of(MONTROSE))
+    submit_page(client, shop.page_of(MONTROSE))
     shop.robots = "User-agent: *\nDisallow: /\n"
     for days, expected in ((0, {"wn_4417": "154.00"}), (1, {"wn_4417": "154.00"}), (4, {})):
         FetchHost.objects.update(robots_at=None)
@@ -251,7 +251,7 @@ def test_an_error_of_ours_ends_no_offer(
     client: Client, open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
     cast.wine()
-    watch(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
+    submit_page(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
     PriceSource.objects.update(succeeded_at=timezone.now() - 2 * settings.PAGE_GRACE_PERIOD)
     settings.MAX_RECEIVES = 1
     monkeypatch.setattr(pages, "read_product", lambda *_, **__: 1 / 0)
@@ -263,7 +263,7 @@ def test_an_error_of_ours_ends_no_offer(
 
 def test_a_page_that_nobody_watches_is_left_alone(client: Client, open_shop: OpenShop, settings: Any) -> None:
     cast.wine()
-    watch(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
+    submit_page(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
     settings.ALERT_UNDO = timedelta(0)
     assert page_requests.stop_unwatched_pages(now=timezone.now()) == 0
     Alert.objects.update(deleted_at=timezone.now())
@@ -275,7 +275,7 @@ def test_a_page_that_nobody_watches_is_left_alone(client: Client, open_shop: Ope
 def test_two_people_share_a_page(client: Client, open_shop: OpenShop) -> None:
     cast.wine()
     shop = open_with(open_shop, MONTROSE)
-    watch(client, shop.page_of(MONTROSE))
+    submit_page(client, shop.page_of(MONTROSE))
     other = Client()
     other.force_login(cast.person("bob"))
     assert "Ch. Montrose" in other.post("/alerts/add", {"url": shop.page_of(MONTROSE)}, follow=True).content.decode()
@@ -287,15 +287,15 @@ def test_two_people_share_a_page(client: Client, open_shop: OpenShop) -> None:
 def test_an_address_with_tracking_parameters_is_the_same_page(client: Client, open_shop: OpenShop) -> None:
     cast.wine()
     shop = open_with(open_shop, MONTROSE)
-    watch(client, f"{shop.page_of(MONTROSE)}?utm_source=newsletter&fbclid=IwAR0")
-    watch(client, f"{shop.page_of(MONTROSE)}?gclid=Cj0K#reviews")
+    submit_page(client, f"{shop.page_of(MONTROSE)}?utm_source=newsletter&fbclid=IwAR0")
+    submit_page(client, f"{shop.page_of(MONTROSE)}?gclid=Cj0K#reviews")
     assert PriceSource.objects.get().address == shop.page_of(MONTROSE)
     assert sources.read_address(f"{shop.address}/p?id=7&utm_medium=email&size=75") == f"{shop.address}/p?id=7&size=75"
 
 
-def test_what_a_page_said_can_be_read_again(client: Client, open_shop: OpenShop) -> None:
+def test_a_stored_page_can_be_read_again(client: Client, open_shop: OpenShop) -> None:
     cast.wine()
-    watch(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
+    submit_page(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
     [seen] = reparse(RawBody.objects.get().pk).observations
     assert (seen.wine_id, str(seen.price_usd)) == ("wn_4417", "154.00")
 
@@ -330,5 +330,5 @@ def test_the_page_of_a_shop_that_we_follow_is_known(client: Client, open_shop: O
     assert Alert.objects.get().wine_id == "wn_4417"
     assert len(shop.requests) == requests
     shop.bottles.append(ShopBottle("Krug Grande Cuvée NV", "189.00", "Krug", category="Champagne"))
-    assert "not among them" in watch(client, shop.page_of(shop.bottles[-1]))
+    assert "not among them" in submit_page(client, shop.page_of(shop.bottles[-1]))
     assert not Listing.objects.filter(source_id=source_id(PriceSource.objects.latest("pk").pk)).exists()

@@ -15,7 +15,7 @@ from tests.cast import with_app
 from winecellar.accounts.models import User
 
 
-def letter(number: int = 1, **fields: Any) -> DeadLetter:
+def make_dead_letter(number: int = 1, **fields: Any) -> DeadLetter:
     """Creates a dead letter like those of the course's incident."""
     now = timezone.now()
     facts: dict[str, Any] = {

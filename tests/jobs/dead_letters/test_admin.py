@@ -25,7 +25,7 @@ from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.models import Merchant, Offer
 from tests.cast import merchant, wine
-from tests.jobs.dead_letters.conftest import Staff, letter
+from tests.jobs.dead_letters.conftest import Staff, make_dead_letter
 from tests.pages.html import Page
 from winecellar.accounts.models import User
 
@@ -40,7 +40,7 @@ EXTRA = {
 }
 
 
-SAID = {
+CONFIRMATIONS = {
     "redrive": "has started with 1 dead letter.",
     "readapt": "has started with 1 dead letter.",
     "discard": "1 dead letter discarded.",
@@ -64,14 +64,22 @@ def decide(client: Client, act: str, **given: str) -> Any:
     return client.post(f"/admin/jobs/deadletter/decide/{act}/", data, follow=True)
 
 
-def test_the_first_page_groups_letters_with_counts_merchants_and_times(staff: Staff) -> None:
+def test_the_first_page_groups_dead_letters_with_counts_merchants_and_times(staff: Staff) -> None:
     now = timezone.now()
     times = [now - timedelta(hours=hours) for hours in (5, 3, 1)]
     for n, time in enumerate(times):
-        letter(n, reason=f"new_price_usd {n} not above 0", dead_lettered_at=time)
-    letter(8, reason="currency required", origin="mch_007", decision="discard", decided_at=now, decided_by="1",
-           note="n", waits_from=None)  # fmt: skip
-    letter(9, reason="currency required", origin="mch_007", dead_lettered_at=now)
+        make_dead_letter(n, reason=f"new_price_usd {n} not above 0", dead_lettered_at=time)
+    make_dead_letter(
+        8,
+        reason="currency required",
+        origin="mch_007",
+        decision="discard",
+        decided_at=now,
+        decided_by="1",
+        note="n",
+        waits_from=None,
+    )
+    make_dead_letter(9, reason="currency required", origin="mch_007", dead_lettered_at=now)
     page = text(staff(), f"{GROUPS}?all=1")
     assert page.count('class="dl-spark"') == 2
     assert "3 in the last 24 hours" in page
@@ -83,12 +91,12 @@ def test_the_first_page_groups_letters_with_counts_merchants_and_times(staff: St
     assert above[6].startswith(times[2].isoformat())
 
 
-def test_the_page_of_a_letter_shows_its_reason_body_attempts_and_siblings(staff: Staff) -> None:
-    one = letter(
+def test_the_page_of_a_dead_letter_shows_its_reason_body_attempts_and_siblings(staff: Staff) -> None:
+    one = make_dead_letter(
         1, body={"wine_id": "wn_1", "currency": "USD ", "api_key": "s3cret-of-theirs"}, traceback="Traceback …"
     )
-    letter(2)
-    letter(3, dead_lettered_at=timezone.now() - timedelta(hours=3))
+    make_dead_letter(2)
+    make_dead_letter(3, dead_lettered_at=timezone.now() - timedelta(hours=3))
     page = text(staff(), f"/admin/jobs/deadletter/{one.pk}/change/")
     assert "new_price_usd required" in page
     assert re.search(
@@ -111,9 +119,9 @@ def test_the_page_of_a_letter_shows_its_reason_body_attempts_and_siblings(staff:
 
 
 def test_the_list_filters_by_age_class_subscription_merchant_and_decision(staff: Staff) -> None:
-    new, old = letter(1), letter(2, dead_lettered_at=timezone.now() - timedelta(days=2))
-    other = letter(3, origin="mch_007", subscription_name="alert-matching", error_class="KeyError")
-    done = letter(4, decision="discard", decided_at=timezone.now(), decided_by="1", note="n", waits_from=None)
+    new, old = make_dead_letter(1), make_dead_letter(2, dead_lettered_at=timezone.now() - timedelta(days=2))
+    other = make_dead_letter(3, origin="mch_007", subscription_name="alert-matching", error_class="KeyError")
+    done = make_dead_letter(4, decision="discard", decided_at=timezone.now(), decided_by="1", note="n", waits_from=None)
     client = staff()
     for query, expected in {
         "": {new, old, other, done},
@@ -132,7 +140,7 @@ def test_the_list_filters_by_age_class_subscription_merchant_and_decision(staff:
 
 def test_the_list_begins_with_what_is_shown_and_what_helps(staff: Staff) -> None:
     for n in range(3):
-        letter(n, subscription_name="search-index")
+        make_dead_letter(n, subscription_name="search-index")
     page = text(staff("redrive"), f"{LIST}?origin=mch_082&decision=open").split('id="content-main"')[1]
     assert "<strong>Undecided dead letters from mch_082: 3</strong>" in page
     assert page.index("/decide/redrive/") < page.index("<details><summary>Filter</summary>")
@@ -159,7 +167,7 @@ def test_a_selection_is_described_in_plain_words(query: dict[str, str], descript
 
 
 def test_the_list_shows_each_value_in_its_column(staff: Staff) -> None:
-    one = letter(receive_count=5, generation=2, reason="r")
+    one = make_dead_letter(receive_count=5, generation=2, reason="r")
     assert Page(text(staff(), LIST)).table("Number") == [
         [
             str(one.pk),
@@ -175,17 +183,17 @@ def test_the_list_shows_each_value_in_its_column(staff: Staff) -> None:
 
 @pytest.mark.parametrize("query", ["?within=x", "?since=yesterday", "?before=nonsense", "?before=2026-01-01T00:00,1"])
 def test_an_invalid_filter_is_not_a_server_error(staff: Staff, query: str) -> None:
-    letter()
+    make_dead_letter()
     assert staff().get(LIST + query).status_code == 200
 
 
 @pytest.mark.parametrize("address", ["decide/nothing/", "99999999999999999999/change/", "0/change/"])
-def test_unknown_letters_and_actions_are_not_found(staff: Staff, address: str) -> None:
+def test_unknown_dead_letters_and_actions_are_not_found(staff: Staff, address: str) -> None:
     assert staff("discard").get(f"/admin/jobs/deadletter/{address}").status_code == 404
 
 
-def test_staff_who_may_only_view_letters_cannot_take_an_action(staff: Staff) -> None:
-    one = letter()
+def test_staff_who_may_only_view_dead_letters_cannot_take_an_action(staff: Staff) -> None:
+    one = make_dead_letter()
     dora = staff()
     for address in (GROUPS, LIST, f"{LIST}?fingerprint={one.fingerprint}", f"/admin/jobs/deadletter/{one.pk}/change/"):
         page = text(dora, address)
@@ -204,7 +212,7 @@ def test_staff_who_may_only_view_letters_cannot_take_an_action(staff: Staff) -> 
 def test_each_permission_allows_only_its_own_actions(staff: Staff, may: str) -> None:
     body = b'{"wine_id": "wn_1", "price": 154.0, "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}'
     request = FeedRequest(merchant(), "price-changes", {"content-type": "application/json"}, body, timezone.now())
-    one = letter(subscription_name="search-index", attributes=raw_requests.save_body(request)())
+    one = make_dead_letter(subscription_name="search-index", attributes=raw_requests.save_body(request)())
     client = staff(may)
     page = text(client, f"/admin/jobs/deadletter/{one.pk}/change/")
     own = {name for name, act in ACTIONS.items() if act.permission == may}
@@ -214,13 +222,13 @@ def test_each_permission_allows_only_its_own_actions(staff: Staff, may: str) -> 
     for name in own - {"reopen", "superseded"}:
         answer = decide(client, name, ids=str(one.pk))
         assert answer.status_code == 200
-        assert SAID[name] in answer.content.decode(), name
+        assert CONFIRMATIONS[name] in answer.content.decode(), name
         entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk], action=name).get()
         assert (entry.note, entry.by) == ("the adapter is mended", client.session["_auth_user_id"])
 
 
-def test_letters_need_the_permission_to_view_them(staff: Staff) -> None:
-    one = letter()
+def test_dead_letters_need_the_permission_to_view_them(staff: Staff) -> None:
+    one = make_dead_letter()
     client = staff()
     User.objects.get().user_permissions.clear()
     for address in (GROUPS, LIST, f"/admin/jobs/deadletter/{one.pk}/change/"):
@@ -228,38 +236,40 @@ def test_letters_need_the_permission_to_view_them(staff: Staff) -> None:
 
 
 def test_a_decision_without_a_reason_is_refused_and_keeps_the_input(staff: Staff) -> None:
-    one = letter()
+    one = make_dead_letter()
     answer = decide(staff("assign"), "assign", ids=str(one.pk), note=" ", to="bob the cellarman")
     assert "This field is required" in answer.content.decode()
     assert "bob the cellarman" in answer.content.decode()
     assert not AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).exists()
 
 
-def test_a_decision_about_a_filter_excludes_letters_that_arrive_after_the_confirmation_page(staff: Staff) -> None:
-    first = [letter(n) for n in range(3)]
-    letter(7, reason="another thing altogether")
+def test_a_decision_about_a_filter_excludes_dead_letters_that_arrive_after_the_confirmation_page(staff: Staff) -> None:
+    first = [make_dead_letter(n) for n in range(3)]
+    make_dead_letter(7, reason="another thing altogether")
     client = staff("discard")
     page = text(client, f"/admin/jobs/deadletter/decide/discard/?fingerprint={first[0].fingerprint}")
     assert "<strong>3</strong> need" in page
     up_to = re.search(r'name="up_to" value="(\d+)"', page)
     assert up_to
-    late = letter(8)
+    late = make_dead_letter(8)
     decide(client, "discard", fingerprint=first[0].fingerprint, up_to=up_to[1])
     assert DeadLetter.objects.filter(decision="discard").count() == 3
     late.refresh_from_db()
     assert late.decision == ""
 
 
-def test_a_decision_about_many_letters_continues_in_batches_with_the_same_input(staff: Staff, settings: Any) -> None:
+def test_a_decision_about_many_dead_letters_continues_in_batches_with_the_same_input(
+    staff: Staff, settings: Any
+) -> None:
     settings.DEAD_LETTER_BATCH = 2
-    letters = [letter(n) for n in range(5)]
+    dead_letters = [make_dead_letter(n) for n in range(5)]
     client = staff("discard")
-    answer = decide(client, "discard", fingerprint=letters[0].fingerprint)
+    answer = decide(client, "discard", fingerprint=dead_letters[0].fingerprint)
     page = answer.content.decode()
     assert "2 dead letters discarded." in page
     assert "More dead letters match: 3. Confirm again to continue." in page
     assert "the adapter is mended</textarea>" in page
-    late = letter(8)
+    late = make_dead_letter(8)
     rest = answer.redirect_chain[-1][0]
     assert client.get(rest).status_code == 200, "it can be opened again later"
     for expected in (4, 5):
@@ -270,14 +280,14 @@ def test_a_decision_about_many_letters_continues_in_batches_with_the_same_input(
     assert "More dead letters match" not in answer.content.decode()
     late.refresh_from_db()
     assert late.decision == "", "it came after the first page was opened"
-    acts = AuditEntry.objects.filter(dead_letter_ids__overlap=[one.pk for one in letters], action="discard")
+    acts = AuditEntry.objects.filter(dead_letter_ids__overlap=[one.pk for one in dead_letters], action="discard")
     assert sorted(len(act.dead_letter_ids) for act in acts) == [1, 2, 2], "each portion is on the log"
 
 
 def test_a_raw_body_is_masked_and_needs_its_own_permission(staff: Staff) -> None:
     body = b'{"price": 154.0, "api_key": "s3cret-of-theirs"}'
     attributes = raw_requests.save_body(FeedRequest(merchant(), "price-changes", {}, body, timezone.now()))()
-    address = f"/admin/jobs/deadletter/{letter(attributes=attributes).pk}/change/"
+    address = f"/admin/jobs/deadletter/{make_dead_letter(attributes=attributes).pk}/change/"
     client = staff()
     page = text(client, address)
     assert "154.0" not in page
@@ -292,26 +302,26 @@ def test_a_raw_body_is_masked_and_needs_its_own_permission(staff: Staff) -> None
 
 
 def test_a_decision_without_a_filter_is_refused(staff: Staff) -> None:
-    letter()
+    make_dead_letter()
     answer = decide(staff("discard"), "discard")
     assert "or use a filter" in answer.content.decode()
     assert not DeadLetter.objects.exclude(decision="").exists()
 
 
-def test_the_confirmation_page_of_a_redrive_shows_how_many_letters_would_fail_again(staff: Staff) -> None:
+def test_the_confirmation_page_of_a_redrive_shows_how_many_dead_letters_would_fail_again(staff: Staff) -> None:
     for n in range(1, 4):
-        letter(n)
-    letter(4, subscription_name="search-index")
+        make_dead_letter(n)
+    make_dead_letter(4, subscription_name="search-index")
     page = text(staff("redrive"), "/admin/jobs/deadletter/decide/redrive/?origin=mch_082")
     assert "1 of 4 would pass now. 3 would fail again" in page
     assert 'name="confirm" value="Redrive (1)"' in page, "the others are not sent"
     assert "Agreed with" not in page
 
 
-def test_a_redrive_says_how_many_letters_it_leaves_out_and_why(staff: Staff) -> None:
+def test_a_redrive_says_how_many_dead_letters_it_leaves_out_and_why(staff: Staff) -> None:
     for n in range(1, 4):
-        letter(n)
-    one = letter(4, subscription_name="search-index")
+        make_dead_letter(n)
+    one = make_dead_letter(4, subscription_name="search-index")
     client = staff("redrive")
     page = decide(client, "redrive", origin="mch_082").content.decode()
     assert re.search(r"has started\. It sends 1 of 4 dead letters and leaves out 3: new_price_usd [^(]*\.</li>", page)
@@ -322,10 +332,10 @@ def test_a_redrive_says_how_many_letters_it_leaves_out_and_why(staff: Staff) -> 
     assert "Redriven by redrive@winecellar.example: the adapter is mended (1 of 4 dead letters sent)" in page
 
 
-def test_an_action_says_which_letters_it_left_unchanged_and_why(staff: Staff) -> None:
+def test_an_action_says_which_dead_letters_it_left_unchanged_and_why(staff: Staff) -> None:
     at = timezone.now().replace(microsecond=0)
     for n, wine_id in enumerate(("wn_1", "wn_2"), 1):
-        letter(n, body={"wine_id": wine_id, "merchant_id": "mch_082", "occurred_at": at.isoformat()})
+        make_dead_letter(n, body={"wine_id": wine_id, "merchant_id": "mch_082", "occurred_at": at.isoformat()})
     merchant()
     wine("1")
     Offer.objects.create(
@@ -340,8 +350,8 @@ def test_an_action_says_which_letters_it_left_unchanged_and_why(staff: Staff) ->
     assert "Nothing was changed: no dead letters match, or they already have a decision." in page
 
 
-def test_a_redrive_that_could_help_no_letter_is_not_offered_but_what_helps_is(staff: Staff) -> None:
-    one = letter()
+def test_a_redrive_that_could_help_no_dead_letter_is_not_offered_but_what_helps_is(staff: Staff) -> None:
+    one = make_dead_letter()
     client = staff("redrive", "readapt", "discard")
     address = f"/admin/jobs/deadletter/decide/redrive/?ids={one.pk}"
     page = text(client, address)
@@ -359,13 +369,13 @@ def test_a_redrive_that_could_help_no_letter_is_not_offered_but_what_helps_is(st
 MAIN = re.compile(r'<a class="button default" href="([^"]+)"[^>]*>([^<]+)</a>')
 
 
-def broken_letter(number: int, **fields: Any) -> DeadLetter:
+def broken_dead_letter(number: int, **fields: Any) -> DeadLetter:
     """Creates a dead letter that only its original request can repair."""
     merchant_ = Merchant.objects.filter(pk="mch_082").first() or merchant()
     price = {"wine_id": f"wn_{number}", "price": 154.0, "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}
     headers = {"content-type": "application/json"}
     request = FeedRequest(merchant_, "price-changes", headers, json.dumps(price).encode(), timezone.now())
-    return letter(number, attributes=raw_requests.save_body(request)(), **fields)
+    return make_dead_letter(number, attributes=raw_requests.save_body(request)(), **fields)
 
 
 def refuse(raw_body_id: int) -> Any:
@@ -375,7 +385,7 @@ def refuse(raw_body_id: int) -> Any:
 def test_the_action_that_helps_is_the_primary_button_and_what_would_fail_again_is_not_offered(
     staff: Staff, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    one = broken_letter(1)
+    one = broken_dead_letter(1)
     client = staff("redrive", "readapt", "discard", "quarantine")
     address = f"/admin/jobs/deadletter/{one.pk}/change/"
     for page in (text(client, f"{LIST}?origin=mch_082&decision=open"), text(client, address)):
@@ -394,7 +404,7 @@ def test_the_action_that_helps_is_the_primary_button_and_what_would_fail_again_i
 
 
 def test_to_discard_is_recommended_only_for_what_a_redrive_has_left_over(staff: Staff) -> None:
-    one = letter()
+    one = make_dead_letter()
     client = staff("redrive", "readapt", "discard", "quarantine")
     assert MAIN.findall(text(client, f"{LIST}?origin=mch_082")) == []
     run = Redrive.objects.create(
@@ -411,11 +421,11 @@ def test_to_discard_is_recommended_only_for_what_a_redrive_has_left_over(staff: 
     assert "These dead letters can't be repaired: the original request is not stored." in page
 
 
-def test_a_letter_that_nothing_can_repair_says_so_before_the_redrive_but_only_after_the_fix(
+def test_a_dead_letter_that_nothing_can_repair_says_so_before_the_redrive_but_only_after_the_fix(
     staff: Staff, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    lost = letter(1)
-    broken_letter(2)
+    lost = make_dead_letter(1)
+    broken_dead_letter(2)
     client = staff("redrive", "readapt", "discard")
     address = f"/admin/jobs/deadletter/{lost.pk}/change/"
     page = text(client, address)
@@ -432,10 +442,10 @@ def test_a_letter_that_nothing_can_repair_says_so_before_the_redrive_but_only_af
 
 
 def test_the_advice_names_each_reason_with_its_count(staff: Staff) -> None:
-    letter(1, attributes={raw_requests.ATTRIBUTE: "999999999"})
-    letter(2)
-    letter(3)
-    broken_letter(4, origin="mch_007")
+    make_dead_letter(1, attributes={raw_requests.ATTRIBUTE: "999999999"})
+    make_dead_letter(2)
+    make_dead_letter(3)
+    broken_dead_letter(4, origin="mch_007")
     page = text(staff("discard"), f"{LIST}?origin=mch_082")
     assert (
         "These dead letters can't be repaired: 2 because the original request is not stored, and 1 because "
@@ -446,8 +456,8 @@ def test_the_advice_names_each_reason_with_its_count(staff: Staff) -> None:
 def test_the_advice_to_discard_says_what_is_lost_and_whether_the_merchant_has_to_send_it_again(staff: Staff) -> None:
     at = timezone.now().replace(microsecond=0)
     body = {"wine_id": "wn_1", "merchant_id": "mch_082", "occurred_at": at.isoformat()}
-    address = f"/admin/jobs/deadletter/{letter(1, body=body).pk}/change/"
-    broken_letter(2)
+    address = f"/admin/jobs/deadletter/{make_dead_letter(1, body=body).pk}/change/"
+    broken_dead_letter(2)
     client = staff("discard")
     lacking = (
         "Discard it. Current prices may lack this change, so ask the merchant to send the current prices again.</p>"
@@ -469,10 +479,10 @@ def test_the_advice_to_discard_says_what_is_lost_and_whether_the_merchant_has_to
     assert "the merchant" not in text(client, address).partition("Discard it.")[2].partition("</p>")[0]
 
 
-def test_all_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
+def test_all_dead_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
     for n, subscription in enumerate(("price-history", "alert-matching", "analytics-rollup")):
-        one = letter(n, subscription_name=subscription)
-    letter(9, origin="mch_007", reason="another")
+        one = make_dead_letter(n, subscription_name=subscription)
+    make_dead_letter(9, origin="mch_007", reason="another")
     client = staff("readapt")
     [(address, label)] = MAIN.findall(text(client, GROUPS))
     assert (address, label) == (f"{LIST}?origin=mch_082&amp;decision=open", "Show 3 dead letters from mch_082")
@@ -493,9 +503,9 @@ def test_all_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
 
 
 def test_other_subscriptions_in_which_the_same_messages_failed_are_named(staff: Staff) -> None:
-    one = letter(subscription_name="search-index")
-    letter(event_id=one.event_id, subscription_name="price-history")
-    letter(2, subscription_name="alert-matching")
+    one = make_dead_letter(subscription_name="search-index")
+    make_dead_letter(event_id=one.event_id, subscription_name="price-history")
+    make_dead_letter(2, subscription_name="alert-matching")
     client = staff("redrive")
     page = text(client, "/admin/jobs/deadletter/decide/redrive/?subscription=search-index")
     assert "The same messages also failed in price-history. Select them too, for example by merchant and time" in page
@@ -510,7 +520,7 @@ def test_other_subscriptions_in_which_the_same_messages_failed_are_named(staff: 
 
 
 def test_the_fields_of_a_redrive_start_with_the_values_that_apply_and_explain_them(staff: Staff, settings: Any) -> None:
-    one = letter(subscription_name="search-index")
+    one = make_dead_letter(subscription_name="search-index")
     page = text(staff("redrive"), f"/admin/jobs/deadletter/decide/redrive/?ids={one.pk}")
     assert re.search(rf'name="rate_per_second" value="{settings.REDRIVE_RATE}"', page)
     assert re.search(rf'name="stop_share" value="{settings.REDRIVE_STOP_SHARE}"', page)
@@ -520,14 +530,14 @@ def test_the_fields_of_a_redrive_start_with_the_values_that_apply_and_explain_th
 
 def test_the_page_of_a_stopped_redrive_continues_with_the_others(staff: Staff) -> None:
     for n in range(12):
-        letter(n, subscription_name="search-index")
+        make_dead_letter(n, subscription_name="search-index")
     client, dora = staff("redrive"), staff()
     decide(client, "redrive", subscription="search-index", rate_per_second="70", stop_share="0.2")
     run = Redrive.objects.get()
     redrive.step(run.pk)
     sent = DeadLetter.objects.filter(outcome="sent")
     for one in sent:
-        letter(
+        make_dead_letter(
             one.message_id + 100, event_id=one.event_id, subscription_name="search-index", generation=1, reason="off"
         )
     sent.update(outcome="failed_again")
@@ -553,8 +563,8 @@ def test_the_page_of_a_stopped_redrive_continues_with_the_others(staff: Staff) -
     assert "Continue with" not in text(client, address), "nothing is left"
 
 
-def test_letters_older_than_the_ledger_need_a_second_confirmation(staff: Staff) -> None:
-    one = letter(subscription_name="search-index", published_at=timezone.now() - timedelta(days=8))
+def test_dead_letters_older_than_the_ledger_need_a_second_confirmation(staff: Staff) -> None:
+    one = make_dead_letter(subscription_name="search-index", published_at=timezone.now() - timedelta(days=8))
     client = staff("redrive")
     assert "Agreed with" in text(client, f"/admin/jobs/deadletter/decide/redrive/?ids={one.pk}")
     answer = decide(client, "redrive", ids=str(one.pk))
@@ -566,7 +576,7 @@ def test_letters_older_than_the_ledger_need_a_second_confirmation(staff: Staff) 
 
 def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) -> None:
     for n in range(1, 4):
-        letter(n, subscription_name="search-index")
+        make_dead_letter(n, subscription_name="search-index")
     client, dora = staff("redrive"), staff()
     answer = decide(client, "redrive", subscription="search-index")
     run = Redrive.objects.get()
@@ -581,7 +591,7 @@ def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) 
 
 
 def test_the_audit_log_is_read_only(staff: Staff) -> None:
-    one = letter()
+    one = make_dead_letter()
     client = staff("comment")
     decide(client, "comment", ids=str(one.pk))
     entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).get()
@@ -592,7 +602,7 @@ def test_the_audit_log_is_read_only(staff: Staff) -> None:
 
 
 @pytest.mark.parametrize("address", [GROUPS, LIST, f"{LIST}?origin=mch_082&error=KeyError"])
-def test_the_number_of_queries_does_not_depend_on_the_number_of_letters(staff: Staff, address: str) -> None:
+def test_the_number_of_queries_does_not_depend_on_the_number_of_dead_letters(staff: Staff, address: str) -> None:
     client = staff("discard")
 
     def asked() -> list[str]:
@@ -600,18 +610,18 @@ def test_the_number_of_queries_does_not_depend_on_the_number_of_letters(staff: S
             text(client, address)
         return [query["sql"] for query in queries]
 
-    letter(1)
+    make_dead_letter(1)
     few = asked()
     for n in range(2, 40):
-        letter(n)
+        make_dead_letter(n)
     many = asked()
     assert len(many) == len(few)
     assert not [sql for sql in many if re.match(r"SELECT COUNT\(", sql, re.IGNORECASE)]
 
 
-def test_the_alarms_page_and_email_link_to_the_letters_and_the_runbook(staff: Staff) -> None:
+def test_the_alarms_page_and_email_link_to_the_dead_letters_and_the_runbook(staff: Staff) -> None:
     now = timezone.now()
-    letter()
+    make_dead_letter()
     incident = Incident.objects.create(
         alarm="dead-letters-undecided", subject="price-history", severity="page", summary="3 wait.", since=now,
         last_true_at=now, opened_at=now,
@@ -630,9 +640,12 @@ def test_the_alarms_page_and_email_link_to_the_letters_and_the_runbook(staff: St
     assert client.get(runbook).status_code == 200
 
 
-def test_all_pages_of_an_incident_count_its_letters_now(staff: Staff) -> None:
+def test_all_pages_of_an_incident_count_its_dead_letters_now(staff: Staff) -> None:
     now = timezone.now()
-    letters = [letter(number, subscription_name=name) for number, name in enumerate(("price-history", "search-index"))]
+    dead_letters = [
+        make_dead_letter(number, subscription_name=name)
+        for number, name in enumerate(("price-history", "search-index"))
+    ]
     facts = {"severity": "page", "since": now - timedelta(hours=1), "last_true_at": now, "opened_at": now}
     incident = Incident.objects.create(
         alarm="dead-letters-undecided", subject="merchant mch_082", summary="As of an old check.", **facts
@@ -654,7 +667,7 @@ def test_all_pages_of_an_incident_count_its_letters_now(staff: Staff) -> None:
         assert "As of an old check." not in " ".join(found)
         return found
 
-    decide(client, "discard", ids=str(letters[0].pk))
+    decide(client, "discard", ids=str(dead_letters[0].pk))
     page, operations, command = shown()
     assert "<p>1 dead letter needs a decision now.</p>" in page
     assert "price-history</a>: Resolved at" in page
@@ -662,7 +675,7 @@ def test_all_pages_of_an_incident_count_its_letters_now(staff: Staff) -> None:
     assert "<p>1 dead letter needs a decision now.</p>" in operations
     assert "merchant mch_082: 1 dead letter needs a decision now." in command
     assert 'class="button default"' in operations
-    decide(client, "discard", ids=str(letters[1].pk))
+    decide(client, "discard", ids=str(dead_letters[1].pk))
     page, operations, command = shown()
     assert re.findall(r'class="(button[^"]*)">([^<]+)<', page) == [("button", "Resolve")], "it closes by itself"
     assert '<span class="op-chip">over</span>' in operations
@@ -671,9 +684,9 @@ def test_all_pages_of_an_incident_count_its_letters_now(staff: Staff) -> None:
         assert re.search(r"The problem ended at [^.]+\. Nothing to do: the incident closes automatically at \d", where)
 
 
-def test_an_incident_shows_how_many_letters_are_undecided_and_can_be_resolved_when_none_is(staff: Staff) -> None:
+def test_an_incident_shows_how_many_dead_letters_are_undecided_and_can_be_resolved_when_none_is(staff: Staff) -> None:
     now = timezone.now()
-    letters = [letter(number) for number in range(3)]
+    dead_letters = [make_dead_letter(number) for number in range(3)]
     incident = Incident.objects.create(
         alarm="dead-letters-undecided", subject="merchant mch_082", severity="page", since=now - timedelta(hours=1),
         summary="1,023 dead letters need a decision.", last_true_at=now - timedelta(minutes=30), opened_at=now,
@@ -683,11 +696,11 @@ def test_an_incident_shows_how_many_letters_are_undecided_and_can_be_resolved_wh
         *Permission.objects.filter(codename__in=["view_incident", "change_incident"])
     )
     address = f"/admin/jobs/incident/{incident.pk}/change/"
-    decide(client, "discard", ids=f"{letters[0].pk},{letters[1].pk}")
+    decide(client, "discard", ids=f"{dead_letters[0].pk},{dead_letters[1].pk}")
     page = text(client, address)
     assert "<p>1 dead letter needs a decision now.</p>" in page
     assert "/resolve/" not in page
-    decide(client, "quarantine", ids=str(letters[2].pk))
+    decide(client, "quarantine", ids=str(dead_letters[2].pk))
     page = text(client, address)
     decided_at = DeadLetter.objects.latest("decided_at").decided_at
     assert f"<p>The problem ended at {decided_at:%Y-%m-%d %H:%M} UTC. Nothing to do: " in page

@@ -14,7 +14,7 @@ from jobs.dead_letters import redrive
 from jobs.dead_letters.services import ACTIONS
 from jobs.management.commands.dead_letters import Command
 from jobs.models import AuditEntry, DeadLetter, Redrive
-from tests.jobs.dead_letters.conftest import letter
+from tests.jobs.dead_letters.conftest import make_dead_letter
 
 pytestmark = pytest.mark.django_db
 SOON = (datetime.now(UTC) + timedelta(days=3)).date()
@@ -36,14 +36,14 @@ def run_json(*words: str, exit_code: int = 0) -> Any:
     return json.loads(run("--json", *words, exit_code=exit_code))
 
 
-def passing_letter(number: int) -> DeadLetter:
+def passing_dead_letter(number: int) -> DeadLetter:
     """Creates a dead letter that would pass now: its subscription accepts everything."""
-    return letter(number, subscription_name="search-index")
+    return make_dead_letter(number, subscription_name="search-index")
 
 
 def test_groups_list_and_show_print_text_or_json() -> None:
-    one = letter(1)
-    letter(2)
+    one = make_dead_letter(1)
+    make_dead_letter(2)
     assert "2 of 2 undecided  price-history" in run("groups")
     [group] = run_json("groups")
     assert (group["waiting"], group["some_origins"]) == (2, ["mch_082"])
@@ -53,14 +53,14 @@ def test_groups_list_and_show_print_text_or_json() -> None:
 
 
 def test_groups_end_with_the_command_that_helps_now() -> None:
-    letter(1)
+    make_dead_letter(1)
     text = run("groups")
     assert "1 dead letter from mch_082 would fail again: new_price_usd required" in text
     assert "redrive" not in text
     for number in (2, 3):
-        passing_letter(number)
-    *_, said, command = run("groups").splitlines()
-    assert said == (
+        passing_dead_letter(number)
+    *_, line, command = run("groups").splitlines()
+    assert line == (
         "2 of 3 dead letters from mch_082 can be processed by the current code. 1 would fail again: new_price_usd "
         "required; occurred_at required; currency 'USD ' not ISO-4217. To redrive the rest, run:"
     )
@@ -71,18 +71,18 @@ def test_groups_end_with_the_command_that_helps_now() -> None:
 def test_groups_name_the_dry_run_when_there_are_too_many_to_check(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("jobs.management.commands.dead_letters.MAX_CHECKED", 1)
     for number in (1, 2):
-        passing_letter(number)
+        passing_dead_letter(number)
     assert "`--dry-run` shows how many, and why the others would fail again. To redrive them, run:" in run("groups")
 
 
-def test_the_list_says_why_a_letter_is_still_dead_after_its_redrive() -> None:
+def test_the_list_says_why_a_dead_letter_is_still_dead_after_its_redrive() -> None:
     facts = {"kind": "readapt", "total": 3, "rate_per_second": 1, "stop_share": 0.1, "by": "1", "note": "n"}
     redrive = Redrive.objects.create(state="stopped", ended_at=timezone.now(), **facts)
-    letter(1, redrive=redrive, outcome="refused", note="the original request has been deleted")
-    letter(2, redrive=redrive)
+    make_dead_letter(1, redrive=redrive, outcome="refused", note="the original request has been deleted")
+    make_dead_letter(2, redrive=redrive)
     decided = {"decision": "readapt", "decided_at": timezone.now(), "decided_by": "1", "note": "n", "waits_from": None}
-    letter(3, redrive=redrive, outcome="failed_again", **decided)
-    letter(4, event_id="evt_3", generation=1, reason="wine_id required")
+    make_dead_letter(3, redrive=redrive, outcome="failed_again", **decided)
+    make_dead_letter(4, event_id="evt_3", generation=1, reason="wine_id required")
     last, unsent, refused = run("list", "--redrive", str(redrive.pk), "--decision", "any").splitlines()
     assert refused.endswith("undecided  the original request has been deleted")
     assert f"undecided  not sent before redrive {redrive.pk} stopped: new_price_usd required" in unsent
@@ -90,24 +90,24 @@ def test_the_list_says_why_a_letter_is_still_dead_after_its_redrive() -> None:
     assert run("list").splitlines()[0].endswith("undecided  wine_id required")
 
 
-def test_the_recommended_discard_is_the_same_everywhere_and_leaves_out_newer_letters() -> None:
+def test_the_recommended_discard_is_the_same_everywhere_and_leaves_out_newer_dead_letters() -> None:
     facts = {"kind": "readapt", "total": 1, "rate_per_second": 1, "stop_share": 0.1, "by": "1", "note": "n"}
     first, second = (
         Redrive.objects.create(state="done", counts={"refused": 1}, ended_at=timezone.now(), **facts) for _ in "12"
     )
-    one = letter(1, redrive=first, outcome="refused")
+    one = make_dead_letter(1, redrive=first, outcome="refused")
     command = run("groups").splitlines()[-1]
     assert f"manage.py dead_letters discard --redrive {first.pk} --by NAME" in command
     assert command in run("progress", str(first.pk)).splitlines()
     assert "This dead letter can't be repaired: the original request is not stored." in run("show", str(one.pk))
-    letter(2, redrive=second, outcome="refused")
+    make_dead_letter(2, redrive=second, outcome="refused")
     command = run("groups").splitlines()[-1]
-    letter(3, dead_lettered_at=timezone.now())
+    make_dead_letter(3, dead_lettered_at=timezone.now())
     assert run_json(*command.split("dead_letters ")[1].split())["letters"] == 2
 
 
 def test_a_dry_run_changes_nothing() -> None:
-    letter(1)
+    make_dead_letter(1)
     preview = run_json("redrive", "--origin", "mch_082", "--dry-run")
     assert (preview["would_pass"], preview["would_fail"], preview["because"][0]["count"]) == (0, 1, 1)
     assert DeadLetter.objects.get().decision == ""
@@ -115,7 +115,7 @@ def test_a_dry_run_changes_nothing() -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "expected"),
     [
         (["discard"], "This would discard 2 dead letters. Nothing was changed."),
         (["superseded"], "This would change nothing: no dead letters match that need this action."),
@@ -131,27 +131,27 @@ def test_a_dry_run_changes_nothing() -> None:
         (["readapt"], "2 would fail again: the original request is not stored. You can fix"),
     ],
 )
-def test_a_dry_run_of_each_action_says_what_would_happen(words: list[str], said: str) -> None:
-    letter(1)
-    letter(2)
-    letter(3, decision="discard", decided_at=timezone.now(), decided_by="1", note="n", waits_from=None)
+def test_a_dry_run_of_each_action_says_what_would_happen(words: list[str], expected: str) -> None:
+    make_dead_letter(1)
+    make_dead_letter(2)
+    make_dead_letter(3, decision="discard", decided_at=timezone.now(), decided_by="1", note="n", waits_from=None)
     before = list(DeadLetter.objects.order_by("pk").values())
-    assert said in run(*words, "--origin", "mch_082", "--dry-run")
+    assert expected in run(*words, "--origin", "mch_082", "--dry-run")
     assert list(DeadLetter.objects.order_by("pk").values()) == before
     assert not AuditEntry.objects.filter(dead_letter_ids__overlap=[row["id"] for row in before]).exists()
 
 
 def test_actions_are_on_the_audit_log() -> None:
-    one = letter(1)
+    one = make_dead_letter(1)
     assert run_json("discard", "--ids", str(one.pk), *BY) == {"action": "discard", "letters": 1, "left_out": 0}
     entry = AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).get()
     assert (entry.by, entry.action, entry.note) == ("on-call", "discard", "duplicates of a test")
     assert run_json("reopen", "--ids", str(one.pk), *BY)["letters"] == 1
 
 
-def test_an_action_on_many_letters_continues_in_batches(settings: Any) -> None:
+def test_an_action_on_many_dead_letters_continues_in_batches(settings: Any) -> None:
     settings.DEAD_LETTER_BATCH = 2
-    first = [letter(n) for n in range(5)]
+    first = [make_dead_letter(n) for n in range(5)]
     assert run_json("comment", "--origin", "mch_082", *BY)["letters"] == 5
     assert run_json("discard", "--origin", "mch_082", *BY)["letters"] == 5
     for action in ("comment", "discard"):
@@ -183,14 +183,14 @@ def test_an_action_on_many_letters_continues_in_batches(settings: Any) -> None:
     ],
 )
 def test_refused_actions_print_the_reason(words: list[str], why: str) -> None:
-    letter(1)
+    make_dead_letter(1)
     with pytest.raises(CommandError, match=why):
         run(*words)
     assert DeadLetter.objects.get().decision == ""
 
 
 def test_a_wrong_option_is_reported_in_one_line(capsys: pytest.CaptureFixture[str]) -> None:
-    for words, said in (
+    for words, expected in (
         (["discard", "--no-such-option", "1"], "Unrecognized arguments: --no-such-option 1."),
         (["redrive", "--rate-per-second", "fast"], "Argument --rate-per-second: invalid int value: 'fast'."),
         (["mend"], "Argument COMMAND: invalid choice: 'mend'"),
@@ -199,7 +199,7 @@ def test_a_wrong_option_is_reported_in_one_line(capsys: pytest.CaptureFixture[st
             Command().run_from_argv(["manage.py", "dead_letters", *words])
         assert exit_.value.code == 2
         [line] = capsys.readouterr().err.splitlines()
-        assert line.startswith(said)
+        assert line.startswith(expected)
 
 
 def test_the_help_describes_each_action_and_names_the_defaults(
@@ -216,7 +216,7 @@ def test_the_help_describes_each_action_and_names_the_defaults(
 
 
 def test_json_can_be_asked_for_before_and_after_the_command() -> None:
-    letter(1)
+    make_dead_letter(1)
     assert run("groups", "--json") == run("--json", "groups")
 
 
@@ -229,13 +229,15 @@ def redriving(monkeypatch: pytest.MonkeyPatch) -> None:
         redrive.step(run.pk)
         for sent in DeadLetter.objects.filter(redrive=run, outcome="sent"):
             DeadLetter.objects.filter(pk=sent.pk).update(outcome="failed_again")
-            letter(100 + sent.pk, event_id=sent.event_id, subscription_name=sent.subscription_name, generation=1)
+            make_dead_letter(
+                100 + sent.pk, event_id=sent.event_id, subscription_name=sent.subscription_name, generation=1
+            )
 
     monkeypatch.setattr("time.sleep", step)
 
 
 def test_the_progress_of_a_redrive_is_shown_until_it_ends(redriving: None) -> None:
-    passing_letter(1)
+    passing_dead_letter(1)
     id_ = run_json("redrive", "--origin", "mch_082", *BY)["redrive"]
     progress, out = StringIO(), StringIO()
     call_command("dead_letters", "progress", str(id_), stdout=out, stderr=progress)
@@ -249,7 +251,7 @@ def test_the_progress_of_a_redrive_is_shown_until_it_ends(redriving: None) -> No
 @pytest.mark.parametrize("follows", ["--wait", "progress"])
 def test_the_exit_code_says_that_a_redrive_stopped_and_the_text_how_to_continue(redriving: None, follows: str) -> None:
     for number in range(12):
-        passing_letter(number)
+        passing_dead_letter(number)
     words = ["redrive", "--subscription", "search-index", *BY]
     if follows == "--wait":
         facts = run_json(*words, "--wait", exit_code=1)

@@ -9,7 +9,7 @@ from jobs.dead_letters.filters import Selection, fingerprint, normalize_reason
 from jobs.dead_letters.schema_diff import compare_with_schema
 
 
-def test_letters_whose_reasons_differ_in_ids_and_numbers_share_a_fingerprint() -> None:
+def test_dead_letters_whose_reasons_differ_in_ids_and_numbers_share_a_fingerprint() -> None:
     alike = [
         "wine wn_4417: price 154.00 above 1,000",
         "wine wn_0001: price 2 above 3.5",

@@ -88,7 +88,7 @@ def test_redriven_messages_take_effect_once_in_the_order_of_their_keys(dead_lett
         assert seen == sorted(seen)
 
 
-def test_two_simultaneous_redrives_send_each_letter_once(dead_lettered: list[str]) -> None:
+def test_two_simultaneous_redrives_send_each_dead_letter_once(dead_lettered: list[str]) -> None:
     def decide() -> services.ActionResult:
         return services.redrive(selection=ALL, kind=DeadLetterDecision.REDRIVE, now=timezone.now(), **WHO)
 
@@ -98,7 +98,7 @@ def test_two_simultaneous_redrives_send_each_letter_once(dead_lettered: list[str
     assert sorted(effects()) == sorted(dead_lettered)
 
 
-def test_two_simultaneous_steps_send_each_letter_once(dead_lettered: list[str]) -> None:
+def test_two_simultaneous_steps_send_each_dead_letter_once(dead_lettered: list[str]) -> None:
     run = start()
     run_twice(lambda: redrive.step(run.pk))
     assert Delivery.objects.filter(subscription__name="strict").count() == 10
@@ -118,7 +118,7 @@ def test_a_redrive_and_a_replay_of_the_same_message_have_one_effect(dead_lettere
     assert sorted(effects()) == sorted(dead_lettered)
 
 
-def test_repeated_failures_stop_the_redrive_and_become_new_letters(dead_lettered: list[str]) -> None:
+def test_repeated_failures_stop_the_redrive_and_become_new_dead_letters(dead_lettered: list[str]) -> None:
     fail_on(dead_lettered, PermanentError("still broken"))
     run = finish(start())
     assert run.state == "stopped"
@@ -220,12 +220,12 @@ def test_dead_lettering_a_message_does_not_block_the_next_one_of_its_key(send: A
     drain(["strict"])
     assert effects() == [good]
     assert not Delivery.objects.filter(subscription__name="strict").exists()
-    letter = DeadLetter.objects.get()
-    assert (letter.event_id, letter.failures[0]["worker"] != "") == (bad, True)
-    assert letter.traceback.count("Traceback (most recent call last)") == 1, "not those of the batches it spoiled"
+    dead_letter = DeadLetter.objects.get()
+    assert (dead_letter.event_id, dead_letter.failures[0]["worker"] != "") == (bad, True)
+    assert dead_letter.traceback.count("Traceback (most recent call last)") == 1, "not those of the batches it spoiled"
 
 
-def test_letters_of_a_removed_subscription_are_refused(dead_lettered: list[str], monkeypatch: Any) -> None:
+def test_dead_letters_of_a_removed_subscription_are_refused(dead_lettered: list[str], monkeypatch: Any) -> None:
     run = start()
     redrive.step(run.pk)
     with monkeypatch.context() as patch:
@@ -315,7 +315,7 @@ def test_the_next_action_of_a_redrive(counts: dict[str, int], changed: dict[str,
 
 
 @given(st.dictionaries(st.sampled_from(["queued", "sent", "applied", "failed_again", "refused"]), st.integers(0, 500)))
-def test_a_batch_is_limited_to_the_queued_letters_and_two_seconds_worth(counts: dict[str, int]) -> None:
+def test_a_batch_is_limited_to_the_queued_dead_letters_and_two_seconds_worth(counts: dict[str, int]) -> None:
     action = redrive.next_action(counts, **PACE)  # type: ignore[arg-type]
     if isinstance(action, redrive.Send):
         assert 0 < action.count <= counts.get("queued", 0)

@@ -12,7 +12,7 @@ from django.utils import timezone
 from jobs.dead_letters import store
 from jobs.dead_letters.filters import Selection
 from jobs.models import DeadLetter, DeadLetterCount
-from tests.jobs.dead_letters.conftest import letter
+from tests.jobs.dead_letters.conftest import make_dead_letter
 
 pytestmark = pytest.mark.django_db
 
@@ -65,26 +65,28 @@ def count_rows_read(selection: Selection) -> float:
 def test_a_page_reads_a_limited_number_of_rows_for_any_filter(selection: Selection, settings: Any) -> None:
     settings.DEAD_LETTER_SCAN_LIMIT, settings.DEAD_LETTER_PAGE = 200, 10
     fill(20_000)
-    # Every eleventh letter is of one origin, every third of one subscription: so many may be passed over by age.
+    # Every eleventh dead letter is of one origin, every third of one subscription: so many may be passed over by age.
     passed_over = 11 if selection.origin else 3
     assert count_rows_read(selection) <= 200 * passed_over, "an index in the order of the list, and few beside it"
 
 
-def test_the_pages_show_each_letter_once_even_if_letters_share_a_time(settings: Any) -> None:
+def test_the_pages_show_each_dead_letter_once_even_if_dead_letters_share_a_time(settings: Any) -> None:
     settings.DEAD_LETTER_SCAN_LIMIT, settings.DEAD_LETTER_PAGE = 7, 3
     at = timezone.now()
-    made = {letter(n, dead_lettered_at=at - timedelta(hours=n // 9), origin=f"m{n % 2}").pk for n in range(40)}
+    made = {
+        make_dead_letter(n, dead_lettered_at=at - timedelta(hours=n // 9), origin=f"m{n % 2}").pk for n in range(40)
+    }
     odd = set(DeadLetter.objects.filter(origin="m1", pk__in=made).values_list("pk", flat=True))
     for selection, expected in ((Selection(), made), (Selection(error="PermanentError", origin="m1"), odd)):
         page = store.load_page(selection)
-        seen = [letter.pk for letter in page.dead_letters]
+        seen = [dead_letter.pk for dead_letter in page.dead_letters]
         while page.next_page:
             page = store.load_page(selection, before=page.next_page)
-            seen += [letter.pk for letter in page.dead_letters]
+            seen += [dead_letter.pk for dead_letter in page.dead_letters]
         assert (len(seen), set(seen)) == (len(expected), expected)
 
 
-def test_the_hourly_counts_agree_with_the_letters_after_every_change() -> None:
+def test_the_hourly_counts_agree_with_the_dead_letters_after_every_change() -> None:
     fill(500)
     with connection.cursor() as cursor:
         cursor.execute(
@@ -104,7 +106,7 @@ def test_the_hourly_counts_agree_with_the_letters_after_every_change() -> None:
 
 def test_a_decision_needs_a_name_a_reason_and_a_time() -> None:
     facts = {"decision": "discard", "decided_by": "x", "note": "n", "decided_at": timezone.now(), "waits_from": None}
-    letter(1, **facts)
+    make_dead_letter(1, **facts)
     for wrong, constraint in (
         ({"decided_by": ""}, "by_somebody"),
         ({"note": ""}, "by_somebody"),
@@ -112,12 +114,12 @@ def test_a_decision_needs_a_name_a_reason_and_a_time() -> None:
         ({"waits_from": timezone.now()}, "decided"),
     ):
         with pytest.raises(IntegrityError, match=f"jobs_deadletter_{constraint}"), transaction.atomic():
-            letter(2, **{**facts, **wrong})
+            make_dead_letter(2, **{**facts, **wrong})
 
 
-def test_the_alarms_count_undecided_letters_without_quarantined_ones() -> None:
+def test_the_alarms_count_undecided_dead_letters_without_quarantined_ones() -> None:
     now = timezone.now()
-    asleep = letter(
+    asleep = make_dead_letter(
         1,
         subscription_name="a",
         dead_lettered_at=now - timedelta(days=9),
@@ -127,8 +129,10 @@ def test_the_alarms_count_undecided_letters_without_quarantined_ones() -> None:
         note="n",
         waits_from=now + timedelta(days=1),
     )
-    awake = letter(2, subscription_name="a")
-    letter(3, subscription_name="b", decision="discard", decided_at=now, decided_by="x", note="n", waits_from=None)
+    awake = make_dead_letter(2, subscription_name="a")
+    make_dead_letter(
+        3, subscription_name="b", decision="discard", decided_at=now, decided_by="x", note="n", waits_from=None
+    )
     [(name, count, oldest, first)] = store.count_undecided(now)
     assert (name, count, oldest, first) == ("a", 1, awake.waits_from, asleep.dead_lettered_at)
 

@@ -64,8 +64,8 @@ def test_an_email_is_accepted_once_despite_provider_failures(
     provider(script)
     met = until_taken()
     assert len(met) == len(reasons)
-    for said, expected in zip(met, reasons, strict=True):
-        assert expected in said
+    for error, expected in zip(met, reasons, strict=True):
+        assert expected in error
     assert keys() == ["alert-1.evt_1@winecellar.example"]
 
 
@@ -127,8 +127,8 @@ def test_the_api_key_is_not_sent_to_a_redirect_target(provider: Provider, settin
 class Server:
     """A mail server of scripted lines: what it says at each step, `None` for silence, `b"drip"` for a byte a second."""
 
-    def __init__(self, **says: bytes | None) -> None:
-        self.says: dict[str, bytes | None] = {
+    def __init__(self, **replies: bytes | None) -> None:
+        self.replies: dict[str, bytes | None] = {
             "greeting": b"220 ready",
             "ehlo": b"250 hello",
             "mail": b"250 ok",
@@ -137,7 +137,7 @@ class Server:
             "end": b"250 taken",
             "quit": b"221 bye",
             "rset": b"250 ok",
-        } | says
+        } | replies
         self.taken = 0
         self._socket = socket.create_server(("127.0.0.1", 0))
         self.port = self._socket.getsockname()[1]
@@ -157,43 +157,43 @@ class Server:
     def _converse(self, connection: socket.socket) -> None:
         try:
             with connection, connection.makefile("rb") as lines:
-                self._say(connection, "greeting")
+                self._reply(connection, "greeting")
                 for line in lines:
                     verb = line[:4].decode().lower().strip()
-                    self._say(connection, verb)
+                    self._reply(connection, verb)
                     if verb == "data":
                         while next(lines) != b".\r\n":
                             pass
-                        self.taken += (self.says["end"] or b"2")[:1] in b"2s"
-                        self._say(connection, "end")
+                        self.taken += (self.replies["end"] or b"2")[:1] in b"2s"
+                        self._reply(connection, "end")
                     if verb == "quit":
                         return
         except (OSError, StopIteration):
             return
 
-    def _say(self, connection: socket.socket, step: str) -> None:
-        said = self.says[step]
-        if said is None:
+    def _reply(self, connection: socket.socket, step: str) -> None:
+        reply = self.replies[step]
+        if reply is None:
             time.sleep(3)
-        elif said == b"slow":
+        elif reply == b"slow":
             time.sleep(2 * TIMEOUT)
             connection.sendall(b"250 taken\r\n")
-        elif said == b"drip":
+        elif reply == b"drip":
             for _ in range(60):
                 connection.sendall(b"2")
                 time.sleep(0.2)
         else:
-            connection.sendall(said + b"\r\n")
+            connection.sendall(reply + b"\r\n")
 
 
 @pytest.fixture
 def smtp(settings: Any) -> Iterator[Any]:
     servers: list[Server] = []
 
-    def start(**says: bytes | None) -> Server:
-        server = Server(**says)
+    def start(**replies: bytes | None) -> Server:
+        server = Server(**replies)
         servers.append(server)
-        timeout = TIMEOUT if {None, b"drip", b"slow"} & set(says.values()) else PATIENT
+        timeout = TIMEOUT if {None, b"drip", b"slow"} & set(replies.values()) else PATIENT
         for name, value in email_url.read(f"smtp://127.0.0.1:{server.port}", timeout=timeout).items():
             setattr(settings, name, value)
         settings.MAIL_TIMEOUT = settings.MAIL_VERDICT_TIMEOUT = timedelta(seconds=timeout)
@@ -227,16 +227,16 @@ def test_a_policy_that_refuses_one_recipient_is_about_that_email_and_of_several_
             send_email(mail())
     with pytest.raises(AwayError, match="several recipients"):
         send_email(mail(to="bob@winecellar.example"))
-    server.says["rcpt"] = b"250 ok"
+    server.replies["rcpt"] = b"250 ok"
     send_email(mail())
-    server.says["rcpt"] = b"550 5.7.1 relaying denied"
+    server.replies["rcpt"] = b"550 5.7.1 relaying denied"
     with pytest.raises(RefusedByPolicyError):
         send_email(mail())
 
 
-@pytest.mark.parametrize("says", [{}, {"quit": None}, {"quit": b"500 what"}, {"quit": b"drip"}])
-def test_once_the_server_has_taken_it_nothing_that_follows_makes_it_a_failure(smtp: Any, says: Any) -> None:
-    server = smtp(**says)
+@pytest.mark.parametrize("replies", [{}, {"quit": None}, {"quit": b"500 what"}, {"quit": b"drip"}])
+def test_once_the_server_has_taken_it_nothing_that_follows_makes_it_a_failure(smtp: Any, replies: Any) -> None:
+    server = smtp(**replies)
     assert send_email(mail()) is True
     assert server.taken == 1
 
@@ -250,7 +250,7 @@ def test_a_mail_server_that_offers_no_tls_gets_no_mail_where_it_was_asked_for(sm
 
 
 @pytest.mark.parametrize(
-    ("says", "meaning"),
+    ("replies", "meaning"),
     [
         ({"greeting": None}, AwayError),
         ({"greeting": b"drip"}, AwayError),
@@ -263,9 +263,9 @@ def test_a_mail_server_that_offers_no_tls_gets_no_mail_where_it_was_asked_for(sm
     ],
 )
 def test_a_mail_server_that_hangs_drips_or_refuses_is_understood_in_time(
-    smtp: Any, says: Any, meaning: type[Exception]
+    smtp: Any, replies: Any, meaning: type[Exception]
 ) -> None:
-    smtp(**says)
+    smtp(**replies)
     began = time.monotonic()
     with pytest.raises(meaning):
         send_email(mail())

@@ -123,17 +123,20 @@ def test_a_dead_letter_is_shown_with_its_decision_redrive_and_outcome(send: Publ
     fail_on([event_id], PermanentError("no price"))
     drain(["strict"])
     routes.before_effect.clear()
-    letter = DeadLetter.objects.get()
-    assert timeline_of(event_id, "strict").summary == f"Failed, and needs a decision: dead letter {letter.pk}."
+    dead_letter = DeadLetter.objects.get()
+    assert timeline_of(event_id, "strict").summary == f"Failed, and needs a decision: dead letter {dead_letter.pk}."
     run = services.redrive(
-        selection=Selection(ids=(letter.pk,)), kind=DeadLetterDecision.REDRIVE, by="dana", note="mended", now=now()
+        selection=Selection(ids=(dead_letter.pk,)), kind=DeadLetterDecision.REDRIVE, by="dana", note="mended", now=now()
     ).redrive
     assert run is not None
     redrive.step(run.pk)
     drain(["strict"])
     redrive.step(run.pk)
     steps = [(step.state, step.description) for step in timeline_of(event_id, "strict").steps]
-    assert (TimelineState.DEAD_LETTERED, f"dead letter {letter.pk} after 1 attempt: PermanentError: no price") in steps
+    assert (
+        TimelineState.DEAD_LETTERED,
+        f"dead letter {dead_letter.pk} after 1 attempt: PermanentError: no price",
+    ) in steps
     assert (TimelineState.DECIDED, "redrive by dana: mended") in steps
     assert (TimelineState.AVAILABLE, f"sent again by redrive {run.pk}") in steps
     assert (TimelineState.ACKED, f"redrive {run.pk}: processed") in steps
@@ -321,7 +324,7 @@ def test_the_command_prints_text_or_json(send: Publish) -> None:
     text, facts = run(event_id), json.loads(run(event_id, "--json"))
     assert "strict: acknowledged. Processed." in text
     assert "Limits of this history" in text
-    assert {lane["subscription"]: lane["state"] for lane in facts["lanes"]} == {
+    assert {timeline["subscription"]: timeline["state"] for timeline in facts["lanes"]} == {
         "strict": "acked",
         "second": "available",
     }

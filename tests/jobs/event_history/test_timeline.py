@@ -17,7 +17,7 @@ FAILURE = {"at": (T + timedelta(seconds=2)).isoformat(), "receive": 1, "error_cl
 QUEUED = QueuedDelivery(1, NOW, 1, T, (FAILURE,), leased=False, visible=True)
 
 
-def letter(**fields: Any) -> DeadLetter:
+def make_dead_letter(**fields: Any) -> DeadLetter:
     facts = {
         "id": 7,
         "message_id": 1,
@@ -34,7 +34,7 @@ def letter(**fields: Any) -> DeadLetter:
 
 
 def redriven(**fields: Any) -> DeadLetter:
-    return letter(decision="redrive", redrive_id=3, sent_at=T + timedelta(minutes=2), **fields)
+    return make_dead_letter(decision="redrive", redrive_id=3, sent_at=T + timedelta(minutes=2), **fields)
 
 
 AUDIT = {7: [AuditEntry(at=T + timedelta(minutes=1), action="redrive", by="dana", note="mended")]}
@@ -60,9 +60,9 @@ def present_state(facts: DeliveryFacts, now: datetime = NOW) -> tuple[TimelineSt
         ({"queued": [QUEUED], "paused_at": T}, TimelineState.AVAILABLE, "The subscription is paused"),
         ({"queued": [replace(QUEUED, delivery_id=None)]}, TimelineState.AVAILABLE, "Waiting in a long queue"),
         ({"applied_at": T}, TimelineState.ACKED, "Processed"),
-        ({"dead_letters": [letter()]}, TimelineState.DEAD_LETTERED, "needs a decision: dead letter 7"),
+        ({"dead_letters": [make_dead_letter()]}, TimelineState.DEAD_LETTERED, "needs a decision: dead letter 7"),
         (
-            {"dead_letters": [letter(decision="discard")]},
+            {"dead_letters": [make_dead_letter(decision="discard")]},
             TimelineState.DEAD_LETTERED,
             "dead letter 7, which was decided: discarded",
         ),
@@ -90,7 +90,7 @@ def test_events_older_than_the_ledger_are_not_reported_as_lost() -> None:
     )
 
 
-def test_the_steps_of_a_redriven_letter_are_in_chronological_order() -> None:
+def test_the_steps_of_a_redriven_dead_letter_are_in_chronological_order() -> None:
     done = redriven(settled_at=T + timedelta(minutes=3), outcome="applied")
     timeline = build_timeline(
         "s", replace(FACTS, dead_letters=[done], audit=AUDIT, applied_at=T + timedelta(minutes=3)), now=NOW, ledger=WEEK

@@ -35,7 +35,7 @@ class WatchedSite:
         self._last_heartbeats |= dict.fromkeys(self.running, self.now)
         return self._last_heartbeats
 
-    def watch(self, **time: float) -> None:
+    def monitor_for(self, **time: float) -> None:
         """Lets so much time pass, in at most 8 steps of 15 seconds or longer."""
         time_left = timedelta(**time)
         step = max(STEP, time_left / 8)

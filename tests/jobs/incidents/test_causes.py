@@ -27,17 +27,17 @@ MINUTE = timedelta(minutes=1)
 
 def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(site: WatchedSite, send: Any) -> None:
     send(*"abcdefgh")
-    site.watch(seconds=30)
+    site.monitor_for(seconds=30)
     assert site.subjects == []
     site.running.remove("worker")
-    site.watch(minutes=1)
+    site.monitor_for(minutes=1)
     assert site.subjects == ["No worker is running"]
     body = mail.outbox[0].body
     assert "The last worker stopped responding at" in body
     assert "- strict: 8 messages waiting, the oldest for" in body
     assert "manage.py run_worker" in body
     assert "/admin/jobs/subscription/runbooks/no-worker/" in body
-    site.watch(minutes=30)
+    site.monitor_for(minutes=30)
     assert site.subjects == ["No worker is running"]
     incident = Incident.objects.get(alarm="no-worker")
     assert {"queue-late", "queue-behind"} <= {symptom.alarm for symptom in incident.symptoms.all()}
@@ -46,7 +46,7 @@ def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(s
     assert "strict is behind" not in listed, "an earlier stage of the same"
     site.running.add("worker")
     drain(["strict", "second"])
-    site.watch(minutes=20)
+    site.monitor_for(minutes=20)
     assert site.subjects == ["No worker is running", "Resolved: No worker is running"]
     assert "No other incidents are open." in mail.outbox[1].body
 
@@ -54,46 +54,46 @@ def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(s
 def test_a_symptom_that_outlives_its_cause_becomes_an_alarm_of_its_own(site: WatchedSite, send: Any) -> None:
     send("a")
     site.running.remove("worker")
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     site.running.add("worker")
     drain(["second"])  # the other subscription still waits
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects == ["No worker is running", "Resolved: No worker is running", "strict is late"]
     drain(["strict"])
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects[3:] == ["Resolved: strict is late"]
 
 
 def test_after_their_cause_only_symptoms_that_nobody_was_notified_of_are_emailed(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
-    site.watch(minutes=6)
+    site.monitor_for(minutes=6)
     site.running.remove("worker")
-    site.watch(minutes=1)
+    site.monitor_for(minutes=1)
     assert site.subjects == ["strict is behind", "strict is late", "No worker is running"]
     send("b")
-    site.watch(minutes=2)
+    site.monitor_for(minutes=2)
     site.running.add("worker")
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects[3:] == ["Resolved: No worker is running", "second is late"]
     assert "- strict is late: " in mail.outbox[3].body, "still open"
 
 
 def test_a_restart_of_the_worker_is_no_incident(site: WatchedSite) -> None:
-    site.watch(seconds=30)
+    site.monitor_for(seconds=30)
     site.running.remove("worker")
-    site.watch(seconds=15)
+    site.monitor_for(seconds=15)
     site.running.add("worker")
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects == []
 
 
 def test_an_unavailable_provider_explains_what_waits_for_it_and_nothing_else() -> None:
-    away = condition("provider-away", "mail", "503")
+    outage = condition("provider-away", "mail", "503")
     emails = condition("queue-late", "notification-delivery", "Late.", depends_on=frozenset({"worker", "mail"}))
     history = condition("queue-late", "price-history", "Late.", depends_on=frozenset({"worker"}))
-    assert find_cause(emails, [away, history], ALARMS) is away
-    assert find_cause(history, [away, emails], ALARMS) is None
+    assert find_cause(emails, [outage, history], ALARMS) is outage
+    assert find_cause(history, [outage, emails], ALARMS) is None
 
 
 def test_a_provider_that_just_became_unavailable_already_holds_its_symptoms_back(
@@ -103,17 +103,17 @@ def test_a_provider_that_just_became_unavailable_already_holds_its_symptoms_back
     monkeypatch.setattr("jobs.metrics.snapshot._provider", lambda name: "mail" if name == "strict" else "")
     send("a")
     drain(["second"])
-    away = {"opened_at": site.now, "probe_at": site.now, "reason": "503 Service Unavailable"}
-    Breaker.objects.update_or_create(name="mail", defaults=away)
-    site.watch(minutes=4, seconds=45)
+    outage = {"opened_at": site.now, "probe_at": site.now, "reason": "503 Service Unavailable"}
+    Breaker.objects.update_or_create(name="mail", defaults=outage)
+    site.monitor_for(minutes=4, seconds=45)
     assert site.subjects == []
-    site.watch(seconds=30)
+    site.monitor_for(seconds=30)
     assert site.subjects == ["The email provider is unavailable"]
     assert "503 Service Unavailable" in mail.outbox[0].body
-    site.watch(minutes=30)
+    site.monitor_for(minutes=30)
     Breaker.objects.update(opened_at=None, probe_at=None)
     drain(["strict"])
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects[1:] == ["Resolved: The email provider is unavailable"]
 
 
@@ -128,56 +128,56 @@ def test_the_broken_feed_of_one_merchant_is_one_alarm_for_all_subscriptions(site
     for subscription in ("history", "matching", "search"):
         add_dead_letter(subscription, timedelta(0))
     DeadLetter.objects.update(origin="mch_082", error_class="ValidationError", reason="the price is missing")
-    site.watch(minutes=6)
+    site.monitor_for(minutes=6)
     assert site.subjects == ["Dead letters from merchant mch_082 need a decision"]
     assert "- history, matching, search: ValidationError: the price is missing" in mail.outbox[0].body
     assert f"It began at {utc(DeadLetter.objects.earliest('waits_from').waits_from)}" in mail.outbox[0].body
     assert "/admin/jobs/deadletter/letters/?origin=mch_082&decision=open" in mail.outbox[0].body
-    site.watch(minutes=30)
+    site.monitor_for(minutes=30)
     assert site.subjects[1:] == ["Dead letters from merchant mch_082 still need a decision"], "now it is a page"
 
 
 def test_an_incident_about_dead_letters_ends_when_all_are_decided(site: WatchedSite) -> None:
     """A redrive restarts the time that the letters it left out may wait, and the alarm is silent meanwhile."""
     add_dead_letter("history", timedelta(0))
-    site.watch(minutes=20)
+    site.monitor_for(minutes=20)
     before = list(site.subjects)
     DeadLetter.objects.update(waits_from=site.now)
-    site.watch(minutes=14)
+    site.monitor_for(minutes=14)
     assert site.subjects == before, "it still needs a decision"
     assert "1 dead letter needs a decision now." in {incident.summary for incident in Incident.objects.all()}
     DeadLetter.objects.update(
         waits_from=None, decision="discard", decided_at=site.now, decided_by="dora", note="a duplicate"
     )
-    site.watch(minutes=6)
+    site.monitor_for(minutes=6)
     assert "Resolved: Dead letters from history still need a decision" in site.subjects
     assert f"The problem ended at {utc(DeadLetter.objects.get().decided_at)}" in mail.outbox[-1].body
 
 
 def test_new_dead_letters_that_are_decided_in_time_do_not_keep_an_incident_open(site: WatchedSite) -> None:
     add_dead_letter("history", timedelta(0))
-    site.watch(minutes=20)
+    site.monitor_for(minutes=20)
     for _ in range(3):
         DeadLetter.objects.update(
             waits_from=None, decision="discard", decided_at=site.now, decided_by="dora", note="a duplicate"
         )
         add_dead_letter("history", database.now() - site.now)
-        site.watch(minutes=4)
+        site.monitor_for(minutes=4)
     assert "Resolved: Dead letters from history still need a decision" in site.subjects
 
 
 def test_alarms_of_one_kind_that_open_together_are_one_email(site: WatchedSite, send: Any) -> None:
     """Whatever holds up several subscriptions at once: a slow database, a lock, too few workers."""
     send("a")  # for two subscriptions
-    site.watch(minutes=3)
+    site.monitor_for(minutes=3)
     assert site.subjects == ["second is behind, and 1 more"]
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects[1:] == ["second is late, and 1 more"]
     drain(["second"])
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert len(site.subjects) == 2, "it is not over for both"
     drain(["strict"])
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects[2:] == ["Resolved: second is late, and 1 more"]
 
 
@@ -189,7 +189,7 @@ def test_subscriptions_without_a_worker_on_purpose_hide_no_other_cause(site: Wat
     incidents_store.record([unserved], checked=[unserved.alarm], now=site.now, opens_after={}, closes_after=MINUTE)
     assert incidents_store.acknowledge(incident_id=Incident.objects.get().pk, by="dora")
     site.running.remove("worker")
-    site.watch(minutes=1)
+    site.monitor_for(minutes=1)
     assert "No worker is running" in site.subjects
 
 
@@ -226,29 +226,29 @@ def test_conditions_are_listed_below_their_first_cause() -> None:
 @pytest.mark.soak
 def test_a_page_that_nobody_acknowledges_is_repeated_less_and_less_often(site: WatchedSite) -> None:
     site.running.remove("worker")
-    site.watch(minutes=55)
+    site.monitor_for(minutes=55)
     assert site.subjects == ["No worker is running"]
-    site.watch(minutes=20)
+    site.monitor_for(minutes=20)
     assert site.subjects[1:] == ["Reminder: No worker is running"]
-    site.watch(minutes=30)
+    site.monitor_for(minutes=30)
     assert len(site.subjects) == 2
-    site.watch(minutes=40)
+    site.monitor_for(minutes=40)
     assert len(site.subjects) == 3
     ids = {message.extra_headers["Message-ID"] for message in mail.outbox}
     assert len(ids) == 3, "a mailbox shows each"
     incident = Incident.objects.get(alarm="no-worker")
     assert incidents_store.acknowledge(incident_id=incident.pk, by="dora")
-    site.watch(minutes=200)
+    site.monitor_for(minutes=200)
     assert len(site.subjects) == 3
 
 
 def test_who_has_acknowledged_the_warning_is_not_notified_when_it_becomes_a_page(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
-    site.watch(minutes=3)
+    site.monitor_for(minutes=3)
     assert site.subjects == ["strict is behind"]
     incidents_store.acknowledge(incident_id=Incident.objects.get(alarm="queue-behind").pk, by="dora")
-    site.watch(minutes=90)
+    site.monitor_for(minutes=90)
     assert site.subjects == ["strict is behind"]
     late = Incident.objects.get(alarm="queue-late")
     assert (late.state, late.acknowledged_by) == ("acknowledged", "dora")
@@ -258,16 +258,16 @@ def test_a_resolved_incident_that_is_still_true_opens_again_after_its_usual_dela
     site: WatchedSite, send: Any
 ) -> None:
     site.running.remove("worker")
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     incident = Incident.objects.get(alarm="no-worker")
     site.now = max(site.now, database.now())
     assert incidents_store.resolve(incident_id=incident.pk, by="dora")
     Incident.objects.filter(resolved_by="dora").update(closed_at=site.now)
     assert not incidents_store.resolve(incident_id=incident.pk, by="dora"), "it is closed"
-    site.watch(seconds=30)
+    site.monitor_for(seconds=30)
     assert site.subjects == ["No worker is running", "Resolved: No worker is running"]
     assert "dora resolved this at" in mail.outbox[1].body
-    site.watch(seconds=30)
+    site.monitor_for(seconds=30)
     assert site.subjects[2:] == ["No worker is running"]
     assert mail.outbox[2].body.startswith("dora resolved this at")
     assert "but the problem is still there." in mail.outbox[2].body
@@ -297,7 +297,7 @@ def test_an_unavailable_database_is_reported_without_it_and_explains_what_is_fou
     incident = Incident.objects.get(alarm="database-away")
     assert "queue-late" in {symptom.alarm for symptom in incident.symptoms.all()}
     drain(["strict", "second"])
-    site.watch(minutes=10)
+    site.monitor_for(minutes=10)
     assert site.subjects == ["The database is unavailable", "Resolved: The database is unavailable"]
 
 
@@ -316,11 +316,11 @@ def test_an_email_that_could_not_be_sent_before_all_was_over_is_left_out(
 
     monkeypatch.setattr(notifications, "compose_email", refuse)
     site.running.remove("worker")
-    site.watch(minutes=3)
+    site.monitor_for(minutes=3)
     site.running.add("worker")
-    site.watch(minutes=6)
+    site.monitor_for(minutes=6)
     monkeypatch.setattr(notifications, "compose_email", real)
-    site.watch(minutes=3)
+    site.monitor_for(minutes=3)
     assert site.subjects == ["Resolved: No worker is running"]
 
 

@@ -21,7 +21,7 @@ from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, Held, T, known_sinc
 from tests.jobs.scheduler.under_test import acts
 
 __all__ = ["schedule"]
-AWAY = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No scheduler runs.")
+NO_SCHEDULER = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No scheduler runs.")
 
 
 @pytest.fixture
@@ -161,7 +161,7 @@ def test_a_flapping_condition_is_one_incident_and_one_mail(schedule: Any, settin
     for minute in range(20):
         now = T + minute * MINUTE
         incidents_store.record(
-            [AWAY] if minute % 3 else [], checked=checked, now=now, opens_after={}, closes_after=5 * MINUTE
+            [NO_SCHEDULER] if minute % 3 else [], checked=checked, now=now, opens_after={}, closes_after=5 * MINUTE
         )
         notifications.send_pending(now)
     assert Incident.objects.count() == 1
@@ -176,7 +176,7 @@ def test_a_mail_that_cannot_be_sent_is_tried_again_a_minute_later_under_the_same
     schedule: Any, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     settings.ALARM_MAIL_TO = ["ops@winecellar.example"]
-    incidents_store.record([AWAY], checked=[AWAY.alarm], now=T, opens_after={}, closes_after=5 * MINUTE)
+    incidents_store.record([NO_SCHEDULER], checked=[NO_SCHEDULER.alarm], now=T, opens_after={}, closes_after=5 * MINUTE)
     real = notifications.compose_email
 
     def broken(incident: Incident, turn: str) -> Any:
@@ -199,7 +199,7 @@ def test_two_monitors_open_one_incident_and_send_one_email(schedule: Any, settin
     barrier = threading.Barrier(2)
     errors: list[BaseException] = []
 
-    def watch(n: int) -> None:
+    def run_monitor(n: int) -> None:
         try:
             for _ in range(10):
                 barrier.wait(timeout=30)
@@ -210,7 +210,7 @@ def test_two_monitors_open_one_incident_and_send_one_email(schedule: Any, settin
         finally:
             connection.close()
 
-    threads = [threading.Thread(target=watch, args=(n,)) for n in range(2)]
+    threads = [threading.Thread(target=run_monitor, args=(n,)) for n in range(2)]
     for thread in threads:
         thread.start()
     for thread in threads:
@@ -242,12 +242,12 @@ def test_the_outside_monitor_is_pinged_each_minute_and_at_once_after_a_failure(
 ) -> None:
     heard: list[str] = []
     monkeypatch.setattr("jobs.lib.healthchecks_ping.ping", heard.append)
-    watchman = Monitor(owner="host:2")
+    monitor = Monitor(owner="host:2")
     for _ in range(3):
-        watchman.step(database.now())
+        monitor.step(database.now())
     assert heard == ["watchman"]
-    watchman.failed()
-    watchman.step(database.now())
+    monitor.failed()
+    monitor.step(database.now())
     assert heard == ["watchman", "watchman/fail"]
-    watchman.close()
+    monitor.close()
     assert not Process.objects.filter(kind="watchman").exists()

@@ -143,12 +143,12 @@ def test_concurrent_senders_notify_once(receiver: Receiver) -> None:
     record(T, LATE)
     barrier = threading.Barrier(4)
 
-    def tell() -> None:
+    def send() -> None:
         barrier.wait(timeout=30)
         notifications.send_pending(T)
         connection.close()
 
-    threads = [threading.Thread(target=tell) for _ in range(4)]
+    threads = [threading.Thread(target=send) for _ in range(4)]
     for thread in threads:
         thread.start()
     for thread in threads:

@@ -155,7 +155,7 @@ def test_a_worker_cut_off_while_saving_counts_blocks_others_only_briefly(
             over.wait(60)
         return result
 
-    def tell(counts: Any) -> None:
+    def report(counts: Any) -> None:
         try:
             with connection.execute_wrapper(is_cut_off):
                 reporter.add_counts(counts)
@@ -168,7 +168,7 @@ def test_a_worker_cut_off_while_saving_counts_blocks_others_only_briefly(
     drain(["strict"])
     counts = worker_counters.take()
     counts_again = dataclasses.replace(counts)
-    lost = threading.Thread(target=tell, args=(counts,))
+    lost = threading.Thread(target=report, args=(counts,))
     lost.start()
     assert written.wait(20)
     reporter.add_counts(counts_again)  # the same partition in the same minute: it waits for the other

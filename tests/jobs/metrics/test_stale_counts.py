@@ -80,17 +80,17 @@ def test_a_locked_table_stops_only_the_count_which_goes_on_as_soon_as_the_lock_i
     settings.COUNT_TIME_SHARE = default_settings.COUNT_TIME_SHARE
     Sampler.objects.update(counted_at=database.now() - MINUTE)
     add_dead_letter("mails", 6 * MINUTE)
-    watchman = Monitor(owner="host:2")
-    watchman.step(database.now())
+    monitor = Monitor(owner="host:2")
+    monitor.step(database.now())
     assert locked_queue.execute("SELECT 1").fetchone(), "still locked"
     assert Incident.objects.filter(alarm="dead-letters-waiting", opened_at__isnull=False).exists(), "checked anyway"
     assert Sampler.objects.get().counted_at < database.now() - MINUTE
     locked_queue.rollback()
-    watchman.step(database.now())
+    monitor.step(database.now())
     assert Sampler.objects.get().counted_at > database.now() - MINUTE
 
 
-def test_figures_that_cannot_be_renewed_are_shown_with_their_age_and_raise_no_alarm(
+def test_metrics_that_cannot_be_refreshed_are_shown_with_their_age_and_raise_no_alarm(
     send: Any, counting: Count, locked_queue: psycopg.Connection[Any]
 ) -> None:
     """Otherwise a message that was handled long ago would seem to wait for longer and longer."""

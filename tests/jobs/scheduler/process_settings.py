@@ -1,4 +1,4 @@
-"""Settings of scheduler and watchman processes under test: the schedule's own jobs, and everything sooner."""
+"""Settings of scheduler and monitor processes under test: the schedule's own jobs, and everything sooner."""
 
 from winecellar.settings import *  # noqa: F403
 

@@ -87,8 +87,10 @@ def test_an_operator_pauses_resumes_and_runs_now_and_each_is_on_the_audit_log(ch
 
 
 def test_an_incident_is_acknowledged_once(charlie: Client) -> None:
-    away = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No scheduler runs.")
-    incidents_store.record([away], checked=[away.alarm], now=database.now(), opens_after={}, closes_after=HOUR)
+    no_scheduler = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No scheduler runs.")
+    incidents_store.record(
+        [no_scheduler], checked=[no_scheduler.alarm], now=database.now(), opens_after={}, closes_after=HOUR
+    )
     incident = Incident.objects.get()
     assert "No scheduler runs." in charlie.get("/admin/jobs/incident/?state=open").content.decode()
     page = charlie.get(f"/admin/jobs/incident/{incident.pk}/change/").content.decode()

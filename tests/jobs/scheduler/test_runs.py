@@ -48,7 +48,7 @@ def begin(schedule: Any) -> Callable[[], Run]:
     return begin
 
 
-def test_whoever_lost_the_lock_commits_nothing_more(schedule: Any, begin: Any) -> None:
+def test_a_run_that_lost_the_lock_commits_nothing_more(schedule: Any, begin: Any) -> None:
     old = begin()
     write_chunk(old, 1)
     let_lock_run_out("yearly")

@@ -1,7 +1,7 @@
-"""Measures reading the metrics with a million pending deliveries: `python -m tests.benchmarks.gauges [count]`.
+"""Measures reading the metrics with a million pending deliveries: `python -m tests.benchmarks.metrics [count]`.
 
 Fills the queue of the environment's database, which must be used for this alone, with a tenth of the deliveries in one
-partition. Prints the time of the count, which the watchman makes in the background, and then of each reading.
+partition. Prints the time of the count, which the monitor makes in the background, and then of each reading.
 """
 
 from __future__ import annotations
@@ -78,24 +78,24 @@ def _measure(count: int) -> None:
     from django.conf import settings
 
     settings.COUNT_TIME_SHARE = 1e9
-    _say("the watchman's count", queue_sampler.sample_queue)
+    _print_timing("the monitor's count", queue_sampler.sample_queue)
     settings.MONITOR_INTERVAL = settings.METRICS_RETENTION  # the count stays valid during the measurement
     now = database.now()
     reading = read_metrics(now)
     assert sum(s.depth for s in reading.subscriptions) == count, "the gauges say what waits"
-    _say("reading every gauge", lambda: read_metrics(database.now()))
-    _say("the same as text for Prometheus", lambda: prometheus.render_metrics(reading))
-    _say("every alarm judged", lambda: monitor.run_health_checks(database.now()))
+    _print_timing("reading every gauge", lambda: read_metrics(database.now()))
+    _print_timing("the same as text for Prometheus", lambda: prometheus.render_metrics(reading))
+    _print_timing("every alarm judged", lambda: monitor.run_health_checks(database.now()))
     address = "bench-gauges@winecellar.example"
     User.objects.filter(email=address).exists() or User.objects.create_superuser(address, "a-password-of-the-bench")
     client = Client(REMOTE_ADDR="127.0.0.1")
     client.force_login(User.objects.get(email=address))
     for name, path in (("/metrics", "/metrics"), ("the page", "/admin/jobs/subscription/operations/")):
         assert client.get(path).status_code == 200, path
-        _say(name, lambda path=path: client.get(path))  # type: ignore[misc]
+        _print_timing(name, lambda path=path: client.get(path))  # type: ignore[misc]
 
 
-def _say(name: str, do: Callable[[], object]) -> None:
+def _print_timing(name: str, do: Callable[[], object]) -> None:
     times = []
     for _ in range(21):
         began = time.perf_counter()

@@ -35,7 +35,7 @@ def a_delay_counts_from_when_it_was_published() -> None:
 def a_change_and_its_message_exist_together() -> None:
     """Kills the publishing process before and after each of its statements and its COMMIT."""
 
-    def change_and_tell() -> None:
+    def change_and_publish() -> None:
         with transaction.atomic():
             with connection.cursor() as cursor:
                 cursor.execute("INSERT INTO test_effect (event_id) VALUES ('the change')")
@@ -46,7 +46,7 @@ def a_change_and_its_message_exist_together() -> None:
         while died:
             number += 1
             _forget()
-            died = dies_at(number, when, change_and_tell)
+            died = dies_at(number, when, change_and_publish)
             (counts,) = rows("SELECT (SELECT count(*) FROM test_effect), (SELECT count(*) FROM jobs_delivery)")
             check_promise(
                 counts in {(0, 0), (1, 1)}, f"I2: one without the other, after a death {when} statement {number}"
@@ -54,7 +54,7 @@ def a_change_and_its_message_exist_together() -> None:
         check_promise(number >= 3, "the scenario itself: it has statements to die at")
 
 
-def accepted_is_said_only_of_what_is_committed() -> None:
+def only_committed_prices_are_accepted() -> None:
     """Lets the COMMIT fail: a deferred trigger reports a full disk."""
     _forget()
     cast.wine("1")
