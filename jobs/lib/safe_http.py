@@ -81,7 +81,7 @@ class TooLongError(NoAnswerError):
 
 
 @dataclass(frozen=True, slots=True)
-class Response:
+class RemoteResponse:
     status: int
     headers: HTTPMessage
     body: bytes = b""
@@ -145,26 +145,26 @@ def is_public(address: str) -> bool:
     return found in UNICAST and not any(found in network for network in RESERVED_IPV6)
 
 
-def post(url: str, body: bytes, headers: Mapping[str, str], *, seconds: float) -> Response:
+def post(url: str, body: bytes, headers: Mapping[str, str], *, seconds: float) -> RemoteResponse:
     """Returns the response, whatever its status, without its body. Raises RefusedAddressError or NoAnswerError."""
     with _exchange("POST", read_url(url), body, headers, seconds) as response:
-        return Response(response.status, response.headers)
+        return RemoteResponse(response.status, response.headers)
 
 
-def get(url: str, headers: Mapping[str, str], *, seconds: float, max_bytes: int) -> Response:
+def get(url: str, headers: Mapping[str, str], *, seconds: float, max_bytes: int) -> RemoteResponse:
     """Returns the response, whatever its status, and its body if it is a 200. The URL may begin with http://.
 
     Raises RefusedAddressError, or NoAnswerError, also for a body that is incomplete or longer than `max_bytes`.
     """
     with _exchange("GET", read_url(url, allow_http=True), None, headers, seconds) as response:
         if response.status != http.client.OK:
-            return Response(response.status, response.headers)
+            return RemoteResponse(response.status, response.headers)
         body = response.read(max_bytes + 1)
         if len(body) > max_bytes:
             raise TooLongError(f"The answer is longer than {max_bytes:,} bytes.")
         if response.length:  # http.client raises no error for this
             raise NoAnswerError("The connection was lost.")
-        return Response(response.status, response.headers, body)
+        return RemoteResponse(response.status, response.headers, body)
 
 
 @contextmanager

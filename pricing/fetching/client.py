@@ -14,7 +14,7 @@ from protego import Protego
 from jobs.errors import NotInTransactionError
 from jobs.lib import safe_http, tracing
 from jobs.lib.database import in_transaction
-from jobs.lib.safe_http import Response
+from jobs.lib.safe_http import RemoteResponse
 from pricing import labels
 from pricing.fetching.hosts import HostLease, find_robots, host_key, lease_host, save_robots
 
@@ -156,7 +156,7 @@ def _lease_for(url: str, lease: HostLease | None, *, priority: bool) -> HostLeas
     return lease_host(parts, priority=priority)
 
 
-def _request(lease: HostLease, url: str, headers: dict[str, str], max_bytes: int, *, seconds: float) -> Response:
+def _request(lease: HostLease, url: str, headers: dict[str, str], max_bytes: int, *, seconds: float) -> RemoteResponse:
     """Sends one request. If the host fails, releases its lease with a longer pause."""
     try:
         with tracing.client_span("GET", **{"http.request.method": "GET"}):
@@ -171,7 +171,7 @@ def _request(lease: HostLease, url: str, headers: dict[str, str], max_bytes: int
     return response
 
 
-def _read(response: Response, url: str) -> Download:
+def _read(response: RemoteResponse, url: str) -> Download:
     if response.status == NOT_MODIFIED:
         return Download(None, url=url)
     if response.status != 200:
@@ -181,7 +181,7 @@ def _read(response: Response, url: str) -> Download:
     return Download(response.body, etag, last_modified, url, response.headers)
 
 
-def _header(response: Response, name: str) -> str:
+def _header(response: RemoteResponse, name: str) -> str:
     """Returns a header that we can store and send back, or "" if it is missing or invalid."""
     value = response.headers.get(name, "")
     return value if value.isascii() and value.isprintable() and len(value) <= MAX_HEADER_LENGTH else ""
