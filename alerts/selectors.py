@@ -94,7 +94,10 @@ class AlertView:
 
 @dataclass(frozen=True, slots=True)
 class AlertPage:
-    """`next_after` is the id of the last alert if there is another page. `counts` are by filter."""
+    """One page of a user's alerts.
+
+    `next_after` is the id of the last alert if there is another page. `counts` are by filter.
+    """
 
     views: list[AlertView]
     next_after: int | None

@@ -39,7 +39,10 @@ ORDER BY wine.id, observed.at, observed.place, observed.id
 
 @dataclass(frozen=True, slots=True)
 class Sparkline:
-    """`path` is the line in a box of WIDTH by HEIGHT. `low` and `high` are in dollars, for screen readers."""
+    """A small price chart.
+
+    `path` is the line in a box of WIDTH by HEIGHT. `low` and `high` are in dollars, for screen readers.
+    """
 
     path: str
     low: Decimal

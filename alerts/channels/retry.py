@@ -21,7 +21,9 @@ class AttemptResult(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ChannelResult:
-    """`message` is for the owner, without addresses or secrets. `retry_after` is in seconds, as the receiver asked.
+    """The result of one attempt to notify a channel.
+
+    `message` is for the owner, without addresses or secrets. `retry_after` is in seconds, as the receiver asked.
 
     `may_have_happened`: the attempt failed, but the receiver may have accepted the notification.
     """
@@ -42,7 +44,10 @@ class DeliveryEnd:
 
 @dataclass(frozen=True, slots=True)
 class DeliveryRetry:
-    """`delay` is in seconds. A postponed delivery does not count as an attempt."""
+    """The decision to try a delivery again.
+
+    `delay` is in seconds. A postponed delivery does not count as an attempt.
+    """
 
     delay: float
     counts: bool = True
@@ -55,7 +60,10 @@ FAILING = "The last {count} notifications could not be delivered. Last error: {e
 
 @dataclass(frozen=True, slots=True)
 class ChannelRetryLimits:
-    """`delays` are the waits after each failed attempt; after the last one the delivery is given up."""
+    """The limits for retrying a channel.
+
+    `delays` are the waits after each failed attempt; after the last one the delivery is given up.
+    """
 
     delays: Sequence[timedelta]
     longest_wait: timedelta

@@ -18,10 +18,11 @@ from django.db.models.functions import Now
 from jobs.dead_letters.store import write_audit
 from jobs.incidents import notifications, selectors
 from jobs.incidents.alarms import Condition, Severity
+from jobs.incidents.notifications import Change
 from jobs.incidents.rules import IncidentStep, find_cause, next_step
 from jobs.incidents.runbooks import all_alarms, default_title
 from jobs.lib.database import fetch_value
-from jobs.models import Incident, IncidentNotification
+from jobs.models import Incident
 
 log = structlog.get_logger(__name__)
 EVALUATION_LOCK = 0x77696E65  # an arbitrary number that no other advisory lock uses
@@ -115,7 +116,7 @@ class _Evaluation:
             case IncidentStep.CLOSE:
                 incident.closed_at = self._now
                 incident.save(update_fields=["closed_at"])
-                notifications.create_notifications(incident, IncidentNotification.Change.CLOSED)
+                notifications.create_notifications(incident, Change.CLOSED)
                 self.changed.append(incident)
             case IncidentStep.FORGET:
                 incident.delete()
@@ -143,9 +144,7 @@ class _Evaluation:
         earlier = self._earlier_stage(incident)
         if earlier and earlier.acknowledged_at:
             incident.acknowledged_at, incident.acknowledged_by = self._now, earlier.acknowledged_by
-        elif not incident.notifications.filter(
-            change=IncidentNotification.Change.OPENED
-        ).exists():  # unless announced before its cause was
+        elif not incident.notifications.filter(change=Change.OPENED).exists():  # unless announced before its cause
             together = self._opening.setdefault(incident.alarm, [])
             together.append(incident)
             if len(together) > 1:
@@ -153,7 +152,7 @@ class _Evaluation:
                 return
         incident.cause, incident.opened_at = None, incident.opened_at or self._now
         incident.save(update_fields=["cause", "opened_at", "acknowledged_at", "acknowledged_by"])
-        notifications.create_notifications(incident, IncidentNotification.Change.OPENED)
+        notifications.create_notifications(incident, Change.OPENED)
         self.changed.append(incident)
 
     def _earlier_stage(self, incident: Incident) -> Incident | None:
@@ -199,7 +198,7 @@ def add_outage(outage: Condition, *, now: datetime) -> None:
             incident = build_incident(outage, now)
             incident.opened_at = incident.notified_at = now
             incident.save()
-            notifications.create_notifications(incident, IncidentNotification.Change.OPENED)
+            notifications.create_notifications(incident, Change.OPENED)
             incident.notifications.update(notified_at=now)
 
 
@@ -214,9 +213,7 @@ def acknowledge(*, incident_id: int, by: str) -> bool:
             return False
         Incident.objects.filter(pk=incident_id).update(acknowledged_at=Now(), acknowledged_by=by)
         _write_audit(incident, "acknowledge", by)
-        notifications.create_notifications(
-            Incident.objects.get(pk=incident_id), IncidentNotification.Change.ACKNOWLEDGED
-        )
+        notifications.create_notifications(Incident.objects.get(pk=incident_id), Change.ACKNOWLEDGED)
     return True
 
 
@@ -234,7 +231,7 @@ def resolve(*, incident_id: int, by: str) -> bool:
             closed_at=Now(), resolved_by=by
         )
         _write_audit(incident, "resolve", by)
-        notifications.create_notifications(Incident.objects.get(pk=incident_id), IncidentNotification.Change.CLOSED)
+        notifications.create_notifications(Incident.objects.get(pk=incident_id), Change.CLOSED)
     return True
 
 

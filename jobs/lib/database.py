@@ -127,7 +127,10 @@ class Outage:
         self._needs_new_connection = False
 
     def failed(self, thread: str, error: BaseException, *, worked_at: float = float("inf")) -> None:
-        """`worked_at`: when the thread last used the database. Its connection may have broken in the outage before."""
+        """Records a thread's database error.
+
+        `worked_at`: when the thread last used the database. Its connection may have broken in the outage before.
+        """
         if sqlstate(error) in BUSY_CODES:
             log.warning("database.busy", reason=describe_error(error), sqlstate=sqlstate(error))
             return

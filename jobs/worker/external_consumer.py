@@ -477,7 +477,7 @@ class ExternalExecutor:
         retry: Retry | None = None,
         happened: bool = True,
     ) -> None:
-        """`happened`: whether the effect happened, as far as we know."""
+        """Settles a failed message. `happened`: whether the effect happened, as far as we know."""
         try:
             if happened or self.handler.on_failure is None:
                 settle_failure(claim, self.route.name, message, error, retry=retry)

@@ -493,7 +493,7 @@ MUTATIONS = [
         ),
     ),
     Mutation(
-        "letters that are decided are taken again",
+        "decided dead letters are redriven again",
         "I7",
         redrives.a_dead_letter_is_decided_only_once,
         edit_source(store, "lock_dead_letters", "undecided=undecided", "undecided=False"),

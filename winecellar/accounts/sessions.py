@@ -49,7 +49,7 @@ def hash_plain_keys(*, limit: int) -> int:
 
 
 class SessionStore(DatabaseStore):
-    """`session_key` is the browser's key, which only the cookie holds."""
+    """Stores sessions under the hash of their key. `session_key` is the browser's key, which only the cookie holds."""
 
     _row_key = ""  # the primary key of this session's row, once it was read or written
 

@@ -122,7 +122,10 @@ MAX_ERRORS = 5
 
 @dataclass(frozen=True, slots=True)
 class QueuedQuote:
-    """`nightly`: part of the refresh of everything that the merchant sells."""
+    """A price that a merchant is about to send.
+
+    `nightly`: part of the refresh of everything that the merchant sells.
+    """
 
     quote: Quote
     occurred_at: datetime
@@ -131,7 +134,10 @@ class QueuedQuote:
 
 @dataclass(frozen=True, slots=True)
 class AcceptedQuote:
-    """`event_id` is None and `reason` says why if the price did not change, or was held for review."""
+    """A price that the site accepted.
+
+    `event_id` is None and `reason` says why if the price did not change, or was held for review.
+    """
 
     quote: Quote
     event_id: str | None
@@ -150,7 +156,10 @@ class AcceptedBatch:
 
 @dataclass(frozen=True, slots=True)
 class Totals:
-    """`retries` are requests repeated after a successful response; `waits` are responses with 429 or 503."""
+    """Counts the merchants' requests and prices.
+
+    `retries` are requests repeated after a successful response; `waits` are responses with 429 or 503.
+    """
 
     sent: int = 0
     requests: int = 0
@@ -219,7 +228,7 @@ RETRY_SECONDS = 0.5  # after a lost response
 
 
 class SimulatedMerchant(threading.Thread):
-    """`finish` lets it send what it has; `abandon` ends it after the current request."""
+    """Sends one merchant's prices. `finish` lets it send what it has; `abandon` ends it after the current request."""
 
     def __init__(self, *, merchant_id: str, client: FeedClient, counters: TrafficCounters, run_id: str) -> None:
         super().__init__(name=merchant_id, daemon=True)
@@ -312,7 +321,10 @@ FIRST_PROMOTION = ("wn_4417", "mch_082")
 
 
 class TrafficGenerator(threading.Thread):
-    """`rate` is the number of single price changes per second, over all merchants."""
+    """Generates price changes for the merchants.
+
+    `rate` is the number of single price changes per second, over all merchants.
+    """
 
     def __init__(
         self, *, market: Market, seed: int, rate: float, clients: Mapping[str, FeedClient], counters: TrafficCounters

@@ -22,7 +22,10 @@ from jobs.lib.database import execute, fetch_tuples, fetch_value
 
 
 class Role(StrEnum):
-    """`OWNER` owns the tables and migrates; `ADMIN` is for operators; `READ` sees no personal data and no secrets."""
+    """A database role.
+
+    `OWNER` owns the tables and migrates; `ADMIN` is for operators; `READ` sees no personal data and no secrets.
+    """
 
     OWNER = "owner"
     WEB = "web"

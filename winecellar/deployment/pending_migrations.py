@@ -13,7 +13,10 @@ from jobs.lib.database import connection_is_lost, describe_error, tables_are_mis
 
 @dataclass(frozen=True)
 class MigrationDifference:
-    """`missing` are not applied; `newer` are applied and unknown to this code. Both as `app.name`."""
+    """How the database's migrations differ from the code's.
+
+    `missing` are not applied; `newer` are applied and unknown to this code. Both as `app.name`.
+    """
 
     missing: list[str]
     newer: list[str]

@@ -14,7 +14,10 @@ ALERTS_FILE = Path(__file__).with_name("alerts.csv")
 
 @dataclass(frozen=True, slots=True)
 class CatalogueMerchant:
-    """`price_level` is relative to the market price; `endings` are the cents that its prices end in."""
+    """A merchant of the demo.
+
+    `price_level` is relative to the market price; `endings` are the cents that its prices end in.
+    """
 
     letter: str  # in wines.csv, column sold_by
     id: str
@@ -26,7 +29,7 @@ class CatalogueMerchant:
 
 @dataclass(frozen=True, slots=True)
 class CatalogueWine:
-    """`price_usd` is the approximate market price; `vintage` is None for non-vintage wines."""
+    """A wine of the demo. `price_usd` is the approximate market price; `vintage` is None for non-vintage wines."""
 
     id: str
     name: str

@@ -30,7 +30,10 @@ PriceEndings = Mapping[str, tuple[int, ...]]  # merchant id → the cents that i
 
 @dataclass(frozen=True, slots=True)
 class MarketListing:
-    """`usual_price` is the merchant's price in a calm market; `current_price` None: the usual one."""
+    """A merchant's wine in the simulated market.
+
+    `usual_price` is the merchant's price in a calm market; `current_price` None: the usual one.
+    """
 
     wine_id: str
     merchant_id: str

@@ -94,7 +94,10 @@ def expected_emails(
 
 @dataclass(frozen=True, slots=True)
 class _ModelNotification:
-    """`change` is the repricing or withdrawal that the product recorded, until the model has explained it."""
+    """A notification in the model.
+
+    `change` is the repricing or withdrawal that the product recorded, until the model has explained it.
+    """
 
     event_id: str
     offer: MerchantPrice

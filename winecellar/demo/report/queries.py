@@ -24,7 +24,10 @@ from winecellar.demo.report.alert_model import NEVER, AlertModel, ExpectedEmail,
 
 @dataclass(frozen=True)
 class SiteSnapshot:
-    """`at` is by the database's clock. `alert_names` describe each alert with its owner."""
+    """The site's prices and alerts at one time.
+
+    `at` is by the database's clock. `alert_names` describe each alert with its owner.
+    """
 
     at: datetime
     prices: dict[tuple[str, str], Decimal]

@@ -101,7 +101,10 @@ def percentile(ascending: Sequence[float], share: float) -> float:
 
 @dataclass(frozen=True)
 class RunStatistics:
-    """`latencies` are in milliseconds, ascending. `acked` counts deliveries by subscription."""
+    """The results of a demo run.
+
+    `latencies` are in milliseconds, ascending. `acked` counts deliveries by subscription.
+    """
 
     seconds: float
     seed: int

@@ -102,7 +102,7 @@ class SiteProcess:
 
 
 class StopRequest:
-    """`requested` after one signal, `urgent` after a second one."""
+    """Tracks signals to stop the demo. `requested` after one signal, `urgent` after a second one."""
 
     def __init__(self) -> None:
         self._signals = 0

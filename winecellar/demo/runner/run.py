@@ -40,7 +40,10 @@ SECONDS_BETWEEN_CHECKS = 30.0  # of the followed shop, which is otherwise checke
 
 @dataclass(frozen=True)
 class Options:
-    """`seconds` None: until Ctrl-C. `seed` None: random. `rate`: single price changes per second."""
+    """The options of a demo run.
+
+    `seconds` None: until Ctrl-C. `seed` None: random. `rate`: single price changes per second.
+    """
 
     port: int
     seconds: float | None

@@ -37,7 +37,7 @@ class NotReadyError(Exception):
 
 @dataclass(frozen=True)
 class Site:
-    """`feed_keys` are by merchant id. `shop` is the ID of the followed shop."""
+    """The demo's running site. `feed_keys` are by merchant id. `shop` is the ID of the followed shop."""
 
     port: int
     address: str

@@ -49,7 +49,10 @@ class AcceptedEmails:
 
 
 class EmailApiServer(StubServer):
-    """`requests` has the time of every request, accepted or not; `script` may be replaced while it runs."""
+    """Simulates an email provider's API.
+
+    `requests` has the time of every request, accepted or not; `script` may be replaced while it runs.
+    """
 
     def __init__(self, port: int, accepted: AcceptedEmails, script: EmailScript) -> None:
         super().__init__(port, _EmailApiHandler)

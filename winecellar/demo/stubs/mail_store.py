@@ -25,7 +25,7 @@ MAX_EMAILS = 500
 
 @dataclass(frozen=True)
 class StoredEmail:
-    """`text` and `html` are empty if the email has no such part."""
+    """An email that the demo received. `text` and `html` are empty if the email has no such part."""
 
     number: int
     received_at: datetime

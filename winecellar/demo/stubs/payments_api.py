@@ -54,7 +54,10 @@ class _StoredResponse:
 
 
 class PaymentServer(StubServer):
-    """`requests` has every request as (kind, idempotency key); `script` may be replaced while it runs."""
+    """Simulates a payment provider's API.
+
+    `requests` has every request as (kind, idempotency key); `script` may be replaced while it runs.
+    """
 
     def __init__(self, port: int = 0, bank: Bank | None = None, script: ResponseScript | None = None) -> None:
         super().__init__(port, _PaymentsApiHandler)

@@ -47,7 +47,10 @@ _ENTRY = re.compile(r"([a-z-]+|[45]\d\d)(?::(\d+(?:\.\d+)?))?(?:\*(\d{1,4}))?")
 
 @dataclass(frozen=True)
 class Behaviour:
-    """`kind` is a behaviour's name or a status; `seconds` is how long it hangs, or the Retry-After."""
+    """How a simulated server responds.
+
+    `kind` is a behaviour's name or a status; `seconds` is how long it hangs, or the Retry-After.
+    """
 
     kind: str = "ok"
     seconds: float | None = None

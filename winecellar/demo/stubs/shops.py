@@ -64,7 +64,10 @@ class ShopBottle:
 
 
 class LocalShop(StubServer):
-    """`requests` has the path and the headers of each request. `unchanged` has the paths answered with 304."""
+    """Simulates a shop's website.
+
+    `requests` has the path and the headers of each request. `unchanged` has the paths answered with 304.
+    """
 
     def __init__(
         self,
