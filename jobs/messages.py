@@ -21,7 +21,9 @@ from jobs.errors import PermanentError
 # Crockford's base 32 sorts like the bytes, and no letter looks like a digit.
 _ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz"
 _TIME_BITS, _RANDOM_BITS = 48, 82
-_LENGTH = (_TIME_BITS + _RANDOM_BITS) // 5
+# Two letters, or ten bits, are written at a time: one price can cause a hundred thousand messages.
+_PAIRS = [first + second for first in _ALPHABET for second in _ALPHABET]
+_SHIFTS = range(_TIME_BITS + _RANDOM_BITS - 10, -1, -10)
 
 TRACEPARENT = "traceparent"  # the attribute with the trace context
 NO_TRACE: Mapping[str, str] = MappingProxyType({})
@@ -35,8 +37,7 @@ def new_event_id() -> str:
     Events of the same time are close together in the ledger's index.
     """
     number = (time.time_ns() // 1_000_000 << _RANDOM_BITS) | secrets.randbits(_RANDOM_BITS)
-    letters = [_ALPHABET[number >> shift & 31] for shift in range(5 * (_LENGTH - 1), -1, -5)]
-    return "evt_" + "".join(letters)
+    return "evt_" + "".join([_PAIRS[number >> shift & 1023] for shift in _SHIFTS])
 
 
 def is_command(message_type: str) -> bool:

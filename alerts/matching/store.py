@@ -85,8 +85,12 @@ def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[Row]]:
 
 
 def _lock(ids: Sequence[int], now: datetime) -> CursorWrapper:
-    # Send the ids as one string: binding 5,000 parameters takes longer than running the query.
-    return run(LOCK, {"ids": f"{{{','.join(map(str, ids))}}}", "now": now}, keep_plan=False)
+    return run(LOCK, {"ids": _array(ids), "now": now}, keep_plan=False)
+
+
+def _array(ids: Iterable[int]) -> str:
+    """Returns ids as the text of an array: binding 5,000 parameters takes longer than running the query."""
+    return f"{{{','.join(map(str, ids))}}}"
 
 
 def group_alerts(rows: Iterable[Row], differences: Mapping[int, Hashable]) -> list[AlertSnapshot]:
@@ -159,6 +163,19 @@ def find_decided(rows: Sequence[Row], event_ids: Sequence[str]) -> dict[int, fro
     return {alert_id: frozenset(events) for alert_id, events in decided.items()}
 
 
+# Rows for a table, by what their alerts share. A key begins with the position of the event in its batch.
+SharedRows = dict[tuple[Any, ...], dict[str, Any]]
+
+
+def _add_alerts(rows: SharedRows, key: tuple[Any, ...], row: dict[str, Any], alert: AlertSnapshot) -> None:
+    rows.setdefault(key, row).setdefault("alerts", []).extend(alert.alert_ids)
+
+
+def _in_event_order(rows: SharedRows) -> str:
+    """Returns the rows as JSON, so that an alert's rows are written in the order of its events."""
+    return dumps([row for _, row in sorted(rows.items(), key=lambda item: item[0][0])])
+
+
 @dataclass
 class DecisionWriter:
     """Collects and writes the decisions of one chunk. `attributes` are those of the events, for the commands.
@@ -168,36 +185,33 @@ class DecisionWriter:
 
     now: datetime
     attributes: Mapping[str, Mapping[str, str]]
-    _rows: dict[tuple[Any, ...], dict[str, Any]] = field(default_factory=dict)  # for the tables, by what alerts share
+    # Each table gets rows of its own: writing and parsing their JSON is a large part of the work.
+    _decisions: SharedRows = field(default_factory=dict)
+    _notifications: SharedRows = field(default_factory=dict)
     _changed: dict[int, AlertSnapshot] = field(default_factory=dict)  # by the first alert's id
 
     def add(self, alert: AlertSnapshot, context: EventContext, decision: AlertDecision, offer: OfferView) -> None:
         """Adds a decision and applies it to the alert, which the next event sees as changed."""
         is_notified = decision.outcome is DecisionOutcome.EMAILED
-        notification: dict[str, Any] = {}
+        key = (context.position, offer, decision.outcome, decision.reason)
+        row = {
+            "event_id": context.event.event_id,
+            "reason": decision.reason,
+            "price": offer.price,
+            "merchant_name": offer.merchant_name,
+        }
+        _add_alerts(self._decisions, key, row | {"outcome": decision.outcome.value}, alert)
         if is_notified:
-            notification = {
+            details = {
+                "old_price": offer.old_price,
+                "occurred_at": offer.occurred_at,
                 "currency": alert.currency,
                 "target": alert.target,
                 "was_fired": alert.state is AlertState.FIRED,
                 "previous_price": alert.last_notified_price,
                 "previous_at": alert.last_notified_at,
             }
-        shared = (context.position, offer, decision.outcome, decision.reason, *notification.values())
-        if shared not in self._rows:
-            self._rows[shared] = {
-                "alerts": [],
-                "event_id": context.event.event_id,
-                "outcome": decision.outcome.value,
-                "reason": decision.reason,
-                "price": offer.price,
-                "old_price": offer.old_price,
-                "merchant_name": offer.merchant_name,
-                "occurred_at": offer.occurred_at,
-                **notification,
-            }
-        self._rows[shared]["alerts"] += alert.alert_ids
-        if is_notified:
+            _add_alerts(self._notifications, (*key, *details.values()), row | details, alert)
             alert.last_notified_price, alert.last_notified_at = offer.price, self.now
         if is_notified or decision.state is not alert.state or decision.recheck_at != alert.recheck_at:
             alert.state, alert.recheck_at = decision.state, decision.recheck_at
@@ -206,17 +220,13 @@ class DecisionWriter:
 
     def write(self) -> None:
         """Makes at most five statements and two that publish, however many alerts there are."""
-        # An alert's rows are written in the order of the events.
-        decisions = [row for _, row in sorted(self._rows.items(), key=lambda item: item[0][0])]
-        notified = [row for row in decisions if row["outcome"] == DecisionOutcome.EMAILED]
         notifications: list[tuple[int, int, str, int]] = []
-        if decisions:
-            run(DECISIONS, {"now": self.now, "decisions": dumps(decisions)})
-        if notified:
-            rows = dumps(notified)
-            inserted = run(NOTIFICATIONS, {"now": self.now, "decisions": rows}, keep_plan=False)
-            deliveries = insert_deliveries(rows)
-            notifications = inserted.fetchall()
+        if self._decisions:
+            run(DECISIONS, {"now": self.now, "decisions": _in_event_order(self._decisions)})
+        if self._notifications:
+            rows = _in_event_order(self._notifications)
+            notifications = run(NOTIFICATIONS, {"now": self.now, "decisions": rows}, keep_plan=False).fetchall()
+            deliveries = insert_deliveries({pk: user_id for pk, _, _, user_id in notifications})
         if self._changed:
             run(ALERTS, {"now": self.now, "alerts": dumps(self._alert_rows())}, keep_plan=False)
         if notifications:  # the server updates the alerts while these are made
@@ -266,24 +276,20 @@ def _email_commands(
 INSERT_DELIVERIES = """
 INSERT INTO alerts_channeldelivery (channel_id, notification_id)
 SELECT channel.id, notification.id
-FROM jsonb_to_recordset(%(notified)s::jsonb) AS notified (event_id text, alerts bigint[])
-CROSS JOIN unnest(notified.alerts) AS notified_alert (id)
-JOIN alerts_alert alert ON alert.id = notified_alert.id
-JOIN alerts_channel channel ON channel.user_id = alert.user_id AND channel.off_at IS NULL
-JOIN alerts_notification notification ON notification.alert_id = alert.id AND notification.event_id = notified.event_id
+FROM unnest(%(notifications)s::bigint[], %(owners)s::bigint[]) AS notification (id, user_id)
+JOIN alerts_channel channel ON channel.user_id = notification.user_id AND channel.off_at IS NULL
 ORDER BY notification.id, channel.id
 ON CONFLICT (channel_id, notification_id) DO NOTHING
 RETURNING id, channel_id, notification_id
 """
 
 
-def insert_deliveries(notified: str) -> CursorWrapper:
-    """Inserts one delivery for each notification and channel of its owner.
+def insert_deliveries(owners: Mapping[int, int]) -> CursorWrapper:
+    """Inserts one delivery for each notification and channel of its owner. `owners` are user ids by notification.
 
-    `notified` is a JSON array of objects with `event_id` and `alerts`, the ids. `publish_deliveries` takes the result.
-    They are two steps, since in a pipeline this one does not wait.
+    `publish_deliveries` takes the result. They are two steps, since in a pipeline this one does not wait.
     """
-    return run(INSERT_DELIVERIES, {"notified": notified}, keep_plan=False)
+    return run(INSERT_DELIVERIES, {"notifications": _array(owners), "owners": _array(owners.values())}, keep_plan=False)
 
 
 def publish_deliveries(

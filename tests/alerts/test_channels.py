@@ -20,7 +20,7 @@ from alerts.channels.retry import AttemptResult, ChannelResult
 from alerts.matching import store
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.lib import webhook_signatures
-from jobs.messages import Message, NewMessage, dumps
+from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.outbox import publish
 from jobs.worker.worker import drain
@@ -47,9 +47,8 @@ def let_waits_pass() -> None:
 
 def enqueue_deliveries(notifications: list[Notification]) -> int:
     """Does what matching does after it has created notifications."""
-    rows = [{"event_id": row.event_id, "alerts": [row.alert_id]} for row in notifications]
     events = {row.pk: row.event_id for row in notifications}
-    inserted = store.insert_deliveries(dumps(rows))
+    inserted = store.insert_deliveries({each.pk: each.alert.user_id for each in notifications})
     return store.publish_deliveries(inserted, events=events, attributes={id_: {} for id_ in events.values()})
 
 
