@@ -278,6 +278,13 @@ class _Pipeline(psycopg.Pipeline):
         finally:
             yield from self._fetch_gen(flush=False)
 
+    def _fetch_gen(self, *, flush: bool) -> PQGen[None]:
+        # The rest of a large statement may still be in libpq's buffer. psycopg sends it only with `flush`. Otherwise
+        # we would wait for results forever, while the server waits for the statement.
+        if not flush and self.pgconn.status == ConnStatus.OK:
+            yield from send(self.pgconn)
+        yield from super()._fetch_gen(flush=flush)
+
 
 # Hash and merge joins read whole tables, so they are off too. The settings end with the transaction.
 _PREFER_INDEXES = (
