@@ -80,13 +80,14 @@ def recheck_after_confirmation(messages: Sequence[Message]) -> None:
     services.recheck_alerts_of({message.number("user_id") for message in messages})
 
 
+@gc_disabled()
 def _match_alerts(events: Sequence[Event], attributes: Mapping[str, Mapping[str, str]], *, now: datetime) -> None:
     context = load_context(events)
     repeat_rules = load_repeat_rules()
     alert_ids = find_alerts(
         lowest_prices=context.lowest_new_prices(), wine_ids=context.offer_events, first_checks=context.first_checks
     )
-    with pipelined(), gc_disabled():
+    with pipelined():
         for rows in lock_alerts(alert_ids, now=now):
             decided, last_emails = find_decided(rows, context.decided_events), _load_last_emails(rows, context)
             writer = DecisionWriter(now, attributes)
