@@ -29,7 +29,7 @@ def test_the_guide_has_the_numbers_of_the_settings():
         f"up to {webhook_signatures.MAX_SIGNATURES} of them",
         f"up to {formats.LONGEST_DELIVERY_ID} and {formats.LONGEST_TEXT} characters",
         f"1 to {formats.LONGEST_DELIVERY_ID} printable characters",
-        f"{credentials.SHORTEST_SHOP_SECRET} to {credentials.LONGEST_SHOP_SECRET} letters",
+        f"{credentials.SHORTEST_SHOP_SECRET} to {credentials.LONGEST_SHOP_SECRET} characters",
         f"not before {settings.FEED_EARLIEST}",
         f"at least {settings.FEED_HOLD_FACTOR} times your last price",
         f"deeper than {settings.FEED_MAX_DEPTH} levels",
