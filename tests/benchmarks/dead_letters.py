@@ -6,13 +6,12 @@ Fills the database of the environment unless it has as many already. Prints the 
 
 from __future__ import annotations
 
-import os
-import sys
 import time
 from collections.abc import Callable
 from statistics import median
 
 from jobs.lib import database
+from tests.benchmarks.in_process import run_with_django
 
 FILL = """
 INSERT INTO jobs_deadletter (subscription_name, message_id, event_id, message_type, key, body, attributes, cause,
@@ -33,23 +32,6 @@ PAGES = {
     "of a class that there is not": LIST + "?error=None",
     "a page far back": LIST + "?before=2026-01-01T00:00%2B00:00,0",
 }
-
-
-def main() -> None:
-    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
-    os.environ.update(STAFF_NEED_SECOND_FACTOR="false", LOG_LEVEL="CRITICAL", ALLOWED_HOSTS="testserver")
-    count = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
-    from winecellar import embedded_postgres
-
-    started = embedded_postgres.start_unless_external()
-    try:
-        import django
-
-        django.setup()
-        _measure(count)
-    finally:
-        if started:
-            embedded_postgres.default().stop()
 
 
 def _measure(count: int) -> None:
@@ -105,4 +87,4 @@ def _print_timing(name: str, do: Callable[[], object]) -> None:
 
 
 if __name__ == "__main__":
-    main()
+    run_with_django(_measure)

@@ -6,13 +6,12 @@ partition. Prints the time of the count, which the monitor makes in the backgrou
 
 from __future__ import annotations
 
-import os
-import sys
 import time
 from collections.abc import Callable
 from statistics import median
 
 from jobs.lib import database
+from tests.benchmarks.in_process import run_with_django
 
 FILL = """
 INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at)
@@ -36,23 +35,6 @@ UNION ALL
 SELECT 'arrived', date_bin('5 minutes', now(), timestamptz '2000-01-01Z') - n * interval '5 minutes', id, '', 500
 FROM generate_series(0, 575) n, jobs_subscription ON CONFLICT DO NOTHING
 """
-
-
-def main() -> None:
-    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
-    os.environ.update(STAFF_NEED_SECOND_FACTOR="false", LOG_LEVEL="CRITICAL", ALLOWED_HOSTS="testserver")
-    count = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
-    from winecellar import embedded_postgres
-
-    started = embedded_postgres.start_unless_external()
-    try:
-        import django
-
-        django.setup()
-        _measure(count)
-    finally:
-        if started:
-            embedded_postgres.default().stop()
 
 
 def _measure(count: int) -> None:
@@ -105,4 +87,4 @@ def _print_timing(name: str, do: Callable[[], object]) -> None:
 
 
 if __name__ == "__main__":
-    main()
+    run_with_django(_measure)
