@@ -8,7 +8,7 @@ WORKDIR /srv/winecellar
 COPY requirements.txt .
 RUN python3 -m venv .venv && .venv/bin/pip install --no-cache-dir --quiet --require-hashes -r requirements.txt
 COPY . .
-RUN .venv/bin/python manage.py collectstatic --no-input && .venv/bin/python -m compileall -q alerts jobs pricing winecellar
+RUN .venv/bin/python manage.py collectstatic --no-input && .venv/bin/python -m compileall -q alerts jobs pricing security winecellar
 USER winecellar
 ENV WINECELLAR_ENV=production BIND=0.0.0.0:8000 BACKUP_FOLDER=/var/lib/winecellar/backups
 EXPOSE 8000

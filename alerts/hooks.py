@@ -14,7 +14,7 @@ from alerts.events import DELIVER_TO_CHANNEL, SEND_ALERT_EMAIL, SEND_DIGEST_EMAI
 from alerts.models import ChannelDelivery, Decision, Digest, Notification
 from jobs.admin.base import change_url
 from jobs.hooks import FoundEvent, LoggedEvent, Note, Section
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from pricing.currencies.amounts import format_money
 
 NOT_KEPT = "When an alert or its owner’s account is deleted, its decisions and notifications are deleted too."

@@ -1,6 +1,6 @@
 """Stores alerts, the decisions about them, and how their owners are notified.
 
-Addresses and secrets of channels are encrypted (jobs/lib/encryption.py), and the feed's token is stored as a hash, so
+Addresses and secrets of channels are encrypted (security/encryption.py), and the feed's token is stored as a hash, so
 that the database alone gives access to none of them.
 """
 

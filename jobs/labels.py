@@ -13,11 +13,6 @@ from jobs.lib.time_format import span
 from jobs.metrics.calculations import GROWING, PartitionMetrics, SubscriptionMetrics
 
 
-def count_of(number: int, noun: str) -> str:
-    """Returns “1 dead letter” or “1,023 dead letters”."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
-
-
 class HealthLevel(IntEnum):
     """How urgent a state is. The values are also the exit codes of `manage.py status`."""
 

@@ -14,6 +14,7 @@ from jobs.incidents import store as incidents_store
 from jobs.lib import database
 from jobs.lib.database import is_locked
 from jobs.metrics import queue_sampler
+from jobs.processes import registry
 from jobs.queue import maintenance
 from jobs.scheduler import store
 from jobs.scheduler.job import Run
@@ -86,7 +87,7 @@ def purge_schedule_history(run: Run) -> None:
     runs = delete_in_chunks(run, lambda: store.purge_runs(before, batch=BATCH), of="runs removed")
     with run.fenced():
         incidents = incidents_store.purge(before)
-        processes = store.purge_processes(database.now() - 10 * settings.PROCESS_SILENT_AFTER)
+        processes = registry.purge_processes(database.now() - 10 * settings.PROCESS_SILENT_AFTER)
     counts = {"runs removed": runs, "incidents removed": incidents, "processes removed": processes}
     run.progress(runs + incidents, **counts)
 

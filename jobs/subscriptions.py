@@ -26,7 +26,7 @@ class External:
 
     prepare  returns a task for each message, or None if the effect is no longer wanted; may read the database
     perform  performs one task and returns its result; runs in a thread, several at a time, without the database; may
-             call `external_consumer.release_slot` while it only waits for an answer
+             call `effect_slots.release_slot` while it only waits for an answer
     record   writes the (message, result or None) pairs, in the transaction that acknowledges the messages
     on_failure  notes that the effect certainly did not happen, in the transaction that retries or dead-letters the
              message. Without this call, an effect that was prepared may have happened

@@ -56,7 +56,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 def pytest_collection_finish() -> None:
     """Excludes all that is loaded by now from garbage collection."""
-    from jobs.lib.processes import freeze_loaded_objects
+    from jobs.lib.garbage_collection import freeze_loaded_objects
 
     freeze_loaded_objects()
     gc.enable()
@@ -84,10 +84,10 @@ def _no_second_try_within_a_drain() -> Iterator[None]:
     """Makes failed messages wait for the whole backoff. A random one may be so short that `drain` retries at once."""
     from django.test import override_settings
 
-    from jobs.worker import external_consumer, failures
+    from jobs.worker import external_executor, failures
 
     with pytest.MonkeyPatch.context() as patch, override_settings(RETRY_BACKOFF_BASE=timedelta(hours=1)):
-        for module in (failures, external_consumer):
+        for module in (failures, external_executor):
             patch.setattr(module, "random", SimpleNamespace(uniform=lambda _low, high: high))
         yield
 

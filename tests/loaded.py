@@ -181,7 +181,7 @@ def main() -> None:
     from django.core import checks
     from django.core.management import BaseCommand
 
-    from jobs.lib.processes import freeze_loaded_objects
+    from jobs.lib.garbage_collection import freeze_loaded_objects
     from jobs.scheduler.job import load_schedule
 
     import_module("jobs.management.commands.run_worker")

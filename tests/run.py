@@ -31,7 +31,7 @@ PRODUCTION = {
 CHECKS: list[tuple[str, list[str], dict[str, str]]] = [
     ("format", [str(BIN / "ruff"), "format", "--check", "."], {}),
     ("lint", [str(BIN / "ruff"), "check", "."], {}),
-    ("types", [str(BIN / "mypy"), "winecellar", "alerts", "pricing", "jobs", "manage.py"], {}),
+    ("types", [str(BIN / "mypy"), "winecellar", "alerts", "pricing", "security", "jobs", "manage.py"], {}),
     ("imports", [str(BIN / "lint-imports")], {}),
     ("migrations", [sys.executable, "manage.py", "makemigrations", "--check", "--dry-run"], {}),
     ("deploy", [sys.executable, "manage.py", "check", "--deploy", "--fail-level", "WARNING"], PRODUCTION),

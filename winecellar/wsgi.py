@@ -9,7 +9,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.wsgi import get_wsgi_application
 from django.utils.http import parse_header_parameters
 
-from jobs.lib.processes import freeze_loaded_objects
+from jobs.lib.garbage_collection import freeze_loaded_objects
 from winecellar import embedded_postgres
 
 CANNOT_START = 4  # gunicorn stops when a worker exits with it, and otherwise tries again

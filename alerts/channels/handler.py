@@ -35,11 +35,12 @@ from alerts.events import delivery_command
 from alerts.matching.price_check import PRICE_FIELDS, check_prices
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
-from jobs.lib import safe_http, tracing
-from jobs.lib.encryption import UnreadableError, unseal
+from jobs.lib import tracing
 from jobs.lib.webhook_signatures import Signed, sign
 from jobs.messages import Message, dumps
 from jobs.outbox import follow_up, publish
+from security import safe_http
+from security.encryption import UnreadableError, unseal
 
 State = ChannelDelivery.State
 NOTIFIED_TYPE, TEST_TYPE = "winecellar.alert.notified", "winecellar.test"

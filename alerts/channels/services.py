@@ -20,9 +20,10 @@ from alerts.channels import apprise_services
 from alerts.email.eligibility import has_confirmed_address
 from alerts.events import delivery_command
 from alerts.models import AtomFeed, Channel, ChannelDelivery
-from jobs.lib import safe_http, webhook_signatures
-from jobs.lib.encryption import UnreadableError, seal, unseal
+from jobs.lib import webhook_signatures
 from jobs.outbox import publish
+from security import safe_http
+from security.encryption import UnreadableError, seal, unseal
 
 SECRET_BYTES = 32
 TOPIC_BYTES = 10  # anyone who knows a topic can read it

@@ -24,7 +24,7 @@ from django.views.decorators.http import require_POST
 from alerts import labels
 from alerts.channels import services
 from jobs.lib.http_deadline import post
-from jobs.lib.signed_links import LinkSigner
+from security.signed_links import LinkSigner
 
 API = "https://api.telegram.org"
 SECONDS = 20.0

@@ -20,8 +20,8 @@ from django.urls import reverse
 
 from alerts import services
 from alerts.models import Alert, EmailPreference, UnsubscribeKey
-from jobs.lib.encryption import UnreadableError, reseal, seal, unseal
-from jobs.lib.signed_links import LinkSigner, fallback_keys
+from security.encryption import UnreadableError, reseal, seal, unseal
+from security.signed_links import LinkSigner, fallback_keys
 
 log = structlog.get_logger(__name__)
 TOKEN = re.compile(r"(alert)-(\d{1,18})-(\d{1,18})|(alerts|digest)-(\d{1,18})", re.ASCII)

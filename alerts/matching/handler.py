@@ -47,7 +47,7 @@ from alerts.rules import (
     decide_on_withdrawal,
 )
 from jobs.lib.database import pipelined
-from jobs.lib.processes import gc_disabled
+from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
 from pricing.events import PriceChanged
 

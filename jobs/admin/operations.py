@@ -27,7 +27,7 @@ from jobs.incidents.alarms import BREAKER_ALARMS, Condition
 from jobs.incidents.rules import WORKER_SILENT_AFTER, check_breakers
 from jobs.incidents.runbooks import next_page, runbook_url
 from jobs.incidents.selectors import CurrentState, current_state, last_checked_at, list_symptoms, name_symptom
-from jobs.lib import database
+from jobs.lib import database, plurals
 from jobs.lib.time_format import span
 from jobs.metrics.calculations import HistoryPoint, PartitionMetrics, SubscriptionMetrics, time_since
 from jobs.metrics.snapshot import JobHeartbeat, MetricsSnapshot, read_history, read_metrics
@@ -190,7 +190,7 @@ def _build_row(
 
 def _build_cell(metrics: SubscriptionMetrics, partition: PartitionMetrics) -> PartitionCell:
     level = labels.health_level(partition, metrics.promise, **THRESHOLDS)
-    description = f"Partition {partition.part}: {labels.count_of(partition.depth, 'message')}"
+    description = f"Partition {partition.part}: {plurals.count_of(partition.depth, 'message')}"
     if partition.depth:
         drain_time = labels.format_drain_time(partition.drain_time)
         description += f", longest wait {span(partition.waiting)}, time to empty: {drain_time}"

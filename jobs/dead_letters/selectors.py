@@ -21,7 +21,7 @@ from jobs.dead_letters import dry_run, store
 from jobs.dead_letters.filters import Selection, siblings
 from jobs.dead_letters.schema_diff import FieldDifference, compare_with_schema, format_value
 from jobs.hooks import RawSource, load_dead_letter_hooks
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from jobs.models.dead_letters import AuditEntry, DeadLetter, Redrive, RedriveOutcome
 
 SENT_OUTCOMES = (RedriveOutcome.SENT, RedriveOutcome.APPLIED, RedriveOutcome.OLDER, RedriveOutcome.FAILED_AGAIN)

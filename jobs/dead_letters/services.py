@@ -25,7 +25,7 @@ from jobs.dead_letters import dry_run, store
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.redrive import command
 from jobs.hooks import load_dead_letter_hooks
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import utc
 from jobs.models.dead_letters import DeadLetterDecision, Redrive
 from jobs.outbox import publish

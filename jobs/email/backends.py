@@ -20,8 +20,8 @@ from django.core.mail.backends import smtp
 from urllib3.exceptions import MaxRetryError
 
 from jobs.errors import AwayError, UnknownOutcomeError
+from jobs.lib.effect_slots import release_slot
 from jobs.lib.http_deadline import AdapterWithDeadline, Deadline
-from jobs.worker.external_consumer import release_slot
 
 LOST_ANSWER = "The email provider did not answer after it had received the email, so it may have sent it."
 

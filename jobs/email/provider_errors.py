@@ -9,10 +9,6 @@ from __future__ import annotations
 
 import re
 import smtplib
-from collections.abc import Mapping
-from datetime import UTC, datetime
-from email.utils import parsedate_to_datetime
-from http.client import HTTPMessage
 from typing import Any
 
 from jobs.errors import AwayError, PermanentError, RefusedError, ThrottledError, TransientError
@@ -25,7 +21,6 @@ STATUSES_FOR_ALL_EMAILS = {401, 402, 403, 404, 405, 407, 408, 421, 425, 429}
 SENDER_NOT_ACCEPTED = {"400", "401", "405", "412", "413", "invalid_from_address"}
 GATEWAY_LOST_ANSWER = {502, 504}  # the provider’s own servers may have accepted the email behind the gateway
 LONGEST_PAUSE = 5.0  # seconds of Retry-After that are a pause between requests; more is an outage
-LONGEST_RETRY_AFTER = 86_400.0  # enough for a daily quota; a server's mistake must not stop all email for a year
 
 
 class RefusedByPolicyError(TransientError):
@@ -92,20 +87,6 @@ def _error_from_refusal(code: int, text: bytes | str, *, of_recipient: bool) -> 
     if about_address or (of_recipient and not status and code in {550, 551, 553}):
         return RefusedError(f"The email provider refused the recipient: it answered {reason}.")
     return PermanentError(f"The email provider refused the email: it answered {reason}.")
-
-
-def parse_retry_after(headers: Mapping[str, str] | HTTPMessage, now: datetime | None = None) -> float:
-    """Returns the seconds that a Retry-After header names as a number or a date, or 0 if it is missing or invalid."""
-    text = headers.get("Retry-After", "").strip()
-    if text.isascii() and text.isdigit():
-        return min(float(text[:9]), LONGEST_RETRY_AFTER)
-    try:
-        at = parsedate_to_datetime(text)
-    except (ValueError, TypeError, IndexError):
-        return 0.0
-    if at.tzinfo is None:
-        at = at.replace(tzinfo=UTC)
-    return min(max((at - (now or datetime.now(UTC))).total_seconds(), 0.0), LONGEST_RETRY_AFTER)
 
 
 def parse_error_code(document: Any) -> str | None:

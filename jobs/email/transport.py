@@ -23,6 +23,7 @@ from jobs.email import provider_errors
 from jobs.email.backends import SmtpBackend
 from jobs.errors import AwayError, PermanentError, RefusedError
 from jobs.lib import tracing
+from jobs.lib.retry_after import parse_retry_after
 
 log = structlog.get_logger(__name__)
 BREAKER = "mail"  # all subscriptions that send email share this circuit breaker, since they share the provider
@@ -122,7 +123,7 @@ def _interpret_response(response: Any) -> Exception:
         code = provider_errors.parse_error_code(response.json())
     except ValueError:
         code = None
-    retry_after = provider_errors.parse_retry_after(response.headers)
+    retry_after = parse_retry_after(response.headers)
     return provider_errors.error_from_http(response.status_code, code, retry_after)
 
 

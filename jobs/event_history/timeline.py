@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import read_time
 
 if TYPE_CHECKING:

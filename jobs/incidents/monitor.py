@@ -38,7 +38,6 @@ from jobs.incidents.alarms import (
     condition,
 )
 from jobs.incidents.runbooks import all_alarms, product_checks
-from jobs.labels import count_of
 from jobs.lib import database, healthchecks_ping
 from jobs.lib.database import (
     connection_is_lost,
@@ -48,11 +47,13 @@ from jobs.lib.database import (
     sqlstate,
     time_limited,
 )
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
 from jobs.metrics.snapshot import ARRIVAL_SLOT, MetricsSnapshot, read_metrics
 from jobs.models import Breaker, JobRun, PartitionCount, Process, ScheduledJob, Subscription
-from jobs.scheduler import cron, store
+from jobs.processes import registry
+from jobs.scheduler import cron
 from jobs.scheduler.job import Job, load_schedule
 
 log = structlog.get_logger(__name__)
@@ -118,7 +119,7 @@ class Monitor:
         """Counts the queue and evaluates once at the database's time `now`. Returns the seconds until the next step."""
         finishes_in_time(
             "monitor's heartbeat",
-            lambda: store.record_heartbeat(NAME, self._owner),
+            lambda: registry.record_heartbeat(NAME, self._owner),
             limit=settings.MONITORING_TIME_LIMIT,
         )
         queue_sampler.sample_queue()
@@ -139,7 +140,7 @@ class Monitor:
         healthchecks_ping.ping(NAME if succeeded else f"{NAME}/fail")
 
     def close(self) -> None:
-        store.unregister_process(NAME, self._owner)
+        registry.unregister_process(NAME, self._owner)
         log.info("monitor.stopped")
 
 

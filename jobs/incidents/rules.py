@@ -24,7 +24,7 @@ from jobs.incidents.alarms import (
     Severity,
     condition,
 )
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span, utc
 from jobs.metrics.calculations import GROWING, ArrivalHistory, PartitionMetrics, SubscriptionMetrics
 

@@ -18,12 +18,12 @@ from django.conf import settings
 from django.db import Error, connection, transaction
 
 from jobs.lib.database import Recovery, execute
-from jobs.lib.processes import process_name
 from jobs.messages import dumps
 from jobs.metrics.counters import Counts, worker_counters
 from jobs.metrics.queue_sampler import limit_waits
+from jobs.processes import registry
+from jobs.processes.registry import process_name
 from jobs.queue.settle import storable
-from jobs.scheduler import store as processes
 
 log = structlog.get_logger(__name__)
 KIND = "worker"
@@ -53,7 +53,7 @@ def report_status(current_work: Mapping[str, Any], number: int | None = None) ->
     """Records a heartbeat with the current work, then the counts since the last report."""
     requested_at = time.monotonic()
     facts = {**current_work, "memory_bytes": memory_bytes()}
-    database_time = processes.record_heartbeat(KIND, process_name(), facts, number)
+    database_time = registry.record_heartbeat(KIND, process_name(), facts, number)
     worker_counters.set_database_time(database_time, requested_at=requested_at)
     report_counts()
 
@@ -104,7 +104,7 @@ class MetricsReporter(threading.Thread):
             self._try(lambda: report_status(self._get_current_work(), self._number))
             self._closed.wait(settings.METRICS_FLUSH_INTERVAL.total_seconds())
         self._try(report_counts)
-        self._try(lambda: processes.unregister_process(KIND, process_name()))
+        self._try(lambda: registry.unregister_process(KIND, process_name()))
         self._try(connection.close)
 
     def close(self) -> None:

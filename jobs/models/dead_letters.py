@@ -7,7 +7,7 @@ from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 
 
 class DeadLetterDecision(models.TextChoices):

@@ -15,8 +15,8 @@ from django.db import OperationalError, transaction
 from django.db.models.functions import Now
 
 from jobs.dead_letters import store
-from jobs.labels import count_of
 from jobs.lib.database import execute, fetch_tuples, fetch_value, is_locked
+from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
 from jobs.subscriptions import load_routes

@@ -17,7 +17,9 @@ import structlog
 from django.conf import settings
 from django.db import transaction
 
-from jobs.lib.processes import Forked, stopped_by_signal
+from jobs.processes import registry
+from jobs.processes.forks import Forked
+from jobs.processes.loops import stopped_by_signal
 from jobs.scheduler import cron, rules, store
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.rules import PlannedSlot, SlotOutcome
@@ -44,7 +46,7 @@ class Scheduler:
 
     def step(self, now: datetime) -> float:
         """Does one round at the database's time `now` and returns the seconds until the next one."""
-        store.record_heartbeat("scheduler", self._owner)
+        registry.record_heartbeat("scheduler", self._owner)
         self._processes.check()
         for expired in recover_expired_runs(self._jobs):
             self._processes.kill(expired.token)
@@ -77,7 +79,7 @@ class Scheduler:
         return max(min(waits), 0.0)
 
     def close(self) -> None:
-        store.unregister_process("scheduler", self._owner)
+        registry.unregister_process("scheduler", self._owner)
         log.info("scheduler.stopped")
 
 

@@ -1,4 +1,4 @@
-"""Runs the SQL of the schedule: planning slots, claiming runs, renewing locks, recording results, and heartbeats.
+"""Runs the SQL of the schedule: planning slots, claiming runs, renewing locks and recording results.
 
 Guarantee: a slot has one row (unique), and a job has one run at a time (its lock). Every statement of a run carries its
 fencing token, so a run that has lost its lock changes nothing. All times are the database's. No other module uses SQL
@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from django.db import transaction
 
@@ -22,8 +22,17 @@ from jobs.messages import dumps
 from jobs.queue.settle import storable
 from jobs.scheduler.rules import PlannedSlot, SlotOutcome
 
-if TYPE_CHECKING:
-    from jobs.scheduler.job import Job
+
+class DeclaredJob(Protocol):
+    """What the tables need to know of a `Job`."""
+
+    @property
+    def name(self) -> str: ...
+    @property
+    def cron(self) -> str: ...
+    @property
+    def lock_ttl(self) -> timedelta: ...
+
 
 # --- Jobs -------------------------------------------------------------------------------------------------------
 
@@ -48,15 +57,15 @@ WHERE j.name = d.name AND (j.cron <> d.cron OR j.retired_at IS NOT NULL)
 RETIRE_JOBS = "UPDATE jobs_job SET retired_at = clock_timestamp() WHERE retired_at IS NULL AND name <> ALL (%s)"
 
 
-def _declared(jobs: Iterable[Job]) -> str:
+def _declared(jobs: Iterable[DeclaredJob]) -> str:
     return dumps([{"name": job.name, "cron": job.cron} for job in jobs])
 
 
-def insert_missing_jobs(jobs: Iterable[Job]) -> None:
+def insert_missing_jobs(jobs: Iterable[DeclaredJob]) -> None:
     execute(INSERT_JOBS, [_declared(jobs)])
 
 
-def sync_jobs(jobs: Collection[Job]) -> None:
+def sync_jobs(jobs: Collection[DeclaredJob]) -> None:
     """Inserts new jobs, updates changed schedules, and retires the jobs that the code no longer declares."""
     with transaction.atomic():
         insert_missing_jobs(jobs)
@@ -206,13 +215,13 @@ CLAIM_DUE = CLAIM.format(condition="outcome = 'waiting' AND due_at <= clock_time
 CLAIM_SLOT = CLAIM.format(condition="outcome = 'waiting' AND scheduled_for = %(slot)s")
 
 
-def claim_due_run(job: Job, *, owner: str) -> ClaimedRun | None:
+def claim_due_run(job: DeclaredJob, *, owner: str) -> ClaimedRun | None:
     """Locks the job and starts its earliest due run. None if there is none or the lock is not free."""
     with transaction.atomic():
         return _claim(CLAIM_DUE, job, owner) if fetch_tuples(LOCK_IF_FREE, [job.name]) else None
 
 
-def claim_requested_run(job: Job, slot: datetime, *, owner: str, by: str) -> ClaimedRun | None:
+def claim_requested_run(job: DeclaredJob, slot: datetime, *, owner: str, by: str) -> ClaimedRun | None:
     """Locks the job and runs this slot, even if it has run before. None if the lock is not free."""
     with transaction.atomic():
         if not fetch_tuples(LOCK_IF_FREE, [job.name]):
@@ -221,7 +230,7 @@ def claim_requested_run(job: Job, slot: datetime, *, owner: str, by: str) -> Cla
         return _claim(CLAIM_SLOT, job, owner, slot=slot)
 
 
-def _claim(sql: str, job: Job, owner: str, **parameters: Any) -> ClaimedRun | None:
+def _claim(sql: str, job: DeclaredJob, owner: str, **parameters: Any) -> ClaimedRun | None:
     rows = fetch_tuples(sql, {"job": job.name, "owner": owner, "ttl": job.lock_ttl.total_seconds(), **parameters})
     return ClaimedRun(*rows[0]) if rows else None
 
@@ -361,38 +370,6 @@ def lock_expired_runs(jobs: Iterable[str]) -> list[ClaimedRun]:
     return [ClaimedRun(*row) for row in rows]
 
 
-# --- Processes and retention ------------------------------------------------------------------------------------
-
-REGISTER_PROCESS = """
-INSERT INTO jobs_process (kind, owner, started_at, beat_at, number)
-VALUES (%s, %s, clock_timestamp(), clock_timestamp(), nextval('jobs_process_number'))
-ON CONFLICT (kind, owner) DO UPDATE SET
-    started_at = excluded.started_at, beat_at = excluded.beat_at, number = excluded.number
-RETURNING number
-"""
-RECORD_HEARTBEAT = """
-INSERT INTO jobs_process (kind, owner, started_at, beat_at, facts, number)
-VALUES (%s, %s, clock_timestamp(), clock_timestamp(), %s, %s)
-ON CONFLICT (kind, owner) DO UPDATE SET beat_at = excluded.beat_at, facts = excluded.facts, number = excluded.number
-RETURNING extract(epoch FROM beat_at)::float8
-"""
-
-
-def register_process(kind: str, owner: str) -> int:
-    """Registers a process and returns its unique number, which is reused only after millions of processes."""
-    return int(fetch_value(REGISTER_PROCESS, [kind, owner]))
-
-
-def record_heartbeat(kind: str, owner: str, facts: Mapping[str, Any] | None = None, number: int | None = None) -> float:
-    """Saves a heartbeat and returns the database's time in seconds since 1970."""
-    return float(fetch_value(RECORD_HEARTBEAT, [kind, owner, dumps(facts or {}), number]))
-
-
-def unregister_process(kind: str, owner: str) -> None:
-    """Removes a process that shuts down cleanly, so that no alarm opens."""
-    execute("DELETE FROM jobs_process WHERE kind = %s AND owner = %s", [kind, owner])
-
-
 def purge_runs(older_than: datetime, *, batch: int) -> int:
     """Deletes up to `batch` runs that ended before this time, except each job's last success. Returns their number."""
     return execute(
@@ -401,7 +378,3 @@ def purge_runs(older_than: datetime, *, batch: int) -> int:
         " AND outcome = 'ran') ORDER BY id LIMIT %s))",
         [older_than, batch],
     )
-
-
-def purge_processes(older_than: datetime) -> int:
-    return execute("DELETE FROM jobs_process WHERE beat_at < %s", [older_than])

@@ -22,10 +22,10 @@ from jobs.errors import LeaseLostError, PermanentError, TransientError
 from jobs.hooks import origin_of
 from jobs.lib import tracing
 from jobs.lib.database import database_is_unavailable
-from jobs.lib.processes import process_name
 from jobs.messages import Message, NewMessage
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
+from jobs.processes.registry import process_name
 from jobs.queue import settle
 from jobs.queue.settle import HeldDeliveries
 from jobs.subscriptions import Route

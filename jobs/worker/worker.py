@@ -18,12 +18,14 @@ from typing import Any
 import structlog
 from django.conf import settings
 
-from jobs.lib.processes import Heartbeat, freeze_loaded_objects, process_name
+from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.metrics.reporter import KIND, MetricsReporter
+from jobs.processes import registry
+from jobs.processes.registry import process_name
+from jobs.processes.supervisor import Heartbeat
 from jobs.queue import Partition
 from jobs.queue.maintenance import ensure_subscriptions
 from jobs.queue.ready import Listener, ready_partitions
-from jobs.scheduler import store as processes
 from jobs.subscriptions import External, Route, load_routes
 from jobs.worker import consumers
 from jobs.worker.consumers import IsolationLock, Poller
@@ -95,7 +97,7 @@ class Worker:
     def run(self) -> int:
         signal.signal(signal.SIGTERM, self._on_signal)
         signal.signal(signal.SIGINT, self._on_signal)
-        number = processes.register_process(KIND, process_name())
+        number = registry.register_process(KIND, process_name())
         for group in self._groups:
             group.poller.worker_number = number
             # Only one group reads the whole table. External effects have far fewer deliveries to skip.

@@ -18,7 +18,7 @@ from django.utils.html import format_html
 from django.views.decorators.http import require_POST
 
 from jobs.admin.base import ReadOnlyAdmin
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from pricing import labels, wines
 from pricing.catalogues import wine_tables
 from pricing.listings import details

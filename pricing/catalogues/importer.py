@@ -26,7 +26,7 @@ from django.utils import timezone
 
 from jobs.errors import LeaseLostError
 from jobs.lib.database import close_connection
-from jobs.lib.processes import gc_disabled
+from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
 from jobs.outbox import publish
 from pricing.catalogues import diff, files, report, row_source, staging

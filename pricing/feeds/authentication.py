@@ -22,13 +22,14 @@ from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS
 from django.http import HttpRequest
 
-from jobs.lib import encryption, webhook_signatures
+from jobs.lib import webhook_signatures
 from jobs.lib.database import run
 from pricing.feeds import formats, raw_requests
 from pricing.feeds.credentials import KEY_PREFIX, is_active
 from pricing.feeds.errors import FeedError
 from pricing.models import Merchant, SigningSecret
 from pricing.offers.services import LOOKUP_COLUMNS
+from security import encryption
 
 log = structlog.get_logger(__name__)
 

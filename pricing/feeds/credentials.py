@@ -14,8 +14,9 @@ from django.conf import settings
 from django.db import transaction
 from django.db.models import Q
 
-from jobs.lib import encryption, webhook_signatures
+from jobs.lib import webhook_signatures
 from pricing.models import FeedKey, Merchant, SigningSecret
+from security import encryption
 
 Kind = SigningSecret.Kind
 # wck_<prefix>_<secret>: the prefix finds the row and may be shown, the secret is 256 random bits in base64url.

@@ -12,11 +12,12 @@ from django.utils.encoding import iri_to_uri
 from protego import Protego
 
 from jobs.errors import NotInTransactionError
-from jobs.lib import safe_http, tracing
+from jobs.lib import tracing
 from jobs.lib.database import in_transaction
-from jobs.lib.safe_http import RemoteResponse
 from pricing import labels
 from pricing.fetching.hosts import HostLease, find_robots, host_key, lease_host, save_robots
+from security import safe_http
+from security.safe_http import RemoteResponse
 
 MAX_REDIRECTS = 3
 REDIRECTS = {301, 302, 303, 307, 308}

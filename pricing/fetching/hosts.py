@@ -15,8 +15,8 @@ from urllib.parse import SplitResult
 
 from django.conf import settings
 
-from jobs.lib import safe_http
 from jobs.lib.database import execute, fetch_tuples
+from security import safe_http
 
 # The lease is ours if `free_at` has the value that we wrote. If another request is running or the host is paused,
 # we reserve the next free start time, so that waiting requests retry one by one. An interval of 0 reserves nothing.

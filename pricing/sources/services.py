@@ -13,7 +13,6 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
-from jobs.lib import safe_http
 from jobs.lib.database import execute
 from jobs.messages import NewMessage
 from jobs.outbox import publish
@@ -26,6 +25,7 @@ from pricing.fetching.client import DisallowedError, FetchError
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
 from pricing.sources.price_lists import PriceList
+from security import safe_http
 
 log = structlog.get_logger(__name__)
 MAX_NAME_LENGTH, MAX_ADDRESS_LENGTH = 120, 1_000

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from django.test import override_settings
 
-from jobs.lib import safe_http
+from security import safe_http
 from tests import certificates
 
 NAME, OTHER_NAME = "hooks.test", "other.test"  # the certificate has the first

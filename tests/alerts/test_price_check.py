@@ -25,7 +25,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.errors import UnknownOutcomeError
 from jobs.models import Breaker, DeadLetter, Delivery
 from jobs.models.dead_letters import DeadLetterDecision
-from jobs.worker import external_consumer
+from jobs.worker import external_consumer, external_executor
 from jobs.worker.worker import drain
 from pricing.models import Offer
 from tests.alerts.outage import let_pass, wait_for_end
@@ -247,7 +247,7 @@ def test_after_an_unknown_outcome_the_same_email_is_sent_again_whatever_the_pric
     price("154.00", minutes=1)
     with monkeypatch.context() as patch:
         if lost == "crash":
-            patch.setattr(external_consumer.ExternalExecutor, "_settle", lambda *_: None)
+            patch.setattr(external_executor.ExternalExecutor, "_settle", lambda *_: None)
         else:
             provider.after = lost
         drain()

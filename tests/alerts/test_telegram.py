@@ -15,7 +15,7 @@ from django.test import Client
 
 from alerts.channels import telegram
 from alerts.models import Channel
-from jobs.lib.encryption import unseal
+from security.encryption import unseal
 from tests.cast import person
 
 pytestmark = pytest.mark.django_db

@@ -16,8 +16,8 @@ WORKER = {
     "jobs.queue.ready._parse": "waking a consumer's thread",
     "jobs.worker.partitions.PartitionTracker.acquire": "choosing the partition, opening the transaction",
     "jobs.queue.batches.take": "sending the claim",
-    "jobs.lib.database._fetch_results": "Postgres: lock, order, crash check, acknowledgement, ledger",
-    "jobs.lib.database._raise_first_error": "reading the messages, calling the handler",
+    "jobs.lib.database.pipeline._fetch_results": "Postgres: lock, order, crash check, acknowledgement, ledger",
+    "jobs.lib.database.pipeline._raise_first_error": "reading the messages, calling the handler",
     "tests.benchmarks.routes.seen_many": IDLE,
 }
 DJANGO = "Django and middleware"

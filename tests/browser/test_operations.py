@@ -81,7 +81,7 @@ END_INCIDENT = """
 from datetime import timedelta
 from django.db.models import F
 from jobs.models import Incident
-from jobs.scheduler.store import record_heartbeat
+from jobs.processes.registry import record_heartbeat
 Incident.objects.update(last_true_at=F("last_true_at") - timedelta(minutes=2))
 record_heartbeat("watchman", "a monitor that no longer finds it")
 """

@@ -6,7 +6,7 @@ import time
 
 import django
 
-from jobs.lib.processes import Heartbeat, Program, Supervisor
+from jobs.processes.supervisor import Heartbeat, Program, Supervisor
 
 
 def run(heartbeat: Heartbeat) -> int:

@@ -190,12 +190,12 @@ def test_links_are_signed_in_one_place() -> None:
     signs = re.compile(r"django\.core(?:\.| import )signing|salted_hmac|settings\.SECRET_KEY")
     found = {
         str(path.relative_to(ROOT))
-        for package in ("alerts", "jobs", "pricing", "winecellar")
+        for package in ("alerts", "jobs", "pricing", "security", "winecellar")
         for path in (ROOT / package).rglob("*.py")
         if signs.search(path.read_text())
     }
     cookie, request_of_a_minute = "winecellar/accounts/known_devices.py", "winecellar/web/health.py"
-    assert found == {"jobs/lib/encryption.py", "jobs/lib/signed_links.py", cookie, request_of_a_minute}
+    assert found == {"security/encryption.py", "security/signed_links.py", cookie, request_of_a_minute}
 
 
 def test_a_saved_key_opens_nothing_else(rotation: Rotation) -> None:

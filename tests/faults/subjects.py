@@ -387,7 +387,7 @@ def with_old_key(make_: Callable[[], object]) -> Callable[[], None]:
 
 def count_readable(model: Any, read: Callable[[Any], str]) -> Callable[[], Any]:
     """Counts the secrets that the new key alone can decrypt."""
-    from jobs.lib.encryption import UnreadableError, unseal
+    from security.encryption import UnreadableError, unseal
 
     def state() -> int:
         fallbacks, settings.SECRET_KEY_FALLBACKS = settings.SECRET_KEY_FALLBACKS, []

@@ -16,9 +16,9 @@ from jobs.lib import database
 from jobs.messages import dumps
 from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import DeadLetter, Delivery, Subscription
+from jobs.processes import registry
 from jobs.queue import ISOLATED, SHARED, Partition, batches
 from jobs.queue.batches import Batch, Scan
-from jobs.scheduler import store as processes
 from jobs.subscriptions import load_routes
 from jobs.worker import failures
 from jobs.worker.partitions import PartitionTracker
@@ -293,7 +293,7 @@ def test_a_message_that_kills_five_workers_is_dead_lettered_and_its_mates_are_ap
     send: Any, one_partition: None
 ) -> None:
     first, killer, last = send("a", "b", "c")
-    number = processes.register_process("worker", "host:1")
+    number = registry.register_process("worker", "host:1")
     die(worker_number=number)  # all three are in hand
     for _ in range(4):
         while killer in dict(waiting()) and events(found := die(suspect_crashes=ISOLATED, worker_number=number)) != [

@@ -16,6 +16,7 @@ from jobs.lib.database import (
     connection_is_lost,
     fetch_by_index,
     is_unavailable,
+    pipeline,
     pipelined,
     run,
     sqlstate,
@@ -53,7 +54,7 @@ def test_without_prepared_statements_it_never_is():
 
 @pytest.mark.parametrize("at_once", [False, True], ids=["one by one", "in a pipeline"])
 def test_behind_a_pooler_it_fails_once_as_a_lost_connection_does_and_nothing_is_prepared_again(at_once, monkeypatch):
-    monkeypatch.setattr(database._PreparedStatements, "possible", True)
+    monkeypatch.setattr(pipeline._PreparedStatements, "possible", True)
     connection.close()
     assert [run(MARKED, [n]).fetchone() for n in range(10)] == [(n + 1,) for n in range(10)]
     with connection.cursor() as cursor:
@@ -217,7 +218,7 @@ def test_an_exchange_goes_on_after_a_rollback_which_drops_all_prepared_statement
             transaction.rollback()
         finally:
             transaction.set_autocommit(True)
-    assert database.may_prepare()
+    assert pipeline.may_prepare()
 
 
 def test_an_exchange_plans_by_index_and_what_follows_does_not():

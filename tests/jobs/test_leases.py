@@ -7,8 +7,8 @@ import pytest
 from django.db import connection, transaction
 
 from jobs.models import Subscription
+from jobs.processes import registry
 from jobs.queue import ISOLATED, Partition, leases, settle
-from jobs.scheduler import store as processes
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.sessions import Open, elsewhere
@@ -75,8 +75,8 @@ def test_what_a_silent_worker_held_comes_one_by_one_and_after_the_second_time_on
 
 def test_a_lease_that_ran_out_says_whose_it_was_while_that_is_known(send: Any) -> None:
     send("a", type_="do_outside")
-    known, gone = processes.register_process("worker", "host:1"), processes.register_process("worker", "host:2")
-    processes.unregister_process("worker", "host:2")
+    known, gone = registry.register_process("worker", "host:1"), registry.register_process("worker", "host:2")
+    registry.unregister_process("worker", "host:2")
     for number, holder in enumerate((known, gone, 0, known)):
         claim(suspect_crashes=ISOLATED if number else 0, worker_number=holder)
         ((failures,),) = rows("SELECT failures FROM jobs_delivery")

@@ -12,22 +12,22 @@ from pathlib import Path
 import pytest
 from django.db import OperationalError
 
-from jobs.lib import processes
 from jobs.lib.database import Recovery
+from jobs.processes import loops
 
 ROOT = Path(__file__).resolve().parents[2]
 
 
 @pytest.fixture
-def stop() -> Iterator[processes.StopSignal]:
+def stop() -> Iterator[loops.StopSignal]:
     before = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
-    yield processes.StopSignal()
+    yield loops.StopSignal()
     for number, handler in before.items():
         signal.signal(number, handler)
 
 
 def test_it_steps_until_told_to_stop_whatever_a_step_raises(
-    stop: processes.StopSignal, monkeypatch: pytest.MonkeyPatch
+    stop: loops.StopSignal, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for pause in ("SHORTEST", "LONGEST", "AFTER_BUG"):
         monkeypatch.setattr(Recovery, pause, 0.0)
@@ -41,7 +41,7 @@ def test_it_steps_until_told_to_stop_whatever_a_step_raises(
         os.kill(os.getpid(), signal.SIGTERM)
         return 3_600.0  # which it does not wait
 
-    processes.run_loop(step, stop, on_error=lambda: recovered.append(1))
+    loops.run_loop(step, stop, on_error=lambda: recovered.append(1))
     assert len(recovered) == 2
     assert next(troubles, "over") == "over"
 
@@ -54,7 +54,7 @@ def test_a_step_that_hangs_ends_the_process() -> None:
         django.setup()
         from django.conf import settings
         settings.WORKER_WATCHDOG = timedelta(seconds=0.3)
-        from jobs.lib.processes import StopSignal, run_loop
+        from jobs.processes.loops import StopSignal, run_loop
         run_loop(lambda: time.sleep(600) or 0.0, StopSignal())
     """
     environment = {**os.environ, "DJANGO_SETTINGS_MODULE": "winecellar.settings"}
@@ -72,7 +72,7 @@ def test_a_first_signal_asks_and_a_second_one_does_what_it_did_before(request: p
     # Who is started in the background of a shell ignores it from the start.
     request.addfinalizer(partial(signal.signal, signal.SIGINT, signal.getsignal(signal.SIGINT)))
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    with pytest.raises(KeyboardInterrupt), processes.stopped_by_signal(work):
+    with pytest.raises(KeyboardInterrupt), loops.stopped_by_signal(work):
         os.kill(os.getpid(), signal.SIGINT)
         assert work.stopping
         os.kill(os.getpid(), signal.SIGINT)

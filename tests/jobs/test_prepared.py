@@ -6,8 +6,7 @@ from typing import Any
 import pytest
 from django.db import OperationalError, connection
 
-from jobs.lib import database
-from jobs.lib.database import connection_is_lost, database_is_unavailable, run
+from jobs.lib.database import connection_is_lost, database_is_unavailable, pipeline, run
 
 pytestmark = pytest.mark.django_db(transaction=True)
 USES = 10  # more than psycopg and the server need to prepare a statement and keep its plan
@@ -17,7 +16,7 @@ STATEMENT = "SELECT %s::bigint + 1"
 @pytest.fixture(autouse=True)
 def _prepares(db: None, settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     settings.PREPARED_STATEMENTS = True
-    monkeypatch.setattr(database._PreparedStatements, "possible", True)
+    monkeypatch.setattr(pipeline._PreparedStatements, "possible", True)
     connection.close()
     yield
     connection.close()
@@ -72,7 +71,7 @@ def test_a_column_changed_by_a_migration_is_like_a_lost_connection_and_a_new_one
         assert connection_is_lost(caught.value)
         connection.close()
         assert ask(1, statement) == 1
-        assert database._PreparedStatements.possible
+        assert pipeline._PreparedStatements.possible
     finally:
         connection.close()
         with connection.cursor() as cursor:

@@ -8,10 +8,11 @@ from typing import Any
 import pytest
 
 from jobs.errors import ThrottledError, UnknownOutcomeError
+from jobs.lib.effect_slots import release_slot
 from jobs.models import DeadLetter
 from jobs.queue import rates
 from jobs.subscriptions import load_routes
-from jobs.worker.external_consumer import ExternalConsumer, release_slot
+from jobs.worker.external_consumer import ExternalConsumer
 from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows

@@ -23,7 +23,7 @@ from winecellar import embedded_postgres
 from winecellar.demo.runner import startup
 
 ROOT = Path(__file__).resolve().parents[2]
-SOURCES = ["alerts", "jobs", "pricing", "winecellar"]
+SOURCES = ["alerts", "jobs", "pricing", "security", "winecellar"]
 LIBRARIES = Path(sysconfig.get_path("purelib"))
 # What the extras install, as paths in LIBRARIES.
 EXTRAS = {

@@ -24,7 +24,7 @@ from jobs.lib import database
 from jobs.metrics import postgres
 from jobs.metrics.snapshot import MetricsSnapshot
 from jobs.models import AuditEntry, Incident, Process
-from jobs.scheduler import store
+from jobs.processes import registry
 from tests.cast import with_app
 from tests.jobs.conftest import queue_db, send
 from tests.jobs.dead_letters.conftest import make_dead_letter
@@ -105,10 +105,10 @@ def test_subscriptions_that_no_worker_handles_are_red(dora: Client, counting: Co
     everything = {"strict", "second", "loose", "outside"}
     assert everything <= red(), "no worker is running"
     assert '<span class="op-chip">no worker</span>' in dora.get(PAGE).content.decode()
-    store.record_heartbeat("worker", "host:1", {"subscriptions": ["strict"]})
+    registry.record_heartbeat("worker", "host:1", {"subscriptions": ["strict"]})
     counting()
     assert red() & everything == everything - {"strict"}
-    store.record_heartbeat("worker", "host:2")
+    registry.record_heartbeat("worker", "host:2")
     counting()
     assert red() == set()
 
@@ -273,7 +273,7 @@ def status(*options: str) -> tuple[str, int]:
 
 def alive() -> None:
     for kind in ("scheduler", "watchman", "worker"):
-        store.record_heartbeat(kind, f"{kind}:1")
+        registry.record_heartbeat(kind, f"{kind}:1")
 
 
 def test_status_shows_the_state_and_exits_with_its_severity(send: Any, counting: Count) -> None:

@@ -95,7 +95,7 @@ def test_a_host_is_left_alone_as_long_as_it_asks(shop: Shop) -> None:
 
 
 def test_a_worker_that_died_does_not_block_the_host(shop: Shop, settings: Any) -> None:
-    from jobs.lib.safe_http import read_url
+    from security.safe_http import read_url
 
     url = shop.shows("/", b"here")
     settings.FETCH_TURN_LIMIT = timedelta(0)

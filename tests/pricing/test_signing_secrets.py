@@ -12,10 +12,11 @@ from django.core.management import CommandError, call_command
 from django.urls import reverse
 from django.utils import timezone
 
-from jobs.lib import encryption, webhook_signatures
+from jobs.lib import webhook_signatures
 from jobs.lib.webhook_signatures import Signed
 from pricing.feeds import authentication, credentials
 from pricing.models import SigningSecret
+from security import encryption
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.test_admin import act, changelist, staff

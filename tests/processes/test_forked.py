@@ -14,7 +14,7 @@ import atexit, os, signal, time
 import django
 django.setup()
 from django.db import connection
-from jobs.lib.processes import Forked
+from jobs.processes.forks import Forked
 
 def session():
     with connection.cursor() as cursor:
@@ -81,7 +81,7 @@ SUPERVISED = """
 import sys, time
 import django
 django.setup()
-from jobs.lib.processes import Program, Supervisor
+from jobs.processes.supervisor import Program, Supervisor
 sys.exit(Supervisor(Program("worker", lambda heartbeat: time.sleep(60) or 1)).run())
 """
 

@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 from django.core.management import CommandError
 
-from jobs.lib.processes import Heartbeat
 from jobs.models import Process
+from jobs.processes.supervisor import Heartbeat
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 from winecellar import gunicorn_conf
 from winecellar.deployment import serve as serving
@@ -151,7 +151,7 @@ SUPERVISED = """
 import os, signal, sys, time
 import django
 django.setup()
-from jobs.lib.processes import Program, Supervisor
+from jobs.processes.supervisor import Program, Supervisor
 
 def program(name):
     def run(heartbeat):

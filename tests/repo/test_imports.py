@@ -1,4 +1,7 @@
-"""The modules form layers: no module imports itself through others. `lint-imports` checks the layers between apps."""
+"""The modules form layers: no module imports itself through others, not even for typing.
+
+`lint-imports` checks the layers between apps.
+"""
 
 from graphlib import TopologicalSorter
 
@@ -6,9 +9,7 @@ import grimp
 
 
 def test_there_are_no_import_cycles() -> None:
-    graph = grimp.build_graph(
-        "winecellar", "alerts", "pricing", "jobs", cache_dir=None, exclude_type_checking_imports=True
-    )
+    graph = grimp.build_graph("winecellar", "alerts", "pricing", "security", "jobs", cache_dir=None)
     imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
-    assert len(imports) > 300
+    assert "jobs.outbox" in imports["pricing.offers.services"], "the graph has our imports"
     TopologicalSorter(imports).prepare()  # raises CycleError, which names the modules

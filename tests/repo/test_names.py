@@ -11,7 +11,7 @@ SHARED = {"Command"}
 
 def test_no_two_classes_have_the_same_name() -> None:
     found: dict[str, list[str]] = defaultdict(list)
-    for app in ("jobs", "pricing", "alerts", "winecellar"):
+    for app in ("jobs", "pricing", "security", "alerts", "winecellar"):
         for path in (ROOT / app).rglob("*.py"):
             if "migrations" not in path.parts:
                 for node in ast.parse(path.read_text()).body:

@@ -16,7 +16,7 @@ from jobs.incidents.runbooks import product_checks, runbook_path
 from jobs.scheduler.rules import SlotOutcome
 
 ROOT = Path(__file__).resolve().parents[2]
-SOURCE = ["winecellar", "alerts", "pricing", "jobs"]
+SOURCE = ["winecellar", "alerts", "pricing", "security", "jobs"]
 # The only modules with SQL for the queue's tables. The sampler and the event history only read them.
 QUEUE_SQL = {
     "jobs/outbox.py",
@@ -51,7 +51,11 @@ def test_only_one_module_speaks_sql_to_the_schedules_tables() -> None:
     speaks = re.compile(r"\b(INTO|FROM|UPDATE|JOIN|TABLE)\s+jobs_(job|run|lock|process|incident)\b")
     found = {str(path.relative_to(ROOT)): {what for _, what in speaks.findall(path.read_text())} for path in modules()}
     in_queue = {"jobs/queue/batches.py", "jobs/queue/leases.py"}
-    assert {module for module, tables in found.items() if tables} == {"jobs/scheduler/store.py", *in_queue}
+    assert {module for module, tables in found.items() if tables} == {
+        "jobs/scheduler/store.py",
+        "jobs/processes/registry.py",
+        *in_queue,
+    }
     for name in in_queue:
         assert found[name] == {"process"}, "one statement: who it was that died or stopped responding"
         assert not re.search(r"(INTO|UPDATE)\s+jobs_process", (ROOT / name).read_text()), "it is read there"
@@ -144,7 +148,7 @@ def test_a_feeds_adapter_imports_no_models_and_no_database(name: str) -> None:
 
 def test_leases_are_never_made_with_a_frozen_clock() -> None:
     """`now()` stands still in a long transaction. Naming a month's partition may use it, a lease may not."""
-    for name in (*sorted(QUEUE_SQL), "jobs/scheduler/store.py"):
+    for name in (*sorted(QUEUE_SQL), "jobs/scheduler/store.py", "jobs/processes/registry.py"):
         text = re.sub(r"def now\(\)", "", (ROOT / name).read_text().replace("`now()`", ""))
         assert not re.search(r"(?<![_a-z.])now\(\)", text), name
 

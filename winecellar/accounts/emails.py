@@ -19,8 +19,8 @@ from django.utils import timezone
 
 from jobs.email.transport import stable_message_id
 from jobs.errors import PermanentError
-from jobs.lib.encryption import UnreadableError, unseal
 from jobs.messages import Message
+from security.encryption import UnreadableError, unseal
 from winecellar.accounts.labels import ALLAUTH_EMAILS, NOTICES, PAGES
 from winecellar.accounts.models import AccountMail
 

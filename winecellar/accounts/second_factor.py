@@ -17,7 +17,7 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.utils.http import url_has_allowed_host_and_scheme, urlencode
 
-from jobs.lib.encryption import UnreadableError, seal, unseal
+from security.encryption import UnreadableError, seal, unseal
 from winecellar.accounts import labels
 
 

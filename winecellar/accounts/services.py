@@ -15,9 +15,9 @@ from django.db import transaction
 from django.utils import timezone
 
 from jobs.hooks import load_hook
-from jobs.lib.encryption import seal
 from jobs.messages import NewMessage
 from jobs.outbox import publish
+from security.encryption import seal
 from winecellar.accounts.emails import ComposedEmail, compose
 from winecellar.accounts.events import ADDRESS_CONFIRMED, SEND_ACCOUNT_EMAIL
 from winecellar.accounts.models import AccountMail, Session, User

@@ -18,7 +18,7 @@ from django.conf import settings
 from django.db import connection, transaction
 from django.utils import timezone
 
-from jobs.lib.processes import gc_disabled
+from jobs.lib.garbage_collection import gc_disabled
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
 from pricing.listings.matching import Match, MatchedBy

@@ -16,8 +16,9 @@ from django.db import connection
 from gunicorn.app.base import BaseApplication  # type: ignore[import-untyped]
 from gunicorn.arbiter import Arbiter  # type: ignore[import-untyped]
 
-from jobs.lib.processes import Heartbeat, Program, Supervisor, retry_until_database_answers
 from jobs.management.commands import run_scheduler, run_watchman, run_worker
+from jobs.processes.loops import retry_until_database_answers
+from jobs.processes.supervisor import Heartbeat, Program, Supervisor
 from winecellar import embedded_postgres, gunicorn_conf
 from winecellar.deployment.database_roles import Role, make_roles, role_name
 

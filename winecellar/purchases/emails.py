@@ -20,8 +20,8 @@ from django.utils import timezone
 
 from jobs.email.transport import REFUSED, SENT, stable_message_id
 from jobs.lib.database import by_index, pipelined, run
-from jobs.lib.signed_links import LinkSigner
 from jobs.messages import Message
+from security.signed_links import LinkSigner
 from winecellar.purchases import labels
 from winecellar.purchases.models import Purchase, PurchaseMail
 from winecellar.purchases.state_machine import CHARGE, Event, PurchaseState

@@ -10,7 +10,7 @@ from django.db.models import Count, Min
 from django.urls import reverse
 
 from jobs.incidents.alarms import PAGE, SCHEDULER, WARN, WORKER, Alarm, Condition, HealthCheck, Severity
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span, utc
 from winecellar.purchases import labels
 from winecellar.purchases.models import HAS_ENDED, Dispute, Purchase

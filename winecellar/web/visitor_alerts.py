@@ -29,8 +29,8 @@ from alerts.models import Alert, PendingAlert
 from alerts.selectors import describe_promise
 from alerts.views.alerts import load_wine_page, render_wine_page
 from alerts.views.forms import AlertForm
-from jobs.lib.signed_links import LinkSigner
 from pricing.selectors import all_offers
+from security.signed_links import LinkSigner
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import compose
 from winecellar.accounts.models import User

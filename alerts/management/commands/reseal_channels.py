@@ -2,7 +2,7 @@ from typing import Any
 
 from alerts.email.unsubscribe import keep_old_keys
 from alerts.models import Channel
-from jobs.lib.encryption import ResealCommand
+from security.encryption import ResealCommand
 
 
 class Command(ResealCommand):

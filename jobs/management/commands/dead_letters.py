@@ -14,8 +14,8 @@ from jobs import labels
 from jobs.dead_letters import dry_run, selectors, services, store
 from jobs.dead_letters.filters import Selection, parse_time
 from jobs.dead_letters.services import ACTIONS, Action, UselessRedriveError
-from jobs.labels import count_of
 from jobs.lib import database
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span, utc
 from jobs.messages import dumps
 from jobs.models.dead_letters import DeadLetter, Redrive

@@ -4,8 +4,9 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
-from jobs.lib import database, processes
+from jobs.lib import database
 from jobs.lib.time_format import utc
+from jobs.processes import loops, registry
 from jobs.scheduler import control
 from jobs.scheduler.job import Job, load_schedule
 from jobs.scheduler.runner import RunResult
@@ -41,10 +42,10 @@ class Command(BaseCommand):
         for slot, result in control.run_manually(
             job,
             slots,
-            owner=processes.process_name(),
+            owner=registry.process_name(),
             by="command",
             on_progress=self._show_progress,
-            stopped_by=processes.stopped_by_signal,
+            stopped_by=loops.stopped_by_signal,
         ):
             self.stdout.write(f"{job.name}, run of {utc(slot)}: {result.value}")
             results.append(result)

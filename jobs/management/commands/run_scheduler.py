@@ -6,8 +6,8 @@ from django.core.management.base import BaseCommand
 from django.db import Error
 
 from jobs.lib import database
-from jobs.lib import processes as jobs_processes
-from jobs.lib.processes import freeze_loaded_objects
+from jobs.lib.garbage_collection import freeze_loaded_objects
+from jobs.processes import loops, registry, supervisor
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.scheduler import RunProcesses, Scheduler
 
@@ -21,11 +21,11 @@ class Command(BaseCommand):
 
     stealth_options = ("heartbeat",)  # from the supervisor of `serve`
 
-    def handle(self, *, heartbeat: jobs_processes.Heartbeat | None = None, **_: Any) -> None:
-        stop = jobs_processes.StopSignal()
+    def handle(self, *, heartbeat: supervisor.Heartbeat | None = None, **_: Any) -> None:
+        stop = loops.StopSignal()
         freeze_loaded_objects()
         processes = RunProcesses(limit=settings.SCHEDULER_RUNS_AT_ONCE)
-        scheduler = Scheduler(load_schedule(), processes, owner=jobs_processes.process_name())
+        scheduler = Scheduler(load_schedule(), processes, owner=registry.process_name())
         opened = False
 
         def step() -> float:
@@ -35,7 +35,7 @@ class Command(BaseCommand):
                 opened = True
             return scheduler.step(database.now())
 
-        jobs_processes.run_loop(step, stop, heartbeat=heartbeat)
+        loops.run_loop(step, stop, heartbeat=heartbeat)
         try:
             processes.stop()
             scheduler.close()

@@ -4,7 +4,7 @@ import structlog
 from django.core.management.base import BaseCommand
 
 from jobs.incidents.monitor import Monitor
-from jobs.lib import processes
+from jobs.processes import loops, registry, supervisor
 
 log = structlog.get_logger(__name__)
 
@@ -17,9 +17,9 @@ class Command(BaseCommand):
 
     stealth_options = ("heartbeat",)  # from the supervisor of `serve`
 
-    def handle(self, *, heartbeat: processes.Heartbeat | None = None, **_: Any) -> None:
-        stop = processes.StopSignal()
-        monitor = Monitor(owner=processes.process_name())
+    def handle(self, *, heartbeat: supervisor.Heartbeat | None = None, **_: Any) -> None:
+        stop = loops.StopSignal()
+        monitor = Monitor(owner=registry.process_name())
         log.info("monitor.started")
-        processes.run_loop(monitor.run_once, stop, on_error=monitor.failed, heartbeat=heartbeat)
+        loops.run_loop(monitor.run_once, stop, on_error=monitor.failed, heartbeat=heartbeat)
         monitor.close()

@@ -4,9 +4,10 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
-from jobs.labels import count_of
-from jobs.lib.processes import Heartbeat, Program, Supervisor, retry_until_database_answers
+from jobs.lib.plurals import count_of
 from jobs.metrics.reporter import report_counts
+from jobs.processes.loops import retry_until_database_answers
+from jobs.processes.supervisor import Heartbeat, Program, Supervisor
 from jobs.subscriptions import load_routes
 from jobs.worker.worker import Worker, drain
 

@@ -6,8 +6,8 @@ from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
 from jobs.dead_letters.filters import parse_time
-from jobs.labels import count_of
 from jobs.lib import database
+from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import Breaker, Subscription

@@ -11,7 +11,7 @@ from django.core.management.base import BaseCommand, CommandError
 from django.urls import reverse
 from django.utils import timezone
 
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from pricing.catalogues import wine_tables
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.models import Wine

@@ -8,7 +8,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
-from jobs.labels import count_of
+from jobs.lib.plurals import count_of
 from pricing.currencies import exchange_rates
 from pricing.offers import release_held_prices
 

@@ -1,5 +1,5 @@
-from jobs.lib.encryption import ResealCommand
 from pricing.models import SigningSecret
+from security.encryption import ResealCommand
 
 
 class Command(ResealCommand):

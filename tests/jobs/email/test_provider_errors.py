@@ -6,16 +6,15 @@ from datetime import UTC, datetime
 import pytest
 
 from jobs.email.provider_errors import (
-    LONGEST_RETRY_AFTER,
     SENDER_NOT_ACCEPTED,
     AlreadyAcceptedError,
     RefusedByPolicyError,
     error_from_http,
     error_from_smtp,
     parse_error_code,
-    parse_retry_after,
 )
 from jobs.errors import AwayError, PermanentError, RefusedError, ThrottledError, TransientError
+from jobs.lib.retry_after import LONGEST_RETRY_AFTER, parse_retry_after
 
 
 @pytest.mark.parametrize(

@@ -15,6 +15,7 @@ from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.monitor import Monitor
 from jobs.lib import database
 from jobs.models import Incident, JobRun, Process
+from jobs.processes import registry
 from jobs.scheduler import store
 from jobs.scheduler.rules import SlotOutcome
 from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, Held, T, known_since, only, schedule, scheduler
@@ -27,7 +28,7 @@ NO_SCHEDULER = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No sch
 @pytest.fixture
 def all_beat(schedule: Any) -> None:
     for kind in ("scheduler", "watchman", "worker"):
-        store.record_heartbeat(kind, f"host:{kind}")
+        registry.record_heartbeat(kind, f"host:{kind}")
 
 
 def opened() -> list[tuple[str, str, str]]:
@@ -121,8 +122,8 @@ def test_a_slow_run_is_reported_while_it_runs(schedule: Any, all_beat: None) -> 
 def test_a_silent_scheduler_is_one_incident_after_a_while_and_a_restart_is_none(schedule: Any, settings: Any) -> None:
     now = database.now()
     known_since("nightly", now - 3 * DAY)  # its slots are unnoticed, too
-    store.record_heartbeat("watchman", "host:2")
-    store.record_heartbeat("worker", "host:3")
+    registry.record_heartbeat("watchman", "host:2")
+    registry.record_heartbeat("worker", "host:3")
     monitor.evaluate(now)
     assert {state for _, _, state in opened()} == {"suspected"}
     Process.objects.update(beat_at=now + 10 * MINUTE)
@@ -130,7 +131,7 @@ def test_a_silent_scheduler_is_one_incident_after_a_while_and_a_restart_is_none(
     assert [alarm for alarm, _, state in opened() if state == "open"] == ["scheduler-silent"]
     assert ("slot-unnoticed", "nightly", "symptom") in opened()
     Incident.objects.update(opened_at=None, cause=None)
-    store.record_heartbeat("scheduler", "host:1")
+    registry.record_heartbeat("scheduler", "host:1")
     known_since("nightly", now)
     monitor.evaluate(now)
     assert opened() == [], "it came back before it was an incident"

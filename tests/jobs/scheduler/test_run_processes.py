@@ -10,7 +10,7 @@ from unittest.mock import ANY
 import pytest
 from django.conf import settings
 
-from jobs.lib.processes import Forked
+from jobs.processes.forks import Forked
 from jobs.scheduler import scheduler as scheduler_scheduler
 from jobs.scheduler import store
 from jobs.scheduler.rules import SlotOutcome

@@ -6,7 +6,7 @@ import sys
 
 import django
 
-from jobs.lib.processes import Heartbeat, Program
+from jobs.processes.supervisor import Heartbeat, Program
 
 
 def main() -> int:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 import django
 
-from jobs.lib.processes import Heartbeat, Program
+from jobs.processes.supervisor import Heartbeat, Program
 from winecellar.demo.stubs import mail_server, payments_api, shops
 
 STUBS = {"mailbox": mail_server.main, "payments": payments_api.main, "shop": shops.main}

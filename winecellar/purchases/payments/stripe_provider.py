@@ -17,9 +17,9 @@ import requests
 import stripe
 from django.conf import settings
 
-from jobs.email.provider_errors import parse_retry_after
 from jobs.errors import AwayError, PermanentError
 from jobs.lib.http_deadline import AdapterWithDeadline, Deadline
+from jobs.lib.retry_after import parse_retry_after
 from winecellar.config.payments_url import Account
 from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import from_minor_units, to_minor_units

@@ -2,7 +2,7 @@ from typing import Any
 
 from allauth.mfa.models import Authenticator
 
-from jobs.lib.encryption import ResealCommand, reseal
+from security.encryption import ResealCommand, reseal
 
 SECRETS = {"secret", "seed"}  # of an authenticator app, and of recovery codes
 

@@ -1,217 +1,27 @@
-"""Starts, supervises and stops the processes of the queue.
-
-A process that repeats one step, such as the scheduler and the monitor, uses `run_loop`. A `Supervisor` forks programs
-from the loaded code and replaces those that die or hang: a worker, or all programs of a small site. The scheduler forks
-a process for each run.
-"""
+"""Keeps programs running, and replaces those that die or hang: a worker, or all programs of a small site."""
 
 from __future__ import annotations
 
-import atexit
-import gc
 import os
 import random
 import select
 import signal
-import socket
-import sys
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
-from typing import Protocol, TypeVar
 
 import structlog
 from django.conf import settings
-from django.db import Error, connections
 
-from jobs.lib.database import Recovery
+from jobs.lib.garbage_collection import freeze_loaded_objects
+from jobs.processes.forks import STOP_SIGNALS, Forked
 
 log = structlog.get_logger(__name__)
-T = TypeVar("T")
 
-
-def process_name() -> str:
-    """Returns a name that is unique over all hosts."""
-    return f"{socket.gethostname()}:{os.getpid()}"
-
-
-# --- Loops --------------------------------------------------------------------------------------------------------
-
-
-class StopSignal:
-    """Remembers whether the process was told to stop. Create it in the main thread.
-
-    SIGTERM and SIGINT only set a flag and write a byte to a pipe.
-    """
-
-    def __init__(self) -> None:
-        self.stopped = False
-        self._reader, self._writer = os.pipe()
-        os.set_blocking(self._writer, False)
-        signal.signal(signal.SIGTERM, self._on_signal)
-        signal.signal(signal.SIGINT, self._on_signal)
-
-    def wait(self, seconds: float) -> bool:
-        """Waits until the timeout or a stop request. Returns whether a stop was requested."""
-        if not self.stopped:
-            select.select([self._reader], [], [], max(seconds, 0))
-        return self.stopped
-
-    def _on_signal(self, signum: int, frame: FrameType | None) -> None:
-        self.stopped = True
-        os.write(self._writer, b".")
-
-
-def run_loop(
-    step: Callable[[], float],
-    stop: StopSignal,
-    *,
-    on_error: Callable[[], None] = lambda: None,
-    heartbeat: Heartbeat | None = None,
-) -> None:
-    """Calls `step` and waits the seconds that it returns, until the process is told to stop. Survives every error.
-
-    SIGALRM ends the process if a step hangs for longer than settings.WORKER_WATCHDOG. The supervisor starts it again.
-    It stops if the supervisor that gets its heartbeats is gone.
-    """
-    heartbeat = heartbeat or Heartbeat(None)
-    recovery = Recovery("loop")
-    watchdog = settings.WORKER_WATCHDOG.total_seconds()
-    while not stop.stopped:
-        try:
-            signal.setitimer(signal.ITIMER_REAL, watchdog)
-            wait = step()
-            signal.setitimer(signal.ITIMER_REAL, 0)
-            recovery.succeeded()
-        except Exception as error:
-            signal.setitimer(signal.ITIMER_REAL, 0)
-            wait = recovery.failed(error)
-            on_error()
-        until = time.monotonic() + wait
-        while True:
-            if not heartbeat.beat() or stop.wait(min(until - time.monotonic(), BEAT_SECONDS)):
-                return
-            if time.monotonic() >= until:
-                break
-
-
-def retry_until_database_answers(start: Callable[[], T], heartbeat: Heartbeat) -> T:
-    """Returns what `start` returns, once the database answers and `migrate` has run."""
-    recovery = Recovery("start")
-    while True:
-        try:
-            started = start()
-        except Error as error:
-            tries_again_at = time.monotonic() + recovery.failed(error)
-            while (left := tries_again_at - time.monotonic()) > 0:
-                if not heartbeat.beat():
-                    sys.exit(1)
-                time.sleep(min(left, 1))
-        else:
-            recovery.succeeded()
-            return started
-
-
-class Stoppable(Protocol):
-    stopping: bool
-
-
-@contextmanager
-def stopped_by_signal(work: Stoppable) -> Iterator[None]:
-    """Makes the first SIGTERM or SIGINT ask `work` to stop. A second one does what it did before."""
-    before = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
-
-    def ask(number: int, frame: FrameType | None) -> None:
-        work.stopping = True
-        signal.signal(number, before[signal.Signals(number)])
-
-    for number in before:
-        signal.signal(number, ask)
-    try:
-        yield
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, handler)
-
-
-# --- Forked processes ---------------------------------------------------------------------------------------------
-
-POLL_SECONDS = 0.02
-STOP_SIGNALS = {signal.SIGTERM, signal.SIGINT, signal.SIGQUIT}
-
-
-class Forked:
-    """A process that does `work` and exits with the code that it returns, or with 1 if it raises.
-
-    It starts at once, as its code is loaded already. It has no database connection of ours, default signal handlers,
-    and a session of its own, so that Ctrl-C reaches it only through us. Fork only from a process with one thread: a
-    lock that another thread held would stay locked.
-    """
-
-    def __init__(self, work: Callable[[], int]) -> None:
-        connections.close_all()  # two processes cannot share a session
-        sys.stdout.flush()
-        sys.stderr.flush()
-        self.code: int | None = None
-        before = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)  # until the new process has its own handlers
-        self.pid = os.fork()
-        if self.pid == 0:
-            _run_forked(work)
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
-
-    def poll(self) -> int | None:
-        """Returns the exit code, negative for a signal's number, or None while the process runs."""
-        if self.code is None:
-            pid, status = os.waitpid(self.pid, os.WNOHANG)
-            if pid:
-                self.code = os.waitstatus_to_exitcode(status)
-        return self.code
-
-    def wait(self) -> int:
-        """Waits until the process has ended and returns its exit code."""
-        while (code := self.poll()) is None:
-            time.sleep(POLL_SECONDS)
-        return code
-
-    def ends_within(self, seconds: float) -> bool:
-        """Waits until the process has ended, at most this many seconds. Returns whether it has."""
-        deadline = time.monotonic() + seconds
-        while self.poll() is None and time.monotonic() < deadline:
-            time.sleep(POLL_SECONDS)
-        return self.code is not None
-
-    def send(self, number: signal.Signals) -> None:
-        """Sends a signal, unless the process has ended."""
-        if self.poll() is None:
-            os.kill(self.pid, number)
-
-
-def _run_forked(work: Callable[[], int]) -> None:
-    os.setsid()
-    for number in (signal.SIGTERM, signal.SIGQUIT, signal.SIGALRM, signal.SIGCHLD):
-        signal.signal(number, signal.SIG_DFL)
-    signal.signal(signal.SIGINT, signal.default_int_handler)
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
-    try:
-        code = work()
-    except Exception:  # the loop that forked us goes on after errors, and must not do so here
-        log.exception("process.failed")
-        code = 1
-    # A normal exit frees every object, which copies tens of megabytes of the memory that we share with the parent.
-    try:
-        atexit._run_exitfuncs()  # sends the last notifications and spans
-        sys.stdout.flush()
-        sys.stderr.flush()
-        connections.close_all()
-    finally:
-        os._exit(code)
-
-
-# --- The supervisor -----------------------------------------------------------------------------------------------
 
 # The first and the longest delay between restarts. It doubles while a program keeps exiting soon after it starts.
 RESTART_SECONDS = (0.1, 5.0)
@@ -392,27 +202,3 @@ class Heartbeat:
             os.kill(os.getpid(), signal.SIGKILL)
 
         threading.Thread(target=run, name="heartbeat", daemon=True).start()
-
-
-# --- Garbage collection -------------------------------------------------------------------------------------------
-
-
-@contextmanager
-def gc_disabled() -> Iterator[None]:
-    """Turns the garbage collector off for a limited amount of work that creates very many small objects.
-
-    All threads wait while it goes through them. Threads that do this at once leave the collector as it was.
-    """
-    collects = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if collects:
-            gc.enable()
-
-
-def freeze_loaded_objects() -> None:
-    """Exempts the loaded code from garbage collection. Call it once, when a long-running process is ready."""
-    gc.collect()
-    gc.freeze()

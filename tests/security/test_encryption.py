@@ -2,7 +2,7 @@
 
 import pytest
 
-from jobs.lib import encryption
+from security import encryption
 
 OLD, NEW = "old-key-" * 8, "new-key-" * 8
 

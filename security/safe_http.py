@@ -21,7 +21,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from django.conf import settings
 
-from jobs.email.provider_errors import parse_retry_after
+from jobs.lib.retry_after import parse_retry_after
 
 HTTP, HTTPS = 80, 443
 LOWEST_OTHER_PORT = 1_024  # lower ports belong to services that must not receive our requests

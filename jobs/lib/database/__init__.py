@@ -1,0 +1,52 @@
+"""Database access beside the ORM. The rest of the code imports these names from here."""
+
+from jobs.lib.database.errors import (
+    connection_is_lost,
+    database_is_unavailable,
+    describe_error,
+    is_locked,
+    is_unavailable,
+    ran_out_of_time,
+    sqlstate,
+    tables_are_missing,
+)
+from jobs.lib.database.pipeline import USE_INDEXES, by_index, fetch_by_index, pipelined, run
+from jobs.lib.database.recovery import Recovery, close_connection, outage, set_session_timeouts
+from jobs.lib.database.statements import (
+    execute,
+    fetch_all,
+    fetch_tuples,
+    fetch_value,
+    finishes_in_time,
+    in_transaction,
+    now,
+    time_limited,
+)
+
+__all__ = [
+    "USE_INDEXES",
+    "Recovery",
+    "by_index",
+    "close_connection",
+    "connection_is_lost",
+    "database_is_unavailable",
+    "describe_error",
+    "execute",
+    "fetch_all",
+    "fetch_by_index",
+    "fetch_tuples",
+    "fetch_value",
+    "finishes_in_time",
+    "in_transaction",
+    "is_locked",
+    "is_unavailable",
+    "now",
+    "outage",
+    "pipelined",
+    "ran_out_of_time",
+    "run",
+    "set_session_timeouts",
+    "sqlstate",
+    "tables_are_missing",
+    "time_limited",
+]

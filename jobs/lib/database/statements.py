@@ -1,0 +1,95 @@
+"""Runs SQL on Django's connection, one statement at a time, where the ORM does not fit."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from datetime import datetime, timedelta
+from typing import Any
+
+import structlog
+from django.conf import settings
+from django.db import (
+    DEFAULT_DB_ALIAS,
+    OperationalError,
+    connection,
+    connections,
+    transaction,
+)
+from psycopg.rows import namedtuple_row
+from psycopg.sql import Composed
+
+from jobs.lib.database.errors import (
+    ran_out_of_time,
+    sqlstate,
+)
+
+log = structlog.get_logger(__name__)
+
+
+Statement = str | Composed
+Parameters = Sequence[Any] | Mapping[str, Any] | None
+
+
+def execute(sql: Statement, params: Parameters = None) -> int:
+    """Runs a statement and returns how many rows it changed."""
+    with connection.cursor() as cursor:
+        cursor.execute(sql, params)
+        return int(cursor.rowcount)
+
+
+def fetch_tuples(sql: Statement, params: Parameters = None, *, using: str = DEFAULT_DB_ALIAS) -> list[tuple[Any, ...]]:
+    """Runs a query and returns its rows. `using` is a replica's alias, as `router.db_for_read(model)` returns it."""
+    with connections[using].cursor() as cursor:
+        cursor.execute(sql, params)
+        return list(cursor.fetchall())
+
+
+def fetch_value(sql: Statement, params: Parameters = None) -> Any:
+    """Runs a query and returns the first column of its only row."""
+    [row] = fetch_tuples(sql, params)
+    return row[0]
+
+
+def now() -> datetime:
+    """Returns the time of the database, which counts wherever times are compared with stored ones."""
+    time: datetime = fetch_value("SELECT clock_timestamp()")
+    return time
+
+
+def fetch_all(sql: Statement, params: Parameters = None) -> list[Any]:
+    """Runs a query and returns its rows as named tuples, so that callers read columns by name."""
+    with connection.cursor() as cursor:
+        cursor.cursor.row_factory = namedtuple_row
+        cursor.execute(sql, params)
+        return list(cursor.fetchall())
+
+
+def in_transaction() -> bool:
+    """Returns whether a transaction is open, other than the one that Django's TestCase holds around a test."""
+    return any(not getattr(block, "_from_testcase", False) for block in connection.atomic_blocks)
+
+
+@contextmanager
+def time_limited(limit: timedelta) -> Iterator[None]:
+    """Opens a transaction in which the server ends a statement that runs, or waits for a lock, for too long.
+
+    Monitoring uses it, so that a locked table or a slow statement stops nothing but its own part.
+    """
+    with transaction.atomic():
+        limits = [f"{each.total_seconds()}s" for each in (limit, settings.MONITORING_LOCK_LIMIT)]
+        fetch_tuples("SELECT set_config('statement_timeout', %s, true), set_config('lock_timeout', %s, true)", limits)
+        yield
+
+
+def finishes_in_time(name: str, action: Callable[[], object], *, limit: timedelta) -> bool:
+    """Runs an action in a `time_limited` transaction. Returns False, and logs its name, if that ended it."""
+    try:
+        with time_limited(limit):
+            action()
+    except OperationalError as error:
+        if not ran_out_of_time(error):
+            raise
+        log.warning("database.time_limit", action=name, sqlstate=sqlstate(error))
+        return False
+    return True

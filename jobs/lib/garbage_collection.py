@@ -1,0 +1,28 @@
+"""Keeps Python's garbage collector from going through objects that it cannot free."""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+
+@contextmanager
+def gc_disabled() -> Iterator[None]:
+    """Turns the garbage collector off for a limited amount of work that creates very many small objects.
+
+    All threads wait while it goes through them. Threads that do this at once leave the collector as it was.
+    """
+    collects = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if collects:
+            gc.enable()
+
+
+def freeze_loaded_objects() -> None:
+    """Exempts the loaded code from garbage collection. Call it once, when a long-running process is ready."""
+    gc.collect()
+    gc.freeze()

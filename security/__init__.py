@@ -1,0 +1,1 @@
+"""Protects secrets, links and our own network. All apps but the queue use it."""
