@@ -28,6 +28,7 @@ from pricing.models.fields import (
     tax_field,
     validate_currency,
 )
+from pricing.models.matching import LikelyDuplicate, WineAlias, WineKey
 from pricing.models.pictures import FetchHost, Picture, WinePicture
 from pricing.models.projections import (
     Availability,
@@ -57,6 +58,7 @@ __all__ = [
     "FetchHost",
     "HeldPrice",
     "IgnoredWebhook",
+    "LikelyDuplicate",
     "Listing",
     "Merchant",
     "Offer",
@@ -70,7 +72,9 @@ __all__ = [
     "SigningSecret",
     "VariableProduct",
     "Wine",
+    "WineAlias",
     "WineDocument",
+    "WineKey",
     "WinePicture",
     "validate_currency",
 ]
@@ -156,13 +160,16 @@ class Wine(models.Model):
         help_text="Starts with wn_, for example wn_4417. Cannot be changed later.",
     )
     name = models.CharField(max_length=200)
-    producer = models.CharField(max_length=200)
+    producer = models.CharField(max_length=200, blank=True)
     vintage = models.PositiveSmallIntegerField(
         null=True, blank=True, help_text="Leave empty for non-vintage wines (NV)."
     )
+    vintage_unknown = models.BooleanField(
+        "vintage not stated", default=False, db_default=False, help_text="Shops name no year and do not call it NV."
+    )
     size_ml = models.PositiveIntegerField("bottle size (ml)", default=750)
-    colour = models.CharField(max_length=10, choices=Colour)
-    country = models.CharField(max_length=80)
+    colour = models.CharField(max_length=10, choices=Colour, blank=True)
+    country = models.CharField(max_length=80, blank=True)
     region = models.CharField(max_length=120, blank=True)
     gtin = models.CharField(
         max_length=14, blank=True, verbose_name="GTIN", help_text="The barcode of the bottle, 14 digits."
@@ -173,7 +180,19 @@ class Wine(models.Model):
         blank=True,
         help_text="When the wine was removed from the catalogue. Merchants get an error if they send a price for it.",
     )
+    merged_into = models.ForeignKey(
+        "self",
+        on_delete=models.PROTECT,
+        null=True,
+        editable=False,
+        related_name="merged_wines",
+        db_constraint=False,
+        db_index=False,
+        help_text="The wine that replaces this duplicate, which is retired.",
+    )
     created_at = models.DateTimeField(db_default=Now())
+    # The version of the matcher that wrote the wine's keys. 0: it has none yet.
+    keys_version = models.IntegerField(default=0, db_default=0, editable=False)
     # Computes matching.possible_names in SQL. Listings are matched by them.
     names = models.GeneratedField(
         expression=Func(F("name"), F("producer"), F("region"), function="pricing_wine_names"),
@@ -195,6 +214,8 @@ class Wine(models.Model):
             models.Index(name="pricing_wine_by_gtin", fields=["gtin"], condition=~Q(gtin="")),
             models.Index(name="pricing_wine_by_lwin", fields=["lwin"], condition=~Q(lwin="")),
             models.Index(name="pricing_wine_by_vintage", fields=["vintage"]),
+            models.Index(name="pricing_wine_by_keys_version", fields=["keys_version"]),
+            models.Index(name="pricing_wine_merged", fields=["merged_into"], condition=Q(merged_into__isnull=False)),
         )
         constraints = (
             models.CheckConstraint(name="pricing_wine_gtin", condition=Q(gtin__regex=r"^([0-9]{14})?$")),
@@ -211,7 +232,7 @@ class Wine(models.Model):
 
     @property
     def full_name(self) -> str:
-        return full_name(self.name, self.vintage)
+        return full_name(self.name, self.vintage, vintage_unknown=self.vintage_unknown)
 
     @property
     def origin(self) -> str:
@@ -219,9 +240,9 @@ class Wine(models.Model):
         return ", ".join(filter(None, (self.region, self.country)))
 
 
-def full_name(name: str, vintage: int | None) -> str:
-    """Returns the name with the vintage: “Ch. Montrose 2016”, “Krug Grande Cuvée NV”."""
-    return f"{name} {vintage or 'NV'}"
+def full_name(name: str, vintage: int | None, *, vintage_unknown: bool = False) -> str:
+    """Returns the name with the vintage, if it is known: “Ch. Montrose 2016”, “Krug Grande Cuvée NV”."""
+    return name if vintage is None and vintage_unknown else f"{name} {vintage or 'NV'}"
 
 
 class Offer(models.Model):
