@@ -15,9 +15,9 @@ from django.db.models.expressions import OrderBy
 from django.db.models.functions import Coalesce, Collate
 
 from alerts import labels, sparklines
-from alerts.matching.context import PriceConverter
 from alerts.models import Alert, Decision, Notification
 from alerts.sparklines import Sparkline
+from pricing.currencies.price_converter import PriceConverter
 from pricing.models import Offer, PriceSource
 from pricing.selectors import CurrentOffer, best_offer, cheapest_offers
 

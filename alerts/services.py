@@ -20,11 +20,11 @@ from django.db.models import Q, QuerySet
 
 from alerts import labels
 from alerts.events import ALERT_CREATED
-from alerts.matching.context import PriceConverter
 from alerts.models import Alert
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
+from pricing.currencies.price_converter import PriceConverter
 from pricing.models import Merchant, Wine
 from pricing.selectors import best_offer, cheapest_offers
 

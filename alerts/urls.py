@@ -4,11 +4,22 @@ from django.urls import path
 
 from alerts.channels import telegram
 from alerts.email import bounce_webhooks
-from alerts.views import actions, alerts, atom_feed, inbox, pages, settings
+from alerts.views import (
+    actions,
+    alerts,
+    atom_feed,
+    channels,
+    inbox,
+    pages,
+    reader_settings,
+    settings,
+    unsubscribe,
+    wine,
+)
 
 urlpatterns = [
-    path("wines/<str:wine_id>", alerts.wine_page, name="wine"),
-    path("wines/<str:wine_id>/shop", alerts.go_to_shop, name="shop"),
+    path("wines/<str:wine_id>", wine.wine_page, name="wine"),
+    path("wines/<str:wine_id>/shop", wine.go_to_shop, name="shop"),
     path("alerts", alerts.alert_list, name="alerts"),
     path("alerts/add", pages.add_bottle, name="alert-add"),
     path("alerts/add/<int:pk>", pages.adding_bottle, name="alert-adding"),
@@ -21,7 +32,7 @@ urlpatterns = [
     path("alerts/<int:pk>/snooze", actions.alert_snooze, name="alert-snooze"),
     path("alerts/<int:pk>/delete", actions.alert_delete, name="alert-delete"),
     path("alerts/<int:pk>/restore", actions.alert_restore, name="alert-restore"),
-    path("unsubscribe/<str:key>", settings.unsubscribe_page, name="unsubscribe"),
+    path("unsubscribe/<str:key>", unsubscribe.unsubscribe_page, name="unsubscribe"),
     path("account/email/resume", settings.address_works, name="address-works"),
     *(path(f"mail/reports/{name}", view) for name, view in bounce_webhooks.WEBHOOKS.items()),
     path("telegram", telegram.webhook, name="telegram"),
@@ -31,11 +42,11 @@ urlpatterns = [
     path("notifications/weeks/<int:pk>", inbox.digest, name="digest"),
     path("account/notifications", settings.notification_settings, name="notification-settings"),
     path("account/notifications/review", settings.channel_review, name="channel-review"),
-    path("account/notifications/reader", settings.save_reader_settings, name="reader-settings"),
+    path("account/notifications/reader", reader_settings.save_reader_settings, name="reader-settings"),
     path("account/notifications/email", settings.save_email_preferences, name="email-preferences"),
-    path("account/notifications/channels", settings.add_channel, name="channel-add"),
-    path("account/notifications/channels/ntfy", settings.add_ntfy, name="channel-ntfy"),
-    path("account/notifications/channels/<int:pk>/<slug:action>", settings.channel_action, name="channel-action"),
+    path("account/notifications/channels", channels.add_channel, name="channel-add"),
+    path("account/notifications/channels/ntfy", channels.add_ntfy, name="channel-ntfy"),
+    path("account/notifications/channels/<int:pk>/<slug:action>", channels.channel_action, name="channel-action"),
     path("account/notifications/feed", settings.feed_open, name="feed-open"),
     path("account/notifications/feed/on", settings.feed_on, name="feed-on"),
     path("account/notifications/feed/close", settings.feed_close, name="feed-close"),

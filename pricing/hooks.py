@@ -24,6 +24,7 @@ from pricing.currencies import exchange_rates
 from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED, parse_number, parse_time
 from pricing.feeds import formats, raw_requests
 from pricing.feeds.errors import FeedError
+from pricing.feeds.observations import JSON
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.shops import intake
 from pricing.feeds.shops.common import ShopUpdate, UnknownTopicError
@@ -150,7 +151,7 @@ def reparse(raw_body_id: int) -> ReparsedBody:
         if raw.source in intake.SYSTEMS:
             update = intake.read(request)
             return ReparsedBody(listings_services.observations_of(raw.merchant, update.prices), update)
-        media_type = raw.headers.get("content-type", formats.JSON).partition(";")[0].strip().lower()
+        media_type = raw.headers.get("content-type", JSON).partition(";")[0].strip().lower()
         batches = formats.read(media_type, raw.headers, request.body, merchant_id=raw.merchant.pk, now=raw.received_at)
     except UnknownTopicError:
         raise ReadaptError("the request is not about a product and would be ignored today") from None

@@ -16,7 +16,7 @@ from django.views.decorators.http import require_safe
 from pricing import labels
 from pricing.currencies import display_currency
 from pricing.currencies.amounts import PriceField
-from pricing.history import chart
+from pricing.exports import price_history
 from pricing.models import Wine
 from pricing.pictures.selectors import find_pictures
 from pricing.search import query as search_query
@@ -127,7 +127,7 @@ def prices_csv(request: HttpRequest, wine_id: str) -> StreamingHttpResponse:
         raise BadRequest("NUL in the wine's id")
     wine = get_object_or_404(Wine, pk=wine_id)
     return StreamingHttpResponse(
-        chart.write_csv(wine),
+        price_history.write_csv(wine),
         content_type="text/csv; charset=utf-8",
         headers={"Content-Disposition": f'attachment; filename="{wine.pk}-prices.csv"'},
     )

@@ -8,7 +8,7 @@ from alerts.digest import handler as digest_handler
 from alerts.email import handler as email_handler
 from alerts.events import ALERT_CREATED, DELIVER_TO_CHANNEL, SEND_ALERT_EMAIL, SEND_DIGEST_EMAIL
 from alerts.matching import handler as matching_handler
-from alerts.matching.context import parse_event
+from alerts.matching.replay import parse_event
 from jobs.dead_letters import redrive
 from jobs.dead_letters.redrive import RUN_REDRIVE
 from jobs.email.transport import BREAKER, deliver, send_email

@@ -431,7 +431,7 @@ TEMPLATES = [
                 "django.contrib.messages.context_processors.messages",
                 "alerts.views.inbox.unread_count",
             ],
-            "builtins": ["winecellar.templatetags.cellar", "pricing.pictures.views"],
+            "builtins": ["winecellar.templatetags.cellar", "pricing.templatetags.pictures"],
         },
     },
 ]

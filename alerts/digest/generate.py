@@ -24,11 +24,11 @@ from alerts.digest.refresh import COLLECTED, FiredAlerts, find_close, load_fired
 from alerts.email.eligibility import gets_alert_emails, gets_digests
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.labels import one_line
-from alerts.matching.context import PriceConverter
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
+from pricing.currencies.price_converter import PriceConverter
 from pricing.models import Wine
 from pricing.selectors import WEEK, CurrentOffer, current_offers
 

@@ -16,9 +16,9 @@ from django.db.models import QuerySet
 
 from alerts.digest import content
 from alerts.labels import one_line
-from alerts.matching.context import PriceConverter
 from alerts.matching.price_check import check_prices, find_met
 from alerts.models import Alert, Digest, Notification
+from pricing.currencies.price_converter import PriceConverter
 from pricing.selectors import CurrentOffer, best_offer, cheapest_offers
 
 COLLECTED = Notification.State.COLLECTED

@@ -15,17 +15,8 @@ from decimal import Decimal
 from django.utils import timezone
 
 from alerts import services
-from alerts.matching.context import (
-    Event,
-    EventContext,
-    FirstCheck,
-    MatchingContext,
-    find_wines_with_alerts,
-    latest_offers,
-    load_context,
-    load_repeat_rules,
-    parse_event,
-)
+from alerts.matching.context import MatchingContext, find_wines_with_alerts, load_context, load_repeat_rules
+from alerts.matching.replay import Event, EventContext, FirstCheck, latest_offers, parse_event
 from alerts.matching.store import (
     DecisionWriter,
     Row,

@@ -20,14 +20,8 @@ from django.db import transaction
 from django.db.models import Q
 
 from alerts import labels
-from alerts.matching.context import (
-    EventContext,
-    FirstCheck,
-    MatchingContext,
-    in_stock,
-    load_current,
-    load_repeat_rules,
-)
+from alerts.matching.context import MatchingContext, load_current, load_repeat_rules
+from alerts.matching.replay import EventContext, FirstCheck, in_stock
 from alerts.models import Alert, ChannelDelivery, Notification
 from alerts.rules import AlertKind, AlertSnapshot, AlertState, DecisionOutcome, OfferView, decide_on_offer
 from jobs.lib.database import fetch_tuples

@@ -18,7 +18,7 @@ from django.db.backends.utils import CursorWrapper
 
 from alerts.email import eligibility
 from alerts.events import SEND_ALERT_EMAIL, delivery_command
-from alerts.matching.context import EventContext, OfferEvent, Offers
+from alerts.matching.replay import EventContext, OfferEvent, Offers
 from alerts.rules import AlertDecision, AlertKind, AlertSnapshot, AlertState, DecisionOutcome, OfferView
 from jobs.lib.database import fetch_tuples, run
 from jobs.messages import NewMessage, dumps

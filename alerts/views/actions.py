@@ -21,7 +21,8 @@ from alerts import labels, services
 from alerts.models import Alert
 from alerts.selectors import PAGE_SIZE, AlertView
 from alerts.services import AlertAction
-from alerts.views.alerts import LONGEST_ID, UNDO, find_alert, is_confirmed, user_id
+from alerts.views.alerts import LONGEST_ID, UNDO, find_alert
+from alerts.views.person import is_confirmed, user_id
 
 DAY, WEEK = timedelta(days=1), timedelta(days=7)
 

@@ -14,7 +14,7 @@ from django.views.decorators.http import require_http_methods
 
 from alerts import labels, page_requests
 from alerts.models import PageRequest
-from alerts.views.alerts import is_confirmed, user_id
+from alerts.views.person import is_confirmed, user_id
 from pricing.currencies.amounts import PriceField
 from pricing.currencies.display_currency import shown_currency
 from pricing.models import Wine

@@ -24,7 +24,7 @@ from django.http import HttpRequest
 
 from jobs.lib import webhook_signatures
 from jobs.lib.database import run
-from pricing.feeds import formats, raw_requests
+from pricing.feeds import fields, raw_requests
 from pricing.feeds.credentials import KEY_PREFIX, is_active
 from pricing.feeds.errors import FeedError
 from pricing.models import Merchant, SigningSecret
@@ -173,7 +173,7 @@ def _authenticate_signature(request: HttpRequest, merchant_id: str, length: int,
         message = "The signature does not match. Sign “id.timestamp.body” with the exact bytes of the body."
         raise FeedError(401, "invalid_credentials", message, headers=CHALLENGE) from None
     _check_rate(merchant, *run(COUNT_REQUEST, [merchant.pk]).fetchone())
-    return merchant, formats.check_delivery_id(signed.id, "webhook-id")
+    return merchant, fields.check_delivery_id(signed.id, "webhook-id")
 
 
 def authenticate_shop(

@@ -20,7 +20,7 @@ from jobs.messages import dumps
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
 from pricing.feeds.errors import FeedError, unavailable
-from pricing.feeds.formats import ObservationBatch
+from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.models import FeedAnswer
 

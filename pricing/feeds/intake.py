@@ -23,8 +23,9 @@ from jobs.messages import dumps
 from pricing.currencies import exchange_rates
 from pricing.feeds import idempotency, raw_requests
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import LONGEST_DELIVERY_ID, WINE_ID_PATTERN, ObservationBatch
+from pricing.feeds.fields import LONGEST_DELIVERY_ID, WINE_ID_PATTERN
 from pricing.feeds.idempotency import Answer
+from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.models import full_name
 from pricing.offers import services as offers_services

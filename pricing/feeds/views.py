@@ -29,7 +29,7 @@ from django.views.decorators.csrf import csrf_exempt
 from jobs.lib.database import connection_is_lost, is_locked, is_unavailable, outage
 from pricing.catalogues import files, report
 from pricing.events import parse_time
-from pricing.feeds import formats, intake, raw_requests
+from pricing.feeds import cloudevents, fields, formats, intake, observations, raw_requests
 from pricing.feeds.authentication import authenticate, authenticate_shop
 from pricing.feeds.errors import FeedError, unavailable
 from pricing.feeds.idempotency import Answer
@@ -120,9 +120,9 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
     batches = formats.read(media_type, headers, feed_request.body, merchant_id=merchant.pk, now=now)
     # A request-level id takes precedence over the ids in the body.
     key = request.META.get("HTTP_IDEMPOTENCY_KEY")
-    request_key = webhook_id if key is None else formats.check_delivery_id(key, "Idempotency-Key")
+    request_key = webhook_id if key is None else fields.check_delivery_id(key, "Idempotency-Key")
     if request_key is not None and batches:
-        batches = [formats.merge(batches, key=request_key)]
+        batches = [observations.merge(batches, key=request_key)]
     answer = intake.accept(feed_request, batches)
     counts = {"observations": answer["accepted"], "events": len(answer["event_ids"])}
     log.info("feed.accepted", duplicate=answer["duplicate"], **counts)
@@ -169,8 +169,8 @@ def _accept_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answ
     update: ShopUpdate | FeedError
     try:
         adapter.check_topic(headers)
-        _check_media_type(request, headers, allowed=(formats.JSON,))
-        shop_request.attributes["merchant_delivery_id"] = formats.check_delivery_id(delivery_id, adapter.DELIVERY)
+        _check_media_type(request, headers, allowed=(observations.JSON,))
+        shop_request.attributes["merchant_delivery_id"] = fields.check_delivery_id(delivery_id, adapter.DELIVERY)
         update = shops_intake.read(shop_request)
     except UnknownTopicError:
         return shops_intake.ignore(shop_request, headers.get(adapter.TOPIC, ""))
@@ -314,9 +314,9 @@ def _check_media_type(
     media_type = checked = request.content_type or ""
     charset = (request.content_params or {}).get("charset", "utf-8").lower()
     is_compressed = request.META.get("HTTP_CONTENT_ENCODING", "identity").lower() != "identity"
-    is_binary_event = formats.is_binary_event(headers)
-    if media_type not in formats.MEDIA_TYPES and is_binary_event and formats.is_json_type(media_type):
-        checked = formats.JSON
+    is_binary_event = cloudevents.is_binary_event(headers)
+    if media_type not in formats.MEDIA_TYPES and is_binary_event and cloudevents.is_json_type(media_type):
+        checked = observations.JSON
     if checked not in allowed or is_compressed or not (any_charset or charset in ("utf-8", "utf8")):
         message = (
             f"Use one of these content types, without Content-Encoding: {', '.join(allowed)}."
@@ -326,6 +326,6 @@ def _check_media_type(
         raise FeedError(415, "unsupported_media_type", message)
     if media_type == formats.NDJSON and is_binary_event:
         raise FeedError(
-            415, "unsupported_media_type", f"Use the Content-Type {formats.JSON} for an event in binary mode."
+            415, "unsupported_media_type", f"Use the Content-Type {observations.JSON} for an event in binary mode."
         )
     return media_type

@@ -8,10 +8,10 @@ from email.message import Message
 from urllib.parse import SplitResult, urljoin
 
 from django.conf import settings
+from django.db.transaction import TransactionManagementError
 from django.utils.encoding import iri_to_uri
 from protego import Protego
 
-from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction
 from pricing import labels
@@ -77,7 +77,7 @@ def fetch(
     HostBusyError if other requests to the host come first.
     """
     if in_transaction():
-        raise NotInTransactionError("fetch() must not be called in a transaction")
+        raise TransactionManagementError("fetch() must not be called in a transaction")
     conditions = {"If-None-Match": etag, "If-Modified-Since": last_modified}
     headers = {
         "User-Agent": settings.FETCH_USER_AGENT,

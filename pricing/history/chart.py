@@ -1,26 +1,20 @@
-"""Selects a wine's prices for the chart on its page and calculates the chart's coordinates; exports all prices as CSV.
+"""Selects a wine's prices for the chart on its page and calculates the chart's coordinates.
 
 Charts of up to 90 days show every price. Longer ones show the lowest price of each day.
 """
 
 from __future__ import annotations
 
-import csv
-import io
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
 from decimal import ROUND_CEILING, Decimal
 from itertools import groupby
 from operator import attrgetter
 
-from django.db.models import Value
-
-from pricing.catalogues.readers.csv_rows import escape_formula
 from pricing.history.daily_prices import Day
 from pricing.history.daily_store import all_days
 from pricing.history.price_steps import PriceStep
-from pricing.models import Availability, Merchant, PriceHistory, Wine
 
 
 @dataclass(frozen=True, slots=True)
@@ -249,27 +243,3 @@ def _month_ticks(scale: _Scale, since: datetime, until: datetime) -> list[Mark]:
         if 5 <= scale.x(at) <= 95:
             firsts.append(Mark(scale.x(at), at=at))
     return firsts[:: -(-len(firsts) // MAX_DATES) or 1]
-
-
-# --- CSV export -------------------------------------------------------------------------------------------------
-
-HEADER = ("observed_at", "merchant_id", "merchant", "price_usd", "late")
-
-
-def write_csv(wine: Wine) -> Iterator[str]:
-    """Yields the lines, oldest first, with late prices. An empty price means that the offer was withdrawn."""
-    names = dict(Merchant.objects.values_list("pk", "name"))
-    columns = ("observed_at", "merchant_id", "price_usd", "late", "place", "id")
-    prices = PriceHistory.objects.filter(wine=wine).annotate(place=Value(0)).order_by()
-    gaps = Availability.objects.filter(wine=wine).annotate(late=Value(False), place=Value(1)).order_by()
-    rows = prices.values_list(*columns).union(gaps.values_list(*columns), all=True)
-    yield "\ufeff" + _format_line(HEADER)
-    for at, merchant_id, price, late, *_ in rows.order_by("observed_at", "place", "id").iterator():
-        time_text, late_text = at.astimezone(UTC).isoformat(), "yes" if late else "no"
-        yield _format_line((time_text, merchant_id, names.get(merchant_id, ""), price, late_text))
-
-
-def _format_line(cells: Sequence[object]) -> str:
-    buffer = io.StringIO(newline="")
-    csv.writer(buffer).writerow(["" if cell is None else escape_formula(str(cell)) for cell in cells])
-    return buffer.getvalue()

@@ -1,22 +1,12 @@
-"""Serves the pictures of bottles, and provides the template tag that shows them."""
+"""Serves the pictures of bottles."""
 
-from collections.abc import Mapping
-from functools import lru_cache
-from typing import Any
-
-from django import template
 from django.http import HttpRequest, HttpResponse, HttpResponseNotFound
-from django.template.loader import render_to_string
-from django.utils.html import format_html
-from django.utils.safestring import SafeString
 from django.views.decorators.http import require_safe
 
-from pricing.models import Picture, Wine
-from pricing.pictures.selectors import EMAIL_FILE, FILES, HEIGHT, WIDTH, BottleDrawing, BottlePicture, draw_bottle
+from pricing.models import Picture
+from pricing.pictures.selectors import EMAIL_FILE, FILES
 
 FOREVER = "public, max-age=31536000, immutable"  # addresses contain the hash of the content
-register = template.Library()
-PICTURE = '<img class="bottle" src="{}" width="{}" height="{}" loading="lazy" decoding="async" alt="{}">'
 
 
 @require_safe
@@ -31,23 +21,3 @@ def picture(request: HttpRequest, picture_hash: str, file: str) -> HttpResponse:
         content_type="image/jpeg" if file == EMAIL_FILE else "image/webp",
         headers={"Cache-Control": FOREVER, "Content-Length": str(len(content))},
     )
-
-
-@register.simple_tag
-def bottle_picture(wine: Any, pictures: Mapping[str, BottlePicture], height: int, alt: str = "") -> SafeString:
-    """Shows the wine's picture, or a drawn bottle if `pictures` (from `find_pictures()`) has none: no query.
-
-    `wine` may also be a bottle in a cellar, with a `wine_id`. Leave `alt` empty where the name is beside the picture.
-    """
-    if found := pictures.get(wine.pk if isinstance(wine, Wine) else wine.wine_id):
-        return format_html(
-            PICTURE, found.url(height=height), max(round(height * found.width / found.height), 1), height, alt
-        )
-    return _draw(draw_bottle(colour=wine.colour, country=wine.country, region=wine.region), height, alt)
-
-
-@lru_cache(maxsize=1_000)
-def _draw(drawn: BottleDrawing, height: int, alt: str) -> SafeString:
-    """Renders a drawing. Without the cache, drawings take a fifth of the time of a wine list."""
-    width = round(height * WIDTH / HEIGHT)
-    return render_to_string("wines/_bottle.html", {"drawing": drawn, "width": width, "height": height, "alt": alt})

@@ -21,8 +21,8 @@ os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
 django.setup()
 
 from pricing.models import Wine  # noqa: E402
-from pricing.pictures.selectors import COLOURS, HEIGHT, WIDTH, draw_bottle  # noqa: E402
-from pricing.pictures.views import bottle_picture  # noqa: E402
+from pricing.pictures.drawing import COLOURS, HEIGHT, WIDTH, draw_bottle  # noqa: E402
+from pricing.templatetags.pictures import bottle_picture  # noqa: E402
 from tests.browser.conftest import CHROMIUM  # noqa: E402
 from tests.browser.site import running_site  # noqa: E402
 

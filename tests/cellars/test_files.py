@@ -12,7 +12,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from pricing.catalogues.readers.csv_rows import escape_formula, unescape_formula
+from pricing.exports.formulas import escape_formula, unescape_formula
 from tests.catalogues.reading import workbook
 from tests.cellars.exports import (
     BOTTLES,

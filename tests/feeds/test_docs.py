@@ -6,7 +6,7 @@ from django.conf import settings
 
 from jobs.lib import webhook_signatures
 from pricing.constants import LARGEST_NATIVE_PRICE, LARGEST_PRICE
-from pricing.feeds import credentials, formats
+from pricing.feeds import cloudevents, credentials, fields, formats
 from pricing.feeds.errors import ERROR_CODES
 from pricing.feeds.shops import shopify, woocommerce
 from pricing.listings.services import KeptReason
@@ -27,8 +27,8 @@ def test_the_guide_has_the_numbers_of_the_settings():
         f"at most {settings.FEED_SIGNATURE_TOLERANCE.seconds // 60} minutes away from our clock",
         f"base64 of {webhook_signatures.SHORTEST_SECRET} to {webhook_signatures.LONGEST_SECRET} bytes",
         f"up to {webhook_signatures.MAX_SIGNATURES} of them",
-        f"up to {formats.LONGEST_DELIVERY_ID} and {formats.LONGEST_TEXT} characters",
-        f"1 to {formats.LONGEST_DELIVERY_ID} printable characters",
+        f"up to {fields.LONGEST_DELIVERY_ID} and {cloudevents.LONGEST_TEXT} characters",
+        f"1 to {fields.LONGEST_DELIVERY_ID} printable characters",
         f"{credentials.SHORTEST_SHOP_SECRET} to {credentials.LONGEST_SHOP_SECRET} characters",
         f"not before {settings.FEED_EARLIEST}",
         f"at least {settings.FEED_HOLD_FACTOR} times your last price",

@@ -7,7 +7,7 @@ import pytest
 from django.db import connection, transaction
 
 from pricing.feeds import credentials, idempotency
-from pricing.feeds.formats import ObservationBatch
+from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.models import FeedAnswer, Offer
 from tests import cast

@@ -18,11 +18,12 @@ from hypothesis import strategies as st
 from openapi_spec_validator import OpenAPIV31SpecValidator
 
 import pricing
-from pricing.feeds import formats
+from pricing.feeds import formats, observations
 from pricing.feeds.errors import COMMON_ERRORS, ERROR_CODES, UNREADABLE_CODES, FeedError
-from pricing.feeds.formats import parse_json
+from pricing.feeds.fields import OBSERVATION_FIELDS
 from pricing.feeds.openapi import document, schemas
 from pricing.feeds.openapi.document import build_document
+from pricing.feeds.strict_json import parse_json
 from pricing.feeds.urls import urlpatterns
 from tests.feeds import openapi_checks
 from tests.feeds.conftest import observation
@@ -109,8 +110,8 @@ def test_the_forms_are_those_that_the_code_reads() -> None:
 
 
 def test_the_fields_are_those_that_the_code_knows() -> None:
-    assert set(schemas.SCHEMAS["Observation"]["properties"]) == formats._OBSERVATION_FIELDS
-    assert set(schemas.SCHEMAS["Several"]["properties"]) == formats._REQUEST_FIELDS
+    assert set(schemas.SCHEMAS["Observation"]["properties"]) == OBSERVATION_FIELDS
+    assert set(schemas.SCHEMAS["Several"]["properties"]) == observations._REQUEST_FIELDS
 
 
 # --- The shape of an observation takes what the code takes, and refuses what it refuses ------------------------
@@ -118,7 +119,7 @@ def test_the_fields_are_those_that_the_code_knows() -> None:
 
 def taken(text: str) -> bool:
     try:
-        formats.adapt(parse_json(text.encode()), merchant_id="mch_082", now=NOW)
+        observations.adapt(parse_json(text.encode()), merchant_id="mch_082", now=NOW)
     except FeedError:
         return False
     return True

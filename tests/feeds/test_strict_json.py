@@ -10,7 +10,8 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import Number, adapt, parse_json
+from pricing.feeds.observations import adapt
+from pricing.feeds.strict_json import Number, parse_json
 from tests.feeds.conftest import observation
 
 settings.register_profile("unhurried", deadline=None)  # other tests may have the processor

@@ -6,7 +6,8 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.feeds.formats import CLOUDEVENT, NDJSON
+from pricing.feeds.cloudevents import CLOUDEVENT
+from pricing.feeds.formats import NDJSON
 from pricing.models import HeldPrice, Merchant, Offer
 from tests.feeds.conftest import observation, refusal
 from tests.pricing.observed import published

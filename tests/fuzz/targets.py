@@ -15,11 +15,11 @@ from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, UnreadableCatalogueError
 from pricing.catalogues.row_source import interpret
 from pricing.currencies import exchange_rates
-from pricing.feeds import formats
+from pricing.feeds import cloudevents, formats, observations
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import parse_json
 from pricing.feeds.shops import shopify, woocommerce
 from pricing.feeds.shops.common import UnknownTopicError
+from pricing.feeds.strict_json import parse_json
 from pricing.listings.bottle_sizes import UnclearSizeError, read_packing
 from pricing.listings.details import (
     InvalidCodeError,
@@ -111,7 +111,7 @@ def _binary_event(body: bytes) -> object:
     head, _, rest = body.partition(b"\n\n")
     lines = [line.partition(b":") for line in head.decode("latin-1").encode("latin-1").split(b"\n")]
     headers = {f"ce-{name.decode('latin-1').lower()}": value.decode("latin-1") for name, _, value in lines}
-    return formats.read(formats.JSON, headers, rest, merchant_id="mch_082", now=NOW)
+    return formats.read(observations.JSON, headers, rest, merchant_id="mch_082", now=NOW)
 
 
 def _shopify(body: bytes) -> object:
@@ -181,7 +181,7 @@ TARGETS = [
     Target(
         "canonical",
         [_json({"observations": [OBSERVATION, {**OBSERVATION, "price": 154}]})],
-        _feed_of(formats.JSON),
+        _feed_of(observations.JSON),
         (FeedError,),
         is_json=True,
     ),
@@ -194,14 +194,14 @@ TARGETS = [
     Target(
         "cloudevent",
         [_json({**EVENT, "data": OBSERVATION})],
-        _feed_of(formats.CLOUDEVENT),
+        _feed_of(cloudevents.CLOUDEVENT),
         (FeedError,),
         is_json=True,
     ),
     Target(
         "cloudevents",
         [_json([{**EVENT, "data": OBSERVATION}] * 2)],
-        _feed_of(formats.CLOUDEVENTS),
+        _feed_of(cloudevents.CLOUDEVENTS),
         (FeedError,),
         is_json=True,
     ),

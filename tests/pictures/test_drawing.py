@@ -9,7 +9,7 @@ from django.template import Context, Template
 from PIL import Image
 
 from pricing.models import Wine
-from pricing.pictures.selectors import (
+from pricing.pictures.drawing import (
     BORDEAUX,
     BURGUNDY,
     CHAMPAGNE,
@@ -17,11 +17,10 @@ from pricing.pictures.selectors import (
     FLUTE,
     HEIGHT,
     WIDTH,
-    BottlePicture,
     BottleShape,
     draw_bottle,
-    email_picture_url,
 )
+from pricing.pictures.selectors import BottlePicture, email_picture_url
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 from django.db import connection, transaction
+from django.db.transaction import TransactionManagementError
 
-from jobs.errors import NotInTransactionError
 from pricing.fetching.client import MAX_REDIRECTS, Download, FetchError, fetch
 from pricing.fetching.hosts import HostBusyError, lease_host
 from pricing.models import FetchHost
@@ -213,6 +213,6 @@ def test_a_price_list_goes_before_pictures_that_wait_in_line(shop: Shop, setting
 
 
 def test_nothing_is_fetched_in_a_transaction(shop: Shop) -> None:
-    with transaction.atomic(), pytest.raises(NotInTransactionError):
+    with transaction.atomic(), pytest.raises(TransactionManagementError):
         get(shop.shows("/", b"here"))
     assert shop.requests == []

@@ -137,7 +137,7 @@ def test_what_is_called_pure_imports_no_django() -> None:
 @pytest.mark.parametrize(
     "name",
     [
-        "formats",
+        *("formats", "fields", "observations", "cloudevents", "strict_json"),
         *(f"shops/{name}" for name in ("common", "shopify", "woocommerce")),
     ],
 )

@@ -27,8 +27,8 @@ from alerts import labels
 from alerts import services as alerts
 from alerts.models import Alert, PendingAlert
 from alerts.selectors import describe_promise
-from alerts.views.alerts import load_wine_page, render_wine_page
 from alerts.views.forms import AlertForm
+from alerts.views.wine import load_wine_page, render_wine_page
 from pricing.selectors import all_offers
 from security.signed_links import LinkSigner
 from winecellar.accounts import services as accounts

@@ -383,17 +383,3 @@ def _unquote(cell: str) -> str:
     if len(cell) > 1 and cell.strip() == f'"{inside}"' and '"' not in inside.replace('""', ""):
         return inside.replace('""', '"')
     return cell
-
-
-# --- Cells of the files that we export ------------------------------------------------------------------------
-
-# Cells that a spreadsheet would compute. An apostrophe in front marks them as text.
-_FORMULA = re.compile(r"'*[=+\-@\t\r\n＝＋－＠]")
-
-
-def escape_formula(cell: str) -> str:
-    return f"'{cell}" if _FORMULA.match(cell) else cell
-
-
-def unescape_formula(cell: str) -> str:
-    return cell[1:] if cell.startswith("'") and _FORMULA.match(cell) else cell

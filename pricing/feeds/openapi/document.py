@@ -15,7 +15,7 @@ from django.conf import settings
 
 from jobs.lib import webhook_signatures
 from pricing.events import TIME_PATTERN
-from pricing.feeds import formats
+from pricing.feeds import cloudevents, fields, formats, observations
 from pricing.feeds import views as feeds_views
 from pricing.feeds.errors import ERROR_CODES
 from pricing.feeds.openapi.schemas import SCHEMAS, Schema, ref
@@ -111,7 +111,7 @@ def _body(schemas: tuple[str, ...], example: Any = None) -> dict[str, Any]:
 
 _MINUTES = f"{settings.FEED_SIGNATURE_TOLERANCE.total_seconds() / 60:g}"
 _TIME: Schema = {"type": "string", "pattern": TIME_PATTERN}
-_PRINTABLE: Schema = {"type": "string", "minLength": 1, "maxLength": formats.LONGEST_DELIVERY_ID}
+_PRINTABLE: Schema = {"type": "string", "minLength": 1, "maxLength": fields.LONGEST_DELIVERY_ID}
 _TRACE = _parameter(
     "traceparent", "W3C Trace Context. The trace continues until the alert emails are sent.", {"type": "string"}
 )
@@ -124,7 +124,7 @@ _IDEMPOTENCY = _parameter(
     _PRINTABLE,
 )
 _BINARY = tuple(
-    _parameter(f"{formats.EVENT_HEADER}{name}", f"The `{name}` of a CloudEvent in binary mode.", {"type": "string"})
+    _parameter(f"{cloudevents.EVENT_HEADER}{name}", f"The `{name}` of a CloudEvent in binary mode.", {"type": "string"})
     for name in ("specversion", "id", "source", "type", "time")
 )
 _SIGNED_HEADERS = (
@@ -141,10 +141,10 @@ _PRICE = {"wine_id": "wn_4417", "price": "154.00", "currency": "USD", "occurred_
 _OTHER = {**_PRICE, "wine_id": "wn_4418", "price": 21.5}
 _EVENT = {"specversion": "1.0", "id": "7f9c1e52", "source": "https://shop.example", "type": "price", "data": _PRICE}
 _CANONICAL = {
-    formats.JSON: _body(("One", "Several"), _PRICE),
+    observations.JSON: _body(("One", "Several"), _PRICE),
     formats.NDJSON: _body(("Lines",), [_PRICE, _OTHER]),
-    formats.CLOUDEVENT: _body(("CloudEvent",), _EVENT),
-    formats.CLOUDEVENTS: _body(("CloudEvents",), [_EVENT, {**_EVENT, "id": "7f9c1e53", "data": _OTHER}]),
+    cloudevents.CLOUDEVENT: _body(("CloudEvent",), _EVENT),
+    cloudevents.CLOUDEVENTS: _body(("CloudEvents",), [_EVENT, {**_EVENT, "id": "7f9c1e53", "data": _OTHER}]),
 }
 _PRICES_ACCEPTED = {202: ("Taken", "All prices are stored.")}
 _WEBHOOK_ACCEPTED = {
@@ -213,7 +213,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
             ),
         ),
         bodies={
-            formats.JSON: _body(
+            observations.JSON: _body(
                 ("ShopifyProduct",),
                 {
                     "id": 7,
@@ -234,7 +234,7 @@ ENDPOINTS: tuple[Endpoint, ...] = (
         credentials=(WOOCOMMERCE,),
         parameters=_shop_parameters(woocommerce, "WooCommerce's ID of the delivery."),
         bodies={
-            formats.JSON: _body(
+            observations.JSON: _body(
                 ("WooCommerceProduct",),
                 {
                     "id": 794,

@@ -10,8 +10,9 @@ from django.conf import settings
 from pricing.catalogues import report
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY, TAXES
 from pricing.events import TIME_PATTERN
-from pricing.feeds import formats, intake
+from pricing.feeds import cloudevents, intake
 from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES
+from pricing.feeds.fields import LONGEST_DELIVERY_ID, PRICE_PATTERN, WINE_ID_PATTERN
 from pricing.feeds.shops import intake as shops_intake
 from pricing.labels import ROW_COUNT_DESCRIPTIONS
 from pricing.listings.services import KeptReason
@@ -64,12 +65,12 @@ _FIELD = _text_or_null("The item and field with the error, such as `observations
 # --- Observations -----------------------------------------------------------------------------------------------
 
 _OBSERVATION_FIELDS: dict[str, Schema] = {
-    "wine_id": _text("Our ID of the wine.", pattern=f"^{formats.WINE_ID_PATTERN}$"),
+    "wine_id": _text("Our ID of the wine.", pattern=f"^{WINE_ID_PATTERN}$"),
     "price": {
         "description": "Text or a number, greater than 0, with at most two decimals and no exponent. At most "
         f"{LARGEST_PRICE} in {PRICE_CURRENCY} and {LARGEST_NATIVE_PRICE} in other currencies.",
         "anyOf": [
-            {**_text(pattern=f"^{formats.PRICE_PATTERN}$"), "not": {"pattern": "^[0.]+$"}},
+            {**_text(pattern=f"^{PRICE_PATTERN}$"), "not": {"pattern": "^[0.]+$"}},
             # No multipleOf: many validators would refuse 10.02.
             {"type": "number", "exclusiveMinimum": 0, "maximum": float(LARGEST_NATIVE_PRICE)},
         ],
@@ -99,7 +100,7 @@ _OBSERVATION_FIELDS: dict[str, Schema] = {
 _DELIVERY_ID = _text(
     "Your own ID for this request, in printable characters. A retry with the same ID gets the same response.",
     minLength=1,
-    maxLength=formats.LONGEST_DELIVERY_ID,
+    maxLength=LONGEST_DELIVERY_ID,
 )
 # The limit of a price depends on the currency. Client generators ignore `if`, but make a class of each branch of an
 # `anyOf`.
@@ -153,9 +154,9 @@ _OBSERVATIONS: dict[str, Schema] = {
         "same response.",
         {
             "specversion": {"const": "1.0"},
-            "id": _text(minLength=1, maxLength=formats.LONGEST_DELIVERY_ID),
-            "source": _text(minLength=1, maxLength=formats.LONGEST_TEXT),
-            "type": _text("Any text.", minLength=1, maxLength=formats.LONGEST_TEXT),
+            "id": _text(minLength=1, maxLength=LONGEST_DELIVERY_ID),
+            "source": _text(minLength=1, maxLength=cloudevents.LONGEST_TEXT),
+            "type": _text("Any text.", minLength=1, maxLength=cloudevents.LONGEST_TEXT),
             "time": _or_null("The `occurred_at` of all observations without one.", _TIME),
             "datacontenttype": {
                 **_text_or_null("Any media type for JSON. Leave it out for `application/json`."),

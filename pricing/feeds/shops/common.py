@@ -13,9 +13,9 @@ from datetime import datetime
 from decimal import ROUND_HALF_UP, Decimal
 from typing import Any
 
-from pricing.feeds import formats
+from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import Number
+from pricing.feeds.strict_json import Number
 from pricing.listings.details import sort_options
 from pricing.listings.matching import ListedPrice, ListingDetails, read_listing
 
@@ -66,7 +66,7 @@ def price(value: Any, field: str, currency: str) -> Decimal | None:
         digits = str(Decimal(digits).quantize(Decimal("0.01"), ROUND_HALF_UP))
     if digits in (None, "") or (isinstance(digits, str) and not digits.strip("0.")):
         return None
-    return formats.read_price(digits, field, currency)
+    return fields.read_price(digits, field, currency)
 
 
 def numeric_id(value: Any, field: str) -> str:

@@ -22,11 +22,12 @@ from jobs.messages import NewMessage, replace_unstorable
 from jobs.worker.failures import dead_letter_unpublished
 from pricing.feeds import idempotency, intake, raw_requests
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import ObservationBatch, parse_json
 from pricing.feeds.idempotency import Answer
+from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.shops import product_page, shopify, silence, woocommerce
 from pricing.feeds.shops.common import ProductFamily, ShopUpdate
+from pricing.feeds.strict_json import parse_json
 from pricing.listings import services as listings_services
 from pricing.listings.matching import ListedPrice
 from pricing.listings.services import ListingResult

@@ -15,11 +15,11 @@ from datetime import datetime
 from typing import Any
 
 from pricing.events import parse_time
-from pricing.feeds import formats
+from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import Number
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ShopUpdate
+from pricing.feeds.strict_json import Number
 from pricing.listings.matching import ListedPrice
 
 SIGNATURE = "x-shopify-hmac-sha256"
@@ -46,10 +46,10 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     prefix = f"shopify/{common.numeric_id(product.get('id'), 'id')}/"
     if topic == DELETED:
         return ShopUpdate([], removed=prefix, occurred_at=_triggered(headers, now) or now)
-    occurred_at = _triggered(headers, now) or formats.read_time(product.get("updated_at"), "updated_at", now)
+    occurred_at = _triggered(headers, now) or fields.read_time(product.get("updated_at"), "updated_at", now)
     for_sale = product.get("status", "active") == "active" and _is_published(product, now)
     prices = list(_read_variants(product, prefix, occurred_at, currency, for_sale=for_sale))
-    formats.check_count(len(prices), "variants")
+    fields.check_count(len(prices), "variants")
     source_ids = {price.source_id for price in prices}
     if len(source_ids) != len(prices):
         raise FeedError(422, "invalid_product", "Two variants have the same ID.", field="variants")
@@ -125,4 +125,4 @@ def _is_tracked(variant: dict[str, Any]) -> bool:
 
 def _triggered(headers: Mapping[str, str], now: datetime) -> datetime | None:
     """Returns when the webhook was triggered. A retry hours later has the same body and the same time."""
-    return formats.read_time(headers[TRIGGERED], TRIGGERED, now) if TRIGGERED in headers else None
+    return fields.read_time(headers[TRIGGERED], TRIGGERED, now) if TRIGGERED in headers else None

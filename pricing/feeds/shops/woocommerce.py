@@ -12,11 +12,11 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from pricing.feeds import formats
+from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
-from pricing.feeds.formats import Number
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ProductFamily, ShopUpdate
+from pricing.feeds.strict_json import Number
 from pricing.listings.matching import ListedPrice
 
 SIGNATURE = "x-wc-webhook-signature"
@@ -96,4 +96,4 @@ def _read_time(value: Any, now: datetime) -> datetime:
     """Reads a time in GMT, which WooCommerce sends without an offset."""
     if not isinstance(value, str):
         value = ""
-    return formats.read_time(f"{value}Z", "date_modified_gmt", now)
+    return fields.read_time(f"{value}Z", "date_modified_gmt", now)

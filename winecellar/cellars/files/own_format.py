@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from datetime import date
 from typing import Any
 
-from pricing.catalogues.readers.csv_rows import escape_formula, unescape_formula
+from pricing.exports.formulas import escape_formula, unescape_formula
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from winecellar.cellars import labels
 from winecellar.cellars.files import cells

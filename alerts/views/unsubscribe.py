@@ -1,0 +1,49 @@
+"""Serves the page behind an unsubscribe link."""
+
+from __future__ import annotations
+
+from django.contrib.auth import get_user_model
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import render
+from django.utils import timezone
+from django.views.decorators.cache import never_cache
+from django.views.decorators.csrf import csrf_exempt
+from django.views.decorators.http import require_http_methods
+
+from alerts.email.unsubscribe import (
+    Scope,
+    UnsubscribeRequest,
+    get_status,
+    make_token,
+    read_token,
+    resubscribe,
+    unsubscribe,
+)
+
+
+@csrf_exempt
+@never_cache
+@require_http_methods(["GET", "HEAD", "POST"])
+def unsubscribe_page(request: HttpRequest, key: str) -> HttpResponse:
+    """Unsubscribes by POST, without signing in. GET changes nothing, since scanners open every link.
+
+    The signed link is checked instead of a CSRF token, which a mailbox's one-click request (RFC 8058) cannot have.
+    """
+    link = read_token(key)
+    if link is None:
+        return render(request, "alerts/unsubscribe/unknown.html", status=404)
+    done = ""
+    if request.method == "POST":
+        done = "undone" if "undo" in request.POST else "stopped"
+        change = resubscribe if done == "undone" else unsubscribe
+        change(link, now=timezone.now())
+    status = get_status(link)
+    if status is None:
+        return render(
+            request,
+            "alerts/unsubscribe/gone.html",
+            {"account": get_user_model().objects.filter(pk=link.user_id).first()},
+        )
+    all_alerts = make_token(UnsubscribeRequest(Scope.ALERTS, link.user_id)) if link.scope is Scope.ALERT else None
+    context = {"scope": link.scope.value, "status": status, "done": done, "key": key, "all_alerts": all_alerts}
+    return render(request, "alerts/unsubscribe/page.html", context)

@@ -1,0 +1,175 @@
+"""Checks the fields of one observation, in whichever format it came. Errors name the field. Pure."""
+
+from __future__ import annotations
+
+import re
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+
+from django.conf import settings
+
+from pricing.constants import (
+    CURRENCIES,
+    LARGEST_NATIVE_PRICE,
+    LARGEST_PRICE,
+    PRICE_CURRENCY,
+    TAX_UNKNOWN,
+    TAXES,
+    read_link,
+)
+from pricing.events import parse_time
+from pricing.feeds.errors import FeedError
+from pricing.feeds.strict_json import Number
+from pricing.offers.rules import PriceObservation
+
+LONGEST_DELIVERY_ID = 200
+# Plain digits: no sign, exponent, thousands separator or leading zeros. \d would match 600 other digits too.
+PRICE_PATTERN = r"(?:0|[1-9][0-9]{0,11})(?:\.[0-9]{1,2})?"
+WINE_ID_PATTERN = r"wn_[A-Za-z0-9_]{1,37}"
+_PRICE, _WINE_ID = re.compile(PRICE_PATTERN), re.compile(WINE_ID_PATTERN)
+_QUANTITY = re.compile(r"[0-9]{1,7}")
+_LINK_FIELDS = frozenset({"url", "image_url"})
+LENIENT_FIELDS = _LINK_FIELDS | {"quantity"}  # ignored if they cannot be used
+OBSERVATION_FIELDS = LENIENT_FIELDS | {
+    "wine_id",
+    "price",
+    "currency",
+    "tax",
+    "withdrawn",
+    "occurred_at",
+    "merchant_id",
+}
+
+
+def check_count(observations: int, field: str | None) -> None:
+    """Raises FeedError if a request has more observations than allowed."""
+    if observations > settings.FEED_MAX_BATCH:
+        message = f"Send at most {settings.FEED_MAX_BATCH:,} observations per request."
+        raise FeedError(413, "batch_too_large", message, field=field)
+
+
+def check_delivery_id(value: Any, field: str) -> str:
+    """Returns a sender's id for a request: 1 to 200 printable characters."""
+    if not isinstance(value, str) or not 1 <= len(value) <= LONGEST_DELIVERY_ID or not value.isprintable():
+        raise FeedError(
+            422, "invalid_event_id", f"Use 1 to {LONGEST_DELIVERY_ID} printable characters as text.", field=field
+        )
+    return value
+
+
+def check_merchant(item: dict[str, Any], path: str, merchant_id: str) -> None:
+    if "merchant_id" in item and item["merchant_id"] != merchant_id:
+        raise FeedError(
+            403, "forbidden_feed", "This merchant ID does not belong to your key.", field=f"{path}merchant_id"
+        )
+
+
+def read_observation(item: dict[str, Any], path: str, now: datetime) -> PriceObservation:
+    wine_id = _wine_id(item.get("wine_id"), f"{path}wine_id")
+    if withdrawn := _is_withdrawn(item, path):
+        price = None
+    else:
+        price = read_price(item.get("price"), f"{path}price", item.get("currency"))
+    if not withdrawn or "currency" in item:
+        currency = _currency(item.get("currency"), f"{path}currency")
+    tax = _tax(item.get("tax"), f"{path}tax")
+    when = read_time(item.get("occurred_at"), f"{path}occurred_at", now)
+    if price is None:
+        return PriceObservation(wine_id, None, when, withdrawn=True)
+    return PriceObservation.of(wine_id, price, currency, when, tax=tax, quantity=_quantity(item), **_links(item))
+
+
+def _is_withdrawn(item: dict[str, Any], path: str) -> bool:
+    value = item.get("withdrawn", False)
+    if not isinstance(value, bool):
+        raise FeedError(
+            422, "invalid_withdrawn", "`withdrawn` must be true or false, without quotes.", field=f"{path}withdrawn"
+        )
+    if value and "price" in item:
+        message = "A withdrawn offer has no price. Leave out either `price` or `withdrawn`."
+        raise FeedError(422, "invalid_withdrawn", message, field=f"{path}price")
+    return value
+
+
+def _tax(value: Any, field: str) -> str:
+    if value is None:
+        return TAX_UNKNOWN
+    if not isinstance(value, str) or value not in TAXES:
+        raise FeedError(422, "invalid_tax", f"`tax` must be {' or '.join(TAXES)}. You can leave it out.", field=field)
+    return value
+
+
+def _wine_id(value: Any, field: str) -> str:
+    if not isinstance(value, str) or not _WINE_ID.fullmatch(value):
+        message = "A wine ID starts with wn_, followed by up to 37 letters, digits or underscores."
+        raise FeedError(422, "invalid_wine_id", message, field=field)
+    return value
+
+
+def read_price(value: Any, field: str, currency: Any = PRICE_CURRENCY) -> Decimal:
+    """Reads a price above 0 in any currency, without rounding. Raises FeedError."""
+    text = value.text if isinstance(value, Number) else value
+    largest = LARGEST_NATIVE_PRICE if _is_foreign(currency) else LARGEST_PRICE
+    if not isinstance(text, str) or not _PRICE.fullmatch(text) or Decimal(text) > largest:
+        digits = len(str(int(largest)))
+        message = f"Write the price like 1600.00, with at most {digits} digits before the point and 2 after it."
+        raise FeedError(422, "invalid_price", message, field=field)
+    price = Decimal(text).quantize(Decimal("0.01"))
+    if price <= 0:
+        raise FeedError(
+            422, "invalid_price", "`price` must be greater than 0. Leave out wines without a price.", field=field
+        )
+    return price
+
+
+def _is_foreign(currency: Any) -> bool:
+    return isinstance(currency, str) and currency in CURRENCIES and currency != PRICE_CURRENCY
+
+
+def _currency(value: Any, field: str) -> str:
+    if not isinstance(value, str) or value not in CURRENCIES:
+        message = "Use a currency code of three capital letters, such as USD."
+        raise FeedError(422, "invalid_currency", message, field=field)
+    return value
+
+
+def read_time(value: Any, field: str, now: datetime) -> datetime:
+    """Reads a time with its offset, not before FEED_EARLIEST and not ahead of our clock. Raises FeedError."""
+    when = read_timestamp(value, field)
+    if when.year < settings.FEED_EARLIEST:
+        message = f"The time is before {settings.FEED_EARLIEST}."
+        raise FeedError(422, "time_out_of_range", message, field=field)
+    if when > now + settings.FEED_CLOCK_TOLERANCE:
+        minutes = settings.FEED_CLOCK_TOLERANCE.total_seconds() / 60
+        message = f"The time is more than {minutes:g} minutes in the future. Check your clock."
+        raise FeedError(422, "time_out_of_range", message, field=field)
+    return when
+
+
+def read_timestamp(value: Any, field: str) -> datetime:
+    try:
+        return parse_time(value if isinstance(value, str) else "")
+    except ValueError:
+        message = "Write the time with its time zone, such as 2030-05-17T09:30:00Z."
+        raise FeedError(422, "invalid_time", message, field=field) from None
+
+
+def _links(item: dict[str, Any]) -> dict[str, Any]:
+    """Returns the usable links. An unusable one does not cost the merchant the price: it counts as an ignored field."""
+    texts = {name: item[name] for name in _LINK_FIELDS if isinstance(item.get(name), str)}
+    return {name: link for name, text in texts.items() if (link := read_link(text))}
+
+
+def _quantity(item: dict[str, Any]) -> int | None:
+    """Returns the number of bottles. Like a link, an unusable one counts as an ignored field."""
+    value = item.get("quantity")
+    text = value.text if isinstance(value, Number) else value
+    return int(text) if isinstance(text, str) and _QUANTITY.fullmatch(text) else None
+
+
+def count_ignored(item: dict[str, Any], known: frozenset[str]) -> int:
+    unusable = (known & _LINK_FIELDS & item.keys()) - _links(item).keys()
+    if "quantity" in known & item.keys() and _quantity(item) is None:
+        unusable |= {"quantity"}
+    return len(item.keys() - known) + len(unusable)
