@@ -214,7 +214,7 @@ class DeadLetterCount(models.Model):
 
 
 class AuditEntry(models.Model):
-    """An action on dead letters. Triggers refuse to change or delete a row (migration 0008)."""
+    """An action on dead letters. Triggers refuse to change or delete a row (see the first migration)."""
 
     id = models.BigAutoField(primary_key=True)
     at = models.DateTimeField()

@@ -93,7 +93,7 @@ class Breaker(models.Model):
 class LoggedMessage(models.Model):
     """An event or command. Messages with the same `key` are handled in order.
 
-    The table is partitioned by `published_at`, which must therefore be part of the primary key. Migration 0002 creates
+    The table is partitioned by `published_at`, which must therefore be part of the primary key. A migration creates
     it with SQL. No table has a foreign key to it, because partitions are dropped.
     """
 

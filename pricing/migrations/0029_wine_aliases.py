@@ -7,7 +7,7 @@ from django.db import migrations, models
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("pricing", "0028_field_names"),
+        ("pricing", "0028_second_release_indexes"),
     ]
 
     operations = [

@@ -149,7 +149,7 @@ def test_a_healthy_deployment_has_no_problems(well: None) -> None:
             "DELETE FROM django_migrations WHERE app = 'pricing' AND name = '0010_stage_functions'",
             "INSERT INTO django_migrations (app, name, applied) VALUES ('pricing', '0010_stage_functions', now())",
             FindingLevel.FAIL,
-            ("pricing.0010_stage_functions",),
+            ("pricing.0001_first_release",),
         ),
         (
             database.check_migrations,

@@ -1,6 +1,7 @@
-"""A migration waits for a table no longer than MIGRATION_LOCK_LIMIT, lets the others go first, and tries again."""
+"""`migrate` waits for a table no longer than MIGRATION_LOCK_LIMIT and tries again; `makemigrations` ignores texts."""
 
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from datetime import timedelta
 from io import StringIO
@@ -8,9 +9,12 @@ from typing import Any
 
 import psycopg
 import pytest
-from django.core.management import call_command
+from django.core.management import CommandError, call_command
 from django.core.management.commands import migrate
 from django.db import OperationalError, connection, transaction
+
+from pricing.models import Offer
+from tests import databases, loaded
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -101,3 +105,54 @@ def test_the_limit_is_set_on_the_database_that_is_migrated(monkeypatch: pytest.M
     with closing(other):
         call_command("migrate", database="other", all_migrations=True, skip_checks=True)
     assert limits == ["2s", "0"]
+
+
+def test_a_migration_that_lost_a_deadlock_is_tried_again(run: Callable[..., str]) -> None:
+    def lose_once(number: int) -> None:
+        if number == 1:
+            connection.cursor().execute("DO $$ BEGIN RAISE deadlock_detected; END $$")
+
+    try:
+        assert run(lose_once) == "A table is in use. Trying again soon (attempts left: 2).\n"
+    finally:
+        drop()
+
+
+def test_a_database_between_two_releases_is_refused_with_the_remedy() -> None:
+    with transaction.atomic(), connection.cursor() as cursor:
+        cursor.execute("DELETE FROM django_migrations WHERE app = 'pricing' AND name >= '0020'")
+        with pytest.raises(CommandError, match=r"pricing\.0027_second_release.*migrate with release beb14174"):
+            call_command("migrate", skip_checks=True, verbosity=0)
+        transaction.set_rollback(True)
+
+
+@pytest.mark.soak
+def test_two_hosts_can_migrate_a_new_database_at_once() -> None:
+    name = f"twice_{connection.settings_dict['NAME']}"
+    databases.drop(name)
+    connection.cursor().execute(f'CREATE DATABASE "{name}"')
+    url = databases.url(name)
+    try:
+        with ThreadPoolExecutor() as hosts:
+            list(hosts.map(lambda _: loaded.run("manage.py", "migrate", "-v0", DATABASE_URL=url), range(2)))
+        with psycopg.connect(url) as session:
+            times = session.execute("SELECT DISTINCT count(*) FROM django_migrations GROUP BY app, name").fetchall()
+        assert times == [(1,)]
+    finally:
+        databases.drop(name)
+
+
+def new_migrations() -> str:
+    output = StringIO()
+    call_command("makemigrations", "pricing", dry_run=True, verbosity=3, stdout=output, skip_checks=True)
+    return output.getvalue()
+
+
+def test_a_changed_text_needs_no_migration_and_appears_in_none(monkeypatch: pytest.MonkeyPatch) -> None:
+    field = Offer._meta.get_field("tax")
+    monkeypatch.setattr(field, "help_text", "Another text.")
+    monkeypatch.setattr(field, "choices", [("included", "gross")])
+    assert new_migrations() == "No changes detected in app 'pricing'\n"
+    monkeypatch.setattr(field, "max_length", 99)
+    assert "max_length=99" in new_migrations()
+    assert "Another text" not in new_migrations()

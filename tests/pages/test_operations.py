@@ -364,10 +364,7 @@ def test_not_ready_has_a_reason_and_health_asks_nobody(
         assert Client().get("/healthz").status_code == 200
     monkeypatch.setattr(health, "is_migrated", health._MigrationCheck())
     with connection.cursor() as cursor:
-        cursor.execute(
-            "DELETE FROM django_migrations WHERE app = 'jobs'"
-            " AND name = (SELECT max(name) FROM django_migrations WHERE app = 'jobs')"
-        )
+        cursor.execute("DELETE FROM django_migrations WHERE app = 'jobs' AND name >= '0021'")
     answer = Client().get("/readyz")
     assert (answer.status_code, answer.content) == (503, b"migrations-missing\n")
     with monkeypatch.context() as outage:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -42,4 +43,7 @@ def complaints(sql: str) -> list[Complaint]:
     if not done.stdout.strip().startswith("["):
         raise RuntimeError(done.stdout + done.stderr)
     found = [Complaint(each["rule_name"], each["line"] + 1, each["message"]) for each in json.loads(done.stdout)]
-    return [each for each in found if each.rule not in NOT_OURS]
+    # Nobody uses a table that the same migration has created. Django adds some of its foreign keys afterwards.
+    new = tuple(f"ALTER TABLE {table} " for table in re.findall(r"^\s*CREATE TABLE (\S+)", sql, re.MULTILINE))
+    lines = [line.strip() for line in sql.splitlines()]
+    return [each for each in found if each.rule not in NOT_OURS and not lines[each.line - 1].startswith(new)]

@@ -6,9 +6,16 @@ from dataclasses import dataclass
 
 from django.apps import apps
 from django.db import Error, connection
+from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.migrations.loader import MigrationLoader
+from django.db.migrations.recorder import MigrationRecorder
 
 from jobs.lib.database import connection_is_lost, describe_error, tables_are_missing
+
+UNFINISHED_UPGRADE = (
+    "This database is between two releases: it has only a part of {}. "
+    "Run manage.py migrate with release beb14174, then with this one."
+)
 
 
 @dataclass(frozen=True)
@@ -26,10 +33,22 @@ def compare_migrations() -> MigrationDifference:
     """Compares by name. The executor's plan would assume that the dependencies of applied migrations are applied."""
     loader = MigrationLoader(connection)
     ours = {app.label for app in apps.get_app_configs()}
-    applied, known = set(loader.applied_migrations), set(loader.graph.nodes)
+    applied = set(loader.applied_migrations)
+    squashed = {key for squash in loader.replacements.values() for key in squash.replaces}
+    known = set(loader.disk_migrations) | squashed
     return MigrationDifference(
-        missing=sorted(f"{app}.{name}" for app, name in known - applied),
-        newer=sorted(f"{app}.{name}" for app, name in applied - set(loader.disk_migrations) if app in ours),
+        missing=sorted(f"{app}.{name}" for app, name in set(loader.disk_migrations) - applied),
+        newer=sorted(f"{app}.{name}" for app, name in applied - known if app in ours),
+    )
+
+
+def unfinished_squashes(database: BaseDatabaseWrapper) -> list[str]:
+    """Returns the squashed migrations of which the database has only a part. Django would silently skip them."""
+    applied = set(MigrationRecorder(database).applied_migrations())
+    return sorted(
+        f"{app}.{name}"
+        for (app, name), squash in MigrationLoader(None).replacements.items()
+        if 0 < len(applied.intersection(squash.replaces)) < len(squash.replaces)
     )
 
 

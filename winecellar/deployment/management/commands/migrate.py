@@ -1,44 +1,59 @@
 import random
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import CommandParser
+from django.core.management.base import CommandError, CommandParser
 from django.core.management.commands import migrate
 from django.db import Error, OperationalError, connections
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from jobs.lib.database import is_locked
-from winecellar.deployment.new_database import create_tables
+from jobs.lib.database import sqlstate
+from winecellar.deployment.autodetector import SchemaAutodetector
+from winecellar.deployment.pending_migrations import UNFINISHED_UPGRADE, unfinished_squashes
+
+TABLE_IN_USE = {"55P03", "40P01"}  # lock_not_available, deadlock_detected
 
 
 class Command(migrate.Command):
-    """Limits how long a migration waits for a lock, since later queries queue behind it, and tries again.
+    """Limits how long a migration waits for a lock, since later queries queue behind it, and tries again."""
 
-    Creates the tables of a new database from one file.
-    """
+    autodetector = SchemaAutodetector
 
     def add_arguments(self, parser: CommandParser) -> None:
         super().add_arguments(parser)
-        parser.add_argument("--all-migrations", action="store_true", help="run every migration, even in a new database")
+        parser.add_argument("--all-migrations", action="store_true", help="has no effect: all migrations always run")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        is_plain = not any(options[name] for name in ("all_migrations", "app_label", "plan", "check_unapplied", "fake"))
-        if is_plain and create_tables(options["database"]) and options["verbosity"]:
-            self.stdout.write("Created the tables of a new database.")
+        connection = connections[options["database"]]
         limit = int(settings.MIGRATION_LOCK_LIMIT.total_seconds() * 1000)
-        with lock_timeout(connections[options["database"]], limit):
+        with one_at_a_time(connection), lock_timeout(connection, limit):
+            if unfinished := unfinished_squashes(connection):
+                raise CommandError(UNFINISHED_UPGRADE.format(", ".join(unfinished)))
             for tries_left in reversed(range(settings.MIGRATION_LOCK_TRIES)):
                 try:
                     super().handle(*args, **options)
                     return  # noqa: TRY300
                 except OperationalError as error:
-                    if not is_locked(error) or not tries_left:
+                    if sqlstate(error) not in TABLE_IN_USE or not tries_left:
                         raise
                     self.stderr.write(f"A table is in use. Trying again soon (attempts left: {tries_left}).")
                     time.sleep(random.uniform(0.5, 1) * limit / 1000)  # noqa: S311
+
+
+@contextmanager
+def one_at_a_time(connection: BaseDatabaseWrapper) -> Iterator[None]:
+    """Holds a lock in a transaction of its own, which also works behind a pooler.
+
+    Polls for it: a waiting statement would deadlock with the other run's CREATE INDEX CONCURRENTLY.
+    """
+    with closing(connection.copy()) as holder, holder.cursor() as cursor:
+        cursor.execute("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = 0")
+        while not cursor.execute("SELECT pg_try_advisory_xact_lock(hashtext('migrate'))").fetchone()[0]:
+            time.sleep(0.2)
+        yield
 
 
 @contextmanager
