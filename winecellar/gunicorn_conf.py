@@ -1,9 +1,11 @@
 """Configures the web server: `gunicorn -c winecellar/gunicorn_conf.py winecellar.wsgi`.
 
 Listens on this machine only unless BIND is set. TLS and protection from slow clients are the job of a proxy in front.
-Three things differ from gunicorn's defaults: request bodies are read, and “100 Continue” is sent, only when the
-application asks for the body; the head and the body of a response are sent together; and waiting for a client to close
-its connection blocks one thread for two seconds at most, not the whole worker.
+
+Two things differ from gunicorn's defaults, and gunicorn has no public interface for either, so pyproject.toml bounds
+its version. A request's body is read, and “100 Continue” is sent, only when the application asks for the body:
+otherwise a client with a wrong key would upload its whole file first. And waiting for a client to close its connection
+blocks one thread for two seconds at most, not the whole worker.
 """
 
 from __future__ import annotations
@@ -62,34 +64,6 @@ def close_connection(sock: socket.socket) -> None:
     with suppress(OSError):
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
         sock.shutdown(socket.SHUT_RDWR)
-
-
-# Reloading the server runs this file again, when `wsgi.Response` is already ours.
-GunicornResponse = next(each for each in wsgi.Response.__mro__ if each.__module__ == wsgi.__name__)
-
-
-class Response(GunicornResponse):  # type: ignore[valid-type, misc]
-    """Sends the head together with the first part of the body, since two writes would wake the client twice."""
-
-    sock: Any
-
-    def write(self, arg: bytes) -> None:
-        if self.headers_sent:
-            super().write(arg)
-            return
-        sock, buffer = self.sock, ResponseBuffer()
-        self.sock = buffer
-        try:
-            super().write(arg)
-        finally:
-            self.sock = sock
-        sock.sendall(b"".join(buffer))
-
-
-class ResponseBuffer(list[bytes]):
-    """Collects the data that is sent to it as to a socket."""
-
-    sendall = list.append
 
 
 class BodyOnDemand:
@@ -182,4 +156,3 @@ errorlog = "-"
 accesslog = None  # it would contain URLs with their query; the application logs requests itself
 
 wsgi.SERVER = "winecellar"  # hides the software and its version
-wsgi.Response = Response

@@ -12,9 +12,7 @@ import hashlib
 import hmac
 import re
 import secrets
-from collections.abc import Sequence
 from datetime import datetime
-from typing import Any
 from urllib.parse import unquote_plus
 
 import structlog
@@ -28,7 +26,6 @@ from pricing.feeds import fields, raw_requests
 from pricing.feeds.credentials import KEY_PREFIX, is_active
 from pricing.feeds.errors import FeedError
 from pricing.models import Merchant, SigningSecret
-from pricing.offers.services import LOOKUP_COLUMNS
 from security import encryption
 
 log = structlog.get_logger(__name__)
@@ -55,12 +52,10 @@ def _count_sql(merchant: str) -> str:
     """  # noqa: S608 (both callers pass constants)
 
 
-def _authenticate_sql(columns: Sequence[str] = (), join: str = "") -> str:
-    """Returns the statement that finds a key with its merchant and, if the key is valid, counts the request.
-
-    The server compares digests too, which reveals nothing: a digest does not help to find its secret.
-    """
-    return f"""
+COUNT_REQUEST = _count_sql("SELECT %s")
+# Finds a key with its merchant and, if the key is valid, counts the request. The server compares digests too, which
+# reveals nothing: a digest does not help to find its secret.
+AUTHENTICATE = f"""
 WITH found AS MATERIALIZED (
     SELECT key.secret_sha256, key.revoked_at IS NULL AND (key.expires_at IS NULL OR key.expires_at > %(now)s) AS active,
            {", ".join(f"merchant.{name}" for name in _MERCHANT_COLUMNS)}
@@ -69,31 +64,18 @@ WITH found AS MATERIALIZED (
 ),
 usage AS ({_count_sql("SELECT id FROM found WHERE active AND secret_sha256 = %(digest)s")})
 SELECT found.secret_sha256, found.active, usage.requests, usage.seconds_left,
-       {", ".join([*(f"found.{name}" for name in _MERCHANT_COLUMNS), *(f"offer.{name}" for name in columns)])}
-FROM found LEFT JOIN usage ON true {join}
+       {", ".join(f"found.{name}" for name in _MERCHANT_COLUMNS)}
+FROM found LEFT JOIN usage ON true
 """  # noqa: S608 (the names are those of our own columns)
 
 
-COUNT_REQUEST = _count_sql("SELECT %s")
-AUTHENTICATE = _authenticate_sql()
-AUTHENTICATE_WITH_OFFER = _authenticate_sql(
-    LOOKUP_COLUMNS,
-    "LEFT JOIN LATERAL pricing_lookup(found.id, %(wine)s, %(key)s) AS offer ON usage.requests IS NOT NULL",
-)
-
-
 def authenticate(
-    request: HttpRequest,
-    merchant_id: str | None,
-    length: int,
-    now: datetime,
-    lookup: tuple[str, str | None] | None = None,
-) -> tuple[Merchant, str | None, Sequence[Any]]:
+    request: HttpRequest, merchant_id: str | None, length: int, now: datetime
+) -> tuple[Merchant, str | None]:
     """Authenticates by API key or signature, and counts the request. `merchant_id` is the one in the URL, if any.
 
-    Returns the merchant, the id under which the request is signed, and the offer that was read by `lookup`: see
-    `authenticate_key`. A key is checked before the body is read; a signature needs the body, and the merchant in the
-    URL to know whose secrets to try.
+    Returns the merchant, and the id under which the request is signed. A key is checked before the body is read; a
+    signature needs the body, and the merchant in the URL to know whose secrets to try.
     """
     if KEY_PREFIX in unquote_plus(request.META.get("QUERY_STRING", "")):
         message = (
@@ -102,22 +84,16 @@ def authenticate(
         )
         raise FeedError(401, "key_in_address", message, headers=CHALLENGE)
     if "HTTP_AUTHORIZATION" not in request.META and "HTTP_WEBHOOK_SIGNATURE" in request.META and merchant_id:
-        return *_authenticate_signature(request, merchant_id, length, now), ()
-    merchant, usage, offer = authenticate_key(request.META.get("HTTP_AUTHORIZATION"), now=now, lookup=lookup)
+        return _authenticate_signature(request, merchant_id, length, now)
+    merchant, usage = authenticate_key(request.META.get("HTTP_AUTHORIZATION"), now=now)
     if merchant_id not in (None, merchant.pk):
         raise FeedError(403, "forbidden_feed", "This key does not belong to the merchant in the URL.")
     _check_rate(merchant, *usage)
-    return merchant, None, offer
+    return merchant, None
 
 
-def authenticate_key(
-    header: str | None, *, now: datetime, lookup: tuple[str, str | None] | None = None
-) -> tuple[Merchant, tuple[int, int], Sequence[Any]]:
-    """Returns the merchant whose key is in an Authorization header, and the arguments of `_check_rate`.
-
-    `lookup` is a wine id and an idempotency key: the merchant's offer of the wine is then read in the same statement,
-    which saves a round trip, and its LOOKUP_COLUMNS are returned. Raises FeedError.
-    """
+def authenticate_key(header: str | None, *, now: datetime) -> tuple[Merchant, tuple[int, int]]:
+    """Returns the merchant whose key is in an Authorization header, and its usage of the rate. Raises FeedError."""
     if not header:
         message = (
             "Send your feed key in the header “Authorization: Bearer wck_…”, "
@@ -128,18 +104,12 @@ def authenticate_key(
     if found is None:
         raise _invalid_key("")
     digest = hashlib.sha256(found["secret"].encode()).hexdigest()
-    parameters = {"now": now, "prefix": found["prefix"], "digest": digest}
-    if lookup:
-        wine_id, key = lookup
-        row = run(AUTHENTICATE_WITH_OFFER, {**parameters, "wine": wine_id, "key": key}).fetchone()
-    else:
-        row = run(AUTHENTICATE, parameters).fetchone()
+    row = run(AUTHENTICATE, {"now": now, "prefix": found["prefix"], "digest": digest}).fetchone()
     secret_sha256, is_valid, requests, seconds_left, *columns = row or (_UNKNOWN_DIGEST, False, 0, 0)
     is_same = hmac.compare_digest(digest, secret_sha256)
     if not (is_same and is_valid):
         raise _invalid_key(found["prefix"])
-    merchant = Merchant.from_db(DEFAULT_DB_ALIAS, _MERCHANT_FIELDS, columns[: len(_MERCHANT_COLUMNS)])
-    return merchant, (requests, seconds_left), columns[len(_MERCHANT_COLUMNS) :]
+    return Merchant.from_db(DEFAULT_DB_ALIAS, _MERCHANT_FIELDS, columns), (requests, seconds_left)
 
 
 def _invalid_key(prefix: str) -> FeedError:

@@ -7,7 +7,7 @@ only headers that describe the body are kept.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
@@ -39,13 +39,10 @@ _NAMED_SECRET = re.compile(
 )
 MASK = "••••"
 
-_INSERT = """
-INSERT INTO pricing_rawbody (id, merchant_id, source, headers, body, size, received_at)
-VALUES ({id}, %(merchant)s, %(source)s, %(headers)s::jsonb, %(body)s, %(size)s, %(received_at)s) RETURNING id
+INSERT = """
+INSERT INTO pricing_rawbody (merchant_id, source, headers, body, size, received_at)
+VALUES (%(merchant)s, %(source)s, %(headers)s::jsonb, %(body)s, %(size)s, %(received_at)s) RETURNING id
 """
-INSERT = _INSERT.format(id="nextval('pricing_rawbody_id_seq')")
-# With an id that was allocated earlier, so that the same statement can write events that name it.
-INSERT_WITH_ID = _INSERT.format(id="%(raw_body)s")
 DELETE_OLD = """
 DELETE FROM pricing_rawbody WHERE id = ANY(ARRAY(
     SELECT id FROM pricing_rawbody WHERE received_at < %s ORDER BY received_at LIMIT %s))
@@ -57,7 +54,6 @@ class FeedRequest:
     """A request from an authenticated merchant. Header names are in lower case.
 
     `source` is `price-changes` or the name of a shop system; `attributes` go with every event made from the request.
-    `prefetched` has the lookup key and the row of an offer that was read during authentication: see intake.py.
     """
 
     merchant: Merchant
@@ -66,7 +62,6 @@ class FeedRequest:
     body: bytes
     received_at: datetime
     attributes: dict[str, str] = field(default_factory=dict)
-    prefetched: tuple[tuple[str, str | None], Sequence[Any]] | None = None
 
 
 def read_body(request: HttpRequest, length: int) -> bytes:
@@ -85,12 +80,11 @@ def save_body(request: FeedRequest) -> Callable[[], dict[str, str]]:
 
     Returns a function that waits for the result and returns the attribute that links events to the body.
     """
-    cursor = run(INSERT, insert_parameters(request))
+    cursor = run(INSERT, _insert_parameters(request))
     return lambda: {ATTRIBUTE: str(cursor.fetchone()[0])}
 
 
-def insert_parameters(request: FeedRequest) -> dict[str, Any]:
-    """Returns the parameters of INSERT, and of INSERT_WITH_ID except for the id."""
+def _insert_parameters(request: FeedRequest) -> dict[str, Any]:
     headers = {  # which may contain any bytes
         name: replace_unstorable(mask_secrets(value[:LONGEST_HEADER]))
         for name, value in request.headers.items()

@@ -9,8 +9,6 @@ transport → method → length → size → credentials → rate → media type
 from __future__ import annotations
 
 import hashlib
-import threading
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 from functools import wraps
@@ -18,8 +16,8 @@ from typing import Any
 
 import structlog
 from django.conf import settings
-from django.db import DEFAULT_DB_ALIAS, connection, connections
 from django.db import Error as DatabaseError
+from django.db import connection
 from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.http.request import UnreadablePostError
 from django.urls import reverse
@@ -43,8 +41,6 @@ log = structlog.get_logger(__name__)
 
 MAX_LENGTH_DIGITS = 12  # a longer Content-Length is refused without converting it
 RETRY_SOON_SECONDS, RETRY_LATER_SECONDS = 1, 5
-SKIP_HEALTH_CHECK_SECONDS = 1.0
-_last_use = threading.local()  # like Django's connections
 
 
 def feed_view(*methods: str, status: int = 202) -> Callable[[Callable[..., Answer]], Callable[..., HttpResponse]]:
@@ -59,7 +55,6 @@ def feed_view(*methods: str, status: int = 202) -> Callable[[Callable[..., Answe
         @wraps(answer_request)
         def view(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
             request_id = _request_id(request)
-            _skip_health_check_of_busy_connection()
             with structlog.contextvars.bound_contextvars(merchant_id=None):
                 try:
                     _check_transport_and_method(request, methods)
@@ -75,7 +70,6 @@ def feed_view(*methods: str, status: int = 202) -> Callable[[Callable[..., Answe
                         connection.close()  # outside a transaction Django does not notice
                     wait = RETRY_SOON_SECONDS if is_locked(error) else RETRY_LATER_SECONDS
                     return unavailable(retry_after=wait).as_response(request_id)
-            _last_use.at = time.monotonic()
             return JsonResponse(
                 {**answer, "request_id": request_id}, status=status, headers={"Cache-Control": "no-store"}
             )
@@ -83,17 +77,6 @@ def feed_view(*methods: str, status: int = 202) -> Callable[[Callable[..., Answe
         return view
 
     return decorate
-
-
-def _skip_health_check_of_busy_connection() -> None:
-    """Saves the round trip in which Django checks a kept connection, if it has worked within the last second.
-
-    If it has died since, the sender gets a 503 and repeats the request on a new connection.
-    """
-    database = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
-    idle_seconds = time.monotonic() - getattr(_last_use, "at", 0.0)
-    if database.connection is not None and idle_seconds < SKIP_HEALTH_CHECK_SECONDS and not database.errors_occurred:
-        database.health_check_done = True  # type: ignore[attr-defined]
 
 
 # --- Prices ---------------------------------------------------------------------------------------------------
@@ -104,8 +87,7 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
     """Accepts one price observation or several, in any format of formats.py."""
     now = timezone.now()
     length = _check_length(request)
-    lookup = intake.guess_lookup(request, length)
-    merchant, webhook_id, offer = authenticate(request, merchant_id, length, now, lookup)
+    merchant, webhook_id = authenticate(request, merchant_id, length, now)
     headers = _headers(request)
     media_type = _check_media_type(request, headers)
     feed_request = FeedRequest(
@@ -115,7 +97,6 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
         body=raw_requests.read_body(request, length),
         received_at=now,
         attributes={"request_id": _request_id(request)},
-        prefetched=(lookup, offer) if lookup and offer else None,
     )
     batches = formats.read(media_type, headers, feed_request.body, merchant_id=merchant.pk, now=now)
     # A request-level id takes precedence over the ids in the body.
@@ -198,7 +179,7 @@ def upload_catalogue(request: HttpRequest) -> Answer:
     """Stores a catalogue file and queues its import."""
     now = timezone.now()
     length = _check_length(request, limit=settings.CATALOGUE_MAX_BYTES)
-    merchant, *_ = authenticate(request, None, length, now)
+    merchant, _ = authenticate(request, None, length, now)
     _check_media_type(request, {}, allowed=FILE_MEDIA_TYPES, any_charset=True)
     file = files.receive(
         merchant=merchant,
@@ -217,7 +198,7 @@ def upload_catalogue(request: HttpRequest) -> Answer:
 @feed_view("GET", "HEAD", status=200)
 def catalogue_report(request: HttpRequest, file_id: str) -> Answer:
     """Returns the current import report of a file."""
-    merchant, *_ = authenticate(request, None, 0, timezone.now())
+    merchant, _ = authenticate(request, None, 0, timezone.now())
     file = CatalogueFile.objects.filter(pk=int(file_id), merchant=merchant).first()
     if file is None:
         raise FeedError(404, "unknown_file", "There is no file with this ID, or its report has been deleted.")

@@ -316,8 +316,6 @@ class OfferChanges:
 # --- Database: one statement for all wines of a batch -----------------------------------------------------------
 
 COLUMNS = tuple(each.name for each in fields(OfferState))
-# What the SQL function pricing_lookup returns (migration 0017).
-LOOKUP_COLUMNS = ("used", "raw_body", "name", "vintage", "wine_version", "offer_version", *COLUMNS)
 LOCK_WINES = """
 SELECT id, name, vintage FROM pricing_wine WHERE id = ANY(%s) AND retired_at IS NULL ORDER BY id FOR NO KEY UPDATE
 """

@@ -23,10 +23,11 @@ WORKER = {
 DJANGO = "Django and middleware"
 WEB = {
     "django.core.handlers.wsgi.WSGIHandler.__call__": DJANGO,
-    "pricing.feeds.views.authenticate": "checking key and rate, reading the offer",
+    "pricing.feeds.views.authenticate": "checking key and rate",
     "pricing.feeds.views._headers": "parsing and validating",
-    "pricing.feeds.intake.accept": "deciding",
-    "pricing.feeds.intake.write_price": "writing",
+    "pricing.feeds.intake.accept": "locking, reading the offer",
+    "pricing.feeds.intake.record_observations": "deciding",
+    "pricing.offers.services.write_offers": "writing",
     "django.db.backends.base.base.BaseDatabaseWrapper.cursor": "writing",  # the bare view
     "django.http.response.HttpResponse.__init__": DJANGO,
     "gunicorn.http.wsgi.Response.start_response": "web server",

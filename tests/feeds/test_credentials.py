@@ -1,5 +1,6 @@
 """Rows 1 to 10 and 16 of the table of bad inputs: who may send what."""
 
+import io
 import json
 import logging
 from datetime import timedelta
@@ -122,3 +123,25 @@ def test_over_plain_http_where_https_is_required_nothing_is_accepted_and_nothing
     assert answer.status_code == 403
     assert answer.json()["error"]["code"] == "https_required"
     assert client.post("/feeds/v1/price-changes", "{}", "application/json", secure=True).status_code == 401
+
+
+def test_a_bad_key_is_reported_before_a_bad_body(feed, key, wine):
+    bad = b'{"wine_id": "wn_4417", "price": '
+    assert refusal(Feed("wck_abcdefgh_" + "x" * 43).post(bad))[:2] == (401, "invalid_credentials")
+    assert refusal(feed.post(bad))[:2] == (400, "invalid_json")
+    assert nothing_written()
+
+
+class HangsUp(io.BytesIO):
+    def read(self, *_):
+        raise OSError("the sender went away")
+
+
+def test_a_bad_key_is_reported_before_an_incomplete_body(feed, key, wine):
+    for sent, expected in ((key, (400, "incomplete_body")), ("wck_abcdefgh_" + "x" * 43, (401, "invalid_credentials"))):
+        headers = {"HTTP_AUTHORIZATION": f"Bearer {sent}", "CONTENT_LENGTH": "120", "CONTENT_TYPE": "application/json"}
+        response = feed.client.request(
+            REQUEST_METHOD="POST", PATH_INFO="/feeds/v1/price-changes", **headers, **{"wsgi.input": HangsUp()}
+        )
+        assert refusal(response)[:2] == expected
+    assert nothing_written()

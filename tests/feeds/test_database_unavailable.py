@@ -42,14 +42,12 @@ def test_a_database_that_is_read_only(feed, wine):
 
 
 @contextmanager
-def failing(error, *, at, alone=False):
-    """The statement that begins with `at` fails with a server's error, after the server has run it. One that is a
-    transaction `alone` has then not been run."""
+def failing(error, *, at):
+    """The statement that begins with `at` fails with a server's error, after the server has run it."""
 
     def wrap(execute, sql, params, many, context):
-        fails = sql.lstrip().startswith(at)
-        result = None if fails and alone else execute(sql, params, many, context)
-        if fails:
+        result = execute(sql, params, many, context)
+        if sql.lstrip().startswith(at):
             raise error
         return result
 
@@ -66,17 +64,12 @@ def server_error(code):
 CODES = ["53100", "53200", "53300", "57P01", "57014", "08006", "58030", "40001", "40P01", "25006"]
 
 
-@pytest.mark.cases(8)
+@pytest.mark.cases(18)
 @pytest.mark.parametrize("code", CODES)
-@pytest.mark.parametrize("at", ["WITH found", "WITH lock_timeout"])
-def test_disk_full_shutdown_deadlock_and_their_like_at_any_statement_of_a_single_price(feed, wine, code, at):
-    refused_whole(feed, observation(), failing(server_error(code), at=at, alone=True))
-
-
-@pytest.mark.cases(10)
-@pytest.mark.parametrize("code", CODES)
-@pytest.mark.parametrize("at", ["WITH lock_timeout", "INSERT INTO pricing_offer", "UPDATE pricing_feedanswer"])
-def test_disk_full_shutdown_deadlock_and_their_like_at_any_statement_of_a_batch(feed, wine, code, at):
+@pytest.mark.parametrize(
+    "at", ["WITH found", "WITH lock_timeout", "INSERT INTO pricing_offer", "UPDATE pricing_feedanswer"]
+)
+def test_disk_full_shutdown_deadlock_and_their_like_at_any_statement(feed, wine, code, at):
     refused_whole(feed, {"observations": [observation(), observation()]}, failing(server_error(code), at=at))
 
 
@@ -103,6 +96,6 @@ def test_a_session_that_the_server_ended_is_a_503_and_the_next_request_works(fee
 
 
 def test_a_bug_is_not_reported_as_a_database_outage(feed, wine):
-    with pytest.raises(DataError), failing(DataError("22003"), at="WITH lock_timeout", alone=True):
+    with pytest.raises(DataError), failing(DataError("22003"), at="INSERT INTO pricing_offer"):
         feed.post(observation())
     assert nothing_written()

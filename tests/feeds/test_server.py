@@ -3,7 +3,6 @@
 import http.client
 import io
 import json
-import runpy
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +10,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import requests
 from django.db import connection
-from gunicorn.http import wsgi
 from gunicorn.util import close_graceful
 
 from pricing.models import FeedAnswer, Offer
@@ -210,16 +208,15 @@ def test_silent_clients_are_given_up_and_then_others_are_served(_server, tmp_pat
         few_threads.stop()
 
 
-def test_a_connection_that_died_costs_at_most_one_503(_server, tmp_path, transactional_db, key, wine):
-    """One that was used within the last second is not asked whether it lives; it is if the machine was slow here."""
+def test_a_connection_that_died_between_two_requests_is_replaced(_server, tmp_path, transactional_db, key, wine):
     one_thread = Server(tmp_path / "stderr.log", WEB_THREADS="1")
-    others = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> %s"
+    others = (
+        "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE datname = current_database() AND pid <> %s"
+    )
     try:
         assert one_thread.post(key, observation())[0] == 202
         with connection.cursor() as cursor:
             cursor.execute(others, [connection.connection.info.backend_pid])
-        first, headers, _ = one_thread.post(key, observation("154.00"))
-        assert first == 202 or (first, headers["retry-after"]) == (503, "5")
         assert one_thread.post(key, observation("154.00"))[0] == 202
     finally:
         one_thread.stop()
@@ -308,10 +305,3 @@ def test_a_client_that_never_stops_sending_is_cut_off_and_can_read_the_answer(mo
                 client.sendall(bytes(1_000_000))
         hanging_up.result()
         assert client.recv(100) == b"HTTP/1.1 413 "
-
-
-def test_a_reload_of_the_configuration_wraps_gunicorns_response_once(monkeypatch):
-    monkeypatch.setattr(wsgi, "Response", wsgi.Response)  # put back afterwards
-    for _ in range(3):
-        runpy.run_path(gunicorn_conf.__file__)
-    assert [each.__name__ for each in wsgi.Response.__mro__] == ["Response", "Response", "object"]

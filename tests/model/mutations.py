@@ -7,7 +7,6 @@ a mutation that merely breaks a statement's syntax does not count as detected.
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -26,7 +25,6 @@ from jobs.queue import Partition, batches, leases, settle
 from jobs.queue.batches import ScanResult
 from jobs.worker.database_consumer import BatchExecutor
 from jobs.worker.partitions import PartitionTracker
-from pricing.feeds import intake
 from pricing.offers import rules
 from pricing.offers import services as offers_services
 from tests.model import redriving
@@ -135,16 +133,6 @@ def _commit_unheard(self: BaseDatabaseWrapper) -> None:
 
 
 commit = BaseDatabaseWrapper._commit  # type: ignore[attr-defined]
-
-
-def _write_unheard(*args: Any, **kwargs: Any) -> bool:
-    """Reports success for a statement that is its own transaction, whatever the server responds."""
-    with suppress(DatabaseError):
-        write(*args, **kwargs)
-    return True
-
-
-write = intake.write_price
 
 
 def _in_redrive(*edits: tuple[str, str]) -> Plant:
@@ -388,12 +376,6 @@ MUTATIONS = [
         "I1",
         pipeline.only_committed_prices_are_accepted,
         replace_attribute(BaseDatabaseWrapper, "_commit", _commit_unheard),
-    ),
-    Mutation(
-        "202 sent whatever became of the single statement",
-        "I1",
-        pipeline.only_committed_prices_are_accepted,
-        replace_attribute(intake, "write_price", _write_unheard),
     ),
     # The low-water mark
     Mutation(

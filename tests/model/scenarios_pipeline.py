@@ -64,7 +64,7 @@ def only_committed_prices_are_accepted() -> None:
         {"wine_id": wine, "price": "154.00", "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}
         for wine in ("wn_1", "wn_2")
     )
-    bodies = {"one": one, "two": {"observations": [one, other]}}  # a single statement, and a transaction with several
+    bodies = {"one": one, "two": {"observations": [one, other]}}
     with connection.cursor() as cursor:
         cursor.execute(
             "CREATE OR REPLACE FUNCTION test_disk_full() RETURNS trigger LANGUAGE plpgsql AS"
