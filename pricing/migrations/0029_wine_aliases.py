@@ -22,6 +22,25 @@ class Migration(migrations.Migration):
                         help_text="When an operator decided that they are different wines.", null=True
                     ),
                 ),
+                (
+                    "other",
+                    models.ForeignKey(
+                        db_constraint=False,
+                        on_delete=django.db.models.deletion.CASCADE,
+                        related_name="+",
+                        to="pricing.wine",
+                    ),
+                ),
+                (
+                    "wine",
+                    models.ForeignKey(
+                        db_constraint=False,
+                        db_index=False,
+                        on_delete=django.db.models.deletion.CASCADE,
+                        related_name="+",
+                        to="pricing.wine",
+                    ),
+                ),
             ],
         ),
         migrations.CreateModel(
@@ -35,6 +54,15 @@ class Migration(migrations.Migration):
                 ("category", models.CharField(blank=True, max_length=500)),
                 ("gtin", models.CharField(blank=True, max_length=14, verbose_name="GTIN")),
                 ("lwin", models.CharField(blank=True, max_length=7, verbose_name="LWIN")),
+                (
+                    "wine",
+                    models.ForeignKey(
+                        db_constraint=False,
+                        on_delete=django.db.models.deletion.CASCADE,
+                        related_name="aliases",
+                        to="pricing.wine",
+                    ),
+                ),
             ],
             options={
                 "verbose_name_plural": "wine aliases",
@@ -65,7 +93,7 @@ class Migration(migrations.Migration):
         migrations.AddField(
             model_name="wine",
             name="keys_version",
-            field=models.IntegerField(db_default=0, default=0, editable=False),
+            field=models.IntegerField(db_default=0, editable=False),
         ),
         migrations.AddField(
             model_name="wine",
@@ -86,7 +114,6 @@ class Migration(migrations.Migration):
             name="vintage_unknown",
             field=models.BooleanField(
                 db_default=False,
-                default=False,
                 help_text="Shops name no year and do not call it NV.",
                 verbose_name="vintage not stated",
             ),
@@ -116,34 +143,6 @@ class Migration(migrations.Migration):
             model_name="wine",
             name="producer",
             field=models.CharField(blank=True, max_length=200),
-        ),
-        migrations.AddField(
-            model_name="likelyduplicate",
-            name="other",
-            field=models.ForeignKey(
-                db_constraint=False, on_delete=django.db.models.deletion.CASCADE, related_name="+", to="pricing.wine"
-            ),
-        ),
-        migrations.AddField(
-            model_name="likelyduplicate",
-            name="wine",
-            field=models.ForeignKey(
-                db_constraint=False,
-                db_index=False,
-                on_delete=django.db.models.deletion.CASCADE,
-                related_name="+",
-                to="pricing.wine",
-            ),
-        ),
-        migrations.AddField(
-            model_name="winealias",
-            name="wine",
-            field=models.ForeignKey(
-                db_constraint=False,
-                on_delete=django.db.models.deletion.CASCADE,
-                related_name="aliases",
-                to="pricing.wine",
-            ),
         ),
         migrations.AddConstraint(
             model_name="likelyduplicate",

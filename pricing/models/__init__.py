@@ -165,7 +165,7 @@ class Wine(models.Model):
         null=True, blank=True, help_text="Leave empty for non-vintage wines (NV)."
     )
     vintage_unknown = models.BooleanField(
-        "vintage not stated", default=False, db_default=False, help_text="Shops name no year and do not call it NV."
+        "vintage not stated", db_default=False, help_text="Shops name no year and do not call it NV."
     )
     size_ml = models.PositiveIntegerField("bottle size (ml)", default=750)
     colour = models.CharField(max_length=10, choices=Colour, blank=True)
@@ -192,7 +192,7 @@ class Wine(models.Model):
     )
     created_at = models.DateTimeField(db_default=Now())
     # The version of the matcher that wrote the wine's keys. 0: it has none yet.
-    keys_version = models.IntegerField(default=0, db_default=0, editable=False)
+    keys_version = models.IntegerField(db_default=0, editable=False)
     # Computes matching.possible_names in SQL. Listings are matched by them.
     names = models.GeneratedField(
         expression=Func(F("name"), F("producer"), F("region"), function="pricing_wine_names"),
