@@ -240,9 +240,8 @@ def take(scan: Scan, batch: int, *, check_ledger: bool = False) -> Batch:
     parameters = scan.parameters(batch)
     try:
         # The lock has a statement of its own, so that the next one sees everything that was committed before we got it.
-        (*_, scanned), *rows = fetch_by_index(
-            (LOCK, _lock_parameters(scan.partition)), (TAKE_CHECKED if check_ledger else TAKE, parameters)
-        )
+        run(LOCK, _lock_parameters(scan.partition))
+        (*_, scanned), *rows = fetch_by_index(TAKE_CHECKED if check_ledger else TAKE, parameters)
     except IntegrityError as error:
         if not check_ledger and sqlstate(error) == UNIQUE_VIOLATION:
             raise AlreadyAppliedError from error

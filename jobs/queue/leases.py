@@ -103,7 +103,7 @@ def claim(
         "lease": settings.VISIBILITY_TIMEOUT.total_seconds(),
         "worker": worker_number << WORKER_SHIFT,
     }
-    (*_, claimed), *rows = fetch_by_index((CLAIM, parameters))
+    (*_, claimed), *rows = fetch_by_index(CLAIM, parameters)
     found = json.loads(claimed)
     scan = ScanResult(found["count"], found["first_id"], None, found["xmin"], found["xid"])
     return Claim(partition, found["token"], [Message._make(row[:-1]) for row in rows], scan, found["suspect_crashes"])
@@ -139,7 +139,7 @@ def ack(claim: Claim, consumer: str, messages: Sequence[Message]) -> tuple[int, 
         "expected": len(messages),
         "ids": [message.id for message in messages],
     }
-    [(count, fresh)] = fetch_by_index((ACK, parameters))
+    [(count, fresh)] = fetch_by_index(ACK, parameters)
     return count, None if fresh is None else set(fresh)
 
 

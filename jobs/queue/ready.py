@@ -43,7 +43,7 @@ def ready_partitions(subscriptions: Sequence[int], marks: dict[Partition, int]) 
     """Returns the partitions of unpaused subscriptions that have something due at or after their low-water mark."""
     rows = [{**partition._asdict(), "mark": mark} for partition, mark in marks.items()]
     # Otherwise the planner would read all deliveries of other subscriptions to find that an idle one has none.
-    found = fetch_by_index((READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)}))
+    found = fetch_by_index(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
     return {Partition(*row) for row in found}
 
 

@@ -189,50 +189,50 @@ def is_gone(pid):
 NAMED = "SELECT %(n)s::int + 1 AS kept_plan"
 
 
-def test_an_exchange_returns_the_rows_of_its_last_statement_and_prepares_each_once():
+def test_a_fetch_by_index_returns_its_rows_and_is_prepared_once():
     connection.close()
-    for number in range(3):
+    for number in range(10):
         with transaction.atomic():
-            assert fetch_by_index((NAMED, {"n": 0}), (NAMED, {"n": number})) == [(number + 1,)]
+            assert fetch_by_index(NAMED, {"n": number}) == [(number + 1,)]
     assert kept_plans() == 1
 
 
-def test_an_exchange_whose_statement_fails_rolls_back_and_the_connection_goes_on():
+def test_a_fetch_by_index_whose_statement_fails_rolls_back_and_the_connection_goes_on():
     with connection.cursor() as cursor:
         cursor.execute("CREATE TEMPORARY TABLE written (n int)")
-    insert = ("INSERT INTO written VALUES (%(n)s)", {"n": 1})
     with pytest.raises(DatabaseError) as raised, transaction.atomic():
-        fetch_by_index(insert, ("SELECT 1 / %(n)s::int", {"n": 0}))
+        fetch_by_index("INSERT INTO written VALUES (%(n)s) RETURNING n", {"n": 1})
+        fetch_by_index("SELECT 1 / %(n)s::int", {"n": 0})
     assert sqlstate(raised.value) == "22012"  # division_by_zero
-    assert fetch_by_index(("SELECT count(*) FROM written", {})) == [(0,)]
+    assert fetch_by_index("SELECT count(*) FROM written", {}) == [(0,)]
 
 
-def test_an_exchange_goes_on_after_a_rollback_which_drops_all_prepared_statements():
+def test_a_fetch_by_index_goes_on_after_a_rollback_which_drops_all_prepared_statements():
     for number in range(2):
         for _ in range(6):
             run("SELECT 1 AS prepared_by_psycopg", [])
-        assert fetch_by_index((NAMED, {"n": number})) == [(number + 1,)]
+        assert fetch_by_index(NAMED, {"n": number}) == [(number + 1,)]
         transaction.set_autocommit(False)
         try:
-            fetch_by_index((NAMED, {"n": number}))
+            fetch_by_index(NAMED, {"n": number})
             transaction.rollback()
         finally:
             transaction.set_autocommit(True)
     assert pipeline.may_prepare()
 
 
-def test_an_exchange_plans_by_index_and_what_follows_does_not():
+def test_a_fetch_by_index_plans_so_and_what_follows_does_not():
     with connection.cursor() as cursor:
         cursor.execute("CREATE TEMPORARY TABLE small (n int PRIMARY KEY)")
     with transaction.atomic():
-        plan = fetch_by_index(("EXPLAIN SELECT * FROM small WHERE n = 1", {}))
+        plan = fetch_by_index("EXPLAIN SELECT * FROM small WHERE n = 1", {})
         assert "Index" in plan[0][0]
         assert run("SHOW enable_seqscan", []).fetchone() == ("on",)
 
 
-def test_an_exchange_on_a_connection_that_is_ended_says_why():
+def test_a_fetch_by_index_on_a_connection_that_is_ended_says_why():
     with pytest.raises(OperationalError) as raised, transaction.atomic():
-        fetch_by_index(("SELECT pg_terminate_backend(pg_backend_pid())", {}))
+        fetch_by_index("SELECT pg_terminate_backend(pg_backend_pid())", {})
     assert connection_is_lost(raised.value)
     assert sqlstate(raised.value) == "57P01"  # admin_shutdown
     connection.close()
@@ -242,4 +242,4 @@ def test_statements_by_index_are_not_compiled_on_a_server_with_jit() -> None:
     """JIT is on by default, but not on the embedded server."""
     with transaction.atomic():
         database.execute("SET LOCAL jit = on")
-        assert fetch_by_index(("SELECT current_setting('jit')", {})) == [("off",)]
+        assert fetch_by_index("SELECT current_setting('jit')", {}) == [("off",)]

@@ -1,6 +1,8 @@
 """Database access beside the ORM. The rest of the code imports these names from here."""
 
+from jobs.lib.database.django_internals import in_transaction, wrap_commit_callbacks
 from jobs.lib.database.errors import (
+    StaleSessionError,
     connection_is_lost,
     database_is_unavailable,
     describe_error,
@@ -10,7 +12,15 @@ from jobs.lib.database.errors import (
     sqlstate,
     tables_are_missing,
 )
-from jobs.lib.database.pipeline import USE_INDEXES, by_index, fetch_by_index, pipelined, run
+from jobs.lib.database.pipeline import (
+    DEFAULT_SETTINGS,
+    INDEX_SETTINGS,
+    USE_INDEXES,
+    by_index,
+    fetch_by_index,
+    pipelined,
+    run,
+)
 from jobs.lib.database.recovery import Recovery, close_connection, outage, set_session_timeouts
 from jobs.lib.database.statements import (
     execute,
@@ -18,14 +28,16 @@ from jobs.lib.database.statements import (
     fetch_tuples,
     fetch_value,
     finishes_in_time,
-    in_transaction,
     now,
     time_limited,
 )
 
 __all__ = [
+    "DEFAULT_SETTINGS",
+    "INDEX_SETTINGS",
     "USE_INDEXES",
     "Recovery",
+    "StaleSessionError",
     "by_index",
     "close_connection",
     "connection_is_lost",
@@ -49,4 +61,5 @@ __all__ = [
     "sqlstate",
     "tables_are_missing",
     "time_limited",
+    "wrap_commit_callbacks",
 ]

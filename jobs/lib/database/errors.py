@@ -24,6 +24,10 @@ MISSING_CODES = {"42P01", "42703", "42883"}  # undefined table, column and funct
 SETUP_CODES = MISSING_CODES | {"42501"}  # insufficient_privilege
 
 
+class StaleSessionError(OperationalError):
+    """The connection is open, but its prepared statements are of no use. A new connection solves it."""
+
+
 def sqlstate(error: BaseException) -> str | None:
     """Returns the server's code behind a Django or psycopg error, or None if the server never answered."""
     for candidate in (error, error.__cause__):

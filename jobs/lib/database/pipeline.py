@@ -1,39 +1,23 @@
 """Runs the statements that every request or message needs: prepared, and several in one round trip.
 
 Use `run` for each. Put several of them into `pipelined` to save round trips, and into `by_index` if their plans have to
-stay good while the tables grow. `fetch_by_index` does the same faster.
+stay good while the tables grow.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import partial
 from typing import Any
 
 import psycopg
 import structlog
 from django.conf import settings
-from django.db import (
-    DEFAULT_DB_ALIAS,
-    DatabaseError,
-    OperationalError,
-    connections,
-)
-from django.db.backends.postgresql.base import ServerBindingCursor
-from django.db.backends.utils import CursorWrapper
-from psycopg._preparing import Prepare
-from psycopg._queries import PostgresQuery
-from psycopg.abc import PQGen
-from psycopg.adapt import Transformer
-from psycopg.errors import error_from_result
-from psycopg.generators import fetch_many, send
-from psycopg.pq import ConnStatus, ExecStatus, TransactionStatus
-from psycopg.pq.abc import PGconn, PGresult
+from django.db import DEFAULT_DB_ALIAS, DatabaseError, OperationalError, connections
+from django.db.backends.utils import CursorDebugWrapper, CursorWrapper
+from psycopg.pq import ExecStatus, PipelineStatus, TransactionStatus
 
-from jobs.lib.database.errors import (
-    sqlstate,
-)
+from jobs.lib.database.errors import StaleSessionError, sqlstate
 
 log = structlog.get_logger(__name__)
 
@@ -47,12 +31,10 @@ def run(sql: str, params: Sequence[Any] | Mapping[str, Any], *, keep_plan: bool 
     not follow from its place needs a cast.
     """
     database: Any = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
-    database.close_if_health_check_failed()
-    database.ensure_connection()
-    with database.wrap_database_errors:
-        prepares = keep_plan and may_prepare()
-        raw = ServerBindingCursor(database.connection) if prepares else database.create_cursor()  # type: ignore[call-arg]
-        cursor: CursorWrapper = database._prepare_cursor(raw)
+    cursor: CursorWrapper = database.cursor()
+    if keep_plan and may_prepare():  # Django's own cursor puts the parameters into the text
+        wrapper = CursorDebugWrapper if database.queries_logged else CursorWrapper
+        cursor = wrapper(psycopg.Cursor(database.connection), database)
     try:
         cursor.execute(sql, params)
     except Exception as error:
@@ -70,49 +52,46 @@ def pipelined() -> Iterator[None]:
     open transaction, the block is one.
     """
     database: Any = connections[DEFAULT_DB_ALIAS]
+    database.close_if_health_check_failed()
     database.ensure_connection()
     session = database.connection
-    session._pipeline = session._pipeline or _Pipeline(session)
     try:
-        with database.wrap_database_errors, session.pipeline():
-            yield
+        with database.wrap_database_errors:
+            if session.pgconn.pipeline_status == PipelineStatus.OFF:
+                with session.pipeline():
+                    yield
+                _become_idle(session)
+            else:  # psycopg's own nesting waits forever if a large statement is still in libpq's buffer
+                yield
+                session.execute("SELECT 1").fetchone()
     except Exception as error:
         _check_connection(error)
         raise
 
 
-class _Pipeline(psycopg.Pipeline):
-    """psycopg's pipeline, except that the last thing it sends is Sync.
+def _become_idle(session: psycopg.Connection[Any]) -> None:
+    """Sends an empty statement, so that the server's limit for idle transactions counts again.
 
-    psycopg asks the server afterwards to flush what it has sent already. The session then counts as busy until the next
-    statement, so the server would not end a transaction whose handler hangs.
+    psycopg ends a pipeline with a request to flush. The session counts as busy from then until the next statement, so
+    the server would not end a transaction whose client hangs.
     """
-
-    def _exit_gen(self) -> PQGen[None]:
-        try:
-            self._enqueue_sync()
-            yield from self._communicate_gen()
-        finally:
-            yield from self._fetch_gen(flush=False)
-
-    def _fetch_gen(self, *, flush: bool) -> PQGen[None]:
-        # The rest of a large statement may still be in libpq's buffer. psycopg sends it only with `flush`. Otherwise
-        # we would wait for results forever, while the server waits for the statement.
-        if not flush and self.pgconn.status == ConnStatus.OK:
-            yield from send(self.pgconn)
-        yield from super()._fetch_gen(flush=flush)
+    if session.pgconn.transaction_status == TransactionStatus.INTRANS:
+        result = session.pgconn.exec_(b"")
+        if result.status != ExecStatus.EMPTY_QUERY:
+            raise psycopg.OperationalError(result.get_error_message())
 
 
 # Hash and merge joins read whole tables, so they are off too. The settings end with the transaction.
 _PREFER_INDEXES = (
-    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
+    "set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
     " set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),"
     " set_config('plan_cache_mode', 'force_generic_plan', true)"
 )
 # Before Postgres 18, a plan that still needs a disabled step counts as so expensive that the server compiles it to
 # machine code, at each execution. JIT stays off for the rest of the transaction.
-USE_INDEXES = f"{_PREFER_INDEXES}, set_config('jit', 'off', true)"
-USE_DEFAULTS = _PREFER_INDEXES.replace("'off'", "'on'").replace("force_generic_plan", "auto")
+INDEX_SETTINGS = f"{_PREFER_INDEXES}, set_config('jit', 'off', true)"
+DEFAULT_SETTINGS = _PREFER_INDEXES.replace("'off'", "'on'").replace("force_generic_plan", "auto")
+USE_INDEXES, USE_DEFAULTS = f"SELECT {INDEX_SETTINGS}", f"SELECT {DEFAULT_SETTINGS}"
 
 
 @contextmanager
@@ -126,98 +105,23 @@ def by_index() -> Iterator[None]:
     if not may_prepare():  # then each statement is planned for the tables as they are
         yield
         return
+    with _index_settings():
+        yield
+
+
+def fetch_by_index(sql: str, params: Mapping[str, Any]) -> list[tuple[Any, ...]]:
+    """Returns the rows of a statement that is planned with index scans, whether it is prepared or not."""
+    with pipelined(), _index_settings():
+        cursor = run(sql, params)
+    return list(cursor.fetchall())
+
+
+@contextmanager
+def _index_settings() -> Iterator[None]:
     session = psycopg.Cursor(connections[DEFAULT_DB_ALIAS].connection)
-    session.execute(USE_INDEXES, prepare=True)
+    session.execute(USE_INDEXES, prepare=may_prepare())
     yield
-    session.execute(USE_DEFAULTS, prepare=True)
-
-
-def fetch_by_index(*statements: tuple[str, Mapping[str, Any]]) -> list[tuple[Any, ...]]:
-    """Runs statements in one packet, planned as in `by_index`, and returns the rows of the last one.
-
-    It is for what every message waits for: psycopg needs more time for a statement in `pipelined` than the server does.
-    Do not use it in there.
-    """
-    database: Any = connections[DEFAULT_DB_ALIAS]
-    database.close_if_health_check_failed()
-    database.ensure_connection()
-
-    def exchange(*_: object) -> list[tuple[Any, ...]]:
-        with database.wrap_database_errors:
-            return _exchange(database.connection, [(USE_INDEXES, {}), *statements, (USE_DEFAULTS, {})])
-
-    execute: Callable[..., list[tuple[Any, ...]]] = exchange
-    for wrapper in reversed(database.execute_wrappers):
-        execute = partial(wrapper, execute)
-    try:
-        return execute(*statements[-1], False, {"connection": database, "cursor": None})
-    except Exception as error:
-        _check_connection(error)
-        raise
-
-
-def _exchange(
-    session: psycopg.Connection[Any], statements: Sequence[tuple[str, Mapping[str, Any]]]
-) -> list[tuple[Any, ...]]:
-    """Returns the rows of the last statement but one."""
-    pgconn, adapter = session.pgconn, Transformer(session)
-    queries = [PostgresQuery(adapter) for _ in statements]
-    for query, statement in zip(queries, statements, strict=True):
-        query.convert(*statement)
-    names = [_prepare(session, query) for query in queries]
-    needs_begin = not session.autocommit and pgconn.transaction_status == TransactionStatus.IDLE
-    pgconn.enter_pipeline_mode()
-    try:
-        if needs_begin:
-            pgconn.send_query_params(b"BEGIN", None)
-        for query, name in zip(queries, names, strict=True):
-            if name:
-                pgconn.send_query_prepared(name, query.params, query.formats)
-            else:
-                pgconn.send_query_params(query.query, query.params, query.types, query.formats)
-        pgconn.pipeline_sync()
-        *_, result, _defaults, _sync = session.wait(_fetch_results(pgconn))
-    finally:
-        if pgconn.status == ConnStatus.OK:
-            pgconn.exit_pipeline_mode()
-    adapter.set_pgresult(result)
-    return adapter.load_rows(0, result.ntuples, tuple)
-
-
-def _prepare(session: psycopg.Connection[Any], query: PostgresQuery) -> bytes:
-    """Returns the name of the prepared statement, or b"" without one.
-
-    psycopg has to know the names, since it drops all prepared statements after a rollback.
-    """
-    known = session._prepared
-    state, name = known.get(query, may_prepare())
-    if state is Prepare.SHOULD:
-        _raise_first_error([session.pgconn.prepare(name, query.query, query.types)])
-    if name:
-        known.maybe_add_to_cache(query, state, name)
-        known._rotate()
-    return name
-
-
-def _fetch_results(pgconn: PGconn) -> PQGen[list[PGresult]]:
-    """Waits for one result of each statement and that of the Sync after them."""
-    results: list[PGresult] = []
-    yield from send(pgconn)
-    try:
-        while not results or results[-1].status != ExecStatus.PIPELINE_SYNC:
-            found = yield from fetch_many(pgconn)
-            if not found:
-                raise psycopg.OperationalError("the connection was lost")
-            results += found
-    finally:
-        _raise_first_error(results)  # the root cause of later errors, even if the connection is gone
-    return results
-
-
-def _raise_first_error(results: Sequence[PGresult]) -> None:
-    for result in results:
-        if result.status == ExecStatus.FATAL_ERROR:
-            raise error_from_result(result)
+    session.execute(USE_DEFAULTS, prepare=may_prepare())
 
 
 class _PreparedStatements:
@@ -248,6 +152,6 @@ def _check_connection(error: Exception) -> None:
     if code in OTHER_SESSION:
         _PreparedStatements.possible = False
         log.warning("statements.not_prepared", reason="a pooler shares this session with others")
-        raise OperationalError("a prepared statement belongs to another session") from error
+        raise StaleSessionError("a prepared statement belongs to another session") from error
     if code == OUTDATED_PLAN:
-        raise OperationalError("a prepared statement is older than its table") from error
+        raise StaleSessionError("a prepared statement is older than its table") from error

@@ -65,11 +65,6 @@ def fetch_all(sql: Statement, params: Parameters = None) -> list[Any]:
         return list(cursor.fetchall())
 
 
-def in_transaction() -> bool:
-    """Returns whether a transaction is open, other than the one that Django's TestCase holds around a test."""
-    return any(not getattr(block, "_from_testcase", False) for block in connection.atomic_blocks)
-
-
 @contextmanager
 def time_limited(limit: timedelta) -> Iterator[None]:
     """Opens a transaction in which the server ends a statement that runs, or waits for a lock, for too long.
