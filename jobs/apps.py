@@ -39,11 +39,11 @@ class JobsConfig(AppConfig):
 
 def sync_after_migrate(**_: Any) -> None:
     """Syncs subscriptions and scheduled jobs with the code after each migrate, as Django does for permissions."""
-    from jobs.queue import maintenance
+    from jobs.queue import declared, months
     from jobs.scheduler import store
     from jobs.scheduler.job import load_schedule
 
-    if maintenance.is_current():  # not after a backwards migration
-        maintenance.ensure_subscriptions()
-        maintenance.update_subscriptions()
+    if months.is_current():  # not after a backwards migration
+        declared.ensure_subscriptions()
+        declared.update_subscriptions()
         store.sync_jobs(load_schedule().values())

@@ -18,7 +18,7 @@ from jobs.errors import NotInTransactionError
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction, run
 from jobs.messages import NOT_INHERITED, NewMessage, dumps
-from jobs.queue import ready
+from jobs.queue import notifications
 
 log = structlog.get_logger(__name__)
 
@@ -83,7 +83,7 @@ def write_messages(
 
 def _notify(cursor: CursorWrapper, types: Sequence[str]) -> None:
     if reached := cursor.fetchall():
-        ready.notify_workers(reached)
+        notifications.notify_workers(reached)
     elif types:
         log.info("outbox.no_subscriber", types=types)
 

@@ -15,7 +15,7 @@ from jobs.lib import database
 from jobs.lib.database import is_locked
 from jobs.metrics import queue_sampler
 from jobs.processes import registry
-from jobs.queue import maintenance
+from jobs.queue import months, retention
 from jobs.scheduler import store
 from jobs.scheduler.job import Run
 
@@ -42,9 +42,9 @@ def delete_in_chunks(run: Run, purge: Callable[[], int], *, of: str, before: int
 def purge_ledger(run: Run) -> None:
     """Deletes records of processed messages that can no longer be delivered again, and their past deliveries."""
     before = database.now() - settings.LEDGER_RETENTION
-    rows = delete_in_chunks(run, lambda: maintenance.purge_ledger(before, batch=BATCH), of="ledger rows removed")
+    rows = delete_in_chunks(run, lambda: retention.purge_ledger(before, batch=BATCH), of="ledger rows removed")
     retries = delete_in_chunks(
-        run, lambda: maintenance.purge_past_deliveries(before, batch=BATCH), of="retries removed", before=rows
+        run, lambda: retention.purge_past_deliveries(before, batch=BATCH), of="retries removed", before=rows
     )
     run.progress(rows + retries, **{"ledger rows removed": rows, "retries removed": retries})
 
@@ -52,19 +52,19 @@ def purge_ledger(run: Run) -> None:
 def purge_dead_letters(run: Run) -> None:
     """Deletes expired dead letters. An alarm has announced it days before."""
     before = database.now() - settings.DEAD_LETTER_RETENTION
-    delete_in_chunks(run, lambda: maintenance.purge_dead_letters(before, batch=BATCH), of="dead letters removed")
+    delete_in_chunks(run, lambda: retention.purge_dead_letters(before, batch=BATCH), of="dead letters removed")
 
 
 def maintain_message_partitions(run: Run) -> None:
     """Moves messages into their month's partition, creates the coming months, and drops expired ones that no delivery
     needs."""
     moved = 0
-    while count := _retry_while_locked(run, maintenance.move_message_month):
+    while count := _retry_while_locked(run, months.move_message_month):
         moved += count
         run.progress(moved, messages_moved=moved)
-    _retry_while_locked(run, maintenance.make_message_partitions)
+    _retry_while_locked(run, months.make_message_partitions)
     before = database.now() - settings.MESSAGE_RETENTION
-    dropped = _retry_while_locked(run, lambda: maintenance.drop_message_partitions(before))
+    dropped = _retry_while_locked(run, lambda: months.drop_message_partitions(before))
     run.progress(moved + len(dropped), messages_moved=moved, months_dropped=", ".join(dropped) or "none")
 
 

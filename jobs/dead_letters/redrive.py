@@ -22,7 +22,7 @@ from jobs.lib import database
 from jobs.messages import Message, NewMessage
 from jobs.models.dead_letters import DeadLetterDecision, Redrive, RedriveOutcome
 from jobs.outbox import publish
-from jobs.queue import ready, settle
+from jobs.queue import notifications, settle
 
 log = structlog.get_logger(__name__)
 RUN_REDRIVE = "run_redrive"  # the command that continues a redrive
@@ -185,7 +185,7 @@ def _send(run: Redrive, count: int) -> int:
     if errors:
         store.refuse(errors)
     if partitions:
-        transaction.on_commit(lambda: ready.notify_workers(partitions))
+        transaction.on_commit(lambda: notifications.notify_workers(partitions))
     return sum(outcome != RedriveOutcome.SUPPRESSED for outcome in outcomes.values())
 
 

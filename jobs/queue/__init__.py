@@ -3,10 +3,11 @@
 batches         takes messages whose effects are written to our Postgres; the open transaction is their lease
 leases          claims messages whose effects happen outside it, and acknowledges them
 settle          puts failed deliveries back, dead-letters them, and queues dead letters again
-ready           notifies workers of the partitions that have work
+ready           finds the partitions that have work; notifications tells workers of them at once
 starting_marks  finds where a new worker starts to scan them
 rates           keeps the rates at which workers may handle them
-maintenance     changes subscriptions, replays the log, creates its months, and deletes old rows
+declared        creates the subscriptions that the code declares; maintenance changes them for operators
+message_log     reads the log; months creates and drops its partitions; retention deletes other old rows
 """
 
 from typing import NamedTuple

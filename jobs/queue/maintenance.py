@@ -1,4 +1,4 @@
-"""Changes subscriptions for operators, and keeps the message log and the ledger in order.
+"""Changes subscriptions for operators.
 
 Guarantee: repartitioning and replaying lock out all publishers and workers while they change the order of deliveries,
 and give the deliveries new ids, so that no worker's low-water mark has passed them.
@@ -6,16 +6,15 @@ and give the deliveries new ids, so that no worker's low-water mark has passed t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable
 from datetime import datetime
 
 import structlog
-from django.db import OperationalError, transaction
+from django.db import transaction
 from django.db.models.functions import Now
 
 from jobs.dead_letters import store
-from jobs.lib.database import execute, fetch_tuples, fetch_value, is_locked
+from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
@@ -23,49 +22,6 @@ from jobs.subscriptions import load_routes
 
 log = structlog.get_logger(__name__)
 
-# --- Subscriptions follow the code ------------------------------------------------------------------------------
-
-
-def ensure_subscriptions() -> dict[str, int]:
-    """Creates missing subscriptions and returns the ids by name. Each worker starts with it.
-
-    It changes no existing ones, so that a worker of an earlier release does not undo what newer code has declared.
-    """
-    ensure_message_partitions()
-    routes = load_routes()
-    ids = subscription_ids()
-    missing = [
-        Subscription(
-            name=route.name,
-            message_types=list(route.message_types),
-            ordered=route.ordered,
-            salt=route.salt,
-            partitions=route.partitions,
-        )
-        for route in routes.values()
-        if route.name not in ids
-    ]
-    if missing:
-        Subscription.objects.bulk_create(missing, ignore_conflicts=True)  # another worker may create them now
-        ids = subscription_ids()
-    return {name: ids[name] for name in routes}
-
-
-def update_subscriptions() -> None:
-    """Updates the message types, order and salt of subscriptions that the code declares differently."""
-    routes = load_routes()
-    for subscription in Subscription.objects.filter(name__in=routes):
-        route = routes[subscription.name]
-        declared = {"message_types": list(route.message_types), "ordered": route.ordered, "salt": route.salt}
-        if any(getattr(subscription, name) != value for name, value in declared.items()):
-            Subscription.objects.filter(pk=subscription.pk).update(**declared)
-
-
-def subscription_ids() -> dict[str, int]:
-    return dict(Subscription.objects.values_list("name", "id"))
-
-
-# --- Operators change subscriptions -----------------------------------------------------------------------------
 
 MAX_PARTITIONS = 1_024
 REPLAY_BATCH = 5_000
@@ -202,121 +158,3 @@ def _move_behind_replayed(subscription: int) -> None:
             MOVE_DELIVERIES.replace("ORDER BY moved.id", "ORDER BY moved.message_id"),
             {"subscription": subscription, "partitions": partitions},
         )
-
-
-# --- Reading the log --------------------------------------------------------------------------------------------
-
-# Messages that wait or are dead-lettered are left out, as they have not been applied. A dead letter that was redriven
-# unchanged has been applied. With a corrected body it was a new message, which is in the log too.
-APPLIED = """
-CREATE TEMPORARY TABLE applied AS
-SELECT m.id, m.event_id, m.key, m.body
-FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
-WHERE s.name = %(consumer)s AND (%(keys)s::text[] IS NULL OR m.key = ANY(%(keys)s))
-  AND NOT EXISTS (SELECT FROM jobs_delivery d WHERE d.subscription_id = s.id AND d.message_id = m.id)
-  AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.subscription_name = s.name AND l.message_id = m.id
-                  AND NOT (l.decision = 'redrive' AND l.outcome IN ('applied', 'older', 'suppressed')))
-  AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
-"""
-
-
-@contextmanager
-def applied_messages(consumer: str, keys: Sequence[str] | None) -> Iterator[int]:
-    """Makes a temporary table `applied (id, event_id, key, body)` of what this consumer has applied until now.
-
-    Use it on this connection to rebuild a projection while the system runs. Leave rows of later messages alone. Yields
-    the number of messages.
-    """
-    execute("DROP TABLE IF EXISTS applied")
-    count = execute(APPLIED, {"consumer": consumer, "keys": None if keys is None else list(keys)})
-    execute("CREATE INDEX ON applied (key, id)")
-    execute("ANALYZE applied")
-    try:
-        yield count
-    finally:
-        execute("DROP TABLE IF EXISTS applied")
-
-
-UNSUBSCRIBED = """
-SELECT m.type, count(*) FROM jobs_message m
-WHERE m.published_at >= %s AND NOT EXISTS (SELECT FROM jobs_subscription s WHERE s.message_types ? m.type)
-GROUP BY m.type ORDER BY m.type
-"""
-
-
-def unsubscribed(since: datetime) -> dict[str, int]:
-    """Counts the messages since then whose type no subscription receives, by type."""
-    return dict(fetch_tuples(UNSUBSCRIBED, [since]))
-
-
-# --- The months of the message log -------------------------------------------------------------------------------
-
-MONTHS_AHEAD = 3
-
-
-def is_current() -> bool:
-    """Returns whether the migrations of subscriptions and of the log's months have run."""
-    return bool(fetch_value("SELECT to_regprocedure('jobs_make_months(integer)') IS NOT NULL"))
-
-
-def make_message_partitions() -> None:
-    """Creates the log's partitions for this month and the next ones. Raises OperationalError if the log is in use."""
-    execute("SELECT jobs_make_months(%s)", [MONTHS_AHEAD])
-
-
-def ensure_message_partitions() -> None:
-    """Creates them if the log is free. Otherwise the scheduled job does it later; there are months in reserve."""
-    try:
-        with transaction.atomic():
-            make_message_partitions()
-    except OperationalError as error:
-        if not is_locked(error):
-            raise
-        log.info("message_months.in_use")
-
-
-def move_message_month() -> int | None:
-    """Moves a month of messages out of the default partition. Returns their number, or None if it is empty.
-
-    Raises OperationalError if the log is in use.
-    """
-    moved: int | None = fetch_value("SELECT jobs_move_month()")
-    return moved
-
-
-def drop_message_partitions(older_than: datetime) -> list[str]:
-    """Drops the log's months that ended before this time, with their messages, and returns their names.
-
-    A month is kept while one of its messages still waits in a queue.
-    """
-    return [name for (name,) in fetch_tuples("SELECT jobs_drop_months(%s)", [older_than])]
-
-
-# --- Retention --------------------------------------------------------------------------------------------------
-
-PURGE_LEDGER = """
-DELETE FROM processed_messages WHERE ctid = ANY(ARRAY(
-    SELECT ctid FROM processed_messages WHERE processed_at < %s LIMIT %s FOR UPDATE SKIP LOCKED
-))
-"""
-
-
-def purge_ledger(older_than: datetime, *, batch: int) -> int:
-    """Deletes up to `batch` old ledger rows and returns their number. Call it until it returns 0."""
-    return execute(PURGE_LEDGER, [older_than, batch])
-
-
-def purge_past_deliveries(older_than: datetime, *, batch: int) -> int:
-    return execute(
-        "DELETE FROM jobs_past_delivery WHERE id = ANY(ARRAY("
-        " SELECT id FROM jobs_past_delivery WHERE settled_at < %s ORDER BY settled_at LIMIT %s))",
-        [older_than, batch],
-    )
-
-
-def purge_dead_letters(older_than: datetime, *, batch: int) -> int:
-    return execute(
-        "DELETE FROM jobs_deadletter WHERE id = ANY(ARRAY("
-        " SELECT id FROM jobs_deadletter WHERE dead_lettered_at < %s ORDER BY dead_lettered_at LIMIT %s))",
-        [older_than, batch],
-    )

@@ -7,46 +7,23 @@ separately until the failing messages are alone; failures.py retries or dead-let
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
-from typing import Any, cast
+from collections.abc import Callable
+from typing import Any
 
-import structlog
 from django.conf import settings
-from django.db import connection, transaction
+from django.db import connection
 
-from jobs.errors import LeaseLostError
-from jobs.lib import tracing
-from jobs.lib.database import connection_is_lost
-from jobs.messages import Message
-from jobs.metrics.counters import worker_counters
-from jobs.queue import ISOLATED, SHARED, Partition, batches, settle
-from jobs.queue.batches import NOTHING_SCANNED, Batch, Scan, ScanResult
-from jobs.subscriptions import Apply, Route
-from jobs.worker.consumers import (
-    ISOLATION_WAIT_SECONDS,
-    ActivityTimer,
-    IsolationLock,
-    Poller,
-    count_received,
-    limit_to_rate,
-)
-from jobs.worker.failures import CRASHES, WorkerCrashError, postpone_unknown_types, settle_failure
+from jobs.queue import ISOLATED, SHARED, Partition
+from jobs.queue.batches import Batch, Scan
+from jobs.worker.batch_executor import BatchExecutor
+from jobs.worker.batch_sizes import SMALL_BATCH, SmallBatchPauses
+from jobs.worker.consumers import ISOLATION_WAIT_SECONDS, ActivityTimer, IsolationLock
+from jobs.worker.poller import Poller, count_received, limit_to_rate
 
-log = structlog.get_logger(__name__)
-# A worker reports a failure within milliseconds. An attempt that is still open after this time was a crash.
-CRASH_GRACE_SECONDS = 0.05
 # How many batches in a row a consumer takes from one partition while others have work too.
 MAX_BATCHES_IN_A_ROW = 4
 # With one suspect per turn, a partition would wait for hundreds of the others' batches after each crash.
 MAX_SUSPECTS_IN_A_ROW = 100
-
-# A batch costs as much as some dozen messages. In a stream of small batches a consumer pauses between them, so that
-# they grow. A single message, or the first of many, is handled at once. CPU time counts, because on a busy machine or a
-# slow disk a batch takes longer but costs no more.
-SMALL_BATCH = 200  # messages; the cost of a larger batch hardly counts
-SMALL_BATCH_SHARE = 1 / 16  # of a consumer's time may go into small batches
-SMALL_BATCH_CREDIT = 0.12  # seconds of small batches that an idle consumer handles without a pause
-LONGEST_COUNTED = 0.02  # seconds of one batch; the rest of a longer one is its handler's time
 
 
 class DatabaseConsumer:
@@ -173,146 +150,3 @@ class DatabaseConsumer:
 
     def close(self) -> None:
         connection.close()
-
-
-class SmallBatchPauses:
-    """Computes the pauses of one consumer between small batches. `now` is the time of a monotonic clock."""
-
-    def __init__(self, now: float) -> None:
-        self._credit = SMALL_BATCH_CREDIT
-        self._at = now
-
-    def after(self, cpu_seconds: float, now: float) -> float:
-        """Returns how long to pause after a small batch that took so much CPU time."""
-        earned = SMALL_BATCH_SHARE * (now - self._at)
-        self._credit = min(self._credit + earned, SMALL_BATCH_CREDIT) - min(cpu_seconds, LONGEST_COUNTED)
-        self._at = now
-        return max(-self._credit / SMALL_BATCH_SHARE, 0.0)
-
-
-class UnknownTypeError(Exception):
-    """Newer code publishes a type that this worker does not know."""
-
-
-class BatchExecutor:
-    """Applies what is ready in one partition.
-
-    `next_scan` returns the parameters of the next scan. `on_scan` receives each scan, its batch and the size asked for.
-    """
-
-    def __init__(
-        self,
-        route: Route,
-        next_scan: Callable[[], Scan],
-        on_scan: Callable[[Scan, Batch, int], None],
-        stopping: Callable[[], bool],
-        on_attempt: Callable[[], None],
-    ) -> None:
-        self.route = route
-        self.handler = cast(Apply, route.handler)
-        self.next_scan = next_scan
-        self.on_scan = on_scan
-        self.stopping = stopping
-        self.on_attempt = on_attempt
-        self.applied = 0
-        self.batch: Batch | None = None  # while its transaction is open
-        self._crashed: int | None = None  # the attempt that looked like a crash in the last scan
-        self._check_ledger = False
-
-    def run(self, size: int) -> ScanResult:
-        """Applies or settles up to `size` messages and returns the last scan. Raises if the connection is lost."""
-        sizes, result = [size], NOTHING_SCANNED
-        while sizes:
-            result, further = self._run_transaction(sizes.pop())
-            if self.stopping():
-                break  # nothing is in flight between two transactions
-            sizes += further
-        return result
-
-    def _run_transaction(self, size: int) -> tuple[ScanResult, list[int]]:
-        """Returns the scan, and the sizes of the batches to try next, in reverse order."""
-        self.on_attempt()
-        scan = self.next_scan()
-        try:
-            with transaction.atomic():
-                batch = batches.take(scan, size, check_ledger=self._check_ledger)
-                self.on_scan(scan, batch, size)
-                if batch.crashed is not None and batch.crashed == self._crashed:
-                    batches.charge_crash(scan, batch.crashed)
-                elif batch.messages:
-                    self.batch = batch
-                    self._handle(batch)
-        except batches.AlreadyAppliedError:
-            batches.clear_attempt(scan.partition)
-            self._check_ledger = True
-            return NOTHING_SCANNED, [size]
-        except (Exception, *CRASHES) as error:
-            if connection_is_lost(error) or self.batch is None:
-                raise
-            batches.clear_attempt(scan.partition)
-            return batch.scan, self._fail(batch, error)
-        finally:
-            self.batch = None
-        if batch.crashed is not None:
-            if batch.crashed != self._crashed:
-                time.sleep(CRASH_GRACE_SECONDS)
-            self._crashed = batch.crashed
-            return batch.scan, [size]
-        self.applied += len(batch.messages)
-        worker_counters.count_applied(batch.partition, batch.messages)
-        return batch.scan, []
-
-    def _handle(self, batch: Batch) -> None:
-        messages = batch.messages
-        if batch.missing:
-            raise LeaseLostError(f"another worker took {batch.missing} of the deliveries")
-        if any(message.type not in self.route.message_types for message in messages):
-            raise UnknownTypeError
-        if any(message.receive_count > settings.MAX_RECEIVES for message in messages):
-            raise WorkerCrashError
-        fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)
-        if batch.fresh is not None:
-            settle.record_suppressed(self.route.name, messages, batch.fresh)
-        with (
-            tracing.process(self.route.name, messages),
-            structlog.contextvars.bound_contextvars(subscription=self.route.name, event_id=messages[0].event_id),
-        ):
-            if fresh:
-                self.handler(fresh)
-            log.debug("batch.applied", size=len(messages), suppressed=len(messages) - len(fresh))
-
-    def _fail(self, batch: Batch, error: BaseException) -> list[int]:
-        """Settles a message that failed alone. Otherwise returns the sizes of the halves to try."""
-        messages, name = batch.messages, self.route.name
-        if isinstance(error, LeaseLostError):
-            log.warning("lease.lost", subscription=name, detail=str(error))
-        elif isinstance(error, UnknownTypeError):
-            self._settle(batch, lambda: postpone_unknown_types(batch, self.route, messages))
-            return [len(messages)]
-        elif len(messages) == 1:
-            self._settle(batch, lambda: settle_failure(batch, name, messages[0], error))
-        else:
-            log.info("batch.halved", subscription=name, size=len(messages), error=type(error).__name__)
-            half = len(messages) // 2
-            return [len(messages) - half, half]
-        return []
-
-    def _settle(self, batch: Batch, write: Callable[[], object]) -> None:
-        """Runs `write` in a transaction of its own, unless another worker has the partition by now."""
-        try:
-            with transaction.atomic():
-                if batches.lock(batch.partition):
-                    write()
-        except LeaseLostError as error:
-            log.warning("lease.lost", subscription=self.route.name, detail=str(error))
-
-
-def first_of_each(messages: Sequence[Message], fresh: set[str]) -> list[Message]:
-    """Returns the messages that are new to the ledger, each event once even if the batch has it twice."""
-    left = set(fresh)
-    chosen = []
-    for message in messages:
-        if message.event_id in left:
-            left.discard(message.event_id)
-            chosen.append(message)
-    return chosen

@@ -14,15 +14,9 @@ from jobs.queue import ISOLATED, SHARED, Partition, leases, settle
 from jobs.queue.batches import NOTHING_SCANNED
 from jobs.subscriptions import External, Route
 from jobs.worker.circuit_breaker import CircuitState
-from jobs.worker.consumers import (
-    ISOLATION_WAIT_SECONDS,
-    ActivityTimer,
-    IsolationLock,
-    Poller,
-    count_received,
-    limit_to_rate,
-)
+from jobs.worker.consumers import ISOLATION_WAIT_SECONDS, ActivityTimer, IsolationLock
 from jobs.worker.external_executor import ExternalExecutor
+from jobs.worker.poller import Poller, count_received, limit_to_rate
 
 # How soon a consumer looks again at an open circuit breaker.
 BREAKER_POLL_SECONDS = 0.25

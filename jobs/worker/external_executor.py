@@ -27,14 +27,8 @@ from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
 from jobs.subscriptions import External, Route
 from jobs.worker.circuit_breaker import CircuitBreaker, CircuitState
-from jobs.worker.failures import (
-    Retry,
-    WorkerCrashError,
-    dead_letter,
-    postpone_unknown_types,
-    retry_when_available,
-    settle_failure,
-)
+from jobs.worker.failures import WorkerCrashError, dead_letter, postpone_unknown_types, settle_failure
+from jobs.worker.retries import Retry, retry_when_available
 
 log = structlog.get_logger(__name__)
 

@@ -24,14 +24,16 @@ from jobs.processes import registry
 from jobs.processes.registry import process_name
 from jobs.processes.supervisor import Heartbeat
 from jobs.queue import Partition
-from jobs.queue.maintenance import ensure_subscriptions
-from jobs.queue.ready import Listener, ready_partitions
+from jobs.queue.declared import ensure_subscriptions
+from jobs.queue.notifications import Listener
+from jobs.queue.ready import ready_partitions
 from jobs.subscriptions import External, Route, load_routes
 from jobs.worker import consumers
-from jobs.worker.consumers import IsolationLock, Poller
+from jobs.worker.consumers import IsolationLock
 from jobs.worker.database_consumer import DatabaseConsumer
 from jobs.worker.external_consumer import ExternalConsumer
 from jobs.worker.partitions import PartitionTracker
+from jobs.worker.poller import Poller
 
 log = structlog.get_logger(__name__)
 REPORT_SECONDS = 30

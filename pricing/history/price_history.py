@@ -15,7 +15,7 @@ from django.db import DataError, transaction
 
 from jobs.lib.database import execute, fetch_tuples, run
 from jobs.messages import Message, join_bodies
-from jobs.queue.maintenance import applied_messages
+from jobs.queue.message_log import applied_messages
 from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
 from pricing.events import (
     LATE_PRICE_OBSERVED,

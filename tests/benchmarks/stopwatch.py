@@ -13,7 +13,7 @@ from typing import Any
 
 IDLE = "idle"
 WORKER = {
-    "jobs.queue.ready._parse": "waking a consumer's thread",
+    "jobs.queue.notifications._parse": "waking a consumer's thread",
     "jobs.worker.partitions.PartitionTracker.acquire": "choosing the partition, opening the transaction",
     "jobs.queue.batches.take": "sending the claim",
     "jobs.lib.database.pipeline._fetch_results": "Postgres: lock, order, crash check, acknowledgement, ledger",

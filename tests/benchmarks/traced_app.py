@@ -27,7 +27,7 @@ class Traced(AppConfig):
 def edits() -> list[Plant]:
     """Returns the edits that remove tracing. Fails if the product's code has changed."""
     from jobs import outbox
-    from jobs.worker.database_consumer import BatchExecutor
+    from jobs.worker.batch_executor import BatchExecutor
 
     return [
         edit_source(BatchExecutor, "_handle", "tracing.process(self.route.name, messages),", ""),

@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from alerts import page_requests
 from alerts.models import Alert
-from jobs.queue import maintenance
+from jobs.queue import months
 from jobs.scheduler.job import load_schedule
 from jobs.worker.worker import drain
 from pricing.catalogues import staging
@@ -153,7 +153,7 @@ def test_a_worker_creates_partitions_and_staging_tables_through_owner_functions(
     month = f"jobs_message_{timezone.now():%Y_%m}"
     rows_of(f"DROP TABLE IF EXISTS {month}")  # its messages were the tests'
     with acting(Role.WORKER):
-        maintenance.ensure_message_partitions()
+        months.ensure_message_partitions()
         staging.create("pricing_stage_7_abc")
         staging.finish("pricing_stage_7_abc")
         assert staging.count_rows("pricing_stage_7_abc") == 0

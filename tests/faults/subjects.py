@@ -48,7 +48,7 @@ from jobs.models import (
     Subscription,
 )
 from jobs.outbox import publish
-from jobs.queue.maintenance import ensure_subscriptions
+from jobs.queue.declared import ensure_subscriptions
 from jobs.scheduler import store
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.runner import recover_expired_runs

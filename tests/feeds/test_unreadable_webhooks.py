@@ -11,7 +11,7 @@ from jobs.dead_letters import dry_run, redrive, services
 from jobs.dead_letters.filters import Selection
 from jobs.models import DeadLetter
 from jobs.models.dead_letters import DeadLetterDecision
-from jobs.queue import maintenance
+from jobs.queue import retention
 from pricing.feeds import credentials
 from pricing.feeds.errors import UNREADABLE_CODES
 from pricing.feeds.shops import shopify
@@ -182,9 +182,9 @@ def test_the_admin_shows_it_beside_the_others():
 def test_it_is_kept_as_long_as_any_dead_letter(settings):
     send("woocommerce", b"{", {})
     before = timezone.now() - settings.DEAD_LETTER_RETENTION
-    assert maintenance.purge_dead_letters(before, batch=10) == 0
+    assert retention.purge_dead_letters(before, batch=10) == 0
     DeadLetter.objects.update(dead_lettered_at=before)
-    assert maintenance.purge_dead_letters(timezone.now() - settings.DEAD_LETTER_RETENTION, batch=10) == 1
+    assert retention.purge_dead_letters(timezone.now() - settings.DEAD_LETTER_RETENTION, batch=10) == 1
 
 
 def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypatch, wine):

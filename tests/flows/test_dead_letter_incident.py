@@ -246,7 +246,7 @@ def test_discarding_superseded_dead_letters_of_a_filter_without_dead_letters_cha
 
 
 def test_a_rebuild_of_the_price_history_counts_each_redriven_price_once(malformed: list[str]) -> None:
-    from jobs.queue.maintenance import applied_messages
+    from jobs.queue.message_log import applied_messages
 
     finish(services.redrive(selection=HISTORY, kind=DeadLetterDecision.READAPT, now=timezone.now(), **ON_CALL).redrive)
     with applied_messages("price-history", None) as count:

@@ -9,7 +9,7 @@ from django.db import connection, transaction
 
 from jobs.messages import NewMessage
 from jobs.outbox import publish
-from jobs.queue.maintenance import ensure_subscriptions
+from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import load_routes
 from tests.jobs import routes
 

@@ -8,9 +8,10 @@ from typing import Any
 from jobs.models import Subscription
 from jobs.queue import ISOLATED, Partition
 from jobs.subscriptions import Apply, load_routes
-from jobs.worker.consumers import IsolationLock, Poller
+from jobs.worker.consumers import IsolationLock
 from jobs.worker.database_consumer import DatabaseConsumer
 from jobs.worker.partitions import PartitionTracker
+from jobs.worker.poller import Poller
 from tests.jobs.routes import record_effects
 
 

@@ -8,8 +8,8 @@ from django.conf import settings
 from hypothesis import given
 from hypothesis import strategies as st
 
-from jobs.worker.circuit_breaker import MAX_COUNT_FACTOR, BreakerRow
-from jobs.worker.failures import retry_when_available
+from jobs.worker.breaker_rules import MAX_COUNT_FACTOR, BreakerRow
+from jobs.worker.retries import retry_when_available
 
 NOW = datetime(2026, 3, 14, 9, 0, tzinfo=UTC)
 S = timedelta(seconds=1)

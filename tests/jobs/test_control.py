@@ -18,6 +18,7 @@ from jobs.messages import Message, NewMessage
 from jobs.models import Delivery, JobRun, PastDelivery, ProcessedMessage, Subscription
 from jobs.outbox import publish
 from jobs.queue import Partition, leases, maintenance
+from jobs.queue import months as queue_months
 from jobs.subscriptions import load_routes
 from jobs.worker.worker import drain, groups
 from tests.jobs import routes
@@ -310,22 +311,22 @@ def test_months_of_the_log_are_made_ahead_and_dropped_after_their_time(queue_db:
             "CREATE TABLE jobs_message_2020_01 PARTITION OF jobs_message"
             " FOR VALUES FROM ('2020-01-01T00:00Z') TO ('2020-02-01T00:00Z')"
         )
-    assert maintenance.drop_message_partitions(datetime(2020, 1, 31, tzinfo=UTC)) == []
+    assert queue_months.drop_message_partitions(datetime(2020, 1, 31, tzinfo=UTC)) == []
     with connection.cursor() as cursor:
         cursor.execute(
             "INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)"
             " VALUES (%s, 0, 1, '2020-01-15T00:00Z', 'evt_old', 'k')",
             [subscription().pk],
         )
-    assert maintenance.drop_message_partitions(datetime(2020, 2, 1, tzinfo=UTC)) == [], (
+    assert queue_months.drop_message_partitions(datetime(2020, 2, 1, tzinfo=UTC)) == [], (
         "one of its messages still waits"
     )
     Delivery.objects.all().delete()
-    assert maintenance.drop_message_partitions(datetime(2020, 2, 1, tzinfo=UTC)) == ["jobs_message_2020_01"]
+    assert queue_months.drop_message_partitions(datetime(2020, 2, 1, tzinfo=UTC)) == ["jobs_message_2020_01"]
     months = [
         name for (name,) in rows("SELECT relname FROM pg_class WHERE relname ~ '^jobs_message_[0-9_]+$' ORDER BY 1")
     ]
     today = timezone.now()
     assert f"jobs_message_{today:%Y_%m}" in months
     assert len(months) >= 4
-    maintenance.ensure_message_partitions()
+    queue_months.ensure_message_partitions()

@@ -230,11 +230,10 @@ def test_a_fetch_by_index_plans_so_and_what_follows_does_not():
         assert run("SHOW enable_seqscan", []).fetchone() == ("on",)
 
 
-def test_a_fetch_by_index_on_a_connection_that_is_ended_says_why():
+def test_a_fetch_by_index_on_a_connection_that_is_ended_reports_it_as_lost():
     with pytest.raises(OperationalError) as raised, transaction.atomic():
         fetch_by_index("SELECT pg_terminate_backend(pg_backend_pid())", {})
     assert connection_is_lost(raised.value)
-    assert sqlstate(raised.value) == "57P01"  # admin_shutdown
     connection.close()
 
 

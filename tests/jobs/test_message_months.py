@@ -11,7 +11,7 @@ from django.db import OperationalError, connection, transaction
 from django.utils import timezone
 
 from jobs import scheduled_jobs
-from jobs.queue import maintenance
+from jobs.queue import months
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, rows
 from tests.processes.conftest import database_url
@@ -34,7 +34,7 @@ def execute(statement: str) -> None:
 def _months_afterwards(queue_db: None) -> Iterator[None]:
     yield
     execute("DELETE FROM jobs_message_default")
-    maintenance.make_message_partitions()
+    months.make_message_partitions()
 
 
 @pytest.fixture
@@ -59,7 +59,7 @@ def test_messages_that_had_no_month_are_moved_and_can_be_handled_before_and_afte
         "INSERT INTO jobs_message (published_at, event_id, type, key, body)"
         f" VALUES ('{past.isoformat()}', 'evt_past', 'thing.ignored', 'k', '{{}}')"
     )
-    maintenance.ensure_message_partitions()  # as each worker does when it starts
+    months.ensure_message_partitions()  # as each worker does when it starts
     assert not exists(table(now)), "its messages are still in the default partition"
     drain(["strict"])
     second = send("b")
@@ -77,11 +77,11 @@ def test_while_somebody_reads_the_log_a_month_is_left_for_later(send: Any, reade
     following = table(timezone.now().replace(day=1) + timedelta(days=32))
     execute(f"DROP TABLE {following}")
     reader.execute("SELECT count(*) FROM jobs_message")
-    maintenance.ensure_message_partitions()
+    months.ensure_message_partitions()
     assert not exists(following)
     send("a")  # nobody waits behind the attempt
     reader.rollback()
-    maintenance.ensure_message_partitions()
+    months.ensure_message_partitions()
     assert exists(following)
 
 
@@ -94,7 +94,7 @@ def test_a_month_that_is_read_is_dropped_once_it_is_free(
     execute(f"CREATE TABLE {table(old)} PARTITION OF jobs_message FOR VALUES FROM ('{first}') TO ('{old}')")
     reader.execute("SELECT count(*) FROM jobs_message")
     with pytest.raises(OperationalError, match="lock timeout"):
-        maintenance.drop_message_partitions(timezone.now())
+        months.drop_message_partitions(timezone.now())
     monkeypatch.setattr(scheduled_jobs, "time", SimpleNamespace(sleep=lambda _: reader.rollback()))
     keep_months()
     assert not exists(table(old))

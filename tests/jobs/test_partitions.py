@@ -8,8 +8,8 @@ import pytest
 
 from jobs.queue import Partition
 from jobs.queue.batches import ScanResult
-from jobs.worker.consumers import Poller
 from jobs.worker.partitions import PartitionTracker
+from jobs.worker.poller import Poller
 
 P = Partition(1, 0)
 

@@ -8,7 +8,7 @@ from django.db import OperationalError
 
 from jobs.errors import PermanentError, TransientError
 from jobs.models import DeadLetter
-from jobs.worker.failures import FailureKind, Retry, classify, decide, longest_backoff
+from jobs.worker.retries import FailureKind, Retry, classify, decide, longest_backoff
 
 MAX, BASE = 5, 1.0
 

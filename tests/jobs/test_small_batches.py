@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from jobs.worker.database_consumer import LONGEST_COUNTED, SMALL_BATCH_CREDIT, SMALL_BATCH_SHARE, SmallBatchPauses
+from jobs.worker.batch_sizes import LONGEST_COUNTED, SMALL_BATCH_CREDIT, SMALL_BATCH_SHARE, SmallBatchPauses
 from jobs.worker.worker import groups
 from tests.jobs.conftest import Publish, effects, make_visible, rows
 

@@ -18,8 +18,8 @@ from django.db import transaction
 from jobs.lib.database import execute, fetch_value
 from jobs.messages import NewMessage
 from jobs.outbox import publish
-from jobs.queue import ready
-from jobs.queue.maintenance import ensure_subscriptions
+from jobs.queue import notifications, ready
+from jobs.queue.declared import ensure_subscriptions
 from tests.processes.conftest import ROOT, database_url
 
 
@@ -28,16 +28,16 @@ def ears(queue_db: None, settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iter
     """A session that listens; announcing is on, through an announcer of this test's own."""
     settings.WORKER_LISTEN = True
     sessions: list[psycopg.Connection] = []
-    connect = ready._connect
+    connect = notifications._connect
 
     def remember() -> psycopg.Connection:
         sessions.append(connect())
         return sessions[-1]
 
-    monkeypatch.setattr(ready, "_connect", remember)
-    monkeypatch.setattr(ready, "_notifier", ready._Notifier())
+    monkeypatch.setattr(notifications, "_connect", remember)
+    monkeypatch.setattr(notifications, "_notifier", notifications._Notifier())
     session = remember()
-    session.execute(f"LISTEN {ready.CHANNEL}")
+    session.execute(f"LISTEN {notifications.CHANNEL}")
     yield session
     settings.WORKER_LISTEN = False
     for opened in sessions:
@@ -53,7 +53,7 @@ def test_a_commit_is_announced_with_the_partitions_it_wrote(ears: psycopg.Connec
     with transaction.atomic():
         publish([NewMessage("thing.happened", "a", {"seq": 1})])
     (payload,) = heard(ears, seconds=10)
-    assert len(ready._parse(payload)) == 2, "one partition of each of its two subscriptions"
+    assert len(notifications._parse(payload)) == 2, "one partition of each of its two subscriptions"
 
 
 def test_a_process_that_publishes_and_ends_notifies_the_workers(ears: psycopg.Connection) -> None:
@@ -80,7 +80,7 @@ def test_what_was_rolled_back_is_not_announced(ears: psycopg.Connection) -> None
         raise RuntimeError
     with transaction.atomic():
         publish([NewMessage("do_loosely", "a", {"seq": 2})])
-    announced = [ready._parse(payload) for payload in heard(ears, seconds=10)]
+    announced = [notifications._parse(payload) for payload in heard(ears, seconds=10)]
     assert [len(partitions) for partitions in announced] == [1], "only the second transaction"
 
 
@@ -88,15 +88,15 @@ def test_messages_that_arrive_during_a_pause_share_one_notification(
     ears: psycopg.Connection, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = threading.Event()
-    monkeypatch.setattr("jobs.queue.ready.time.sleep", lambda seconds: held.wait(10))
-    ready.notify_workers([(1, 0)])
+    monkeypatch.setattr("jobs.queue.notifications.time.sleep", lambda seconds: held.wait(10))
+    notifications.notify_workers([(1, 0)])
     assert heard(ears, seconds=10) == ["1:0"]
     for part in range(50):
-        ready.notify_workers([(2, part)])
+        notifications.notify_workers([(2, part)])
     held.set()
     payloads = heard(ears, seconds=10)
     assert len(payloads) == 1
-    assert ready._parse(payloads[0]) == {(2, part) for part in range(50)}
+    assert notifications._parse(payloads[0]) == {(2, part) for part in range(50)}
 
 
 def test_in_a_stream_each_pause_is_twice_the_last_and_where_commits_are_seldom_it_is_short_again(
@@ -111,12 +111,12 @@ def test_in_a_stream_each_pause_is_twice_the_last_and_where_commits_are_seldom_i
         pauses.append(seconds)
         if gap := next(gaps, None):
             clock[0] += gap
-            ready.notify_workers([(1, 0)])
+            notifications.notify_workers([(1, 0)])
 
-    monkeypatch.setattr(ready, "time", SimpleNamespace(sleep=pause, monotonic=lambda: clock[0]))
-    monkeypatch.setattr(ready, "_connect", MagicMock())
-    monkeypatch.setattr(ready, "_notifier", ready._Notifier())
-    ready.notify_workers([(1, 0)])
+    monkeypatch.setattr(notifications, "time", SimpleNamespace(sleep=pause, monotonic=lambda: clock[0]))
+    monkeypatch.setattr(notifications, "_connect", MagicMock())
+    monkeypatch.setattr(notifications, "_notifier", notifications._Notifier())
+    notifications.notify_workers([(1, 0)])
     until(lambda: len(pauses) == 8)
     assert pauses == [0.005, 0.01, 0.02, 0.04, 0.04, 0.04, 0.005, 0.005]
 
@@ -129,10 +129,10 @@ def until(happened: Callable[[], object], seconds: float = 10) -> None:
 
 def test_a_payload_fits_what_the_server_takes_and_nonsense_is_ignored() -> None:
     partitions = {(subscription, part) for subscription in range(20) for part in range(200)}
-    payloads = list(ready._payloads(partitions))
+    payloads = list(notifications._payloads(partitions))
     assert max(map(len, payloads)) < 8_000
-    assert set().union(*map(ready._parse, payloads)) == partitions
-    assert ready._parse("") == set()
+    assert set().union(*map(notifications._parse, payloads)) == partitions
+    assert notifications._parse("") == set()
 
 
 def test_a_poll_for_idle_subscriptions_reads_no_deliveries_of_others(queue_db: None) -> None:

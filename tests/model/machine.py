@@ -20,7 +20,7 @@ from jobs.errors import PermanentError, TransientError
 from jobs.messages import Message, NewMessage
 from jobs.models import Subscription
 from jobs.outbox import publish
-from jobs.queue import ISOLATED, Partition, batches, maintenance
+from jobs.queue import ISOLATED, Partition, batches, declared
 from jobs.queue.batches import Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
@@ -113,7 +113,7 @@ class QueueMachine(RuleBasedStateMachine):
         with connection.cursor() as cursor:
             for table in ("jobs_message", "jobs_delivery", "processed_messages", "jobs_deadletter", "model_effect"):
                 cursor.execute(f"DELETE FROM {table}")
-        self.subscriptions = maintenance.subscription_ids()
+        self.subscriptions = declared.subscription_ids()
         for consumer in CONSUMERS:
             batches.clear_attempt(Partition(self.subscriptions[consumer], 0))
         self.reference = Reference({"strict", "second"}, settings.MAX_RECEIVES)

@@ -23,7 +23,7 @@ from jobs.dead_letters import redrive, store
 from jobs.messages import Message
 from jobs.queue import Partition, batches, leases, settle
 from jobs.queue.batches import ScanResult
-from jobs.worker.database_consumer import BatchExecutor
+from jobs.worker.batch_executor import BatchExecutor
 from jobs.worker.partitions import PartitionTracker
 from pricing.offers import rules
 from pricing.offers import services as offers_services

@@ -17,10 +17,9 @@ from jobs.scheduler.rules import SlotOutcome
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCE = ["winecellar", "alerts", "pricing", "security", "jobs"]
-# The only modules with SQL for the queue's tables. The sampler and the event history only read them.
+# The only modules outside jobs/queue/ with SQL for the queue's tables.
 QUEUE_SQL = {
     "jobs/outbox.py",
-    *(f"jobs/queue/{name}.py" for name in ("batches", "leases", "maintenance", "ready", "settle", "starting_marks")),
     "jobs/dead_letters/store.py",
     "jobs/metrics/queue_sampler.py",
     "jobs/event_history/store.py",
@@ -38,7 +37,8 @@ def test_no_other_modules_speak_sql_to_the_queues_tables() -> None:
     )
     found = {str(path.relative_to(ROOT)) for path in modules() if speaks.search(path.read_text())}
     # The demo counts what happened, and changes nothing.
-    assert found - {"winecellar/demo/report/queries.py"} == QUEUE_SQL
+    outside = {name for name in found if not name.startswith("jobs/queue/")}
+    assert outside - {"winecellar/demo/report/queries.py"} == QUEUE_SQL
 
 
 def test_sampling_does_not_change_the_queue() -> None:

@@ -11,7 +11,7 @@ from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import Breaker, Subscription
-from jobs.queue import maintenance
+from jobs.queue import maintenance, message_log
 from jobs.worker import circuit_breaker
 
 LIMITS = ("batch", "concurrency", "rate_per_second")
@@ -97,7 +97,7 @@ class Command(BaseCommand):
                 f"{b.name} has been unavailable since {b.opened_at:%H:%M:%S} UTC. The next test request is sent at"
                 f" {b.probe_at:%H:%M:%S} UTC. Last error: {b.reason}"
             )
-        for type_, count in maintenance.unsubscribed(timezone.now() - timedelta(days=1)).items():
+        for type_, count in message_log.unsubscribed(timezone.now() - timedelta(days=1)).items():
             self.stdout.write(
                 f"No subscription received the {count:,} messages of type {type_} in the last day. They are in the log."
             )

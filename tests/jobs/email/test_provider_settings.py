@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from jobs import checks
+from jobs.checks import email
 from winecellar.config.email_url import rate_limit, read
 
 SMTP = "jobs.email.backends.SmtpBackend"
@@ -101,17 +101,17 @@ def test_incomplete_email_settings_are_reported(settings: Any, url: str, secret:
         setattr(settings, name, value)
     settings.EMAIL_URL, settings.MAIL_WEBHOOK_SECRET = url, secret
     found = [
-        *checks.check_email_timeout(),
-        *checks.check_email_encryption(),
-        *checks.check_email_webhook_secret(),
-        *checks.check_email_delivery(),
+        *email.check_email_timeout(),
+        *email.check_email_encryption(),
+        *email.check_email_webhook_secret(),
+        *email.check_email_delivery(),
     ]
     assert {message.id for message in found} == ids
 
 
 def test_a_timeout_that_would_have_workers_replaced_is_refused(settings: Any) -> None:
     settings.MAIL_TIMEOUT = settings.EXTERNAL_TIME_LIMIT
-    assert [message.id for message in checks.check_email_timeout()] == ["jobs.E015"]
+    assert [message.id for message in email.check_email_timeout()] == ["jobs.E015"]
 
 
 @pytest.mark.parametrize(

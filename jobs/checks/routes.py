@@ -1,0 +1,79 @@
+"""Checks the routes, and the times that their retries depend on."""
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from django.conf import settings
+from django.core.checks import CheckMessage, Error, Tags, Warning, register
+from django.db import connection
+
+from jobs.hooks import load_declaration
+from jobs.messages import is_command
+from jobs.models import Subscription
+from jobs.subscriptions import External, Route
+from jobs.worker.retries import longest_backoff
+
+
+@register()
+def check_handler_time_limit(**_: Any) -> Iterable[CheckMessage]:
+    if settings.HANDLER_TIME_LIMIT >= settings.VISIBILITY_TIMEOUT:
+        yield Error(
+            "HANDLER_TIME_LIMIT must be shorter than VISIBILITY_TIMEOUT.",
+            hint="Otherwise another worker may process the same messages at the same time.",
+            id="jobs.E002",
+        )
+
+
+@register()
+def check_retention(**_: Any) -> Iterable[CheckMessage]:
+    waits = sum(
+        longest_backoff(n, base=settings.RETRY_BACKOFF_BASE.total_seconds()) for n in range(1, settings.MAX_RECEIVES)
+    )
+    longest = settings.MAX_RECEIVES * settings.VISIBILITY_TIMEOUT.total_seconds() + waits
+    if settings.LEDGER_RETENTION.total_seconds() <= longest:
+        yield Error(
+            f"LEDGER_RETENTION must be longer than {longest:.0f} s, during which a message can be retried.",
+            id="jobs.E003",
+        )
+    if settings.DEAD_LETTER_RETENTION < settings.LEDGER_RETENTION:
+        yield Error("DEAD_LETTER_RETENTION must not be shorter than LEDGER_RETENTION.", id="jobs.E004")
+
+
+@register(Tags.database)
+def check_subscriptions_have_routes(databases: Sequence[str] | None, **_: Any) -> Iterable[CheckMessage]:
+    """Finds subscriptions that no code handles. Runs only with `check --database default`."""
+    if not databases or "jobs_subscription" not in connection.introspection.table_names():
+        return
+    routes = {route.name for route in load_declaration("QUEUE_ROUTES", "ROUTES", [])}
+    for name in sorted(set(Subscription.objects.values_list("name", flat=True)) - routes):
+        yield Warning(
+            f"The subscription {name!r} has no route.",
+            hint=f"Deploy the code for it, or run manage.py subscriptions remove {name}.",
+            id="jobs.W001",
+        )
+
+
+@register()
+def check_routes(**_: Any) -> Iterable[CheckMessage]:
+    routes: list[Route] = load_declaration("QUEUE_ROUTES", "ROUTES", [])
+    for name, count in Counter(route.name for route in routes).items():
+        if count > 1:
+            yield Error(f"{count} routes are named {name!r}.", hint="Give each route its own name.", id="jobs.E005")
+    owners = Counter(type_ for route in routes for type_ in route.message_types if is_command(type_))
+    for type_, count in owners.items():
+        if count > 1:
+            yield Error(
+                f"The command {type_!r} has {count} subscriptions.",
+                hint="A command has exactly one subscription. Publish an event if several should receive it.",
+                id="jobs.E006",
+            )
+    for route in routes:
+        if route.ordered and isinstance(route.handler, External):
+            yield Error(
+                f"{route.name!r} is ordered, but its handler is External.",
+                hint="External handlers run in parallel and cannot keep an order.",
+                id="jobs.E007",
+            )
+        if not 1 <= route.partitions <= 1024 or not 1 <= route.batch <= 10_000:
+            yield Error(f"{route.name!r}: partitions must be 1 to 1,024 and batch 1 to 10,000.", id="jobs.E008")

@@ -1,0 +1,51 @@
+"""Reads the message log: what a subscription has applied, and what no subscription receives."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from datetime import datetime
+
+from jobs.lib.database import execute, fetch_tuples
+
+# Messages that wait or are dead-lettered are left out, as they have not been applied. A dead letter that was redriven
+# unchanged has been applied. With a corrected body it was a new message, which is in the log too.
+APPLIED = """
+CREATE TEMPORARY TABLE applied AS
+SELECT m.id, m.event_id, m.key, m.body
+FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
+WHERE s.name = %(consumer)s AND (%(keys)s::text[] IS NULL OR m.key = ANY(%(keys)s))
+  AND NOT EXISTS (SELECT FROM jobs_delivery d WHERE d.subscription_id = s.id AND d.message_id = m.id)
+  AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.subscription_name = s.name AND l.message_id = m.id
+                  AND NOT (l.decision = 'redrive' AND l.outcome IN ('applied', 'older', 'suppressed')))
+  AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
+"""
+
+
+@contextmanager
+def applied_messages(consumer: str, keys: Sequence[str] | None) -> Iterator[int]:
+    """Makes a temporary table `applied (id, event_id, key, body)` of what this consumer has applied until now.
+
+    Use it on this connection to rebuild a projection while the system runs. Leave rows of later messages alone. Yields
+    the number of messages.
+    """
+    execute("DROP TABLE IF EXISTS applied")
+    count = execute(APPLIED, {"consumer": consumer, "keys": None if keys is None else list(keys)})
+    execute("CREATE INDEX ON applied (key, id)")
+    execute("ANALYZE applied")
+    try:
+        yield count
+    finally:
+        execute("DROP TABLE IF EXISTS applied")
+
+
+UNSUBSCRIBED = """
+SELECT m.type, count(*) FROM jobs_message m
+WHERE m.published_at >= %s AND NOT EXISTS (SELECT FROM jobs_subscription s WHERE s.message_types ? m.type)
+GROUP BY m.type ORDER BY m.type
+"""
+
+
+def unsubscribed(since: datetime) -> dict[str, int]:
+    """Counts the messages since then whose type no subscription receives, by type."""
+    return dict(fetch_tuples(UNSUBSCRIBED, [since]))

@@ -1,0 +1,53 @@
+"""Creates and drops the months of the message log, which are partitions of its table."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+import structlog
+from django.db import OperationalError, transaction
+
+from jobs.lib.database import execute, fetch_tuples, fetch_value, is_locked
+
+log = structlog.get_logger(__name__)
+
+
+MONTHS_AHEAD = 3
+
+
+def is_current() -> bool:
+    """Returns whether the migrations of subscriptions and of the log's months have run."""
+    return bool(fetch_value("SELECT to_regprocedure('jobs_make_months(integer)') IS NOT NULL"))
+
+
+def make_message_partitions() -> None:
+    """Creates the log's partitions for this month and the next ones. Raises OperationalError if the log is in use."""
+    execute("SELECT jobs_make_months(%s)", [MONTHS_AHEAD])
+
+
+def ensure_message_partitions() -> None:
+    """Creates them if the log is free. Otherwise the scheduled job does it later; there are months in reserve."""
+    try:
+        with transaction.atomic():
+            make_message_partitions()
+    except OperationalError as error:
+        if not is_locked(error):
+            raise
+        log.info("message_months.in_use")
+
+
+def move_message_month() -> int | None:
+    """Moves a month of messages out of the default partition. Returns their number, or None if it is empty.
+
+    Raises OperationalError if the log is in use.
+    """
+    moved: int | None = fetch_value("SELECT jobs_move_month()")
+    return moved
+
+
+def drop_message_partitions(older_than: datetime) -> list[str]:
+    """Drops the log's months that ended before this time, with their messages, and returns their names.
+
+    A month is kept while one of its messages still waits in a queue.
+    """
+    return [name for (name,) in fetch_tuples("SELECT jobs_drop_months(%s)", [older_than])]

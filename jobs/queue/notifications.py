@@ -1,0 +1,163 @@
+"""Tells workers at once which partitions have work, with NOTIFY and LISTEN.
+
+A lost notification does no harm, as workers ask regularly. NOTIFY inside the publishing transaction would serialize
+all commits, so a thread with a connection of its own sends it after the commit, for several transactions at once.
+"""
+
+from __future__ import annotations
+
+import atexit
+import os
+import select
+import threading
+import time
+from collections.abc import Callable, Iterable
+
+import psycopg
+import structlog
+from django.conf import settings
+from django.db import connection
+from psycopg.pq import ExecStatus
+
+from jobs.lib.database import Recovery
+from jobs.queue import Partition
+
+log = structlog.get_logger(__name__)
+
+
+CHANNEL = "jobs_ready"
+# Its commit does not wait for the disk, as nothing was written. A payload consists of digits, colons and commas.
+NOTIFY = f"NOTIFY {CHANNEL}, '{{payload}}'"
+MAX_PAYLOAD = 7_000  # the server takes 8,000 bytes
+
+
+class _Notifier:
+    """Sends notifications from one thread per process, which starts with the first one after a fork."""
+
+    def __init__(self) -> None:
+        self._pending: set[Partition] = set()
+        self._calls = 0  # since the last notification
+        self._lock = threading.Condition()
+        self._sending = False
+        self._pid = 0
+
+    def notify(self, partitions: Iterable[Partition]) -> None:
+        with self._lock:
+            self._pending.update(partitions)
+            self._calls += 1
+            if self._pid != os.getpid():
+                self._pid = os.getpid()
+                threading.Thread(target=self._run, name="notifier", daemon=True).start()
+            self._lock.notify_all()
+
+    def flush(self, seconds: float) -> None:
+        """Waits until all notifications of this process have been sent, at most so many seconds."""
+        with self._lock:
+            if self._pid == os.getpid():
+                self._lock.wait_for(lambda: not self._pending and not self._sending, timeout=seconds)
+
+    def _run(self) -> None:
+        session: psycopg.Connection | None = None
+        shortest, longest = settings.NOTIFY_INTERVAL.total_seconds(), settings.NOTIFY_INTERVAL_LONGEST.total_seconds()
+        pause, sent_at = shortest, float("-inf")
+        while True:
+            with self._lock:
+                self._lock.wait_for(lambda: bool(self._pending))
+                # In a stream of messages the workers are awake already.
+                in_a_stream = time.monotonic() - sent_at < 2 * shortest * self._calls
+                pause = min(2 * pause, longest) if in_a_stream else shortest
+                sent_at, self._calls = time.monotonic(), 0
+                partitions, self._pending = self._pending, set()
+                self._sending = True
+            try:
+                session = session or _connect()
+                for payload in _payloads(partitions):
+                    # Without a cursor, it takes half as long.
+                    result = session.pgconn.exec_(NOTIFY.format(payload=payload).encode())
+                    if result.status != ExecStatus.COMMAND_OK:
+                        raise psycopg.OperationalError(result.get_error_message())
+            except psycopg.Error as error:
+                log.info("notify.failed", error=type(error).__name__)
+                if session is not None:
+                    session.close()
+                session = None
+            with self._lock:
+                self._sending = False
+                self._lock.notify_all()
+            time.sleep(pause)
+
+
+_notifier = _Notifier()
+FLUSH_SECONDS = 0.5  # how long a command that publishes and ends waits for its notifications
+atexit.register(lambda: _notifier.flush(FLUSH_SECONDS))
+
+
+def notify_workers(partitions: Iterable[Partition]) -> None:
+    """Tells idle workers that these partitions have work. Call it after the commit."""
+    if settings.WORKER_LISTEN:
+        _notifier.notify(partitions)
+
+
+class Listener(threading.Thread):
+    """Calls `on_ready` with the partitions that any process has notified. Reconnects until it is closed."""
+
+    def __init__(self, on_ready: Callable[[set[Partition]], None]) -> None:
+        super().__init__(name="listener", daemon=True)
+        self._on_ready = on_ready
+        self._closed = threading.Event()
+        self._stop_reader, self._stop_writer = os.pipe()
+        self.connected = threading.Event()
+
+    def run(self) -> None:
+        recovery = Recovery("listener")
+        while not self._closed.is_set():
+            try:
+                with _connect() as session:
+                    session.execute(f"LISTEN {CHANNEL}")
+                    self.connected.set()
+                    recovery.succeeded()
+                    self._listen(session)
+            except psycopg.Error as error:
+                self.connected.clear()
+                self._closed.wait(recovery.failed(error))
+        self.connected.clear()
+
+    def close(self) -> None:
+        self._closed.set()
+        os.write(self._stop_writer, b".")
+        self.join(timeout=5)
+
+    def _listen(self, session: psycopg.Connection) -> None:
+        while not self._closed.is_set():
+            select.select([session.fileno(), self._stop_reader], [], [], 60)
+            session.pgconn.consume_input()
+            partitions: set[Partition] = set()
+            while notification := session.pgconn.notifies():
+                partitions |= _parse(notification.extra.decode())
+            if partitions:
+                self._on_ready(partitions)
+            elif not self._closed.is_set():
+                session.execute("SELECT 1")  # readable without a notification: the server may be gone
+
+
+def _connect() -> psycopg.Connection:
+    parameters = connection.get_connection_params()
+    parameters.pop("cursor_factory", None)
+    parameters.pop("context", None)
+    return psycopg.connect(**parameters, autocommit=True)
+
+
+def _payloads(partitions: Iterable[Partition]) -> Iterable[str]:
+    payload = ""
+    for subscription, part in sorted(partitions):
+        entry = f"{subscription}:{part}"
+        if len(payload) + len(entry) > MAX_PAYLOAD:
+            yield payload
+            payload = ""
+        payload = f"{payload},{entry}" if payload else entry
+    yield payload
+
+
+def _parse(payload: str) -> set[Partition]:
+    pairs = (entry.split(":") for entry in payload.split(",") if entry)
+    return {Partition(int(pair[0]), int(pair[1])) for pair in pairs if len(pair) == 2}

@@ -1,0 +1,159 @@
+"""Applies one batch in one transaction.
+
+Deliveries, ledger, effects and follow-up messages commit together or not at all. If a batch fails, its halves are tried
+separately until the failing messages are alone; failures.py retries or dead-letters those.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from typing import cast
+
+import structlog
+from django.conf import settings
+from django.db import transaction
+
+from jobs.errors import LeaseLostError
+from jobs.lib import tracing
+from jobs.lib.database import connection_is_lost
+from jobs.messages import Message
+from jobs.metrics.counters import worker_counters
+from jobs.queue import batches, settle
+from jobs.queue.batches import NOTHING_SCANNED, Batch, Scan, ScanResult
+from jobs.subscriptions import Apply, Route
+from jobs.worker.failures import WorkerCrashError, postpone_unknown_types, settle_failure
+from jobs.worker.retries import CRASHES
+
+log = structlog.get_logger(__name__)
+
+# A worker reports a failure within milliseconds. An attempt that is still open after this time was a crash.
+CRASH_GRACE_SECONDS = 0.05
+
+
+class UnknownTypeError(Exception):
+    """Newer code publishes a type that this worker does not know."""
+
+
+class BatchExecutor:
+    """Applies what is ready in one partition.
+
+    `next_scan` returns the parameters of the next scan. `on_scan` receives each scan, its batch and the size asked for.
+    """
+
+    def __init__(
+        self,
+        route: Route,
+        next_scan: Callable[[], Scan],
+        on_scan: Callable[[Scan, Batch, int], None],
+        stopping: Callable[[], bool],
+        on_attempt: Callable[[], None],
+    ) -> None:
+        self.route = route
+        self.handler = cast(Apply, route.handler)
+        self.next_scan = next_scan
+        self.on_scan = on_scan
+        self.stopping = stopping
+        self.on_attempt = on_attempt
+        self.applied = 0
+        self.batch: Batch | None = None  # while its transaction is open
+        self._crashed: int | None = None  # the attempt that looked like a crash in the last scan
+        self._check_ledger = False
+
+    def run(self, size: int) -> ScanResult:
+        """Applies or settles up to `size` messages and returns the last scan. Raises if the connection is lost."""
+        sizes, result = [size], NOTHING_SCANNED
+        while sizes:
+            result, further = self._run_transaction(sizes.pop())
+            if self.stopping():
+                break  # nothing is in flight between two transactions
+            sizes += further
+        return result
+
+    def _run_transaction(self, size: int) -> tuple[ScanResult, list[int]]:
+        """Returns the scan, and the sizes of the batches to try next, in reverse order."""
+        self.on_attempt()
+        scan = self.next_scan()
+        try:
+            with transaction.atomic():
+                batch = batches.take(scan, size, check_ledger=self._check_ledger)
+                self.on_scan(scan, batch, size)
+                if batch.crashed is not None and batch.crashed == self._crashed:
+                    batches.charge_crash(scan, batch.crashed)
+                elif batch.messages:
+                    self.batch = batch
+                    self._handle(batch)
+        except batches.AlreadyAppliedError:
+            batches.clear_attempt(scan.partition)
+            self._check_ledger = True
+            return NOTHING_SCANNED, [size]
+        except (Exception, *CRASHES) as error:
+            if connection_is_lost(error) or self.batch is None:
+                raise
+            batches.clear_attempt(scan.partition)
+            return batch.scan, self._fail(batch, error)
+        finally:
+            self.batch = None
+        if batch.crashed is not None:
+            if batch.crashed != self._crashed:
+                time.sleep(CRASH_GRACE_SECONDS)
+            self._crashed = batch.crashed
+            return batch.scan, [size]
+        self.applied += len(batch.messages)
+        worker_counters.count_applied(batch.partition, batch.messages)
+        return batch.scan, []
+
+    def _handle(self, batch: Batch) -> None:
+        messages = batch.messages
+        if batch.missing:
+            raise LeaseLostError(f"another worker took {batch.missing} of the deliveries")
+        if any(message.type not in self.route.message_types for message in messages):
+            raise UnknownTypeError
+        if any(message.receive_count > settings.MAX_RECEIVES for message in messages):
+            raise WorkerCrashError
+        fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)
+        if batch.fresh is not None:
+            settle.record_suppressed(self.route.name, messages, batch.fresh)
+        with (
+            tracing.process(self.route.name, messages),
+            structlog.contextvars.bound_contextvars(subscription=self.route.name, event_id=messages[0].event_id),
+        ):
+            if fresh:
+                self.handler(fresh)
+            log.debug("batch.applied", size=len(messages), suppressed=len(messages) - len(fresh))
+
+    def _fail(self, batch: Batch, error: BaseException) -> list[int]:
+        """Settles a message that failed alone. Otherwise returns the sizes of the halves to try."""
+        messages, name = batch.messages, self.route.name
+        if isinstance(error, LeaseLostError):
+            log.warning("lease.lost", subscription=name, detail=str(error))
+        elif isinstance(error, UnknownTypeError):
+            self._settle(batch, lambda: postpone_unknown_types(batch, self.route, messages))
+            return [len(messages)]
+        elif len(messages) == 1:
+            self._settle(batch, lambda: settle_failure(batch, name, messages[0], error))
+        else:
+            log.info("batch.halved", subscription=name, size=len(messages), error=type(error).__name__)
+            half = len(messages) // 2
+            return [len(messages) - half, half]
+        return []
+
+    def _settle(self, batch: Batch, write: Callable[[], object]) -> None:
+        """Runs `write` in a transaction of its own, unless another worker has the partition by now."""
+        try:
+            with transaction.atomic():
+                if batches.lock(batch.partition):
+                    write()
+        except LeaseLostError as error:
+            log.warning("lease.lost", subscription=self.route.name, detail=str(error))
+
+
+def first_of_each(messages: Sequence[Message], fresh: set[str]) -> list[Message]:
+    """Returns the messages that are new to the ledger, each event once even if the batch has it twice."""
+    left = set(fresh)
+    chosen = []
+    for message in messages:
+        if message.event_id in left:
+            left.discard(message.event_id)
+            chosen.append(message)
+    return chosen
