@@ -60,9 +60,7 @@ def _is_for_soak(item: pytest.Item) -> bool:
 
 
 def _further_cases(items: list[pytest.Item]) -> set[pytest.Item]:
-    """Returns the cases that `cases` leaves to the soak. Writing the table of crash points needs all."""
-    if "CRASH_POINTS" in os.environ:
-        return set()
+    """Returns the cases that `cases` leaves to the soak."""
     of_test: dict[str, list[pytest.Item]] = {}
     for item in items:
         if item.get_closest_marker("cases"):

@@ -143,12 +143,12 @@ def withdraw_offers(
 ) -> list[str]:
     """Withdraws a merchant's offers of these wines since `at`, and returns the wines whose offer has ended now.
 
-    `why` is shown to people. An offer that the merchant has confirmed since stays. Five statements, however many wines.
+    `why` is shown to people. An offer that the merchant has confirmed since stays.
     """
     with transaction.atomic(savepoint=False):
         # The same locks in the same order as record_observations, but retired wines can be withdrawn too.
         rows = Wine.objects.select_for_update(no_key=True).filter(pk__in=set(wine_ids)).order_by("id")
-        wine_names = {wine.pk: wine.full_name for wine in rows.only("id", "name", "vintage")}
+        wine_names = {wine.pk: wine.full_name for wine in rows.only("id", "name", "vintage", "vintage_unknown")}
         offers = _fetch_offers(_select_offers(merchant, list(wine_names)))
         changes = OfferChanges(merchant, wine_names, offers, now)
         withdrawn = [wine_id for wine_id in sorted(changes.offers) if changes.withdraw(wine_id, at, why, attributes)]

@@ -1,4 +1,4 @@
-"""A mail provider whose certificate is bad, or whose name nobody knows (F25): by the real backends, over TLS."""
+"""A mail provider whose certificate is bad, or whose name nobody knows: by the real backends, over TLS."""
 
 import json
 import socket

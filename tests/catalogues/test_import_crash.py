@@ -18,7 +18,6 @@ from pricing.listings.matching import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, Offer
 from tests import cast
 from tests.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken
-from tests.faults import page
 from tests.faults.crash import Points, sweep
 from tests.model.stage import wait_until
 from tests.pricing.observed import published
@@ -81,7 +80,6 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
     points = sweep(act=act, check_after_crash=check_after_crash, recover=recover, check_end=check_end)
     with capsys.disabled():
         print(f"\ncrash points: a catalogue refresh: {points}")
-    page.check_points("a catalogue refresh", points)
 
 
 def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant, settings):

@@ -1,4 +1,4 @@
-"""Injects faults into payments (F26): a payment provider that declines, hangs, fails or repeats its webhooks, and
+"""Injects faults into payments: a payment provider that declines, hangs, fails or repeats its webhooks, and
 operators who cancel or resume a purchase by two clicks at once.
 """
 

@@ -13,30 +13,30 @@ from dataclasses import dataclass
 # Average seconds between two strikes of a fault, and the longest duration. The F numbers are those of docs/chaos.md. In
 # half an hour the first three kill 360 workers, stop the server 72 times and end well over 300 sessions.
 FAULT_INTERVALS: dict[str, tuple[float, float]] = {
-    "kill_worker": (5.0, 0.0),  # F3
-    "stop_postgres": (25.0, 3.0),  # F8, F9
-    "end_backends": (5.0, 0.0),  # F6
-    "terminate_worker": (45.0, 0.0),  # F4
-    "pause_worker": (60.0, 2.0),  # F5: this much longer than its lease
-    "cancel_backends": (20.0, 0.0),  # F7
-    "short_timeouts": (120.0, 3.0),  # F7
-    "break_network": (30.0, 6.0),  # F2, F10
-    "take_all_slots": (120.0, 3.0),  # F11
-    "read_only": (150.0, 3.0),  # F14
-    "fill_disk": (180.0, 3.0),  # F13, if a small disk can be mounted
-    "deadlock": (40.0, 0.5),  # F15
-    "lock_a_wine": (40.0, 4.0),  # F16
-    "pin_horizon": (90.0, 20.0),  # F17
-    "no_vacuum": (200.0, 30.0),  # F18
-    "kill_scheduler": (120.0, 0.0),  # F22, F23
+    "kill_worker": (5.0, 0.0),
+    "stop_postgres": (25.0, 3.0),
+    "end_backends": (5.0, 0.0),
+    "terminate_worker": (45.0, 0.0),
+    "pause_worker": (60.0, 2.0),  # this much longer than its lease
+    "cancel_backends": (20.0, 0.0),
+    "short_timeouts": (120.0, 3.0),
+    "break_network": (30.0, 6.0),
+    "take_all_slots": (120.0, 3.0),
+    "read_only": (150.0, 3.0),
+    "fill_disk": (180.0, 3.0),  # if a small disk can be mounted
+    "deadlock": (40.0, 0.5),
+    "lock_a_wine": (40.0, 4.0),
+    "pin_horizon": (90.0, 20.0),
+    "no_vacuum": (200.0, 30.0),
+    "kill_scheduler": (120.0, 0.0),
     "kill_web": (90.0, 0.0),
     "kill_monitor": (300.0, 0.0),
-    "provider": (25.0, 15.0),  # F25
-    "redrive": (15.0, 0.0),  # F30
-    "rude_client": (8.0, 5.0),  # F34
-    "few_files": (120.0, 5.0),  # F35
-    "erase_account": (20.0, 0.0),  # F36
-    "payments": (12.0, 0.0),  # F26, like those below: payment_faults.py
+    "provider": (25.0, 15.0),
+    "redrive": (15.0, 0.0),
+    "rude_client": (8.0, 5.0),
+    "few_files": (120.0, 5.0),
+    "erase_account": (20.0, 0.0),
+    "payments": (12.0, 0.0),  # this and those below: payment_faults.py
     "freeze_payments": (120.0, 8.0),
     "repeat_reports": (30.0, 0.0),
     "operator": (15.0, 0.0),

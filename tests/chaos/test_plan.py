@@ -38,7 +38,7 @@ def test_a_minute_has_every_fault_each_way_to_stop_a_server_and_every_poison(see
 
 
 def test_several_faults_are_there_at_once() -> None:
-    """F37: faults overlap."""
+    """Faults overlap."""
     some = plan_strikes(1, 1_800)
     lasting = [strike for strike in some if strike.seconds > 1]
     together = sum(

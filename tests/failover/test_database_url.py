@@ -30,7 +30,7 @@ def test_of_several_servers_the_one_that_takes_writes_is_meant(
 
 @pytest.mark.parametrize("value", ["true", "True", "{'max_size':1}"])
 def test_djangos_own_pool_is_refused_in_words_that_say_what_to_do(value: str) -> None:
-    """F12: with persistent connections Django's pool would fail at the first query of every process."""
+    """With persistent connections Django's pool would fail at the first query of every process."""
     with pytest.raises(ValueError, match="Remove the option pool"):
         read(f"postgres://u:p@db/w?pool={value}")
 

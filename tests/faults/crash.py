@@ -181,6 +181,7 @@ def sweep(
     prepared = prepared or SavedRows()
     reads = find_points(act)
     count = len(reads)
+    assert count, "no statement was seen"
     ends = [(number, when) for number in [*points_to_try(reads), count + 1] for when in ways(number)]
     for number, when in choose(ends, SAMPLE):
         prepared.restore()

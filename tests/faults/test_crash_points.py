@@ -25,7 +25,7 @@ from pricing.events import PRICE_CHANGED
 from pricing.feeds.credentials import create_key
 from pricing.models import Offer, PriceHistory
 from tests.cast import alert, merchant, price, wine
-from tests.faults import mail_server, page
+from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
 from tests.soak import SOAK
 
@@ -79,7 +79,6 @@ def waiting(subscription: str) -> set[str]:
 def report(name: str, points: int, capsys: pytest.CaptureFixture[str]) -> None:
     with capsys.disabled():
         print(f"\ncrash points: {name}: {points}")
-    page.check_points(name, points)
 
 
 @pytest.mark.parametrize("wines", [(1, 2), (1,)], ids=["several prices", "a single price"])

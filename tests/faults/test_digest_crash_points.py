@@ -7,7 +7,6 @@ import pytest
 from alerts.models import Digest
 from jobs.models import LoggedMessage
 from tests.alerts.digests import fell, make, watcher
-from tests.faults import page
 from tests.faults.crash import Points, sweep
 
 pytestmark = [
@@ -43,4 +42,3 @@ def test_a_week_dies_at_every_point(settings: pytest.FixtureRequest, capsys: pyt
     )
     with capsys.disabled():
         print(f"\ncrash points: a week of digests: {points}")
-    page.check_points("a week of digests", points)

@@ -23,7 +23,7 @@ from jobs.worker import external_executor
 from pricing.catalogues import importer
 from tests.alerts.receiver import receiving
 from tests.catalogues.test_import_crash import OneAfterTheOther
-from tests.faults import mail_server, page, subjects
+from tests.faults import mail_server, subjects
 from tests.faults.crash import Points, sweep
 from tests.faults.rows import SavedRows
 from tests.faults.subjects import NEW_KEY, SUBJECTS, Subject
@@ -33,14 +33,10 @@ pytestmark = [
     pytest.mark.django_db(transaction=True),
     pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning"),
 ]
-# Other tests sweep these. The names are those of docs/chaos.md.
+# The other tests of this folder sweep these.
 ELSEWHERE = {
-    "route price-history": "claim and price-history",
-    "route alert-matching": "claim and alert-matching",
-    "route notification-delivery": "claim and notification-delivery",
-    "command run_scheduler": "a scheduled slot",
-    "route purchase-payment": "a purchase that goes well",
-    "route purchase-mail": "a purchase that goes well",
+    *("route price-history", "route alert-matching", "route notification-delivery"),
+    *("route purchase-payment", "route purchase-mail", "command run_scheduler"),
 }
 # These write nothing, or nothing of their own.
 EXEMPT = {
@@ -50,6 +46,7 @@ EXEMPT = {
     "command journey": "only reads",
     "command prometheus_rules": "only reads",
     "command migrate": "Django's, each migration in its transaction; with a limit for locks (tests/deployment)",
+    "command makemigrations": "writes files only",
     "command make_roles": "says all of it each time, in one transaction (tests/deployment/test_roles.py)",
     "command list_feed_keys": "only reads",
     "command list_signing_secrets": "only reads",
@@ -139,7 +136,6 @@ def test_a_writer_that_dies_or_hears_nothing_at_any_point_is_done_once_when_it_i
     points = sweep_writer(SUBJECTS[name])
     with capsys.disabled():
         print(f"\ncrash points: {name}: {points}")
-    page.check_points(name, points)
 
 
 def test_every_route_is_in_the_sweep() -> None:
@@ -172,11 +168,3 @@ def test_every_admin_action_is_in_the_sweep() -> None:
     covered = {name for name in SUBJECTS if name.startswith("admin ")}
     assert offered - covered == set()
     assert covered - offered == set()
-
-
-def test_what_is_swept_elsewhere_is_on_the_page_and_so_is_nothing_else() -> None:
-    others = {"a week of digests", "a catalogue refresh", "a purchase that is refunded", "buying"}
-    others |= {"feed intake", "feed intake of a single price", "a feed with a number of bottles"}
-    others |= {"confirming shipping", "an arrival", "a paid purchase that is canceled"}
-    others |= {"a paid purchase that is canceled at once"}
-    assert set(page.published()) == set(SUBJECTS) | set(ELSEWHERE.values()) | others

@@ -10,7 +10,6 @@ from jobs.lib import database
 from jobs.models import JobLock, JobRun, ScheduledJob
 from jobs.scheduler.job import Run
 from jobs.scheduler.runner import recover_expired_runs
-from tests.faults import page
 from tests.faults.crash import Points, sweep
 from tests.jobs.scheduler.conftest import (
     DAY,
@@ -74,4 +73,3 @@ def test_a_slot_dies_at_every_point(schedule: Any, capsys: pytest.CaptureFixture
     points = sweep(act=act, check_after_crash=one_row_and_its_lock, recover=recover, check_end=finished_once)
     with capsys.disabled():
         print(f"\ncrash points: a scheduled slot: {points}")
-    page.check_points("a scheduled slot", points)

@@ -1,4 +1,4 @@
-"""Rows 1 to 10 and 16 of the table of bad inputs: who may send what."""
+"""Who may send what."""
 
 import io
 import json
@@ -15,7 +15,7 @@ from tests.feeds.conftest import ADDRESS, Feed, nothing_written, observation, re
 pytestmark = pytest.mark.django_db
 
 
-def test_row_1_no_authorization_is_a_401_that_says_how(feed, wine):
+def test_no_authorization_is_a_401_that_says_how(feed, wine):
     response = feed.post(observation(), Authorization=None)
     assert refusal(response) == (401, "missing_credentials", None)
     assert response["WWW-Authenticate"] == 'Bearer realm="winecellar feeds"'
@@ -30,18 +30,18 @@ def bad_credentials(merchant, key):
     _, expired = credentials.create_key(merchant=other, note="", now=now, expires_at=now - timedelta(days=1))
     flipped = key[:-1] + ("A" if key[-1] != "A" else "B")
     return {
-        "row 2 wrong scheme": f"Basic {key}",
-        "row 3 unknown key": f"Bearer wck_00000000_{'a' * 43}",
-        "row 4 right prefix, wrong secret": f"Bearer {flipped}",
-        "row 5 revoked": f"Bearer {revoked}",
-        "row 6 expired": f"Bearer {expired}",
-        "row 8 trailing space": f"Bearer {key} ",
-        "row 8 NUL": f"Bearer {key}\0",
-        "row 8 100 kB": f"Bearer {key}{'a' * 100_000}",
+        "wrong scheme": f"Basic {key}",
+        "unknown key": f"Bearer wck_00000000_{'a' * 43}",
+        "right prefix, wrong secret": f"Bearer {flipped}",
+        "revoked": f"Bearer {revoked}",
+        "expired": f"Bearer {expired}",
+        "trailing space": f"Bearer {key} ",
+        "NUL": f"Bearer {key}\0",
+        "100 kB": f"Bearer {key}{'a' * 100_000}",
     }
 
 
-def test_rows_2_to_8_get_a_401_of_identical_bytes(feed, merchant, key, wine):
+def test_all_kinds_of_bad_keys_get_a_401_of_identical_bytes(feed, merchant, key, wine):
     answers = set()
     for row, header in bad_credentials(merchant, key).items():
         response = feed.post(observation(), Authorization=header, X_Request_ID="req_the_same_for_all")
@@ -55,7 +55,7 @@ def test_rows_2_to_8_get_a_401_of_identical_bytes(feed, merchant, key, wine):
 
 @pytest.mark.parametrize("has_header", [True, False])
 @pytest.mark.parametrize("encode", [str, lambda key: key.replace("_", "%5f")])
-def test_row_10_a_key_in_the_address_is_a_401_and_in_no_log(feed, key, wine, caplog, has_header, encode):
+def test_a_key_in_the_address_is_a_401_and_in_no_log(feed, key, wine, caplog, has_header, encode):
     headers = {"Authorization": f"Bearer {key}"} if has_header else {}
     with caplog.at_level(logging.DEBUG):
         response = feed.client.post(
@@ -80,7 +80,7 @@ def test_no_key_is_ever_logged(feed, merchant, key, wine, caplog):
 
 
 @pytest.mark.parametrize("where", ["", "observations[1]."])
-def test_row_16_another_merchants_id_is_a_403(feed, wine, where):
+def test_another_merchants_id_is_a_403(feed, wine, where):
     cast.merchant("083", "Merchant Y")
     foreign = observation(merchant_id="mch_083")
     body = {"observations": [observation(merchant_id="mch_082"), foreign]} if where else foreign
@@ -88,7 +88,7 @@ def test_row_16_another_merchants_id_is_a_403(feed, wine, where):
     assert nothing_written()
 
 
-def test_row_16_a_wrong_or_invalid_merchant_id_of_a_batch_is_refused(feed, wine):
+def test_a_wrong_or_invalid_merchant_id_of_a_batch_is_refused(feed, wine):
     for merchant_id in ("mch_083", "", None, 82, ["mch_082"]):
         body = {"merchant_id": merchant_id, "observations": [observation()]}
         assert refusal(feed.post(body)) == (403, "forbidden_feed", "merchant_id")

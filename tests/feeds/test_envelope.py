@@ -1,4 +1,4 @@
-"""Rows 18 to 28: what surrounds the body. What only a real server can show is in test_server.py."""
+"""What surrounds the body. What only a real server can show is in test_server.py."""
 
 import io
 
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.django_db
 
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE", "CONNECT", "BREW"])
-def test_rows_18_and_19_other_methods_are_a_405_that_names_post(feed, method):
+def test_other_methods_are_a_405_that_names_post(feed, method):
     response = feed.client.generic(method, ADDRESS, headers={"Authorization": f"Bearer {feed.key}"})
     assert refusal(response) == (405, "method_not_allowed", None)
     assert response["Allow"] == "POST"
@@ -22,7 +22,7 @@ def test_the_method_is_checked_before_the_credentials(client):
     assert client.get(ADDRESS).status_code == 405
 
 
-def test_row_20_a_slash_at_the_end_changes_nothing(feed, wine):
+def test_a_slash_at_the_end_changes_nothing(feed, wine):
     response = feed.client.post(
         f"{ADDRESS}/", observation(), content_type="application/json", headers={"Authorization": f"Bearer {feed.key}"}
     )
@@ -44,7 +44,7 @@ def test_row_20_a_slash_at_the_end_changes_nothing(feed, wine):
         "text/json",
     ],
 )
-def test_rows_21_to_23_another_media_type_is_a_415(feed, wine, content_type):
+def test_another_media_type_is_a_415(feed, wine, content_type):
     assert refusal(feed.post(observation(), content_type=content_type)) == (415, "unsupported_media_type", None)
     assert nothing_written()
 
@@ -66,18 +66,18 @@ def lengths(feed, declared, **environ):
     return feed.client.generic("POST", ADDRESS, b"{}", **headers, CONTENT_LENGTH=declared, **environ)
 
 
-def test_row_25_a_body_without_length_is_a_411(feed):
+def test_a_body_without_length_is_a_411(feed):
     assert refusal(lengths(feed, "")) == (411, "length_required", None)
     response = feed.client.generic("POST", ADDRESS, b"{}", HTTP_TRANSFER_ENCODING="chunked")
     assert refusal(response) == (411, "length_required", None)
 
 
 @pytest.mark.parametrize("declared", ["-1", "+2", "1_0", "two", "2, 2", "２"])
-def test_row_27_a_length_that_is_no_number_is_a_400(feed, declared):
+def test_a_length_that_is_no_number_is_a_400(feed, declared):
     assert refusal(lengths(feed, declared)) == (400, "invalid_length", None)
 
 
-def test_row_28_one_byte_above_the_limit_is_a_413_and_the_limit_itself_is_not(feed, wine):
+def test_one_byte_above_the_limit_is_a_413_and_the_limit_itself_is_not(feed, wine):
     limit = settings.FEED_MAX_BODY_BYTES
     body = b'{"observations":[]}'.ljust(limit)
     assert refusal(feed.post(body)) == (422, "invalid_observations", "observations")

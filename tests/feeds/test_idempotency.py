@@ -1,4 +1,4 @@
-"""Rows 17 and 89 to 91: a merchant's retry is safe."""
+"""A merchant's retry is safe."""
 
 import threading
 from datetime import timedelta
@@ -35,7 +35,7 @@ def without_request_id(response):
     return {name: value for name, value in response.json().items() if name != "request_id"}
 
 
-def test_row_17_a_retry_gets_the_stored_answer_and_has_no_effect(send, wine):
+def test_a_retry_gets_the_stored_answer_and_has_no_effect(send, wine):
     first, again = send("d-1"), send("d-1")
     assert (first.status_code, again.status_code) == (202, 202)
     assert without_request_id(again) == {**without_request_id(first), "duplicate": True}
@@ -53,7 +53,7 @@ def test_a_retry_after_newer_prices_does_not_bring_the_old_one_back(send, wine):
     assert len(published()) == 2
 
 
-def test_row_90_the_same_id_with_another_body_is_a_409(send, wine):
+def test_the_same_id_with_another_body_is_a_409(send, wine):
     send("d-1", "189.00")
     assert refusal(send("d-1", "154.00")) == (409, "id_conflict", None)
     assert Offer.objects.get().price_usd == 189
@@ -81,7 +81,7 @@ def test_the_header_goes_before_the_delivery_id(feed, wine):
 
 
 @pytest.mark.parametrize("id_", ["", "x" * 201, "a\tb", "a\x7fb", "a\x00b", "a\nb", "x" * 10_000])
-def test_row_89_an_invalid_key_is_a_422(feed, wine, id_):
+def test_an_invalid_key_is_a_422(feed, wine, id_):
     assert refusal(feed.post(observation(), Idempotency_Key=id_)) == (422, "invalid_event_id", "Idempotency-Key")
     assert nothing_written()
 
@@ -131,7 +131,7 @@ class Twin(threading.Thread):
 BODY = b'{"wine_id":"wn_4417","price":"189.00","currency":"USD","occurred_at":"2026-03-14T09:12:04Z"}'
 
 
-def test_row_91_a_concurrent_duplicate_waits_and_gets_the_same_response(feed, merchant, wine):
+def test_a_concurrent_duplicate_waits_and_gets_the_same_response(feed, merchant, wine):
     twin = Twin(merchant, "d-1", BODY)
     ender = threading.Thread(target=lambda: (until_in_thread(), twin.end()))
     ender.start()
@@ -148,7 +148,7 @@ def until_in_thread():
         connection.close()
 
 
-def test_row_91_a_concurrent_duplicate_that_times_out_is_a_503(feed, merchant, wine, settings):
+def test_a_concurrent_duplicate_that_times_out_is_a_503(feed, merchant, wine, settings):
     settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
     twin = Twin(merchant, "d-1", BODY)
     response = feed.post(BODY, Idempotency_Key="d-1")

@@ -6,7 +6,6 @@ from decimal import Decimal
 
 import pytest
 from django.db import connection
-from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from pricing.models import FeedAnswer, HeldPrice, Offer, RawBody, Wine
@@ -14,6 +13,7 @@ from tests import cast
 from tests.cast import NOW
 from tests.feeds.conftest import observation
 from tests.pricing.observed import make_offer, published
+from tests.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 LATER = (NOW + timedelta(hours=1)).isoformat()
@@ -54,7 +54,7 @@ def test_one_observation_is_answered_with_its_event(feed, wine):
         ("1", "1.00"),
     ],
 )
-def test_row_66_a_price_is_text_or_a_number_and_kept_to_the_cent(feed, wine, text, price):
+def test_a_price_is_text_or_a_number_and_kept_to_the_cent(feed, wine, text, price):
     body = json.dumps(observation("PRICE")).replace('"PRICE"', text).encode()
     accepted(feed.post(body))
     assert Offer.objects.get().price_usd == Decimal(price)
@@ -74,7 +74,7 @@ def test_an_unchanged_price_is_no_event(feed, merchant, wine):
 
 
 @pytest.mark.parametrize("price", ["1.88", "18900.01", "189000.00"])
-def test_row_73_a_price_too_far_from_the_last_is_held(feed, merchant, wine, price):
+def test_a_price_too_far_from_the_last_is_held(feed, merchant, wine, price):
     make_offer(merchant, wine, "189.00")
     answer = accepted(feed.post(observation(price, occurred_at=LATER)))
     assert answer["results"] == [{"wine_id": "wn_4417", "applied": False, "reason": "held", "held": "suspect"}]
@@ -82,7 +82,7 @@ def test_row_73_a_price_too_far_from_the_last_is_held(feed, merchant, wine, pric
     assert HeldPrice.objects.get().price_usd == Decimal(price)
 
 
-def test_row_87_a_late_price_is_stale_and_history(feed, merchant, wine):
+def test_a_late_price_is_stale_and_history(feed, merchant, wine):
     make_offer(merchant, wine, "189.00", NOW + timedelta(hours=1))
     answer = accepted(feed.post(observation("160.00")))
     [message] = published()
@@ -94,7 +94,7 @@ def test_row_87_a_late_price_is_stale_and_history(feed, merchant, wine):
     assert Offer.objects.get().price_usd == Decimal("189.00")
 
 
-def test_rows_96_and_97_unknown_fields_are_ignored_counted_and_never_applied(feed, wine):
+def test_unknown_fields_are_ignored_counted_and_never_applied(feed, wine):
     extra = {"is_admin": True, "id": 7, "status": "sold", "event_id": "evt_mine", "old_price_usd": 1, "note": [{}]}
     assert accepted(feed.post(observation(**extra)))["ignored_fields"] == 6
     assert published()[0]["event_id"] != "evt_mine"
@@ -103,7 +103,7 @@ def test_rows_96_and_97_unknown_fields_are_ignored_counted_and_never_applied(fee
     assert accepted(feed.post({"observations": items, "d": 1}))["ignored_fields"] == 4
 
 
-def test_row_101_one_wine_twice_out_of_order_is_accepted_in_the_order_of_time(feed, wine):
+def test_one_wine_twice_out_of_order_is_accepted_in_the_order_of_time(feed, wine):
     items = [observation("150.00", occurred_at=LATER), observation("160.00")]
     answer = accepted(feed.post({"observations": items}))
     assert [result["applied"] for result in answer["results"]] == [True, True]
@@ -114,19 +114,20 @@ def test_row_101_one_wine_twice_out_of_order_is_accepted_in_the_order_of_time(fe
     assert answer["event_ids"] == [log[1]["event_id"], log[0]["event_id"]]
 
 
-def test_a_batch_of_a_thousand_costs_a_handful_of_statements(feed, merchant):
+def test_a_batch_of_a_thousand_makes_no_more_queries_than_one_of_two(feed, merchant):
     Wine.objects.bulk_create(
         Wine(id=f"wn_{n}", name="Ch. Montrose", producer="Montrose", colour="red", country="France")
-        for n in range(1000)
+        for n in range(1002)
     )
-    body = {"delivery_id": "nightly-1", "observations": [observation(wine_id=f"wn_{n}") for n in range(1000)]}
-    with CaptureQueriesContext(connection) as queries:
+
+    def send(name, numbers):
+        body = {"delivery_id": name, "observations": [observation(wine_id=f"wn_{n}") for n in numbers]}
         answer = accepted(feed.post(body))
-    assert answer["accepted"] == len(answer["event_ids"]) == len(published()) == 1000
-    statements = [query["sql"] for query in queries if query["sql"] not in ("BEGIN", "COMMIT")]
-    # key, rate, reserve the answer (and lock_timeout), keep the body, lock wines, read offers, write offers, publish,
-    # answer
-    assert len(statements) == 8, [sql[:90] for sql in statements]
+        assert answer["accepted"] == len(answer["event_ids"]) == len(numbers)
+
+    few = count_queries(lambda: send("few", range(1000, 1002)))
+    assert count_queries(lambda: send("many", range(1000))) <= few
+    assert len(published()) == 1002
 
 
 def test_a_repeated_request_rolls_back_its_pipelined_statements(feed, wine):

@@ -12,7 +12,7 @@ from tests.feeds.conftest import Feed, observation, refusal
 pytestmark = pytest.mark.django_db
 
 
-def test_row_102_above_the_rate_is_a_429_that_says_when_to_come_again(feed, wine, settings):
+def test_above_the_rate_is_a_429_that_says_when_to_come_again(feed, wine, settings):
     settings.FEED_REQUESTS_PER_MINUTE = 2
     # The minute as it is now may end during the test: begin each count in a minute of its own.
     FeedRate.objects.all().delete()

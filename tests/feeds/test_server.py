@@ -60,14 +60,14 @@ def test_nothing_says_which_server_this_is(server, key, wine):
 
 
 @pytest.mark.parametrize("method", [b"TRACE", b"CONNECT", b"DELETE", b"BREW"])
-def test_rows_18_and_19_other_methods_are_a_405(server, key, method):
+def test_other_methods_are_a_405(server, key, method):
     with server.raw(head(key, b"Connection: close", method=method)) as conversation:
         response = conversation.read_all()
     assert response.startswith("HTTP/1.1 405")
     assert "\r\nAllow: POST\r\n" in response
 
 
-def test_row_25_a_chunked_body_is_a_411_and_ends_the_connection(server, key, wine):
+def test_a_chunked_body_is_a_411_and_ends_the_connection(server, key, wine):
     chunks = b"%x\r\n%s\r\n0\r\n\r\n" % (len(BODY), BODY)
     with server.raw(head(key, b"Transfer-Encoding: chunked"), chunks) as conversation:
         response = conversation.read_all()
@@ -93,7 +93,7 @@ def test_row_25_a_chunked_body_is_a_411_and_ends_the_connection(server, key, win
         [b"Transfer-Encoding: gzip"],
     ],
 )
-def test_row_27_framing_in_doubt_is_a_400_and_ends_the_connection(server, key, wine, lines):
+def test_framing_in_doubt_is_a_400_and_ends_the_connection(server, key, wine, lines):
     with server.raw(head(key, *lines), BODY) as conversation:
         response = conversation.read_all()
     assert response.startswith("HTTP/1.1 400")
@@ -101,7 +101,7 @@ def test_row_27_framing_in_doubt_is_a_400_and_ends_the_connection(server, key, w
     assert not Offer.objects.exists()
 
 
-def test_row_28_a_body_above_the_limit_is_refused_unread_and_ends_the_connection(server, key, settings):
+def test_a_body_above_the_limit_is_refused_unread_and_ends_the_connection(server, key, settings):
     declared = b"Content-Length: %d" % (settings.FEED_MAX_BODY_BYTES + 1)
     with server.raw(head(key, declared)) as conversation:  # and not a byte of the body
         response = conversation.read_all()
@@ -110,14 +110,14 @@ def test_row_28_a_body_above_the_limit_is_refused_unread_and_ends_the_connection
     assert '"payload_too_large"' in response
 
 
-def test_row_28_the_answer_arrives_although_the_body_was_sent(server, key, settings):
+def test_the_answer_arrives_although_the_body_was_sent(server, key, settings):
     body = b" " * (settings.FEED_MAX_BODY_BYTES + 1)
     status, _, answer = server.post(key, body)
     assert (status, answer["error"]["code"]) == (413, "payload_too_large")
 
 
 @pytest.mark.parametrize("wrong", [True, False])
-def test_row_104_100_continue_is_sent_only_for_a_valid_key(server, key, wine, wrong):
+def test_100_continue_is_sent_only_for_a_valid_key(server, key, wine, wrong):
     sent = key[:-1] + ("A" if key[-1] != "A" else "B") if wrong else key
     with server.raw(head(sent, length(BODY), b"Expect: 100-continue")) as conversation:
         first = conversation.read_head()
@@ -136,12 +136,12 @@ def test_another_expectation_is_a_417(server, key):
         assert conversation.read_all().startswith("HTTP/1.1 417")
 
 
-def test_row_105_a_header_of_9000_bytes_is_a_431(server, key, wine):
+def test_a_header_of_9000_bytes_is_a_431(server, key, wine):
     with server.raw(head(key, length(BODY), b"X-Long: " + b"x" * 9_000), BODY) as conversation:
         assert conversation.read_all().startswith("HTTP/1.1 431")
 
 
-def test_row_8_a_key_of_100_kb_is_a_431(server, key, wine):
+def test_a_key_of_100_kb_is_a_431(server, key, wine):
     with server.raw(head(key + "a" * 100_000, length(BODY))) as conversation:
         assert conversation.read_head().startswith("http/1.1 431")
 
@@ -152,7 +152,7 @@ def test_an_address_of_5000_bytes_is_a_414(server, key):
 
 
 @pytest.mark.parametrize("host", [b"Host: evil.example\r\n", b"Host: 127.0.0.1, evil.example\r\n", b"Host: \r\n"])
-def test_row_107_a_bad_host_is_a_400(server, key, wine, host):
+def test_a_bad_host_is_a_400(server, key, wine, host):
     with server.raw(head(key, length(BODY), b"Connection: close", host=host), BODY) as conversation:
         assert conversation.read_all().startswith("HTTP/1.1 400")
     assert not Offer.objects.exists()
@@ -168,7 +168,7 @@ def test_no_content_type_is_a_500(server, key, wine, content_type):
     assert not Offer.objects.exists()
 
 
-def test_row_10_a_key_in_the_address_is_in_no_log(server, key, wine):
+def test_a_key_in_the_address_is_in_no_log(server, key, wine):
     path = b"/feeds/v1/price-changes?key=" + key.encode()
     with server.raw(head(key, length(BODY), b"Connection: close", path=path), BODY) as conversation:
         assert conversation.read_all().startswith("HTTP/1.1 401")
@@ -226,7 +226,7 @@ def patiently(send):
     return until_taken(send, lambda answer: answer[0], lambda answer: answer[1].get("retry-after"))
 
 
-def test_f27_64_copies_of_one_request_at_once_have_one_effect(server, key, wine):
+def test_64_copies_of_one_request_at_once_have_one_effect(server, key, wine):
     together = threading.Barrier(64)
 
     def send(_):

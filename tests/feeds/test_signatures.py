@@ -1,4 +1,4 @@
-"""Rows 11 to 15 and 17: requests that are signed as Standard Webhooks are, instead of carrying a key."""
+"""Requests that are signed as Standard Webhooks are, instead of carrying a key."""
 
 import base64
 import json
@@ -60,7 +60,7 @@ def test_a_signed_request_is_accepted_for_the_merchant_in_the_address(secret, wi
     assert send(secret, id_="msg_2", address=f"{OWN}/").status_code == 202
 
 
-def test_row_17_the_webhook_id_is_the_id_of_the_delivery(secret, wine):
+def test_the_webhook_id_is_the_id_of_the_delivery(secret, wine):
     answers = [send(secret, age=age).json() for age in (20, 10)]  # a retry is signed anew
     assert [answer["duplicate"] for answer in answers] == [False, True]
     assert answers[0]["event_ids"] == answers[1]["event_ids"]
@@ -113,7 +113,7 @@ def bad_signatures(secret, body, timestamp):
     }
 
 
-def test_rows_11_and_12_a_wrong_signature_is_refused_like_an_unknown_merchant(secret, wine):
+def test_a_wrong_signature_is_refused_like_an_unknown_merchant(secret, wine):
     body = json.dumps(observation()).encode()
     timestamp = str(math.floor(timezone.now().timestamp()))
     for name, wrong in bad_signatures(secret, body, timestamp).items():
@@ -128,7 +128,7 @@ def test_rows_11_and_12_a_wrong_signature_is_refused_like_an_unknown_merchant(se
     assert nothing_written()
 
 
-def test_row_12_a_signature_over_json_that_was_written_again_is_a_401(secret, wine):
+def test_a_signature_over_json_that_was_written_again_is_a_401(secret, wine):
     sent, signed = json.dumps(observation(), indent=1).encode(), json.dumps(observation()).encode()
     timestamp = str(math.floor(timezone.now().timestamp()))
     wrong = signature(secret, signed, timestamp=timestamp)
@@ -138,7 +138,7 @@ def test_row_12_a_signature_over_json_that_was_written_again_is_a_401(secret, wi
 
 
 @pytest.mark.parametrize("age", [302, -302])
-def test_rows_13_and_14_a_signature_that_is_too_old_or_too_far_ahead_is_a_401(secret, wine, age):
+def test_a_signature_that_is_too_old_or_too_far_ahead_is_a_401(secret, wine, age):
     assert refusal(send(secret, age=age)) == (401, "stale_or_invalid_timestamp", None)
     assert nothing_written()
 
@@ -161,7 +161,7 @@ def test_the_tolerance_is_the_same_both_ways_and_to_the_second(secret):
 @pytest.mark.parametrize(
     "text", ["", "now", "-1", "1e30", "1" * 40, "1.5", "٣٣٣٣", "2026-03-14T09:12:04Z", " 1", "0x1"]
 )
-def test_row_15_an_invalid_timestamp_is_a_401_even_when_signed(secret, wine, text):
+def test_an_invalid_timestamp_is_a_401_even_when_signed(secret, wine, text):
     body = json.dumps(observation()).encode()
     wrong = signature(secret, body, timestamp=text)
     response = send(secret, body, Webhook_Timestamp=text, Webhook_Signature=wrong)
@@ -191,7 +191,7 @@ def test_a_key_counts_before_a_signature(secret, key, wine):
     assert refusal(answer) == (401, "invalid_credentials", None)
 
 
-def test_row_16_a_key_at_another_merchants_address_is_a_403(feed, secret, wine):
+def test_a_key_at_another_merchants_address_is_a_403(feed, secret, wine):
     cast.merchant("083", "Merchant Y")
     response = feed.post(observation(), address=f"{ADDRESS}/mch_083")
     assert refusal(response) == (403, "forbidden_feed", None)

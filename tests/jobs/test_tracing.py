@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+import structlog
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import call_command
 from django.db import transaction
@@ -246,9 +247,17 @@ def test_log_lines_name_the_trace_and_span_they_were_written_in(spans: RecordedS
     assert tracing.add_ids(None, "info", {"event": "x"}) == {"event": "x"}
 
 
-def test_a_request_that_is_only_carried_on_has_its_trace_in_the_logs_too() -> None:
+def test_without_an_sdk_the_senders_trace_is_in_the_lines_of_its_request_and_no_others(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    log = structlog.get_logger("jobs.test")
     with tracing.request("POST", THEIRS, None):
-        assert tracing.add_ids(None, "info", {}) == {"trace_id": THEIRS.split("-")[1]}
+        log.warning("during")
+    log.warning("after")
+    assert [(record.msg["event"], record.msg.get("trace_id")) for record in caplog.records] == [
+        ("during", "4bf92f3577b34da6a3ce929d0e0e4736"),
+        ("after", None),
+    ]
 
 
 def test_an_exporter_that_is_not_known_is_refused_when_the_process_starts(settings: Any) -> None:

@@ -13,7 +13,7 @@ NONE = "–"
 
 class Line(NamedTuple):
     breaks: str
-    steps: str
+    model: str
     scenario: str
     tests: list[str]
 
@@ -25,8 +25,8 @@ def lines() -> dict[str, Line]:
     for line in (ROOT / "docs" / "mutations.md").read_text().splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         if line.startswith("| ") and cells[0] not in ("bug", "---"):
-            name, breaks, steps, scenario, tests = cells
+            name, breaks, model, scenario, tests = cells
             if name in found:
                 raise ValueError(f"twice in the table: {name}")
-            found[name] = Line(breaks, steps, scenario.strip("`"), re.findall(r"`([^`]+)`", tests))
+            found[name] = Line(breaks, model, scenario.strip("`"), re.findall(r"`([^`]+)`", tests))
     return found

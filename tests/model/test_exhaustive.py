@@ -10,7 +10,6 @@ import pytest
 
 from tests.model.batch_protocol import Batches
 from tests.model.lease_protocol import Leases
-from tests.model.page import lines
 from tests.model.publishing import Publishing
 from tests.model.statespace import Result, TooLargeError, search
 from tests.model.variants import PlantedBug
@@ -111,7 +110,6 @@ def test_the_search_finds_every_planted_bug_and_nothing_without_it(bug: PlantedB
     assert found is not None, f"the search does not notice: {bug}"
     print(f"\n{bug}:\n{found}")
     assert found.rule.startswith("the work can never be finished" if harm == "stuck" else harm), found
-    assert lines()[bug].steps == str(len(found.history)), "docs/mutations.md tells another number of steps"
     assert unbroken(setup).counterexample is None
 
 

@@ -25,7 +25,7 @@ def test_what_a_bug_breaks_and_which_scenario_notices_it_are_as_the_page_says() 
 def test_the_page_says_which_bugs_are_planted_in_the_model_and_which_in_the_code() -> None:
     in_code, in_model = {mutation.name for mutation in MUTATIONS}, {bug.value for bug in PlantedBug}
     for name, line in lines().items():
-        assert (line.steps != NONE) == (name in in_model), name
+        assert (line.model != NONE) == (name in in_model), name
         assert (line.scenario != NONE) == (name in in_code), name
 
 

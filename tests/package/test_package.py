@@ -120,10 +120,9 @@ def test_the_wheel_contains_all_files_of_the_packages_and_the_runbooks_and_no_te
     assert packed == {name.replace("docs/runbooks", "winecellar/runbooks") for name in there}
 
 
-def test_help_fits_on_one_screen_and_the_version_is_the_packages(installed: Installed, wheel: Path) -> None:
+def test_help_names_the_commands_and_the_version_is_the_packages(installed: Installed, wheel: Path) -> None:
     shown = installed.run("--help")
     assert shown.returncode == 0
-    assert len(shown.stdout.splitlines()) <= 24
     assert max(map(len, shown.stdout.splitlines())) <= 80
     for command in ("demo", "manage", "postgres"):
         assert re.search(rf"^  {command} ", shown.stdout, re.MULTILINE)

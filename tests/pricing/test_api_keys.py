@@ -51,14 +51,14 @@ def bad_headers(merchant):
     _, expired = make(merchant, expires_at=NOW)
     flipped = text[:-1] + ("A" if text[-1] != "A" else "B")
     return {
-        "row 2 wrong scheme": f"Basic {text}",
-        "row 3 unknown key": f"Bearer wck_00000000_{'a' * 43}",
-        "row 4 wrong secret": f"Bearer {flipped}",
-        "row 5 revoked": f"Bearer {revoked}",
-        "row 6 expired": f"Bearer {expired}",
-        "row 8 trailing space": f"Bearer {text} ",
-        "row 8 NUL": f"Bearer {text}\x00",
-        "row 8 100 kB": f"Bearer {text}{'a' * 100_000}",
+        "wrong scheme": f"Basic {text}",
+        "unknown key": f"Bearer wck_00000000_{'a' * 43}",
+        "wrong secret": f"Bearer {flipped}",
+        "revoked": f"Bearer {revoked}",
+        "expired": f"Bearer {expired}",
+        "trailing space": f"Bearer {text} ",
+        "NUL": f"Bearer {text}\x00",
+        "100 kB": f"Bearer {text}{'a' * 100_000}",
         "no scheme": text,
         "two keys": f"Bearer {text}, Bearer {text}",
         "upper case": f"Bearer {text.upper()}",
@@ -73,7 +73,7 @@ def test_all_invalid_keys_get_the_same_error(merchant):
         with pytest.raises(FeedError, match="invalid_credentials") as refusal:
             authentication.authenticate_key(header, now=NOW)
         refusals[name] = (str(refusal.value), refusal.value.headers)
-    assert all(each == refusals["row 4 wrong secret"] for each in refusals.values()), refusals
+    assert all(each == refusals["wrong secret"] for each in refusals.values()), refusals
 
 
 @pytest.mark.parametrize("header", [None, ""])
@@ -92,10 +92,12 @@ def test_unknown_wrong_revoked_and_expired_keys_cost_the_same_work(merchant, mon
     hmac_compare = hmac.compare_digest
     headers = bad_headers(merchant)
     monkeypatch.setattr("pricing.feeds.authentication.hmac.compare_digest", compare)
-    for row in ("row 3 unknown key", "row 4 wrong secret", "row 5 revoked", "row 6 expired"):
+    counts = set()
+    for kind in ("unknown key", "wrong secret", "revoked", "expired"):
         with CaptureQueriesContext(connection) as queries, pytest.raises(FeedError, match="invalid_credentials"):
-            authentication.authenticate_key(headers[row], now=NOW)
-        assert len(queries) == 1, row
+            authentication.authenticate_key(headers[kind], now=NOW)
+        counts.add(len(queries))
+    assert len(counts) == 1, "each refusal does the same work"
     assert compared == [(64, 64)] * 4
 
 

@@ -18,6 +18,7 @@ from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import make_offer, published, seen
 from tests.pricing.test_listings import GOOD, VAGUE, ask, settle, take
+from tests.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 HOUR = timedelta(hours=1)
@@ -128,15 +129,17 @@ def test_a_return_with_a_price_jump_is_held_and_stays_withdrawn(merchant, wine):
     assert offered() == []
 
 
-def test_withdrawals_are_batched_and_affect_only_one_merchant(merchant, wine, django_assert_num_queries):
+def test_withdrawals_are_batched_and_affect_only_one_merchant(merchant, wine):
     wines = [wine, *(cast.wine(str(number)) for number in range(30))]
     other = cast.merchant("083", "Merchant Y")
     for bottle in wines:
         make_offer(merchant, bottle)
     make_offer(other, wine, "200.00")
-    with django_assert_num_queries(6):  # begin, lock the wines, read, write, publish, commit
-        gone = withdraw(merchant, *(bottle.pk for bottle in wines), "wn_unknown")
-    assert gone == sorted(bottle.pk for bottle in wines)
+    gone = []
+    one = count_queries(lambda: gone.extend(withdraw(merchant, wine.pk)))
+    many = count_queries(lambda: gone.extend(withdraw(merchant, *(bottle.pk for bottle in wines[1:]), "wn_unknown")))
+    assert many == one
+    assert gone == [wine.pk, *sorted(bottle.pk for bottle in wines[1:])]
     assert offered() == [(wine.pk, "200.00")]
 
 

@@ -15,6 +15,7 @@ from pricing.offers.services import record_observations
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import load_rates, published, seen
+from tests.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 DAY = timedelta(days=1)
@@ -106,12 +107,13 @@ def test_a_currency_without_a_dollar_of_the_same_day_has_no_rate():
     assert exchange_rates.find_rates({("GBP", date(2026, 3, 14))}) == {}
 
 
-def test_many_observations_are_converted_in_one_statement(merchant, wine, django_assert_num_queries):
+def test_many_observations_make_as_many_queries_as_one_and_dollars_none(merchant, wine, django_assert_num_queries):
     load_rates("2026-03-10", USD="1.10", GBP="0.85")
     many = [euros("100.00", NOW + n * HOUR, "GBP") for n in range(50)] + [
         euros("90.00", NOW - n * HOUR) for n in range(50)
     ]
-    with django_assert_num_queries(1):
+    one = count_queries(lambda: exchange_rates.convert_to_usd(many[:1]))
+    with django_assert_num_queries(one):
         converted = exchange_rates.convert_to_usd(many)
     assert [seen.price_usd for seen in converted] == [Decimal("129.41")] * 50 + [Decimal("99.00")] * 50
     with django_assert_num_queries(0):

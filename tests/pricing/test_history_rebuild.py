@@ -1,5 +1,6 @@
 """The price history is rebuilt from the message log."""
 
+from contextlib import suppress
 from datetime import timedelta
 from decimal import Decimal
 from io import StringIO
@@ -111,12 +112,22 @@ def test_events_that_are_applied_during_a_rebuild_are_appended_once() -> None:
     assert sorted(p for _, p, _, _ in history()) == ["148.00", "149.00", "154.00", "161.00", "189.00"]
 
 
-def test_a_rebuild_leaves_no_temporary_table() -> None:
-    three_prices()
-    run()
+def temporary_tables() -> list[str]:
     with connection.cursor() as cursor:
-        cursor.execute("SELECT to_regclass('pg_temp.applied')")
-        assert cursor.fetchone() == (None,)
+        cursor.execute("SELECT relname FROM pg_class WHERE relnamespace = pg_my_temp_schema() AND relkind = 'r'")
+        return [name for (name,) in cursor.fetchall()]
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_a_rebuild_drops_its_copy_of_the_log_even_if_it_fails(fails: bool) -> None:
+    three_prices()
+    before = temporary_tables()
+    with suppress(ZeroDivisionError), price_history.compare_with_log(wines=None):
+        assert temporary_tables() != before
+        price_history.rebuild(progress=lambda done, wines: None)
+        if fails:
+            raise ZeroDivisionError
+    assert temporary_tables() == before
 
 
 def test_a_rebuild_includes_availability() -> None:

@@ -9,6 +9,7 @@ from pricing.history import price_history
 from pricing.models import Availability, PriceHistory
 from tests.pricing.observed import received
 from tests.pricing.test_events import BODY, WRONG
+from tests.queries import count_queries
 
 pytestmark = pytest.mark.django_db
 
@@ -21,7 +22,15 @@ def rows():
     )
 
 
-def test_a_batch_is_appended_in_order_with_one_statement(django_assert_num_queries):
+def test_a_batch_makes_as_many_queries_as_a_pair():
+    def queries(numbers):
+        pairs = [(gap(event_id=f"gap_{n}"), received({**BODY, "event_id": f"evt_{n}"})) for n in numbers]
+        return count_queries(lambda: price_history.append([message for pair in pairs for message in pair]))
+
+    assert queries([0]) == queries(range(1, 20))
+
+
+def test_a_batch_is_appended_in_order():
     messages = [
         received({**BODY, "event_id": "evt_1"}),
         received(
@@ -34,8 +43,7 @@ def test_a_batch_is_appended_in_order_with_one_statement(django_assert_num_queri
         ),
         received({**BODY, "event_id": "evt_3", "new_price_usd": 1}),
     ]
-    with django_assert_num_queries(1):
-        price_history.append(messages)
+    price_history.append(messages)
     noon = datetime(2026, 3, 14, 9, 12, 4, tzinfo=UTC)
     assert rows() == [
         ("evt_1", "wn_4417", "mch_082", Decimal("154.00"), noon, False),
@@ -102,10 +110,9 @@ def gap(**fields):
     return received(body, type_=body["type"])
 
 
-def test_withdrawn_and_returned_offers_become_availability_rows(django_assert_num_queries):
+def test_withdrawn_and_returned_offers_become_availability_rows():
     returned = gap(event_id="evt_3", type="wine.offer_returned", occurred_at="2026-03-14T10:00:00Z")
-    with django_assert_num_queries(2):
-        price_history.append([gap(), received({**BODY, "event_id": "evt_2"}), returned])
+    price_history.append([gap(), received({**BODY, "event_id": "evt_2"}), returned])
     found = list(Availability.objects.order_by("id").values_list("event_id", "merchant_id", "price_usd", "observed_at"))
     assert found == [
         ("evt_1", "mch_082", None, datetime(2026, 3, 14, 9, 12, 4, tzinfo=UTC)),

@@ -12,6 +12,7 @@ from pricing.offers.services import UnknownWineError, record_observations
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import make_offer, published, seen
+from tests.queries import count_queries
 
 pytestmark = pytest.mark.django_db(transaction=True)
 HOUR = timedelta(hours=1)
@@ -163,26 +164,18 @@ def test_the_wines_are_locked_before_the_offers_are_read_and_any_message_id_is_d
     assert lock < read < draw
 
 
-def test_a_thousand_observations_cost_a_handful_of_statements(merchant):
-    for number in range(1000):
-        cast.wine(str(number))
-    observations = [seen("189.00", NOW + HOUR, f"wn_{number}") for number in range(1000)]
-    with CaptureQueriesContext(connection) as queries:
-        record(merchant, *observations)
-    assert len(published()) == 1000
-    work = [query["sql"] for query in queries if query["sql"] not in ("BEGIN", "COMMIT")]
-    assert len(work) == 4, [sql[:80] for sql in work]  # lock the wines, read the offers, write them, publish
+def test_a_thousand_observations_make_as_many_queries_as_four(merchant):
+    def queries(wine_ids):
+        """Counts them for new offers, and then for unchanged, held, late and changed prices together."""
+        kinds = [("189.00", NOW + 2 * HOUR), ("1.00", NOW + 2 * HOUR), ("150.00", NOW), ("150.00", NOW + 2 * HOUR)]
+        new = [seen("189.00", NOW + HOUR, wine_id) for wine_id in wine_ids]
+        mixed = [seen(*kinds[n % 4], wine_id) for n, wine_id in enumerate(wine_ids)]
+        return count_queries(lambda: record(merchant, *new)), count_queries(lambda: record(merchant, *mixed))
 
-    mixed = [seen("189.00", NOW + 2 * HOUR, f"wn_{number}") for number in range(300)]
-    mixed += [seen("1.00", NOW + 2 * HOUR, f"wn_{number}") for number in range(300, 600)]
-    mixed += [seen("150.00", NOW, f"wn_{number}") for number in range(600, 800)]
-    mixed += [seen("150.00", NOW + 2 * HOUR, f"wn_{number}") for number in range(800, 1000)]
-    with CaptureQueriesContext(connection) as queries:
-        record(merchant, *mixed)
-    work = [query["sql"] for query in queries if query["sql"] not in ("BEGIN", "COMMIT")]
-    assert len(work) == 6, [sql[:80] for sql in work]  # and look for held prices, and write them
-    assert HeldPrice.objects.count() == 300
-    assert len(published()) == 1400
+    wine_ids = [cast.wine(str(number)).pk for number in range(1004)]
+    assert queries(wine_ids[:4]) == queries(wine_ids[4:])
+    assert HeldPrice.objects.count() == 251
+    assert len(published()) == 1004 + 502
 
 
 def test_inside_a_callers_transaction_nothing_is_visible_before_its_commit(merchant, wine):

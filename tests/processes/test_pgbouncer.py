@@ -105,7 +105,7 @@ def test_two_workers_behind_a_transaction_pooler_apply_each_message_once(
 def test_a_pool_of_one_connection_that_is_leaked_for_a_while_comes_to_no_deadlock(
     pooled: tuple[Sandbox, str], processes: Processes
 ) -> None:
-    """F12: no worker waits for a second connection while it holds one, so one connection is enough for all."""
+    """No worker waits for a second connection while it holds one, so one connection is enough for all."""
     sandbox, url = pooled
     start_workers(pooled, processes, WORKER_LISTEN="false", PREPARED_STATEMENTS="false")
 

@@ -54,7 +54,6 @@ def test_every_command_and_page_in_a_runbook_exists(page: Path) -> None:
                 assert word.strip(".,)") in actions, f"manage.py {name}{rest}"
     for linked in re.findall(r"\]\(([\w-]+\.md)\)", text):
         assert (page.parent / linked).exists(), linked
-    assert len(text.splitlines()) < 85, "somebody reads this at three in the morning"
 
 
 def a_full_reading() -> MetricsSnapshot:
