@@ -46,8 +46,8 @@ def save_backup(*, keep: int) -> Path:
         with _locked(folder):
             unfinished = folder / ".unfinished.dump"
             unfinished.touch(mode=0o600)  # it contains people's data
+            path = folder / f"{datetime.now(UTC):{FILE_NAME}}"  # pg_dump saves the data as it is at its start
             _run("pg_dump", "--format=custom", "--no-owner", "--no-acl", f"--file={unfinished}")
-            path = folder / f"{datetime.now(UTC):{FILE_NAME}}"
             unfinished.rename(path)
             for outdated in list(find_backups())[:-keep]:
                 outdated.unlink()
