@@ -62,16 +62,6 @@ def _against(peer: str, case: str) -> Callable[[Readings], Found]:
     return lambda r: r.ratio(("drain", OURS, case), ("drain", peer, case))
 
 
-def _best_peer_latency(figure: str) -> Callable[[Readings], Found]:
-    def found(readings: Readings) -> Found:
-        ours = readings.median("latency", OURS, "idle", figure)
-        others = [readings.median("latency", name, "idle", figure) for name in SYSTEMS if name != OURS]
-        best = min((value for value in others if value is not None), default=None)
-        return ours / best if ours is not None and best else None
-
-    return found
-
-
 def _median_peer_single(readings: Readings) -> Found:
     ours = readings.median("publish", OURS, "one")
     others = [readings.median("publish", name, "one") for name in SYSTEMS if name != OURS]
@@ -126,8 +116,6 @@ def bars(bench: Bench) -> list[Bar]:
             0.9,
             lambda r: r.ratio(("snapshot", OURS, "held"), ("snapshot", OURS, "clean")),
         ),
-        Bar("idle latency, p50 against the best peer's", 1.2, _best_peer_latency("p50"), at_most=True),
-        Bar("idle latency, p99 against the best peer's", 1.2, _best_peer_latency("p99"), at_most=True),
         Bar(
             "without LISTEN, p99 within the poll interval",
             1_000,

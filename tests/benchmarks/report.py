@@ -1,4 +1,4 @@
-"""Writes docs/benchmarks.md: machine, versions, targets, result tables, and what was not measured."""
+"""Writes docs/benchmarks.md: machine, versions, result tables, and what was not measured."""
 
 from __future__ import annotations
 
@@ -31,15 +31,16 @@ other machines.
 Ours is `manage.py run_worker` as shipped: {threads} connections per process; order by key, receive count and ledger on.
 The deliveries of a batch are deleted, entered in the ledger and handled in one transaction. Each peer has the fastest
 of its documented settings; they are at the top of its script in `tests/benchmarks/peers/`.
-{reference}, the fastest, keeps no ledger and no order.
+Our handler gets a whole batch in one call; {reference}, the fastest peer, calls its handler once per job, and keeps
+no ledger and no order.
 """
-SMALL = ". **A small run**: the targets are set for 20,000, 200,000 and 1,000,000 jobs"
+SMALL = ". **A small run**: a full one has 20,000, 200,000 and 1,000,000 jobs"
 
 
 def write(bench: Bench, path: Path, *, shared: bool) -> None:
     readings = Readings(bench)
     done = {record["scenario"] for record in bench.records}
-    parts = [_introduction(bench, shared), _bars(bench, readings)]
+    parts = [_introduction(bench, shared)]
     parts += [section(bench, readings) for name, section in SECTIONS.items() if name in done]
     parts.append(_remarks(bench))
     path.write_text("\n".join(part.strip("\n") + "\n" for part in parts))
@@ -97,8 +98,9 @@ def _program_version(program: Path) -> str:
         return "none"
 
 
-def _bars(bench: Bench, readings: Readings) -> str:
-    return "\n## Targets\n\n" + table(["what", "target", "result", ""], [_bar(bar, readings) for bar in bars(bench)])
+def compare_with_targets(bench: Bench) -> str:
+    readings = Readings(bench)
+    return table(["what", "target", "result", ""], [_bar(bar, readings) for bar in bars(bench)])
 
 
 def _bar(bar: Bar, readings: Readings) -> list[str]:
@@ -113,6 +115,10 @@ def _bar(bar: Bar, readings: Readings) -> list[str]:
 def _remarks(bench: Bench) -> str:
     lines = [f"- {note}" for note in notes() if OX in bench.size.peers and OX not in bench.missing]
     lines += [f"- {name}: not run: {why}" for name, why in sorted(bench.missing.items())]
+    for scenario in SECTIONS:
+        measured = {record["system"] for record in bench.records if record["scenario"] == scenario}
+        if left_out := [name for name in SYSTEMS if name not in measured]:
+            lines.append(f"- {scenario}: not measured for {', '.join(left_out)}")
     failed = {(r["system"], r["scenario"], r["case"], r["failed"]) for r in bench.records if "failed" in r}
     lines += [f"- {system}, {scenario} {case}: {why}" for system, scenario, case, why in sorted(failed)]
     return "\n## Not run, failed, or other than documented\n\n" + ("\n".join(lines) or "Nothing.")

@@ -49,7 +49,9 @@ def test_scenarios_run_and_their_results_reach_the_bars_and_the_report(tmp_path:
     text = (tmp_path / "benchmarks.md").read_text()
     found = [bar for bar in bars(bench) if bar.found(Readings(bench)) is not None]
     assert len(found) == 4  # those without another system: two against plain SQL, polling, and bulk publishing
-    assert all(bar.text in text for bar in found)
+    assert all(bar.text in report.compare_with_targets(bench) for bar in found)
+    assert "- drain: not measured for winecellar, graphile-worker" in text
+    assert "- latency: not measured for graphile-worker" in text
     assert str(ROOT) not in text
 
 

@@ -34,6 +34,7 @@ def test_the_guide_has_the_numbers_of_the_settings():
         f"at least {settings.FEED_HOLD_FACTOR} times your last price",
         f"deeper than {settings.FEED_MAX_DEPTH} levels",
         f"answers for {settings.FEED_ANSWER_RETENTION.days} days",
+        f"its first {settings.FEED_RAW_BODY_BYTES:,} bytes",
         f"keep the body for {settings.FEED_RAW_BODY_RETENTION.days} days",
         f"at most {settings.FEED_RATE_MAX_AGE.days} days before",
         f"at most {LARGEST_PRICE} (in other money than dollars, {LARGEST_NATIVE_PRICE})",
