@@ -70,5 +70,5 @@ def _notify_of_retired_wines(notify: NotifyOfRetirement, *, now: datetime) -> in
         ids = [alert.pk for alert in alerts]
         Alert.objects.filter(pk__in=ids).update(retirement_emailed_at=now)
         if Alert.objects.filter(gets_alert_emails("user"), pk__in=ids).exclude(state=Alert.State.PAUSED).exists():
-            notify(user_id=user_id, wine=alerts[0].wine.full_name)
+            notify(user_id=user_id, wine=alerts[0].wine.display_name)
     return len(pairs)

@@ -3,6 +3,8 @@
 An error that is raised in only one place has its sentence there.
 """
 
+VINTAGE_NOT_STATED = "Vintage not stated"
+
 # --- Import reports ---------------------------------------------------------------------------------------------
 
 # Beside the number of rows in a table. The descriptions of the API use them too.

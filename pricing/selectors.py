@@ -10,6 +10,7 @@ from django.db import router
 from django.db.models import F
 
 from jobs.lib.database import fetch_tuples
+from pricing.display_names import with_producer
 from pricing.history.price_steps import ObservedPrice, PriceStep, best_price_steps
 from pricing.listings.details import comparable
 from pricing.models import Offer, PriceHistory, Wine
@@ -142,10 +143,20 @@ def wine_prices(wine_id: str, *, now: datetime, period: timedelta = CHART_PERIOD
 
 
 def other_vintages(wine: Wine) -> list[Wine]:
-    """Returns the other vintages of a wine in the same size, the newest first: 1 query."""
-    same = Wine.objects.filter(names__contains=[comparable(wine.name)], producer=wine.producer, size_ml=wine.size_ml)
-    same = same.filter(retired_at=None).exclude(pk=wine.pk).only("vintage")
-    return list(same.order_by(F("vintage").desc(nulls_last=True), "pk")[:MAX_VINTAGES])
+    """Returns the other vintages of a wine in the same size and no other colour, the newest first: 1 query."""
+    named = Wine.objects.filter(names__contains=[comparable(wine.name)], size_ml=wine.size_ml, retired_at=None)
+    if wine.colour:
+        named = named.filter(colour__in=[wine.colour, ""])
+    named = named.only("name", "producer", "vintage", "vintage_unknown")
+    named = named.order_by(F("vintage").desc(nulls_last=True), "vintage_unknown", "pk")
+    others = [each for each in named if each.vintage_label != wine.vintage_label and _have_one_producer(wine, each)]
+    return others[:MAX_VINTAGES]
+
+
+def _have_one_producer(wine: Wine, other: Wine) -> bool:
+    """Compares the producers of two wines of one name. One that is only in the name counts too."""
+    first, second = (comparable(with_producer(each.name, each.producer)) for each in (wine, other))
+    return wine.producer == other.producer or first == second
 
 
 def shop_url(*, wine_id: str, merchant_name: str) -> str:

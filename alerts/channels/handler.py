@@ -187,7 +187,7 @@ def _event_data(notification: Notification) -> dict[str, Any]:
         "alert_id": notification.alert_id,
         "event_id": notification.event_id,
         "wine_id": notification.alert.wine_id,
-        "wine_name": labels.one_line(str(notification.alert.wine)),
+        "wine_name": labels.one_line(notification.alert.wine.full_name),
         "merchant_name": labels.one_line(notification.merchant_name),
         "currency": notification.currency,
         "new_price": notification.new_price,

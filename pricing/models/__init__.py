@@ -7,6 +7,8 @@ from django.db import models
 from django.db.models import F, Func, Q
 from django.db.models.functions import Now
 
+from pricing import labels
+from pricing.display_names import missing_producer, with_producer
 from pricing.models.catalogues import CatalogueFile, CataloguePiece, CatalogueRemark, CatalogueSettings, Listing
 from pricing.models.feeds import (
     FeedAnswer,
@@ -228,7 +230,31 @@ class Wine(models.Model):
         )
 
     def __str__(self) -> str:
-        return self.full_name
+        return self.display_name
+
+    @property
+    def display_name(self) -> str:
+        """Returns the name for a line without a `credit`: “Raveneau Les Clos 2019”."""
+        return full_name(with_producer(self.name, self.producer), self.vintage, vintage_unknown=self.vintage_unknown)
+
+    @property
+    def vintage_label(self) -> str:
+        """Returns “2016”, “NV”, or "" if the vintage is not stated."""
+        return str(self.vintage or ("" if self.vintage_unknown else "NV"))
+
+    @property
+    def vintage_note(self) -> str:
+        return "" if self.vintage_label else labels.VINTAGE_NOT_STATED
+
+    @property
+    def credit(self) -> str:
+        """Returns the line below `full_name` on a card, which may be empty: “Raveneau · Vintage not stated”."""
+        return " · ".join(filter(None, (missing_producer(self.name, self.producer), self.vintage_note)))
+
+    @property
+    def byline(self) -> str:
+        """Returns the `credit` and the origin."""
+        return " · ".join(filter(None, (self.credit, self.origin)))
 
     @property
     def full_name(self) -> str:

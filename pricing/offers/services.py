@@ -317,7 +317,8 @@ class OfferChanges:
 
 COLUMNS = tuple(each.name for each in fields(OfferState))
 LOCK_WINES = """
-SELECT id, name, vintage FROM pricing_wine WHERE id = ANY(%s) AND retired_at IS NULL ORDER BY id FOR NO KEY UPDATE
+SELECT id, name, vintage, vintage_unknown FROM pricing_wine WHERE id = ANY(%s) AND retired_at IS NULL
+ORDER BY id FOR NO KEY UPDATE
 """
 READ_OFFERS = f"SELECT wine_id, {', '.join(COLUMNS)} FROM pricing_offer WHERE merchant_id = %s AND wine_id = ANY(%s)"  # noqa: S608
 # One JSON parameter: a thousand rows of nine parameters each take the client longer than the server.
@@ -341,7 +342,12 @@ def lock_wines(merchant: Merchant, wine_ids: Iterable[str]) -> LockedOffers:
     ids = list(set(wine_ids))
     wines = run(LOCK_WINES, [ids], keep_plan=False)
     offers = _select_offers(merchant, ids)
-    return lambda: ({id_: full_name(name, vintage) for id_, name, vintage in wines.fetchall()}, _fetch_offers(offers))
+    return lambda: (_fetch_names(wines), _fetch_offers(offers))
+
+
+def _fetch_names(wines: CursorWrapper) -> dict[str, str]:
+    rows = wines.fetchall()
+    return {wine_id: full_name(name, vintage, vintage_unknown=unknown) for wine_id, name, vintage, unknown in rows}
 
 
 def _select_offers(merchant: Merchant, wine_ids: list[str]) -> CursorWrapper:

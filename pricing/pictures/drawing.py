@@ -87,6 +87,7 @@ COLOURS = {
     "sweet": BottleColours("#cf8f22", "#7d4f12"),
     "fortified": BottleColours("#5f3020", "#9a6546"),
 }
+UNKNOWN_COLOURS = BottleColours("#8d8a84", "#5f5c57")
 # Where bottles other than Bordeaux are usual, by words of the region or country in lower case.
 FLUTE_REGIONS = ("alsace", "germany", "luxembourg", "austria")
 BURGUNDY_REGIONS = (
@@ -97,10 +98,11 @@ BURGUNDY_REGIONS = (
 
 
 def draw_bottle(*, colour: str, country: str, region: str) -> BottleDrawing:
-    """Returns the drawing for a wine. Unknown colours look like red wine."""
-    known = colour if colour in COLOURS else "red"
-    shape = _choose_shape(known, f"{region}, {country}".lower())
-    return BottleDrawing(shape, COLOURS[known], f"bottles/{shape.name}-{known}.png")
+    """Returns the drawing for a wine. The bottle is grey if the colour is unknown."""
+    shape = _choose_shape(colour, f"{region}, {country}".lower())
+    if colour not in COLOURS:
+        return BottleDrawing(shape, UNKNOWN_COLOURS, f"bottles/{shape.name}-unknown.png")
+    return BottleDrawing(shape, COLOURS[colour], f"bottles/{shape.name}-{colour}.png")
 
 
 def _choose_shape(colour: str, origin: str) -> BottleShape:

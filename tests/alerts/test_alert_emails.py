@@ -189,7 +189,7 @@ def test_an_email_that_is_no_longer_wanted_is_not_sent(change: str) -> None:
 
 
 def test_names_with_newlines_and_markup_stay_text() -> None:
-    bottle = wine("666", name="Evil\r\nBcc: all@example.org <b>Cru</b>")
+    bottle = wine("666", name="Evil\r\nBcc: all@example.org <b>Cru</b>", producer="")
     alert("160.00", wine=bottle)
     price("154.00", at=merchant("9", "A & Söhne"), of=bottle)
     drain()
@@ -212,7 +212,7 @@ def test_names_with_newlines_and_markup_stay_text() -> None:
     ],
 )
 def test_a_subject_is_one_clean_line_with_the_price_for_any_wine_name(name: str, begins: str) -> None:
-    bottle = wine("666", name=name)
+    bottle = wine("666", name=name, producer="")
     alert("160.00", wine=bottle)
     price("154.00", of=bottle)
     drain()

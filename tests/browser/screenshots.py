@@ -47,7 +47,7 @@ def main() -> None:
 def draw_bottles(browser: Browser) -> None:
     """Renders the drawn bottle of each colour and shape twice as large as emails show it."""
     page = browser.new_page(viewport={"width": WIDTH, "height": HEIGHT})
-    for colour, region in product(COLOURS, ("", "Alsace", "Burgundy")):
+    for colour, region in product([*COLOURS, ""], ("", "Alsace", "Burgundy")):
         wine = Wine(colour=colour, region=region)
         svg = bottle_picture(wine, {}, HEIGHT)
         page.set_content(f'<body style="margin:0;background:none">{svg}</body>')

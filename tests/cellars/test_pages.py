@@ -484,7 +484,9 @@ def test_the_matched_wine_can_be_corrected(alice: Client) -> None:
     one = bottle(wine())
     page = get(alice, f"/cellar/bottles/{one.pk}/wine?wine=bandol")
     assert "wn_2" in {field.get("value") for field in page.all("input")}
-    assert "Matched to Bandol 2022." in post(alice, f"/cellar/bottles/{one.pk}/wine", wine="wn_2").words
+    assert (
+        "Matched to Château Montrose Bandol 2022." in post(alice, f"/cellar/bottles/{one.pk}/wine", wine="wn_2").words
+    )
     assert Bottle.objects.get().wine_id == "wn_2"
     assert "Match removed." in post(alice, f"/cellar/bottles/{one.pk}/wine", wine="").words
     assert Bottle.objects.get().wine_id is None

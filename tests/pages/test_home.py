@@ -34,7 +34,7 @@ def words(client: Client) -> str:
 
 
 def fell(number: str, before: str, now: str) -> None:
-    asked(before, days=20, by=merchant(), of=wine(number, name=f"Cru {number}"))
+    asked(before, days=20, by=merchant(), of=wine(number, name=f"Cru {number}", producer=""))
     offered(now, days=2, by=merchant(), of=wine(number))
 
 

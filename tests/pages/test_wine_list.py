@@ -27,7 +27,7 @@ def words(client: Client, path: str) -> str:
 def test_each_wine_shows_its_best_price_the_shop_and_the_change_in_a_week(stranger: Client) -> None:
     seen = words(stranger, "/wines")
     # A week ago the best was La Cave du Pont's 168.00, not Merchant X's 171.00 nor the late 9.00.
-    assert ("Ch. Montrose 2016 Château Montrose · Saint-Estèphe, France $160.00 Merchant X ↓down 5% this week") in seen
+    assert ("Ch. Montrose 2016 Saint-Estèphe, France $160.00 Merchant X ↓down 5% this week") in seen
     assert "Bandol Rosé 2022 Domaine Tempier · Provence, France Out of stock" in seen
 
 

@@ -49,6 +49,10 @@ def test_every_colour_of_wine_has_colours_of_its_own() -> None:
     assert len(set(COLOURS.values())) == len(COLOURS)
 
 
+def test_a_wine_of_unknown_colour_looks_like_no_colour_of_wine() -> None:
+    assert draw_bottle(colour="", country="", region="").colours not in COLOURS.values()
+
+
 def render(pictures: dict[str, BottlePicture], tag: str = "bottle_picture wine pictures height=72") -> str:
     wine = Wine(id="wn_1", name="<Krug>", colour="red", country="France", region="")
     return Template(f"{{% {tag} %}}").render(Context({"wine": wine, "pictures": pictures}))
@@ -75,7 +79,7 @@ def test_a_wine_without_a_picture_gets_a_drawing_that_the_content_security_polic
 
 
 @pytest.mark.parametrize("region", ["", "Alsace", "Burgundy"])
-@pytest.mark.parametrize("colour", Wine.Colour.values)
+@pytest.mark.parametrize("colour", [*Wine.Colour.values, ""])
 def test_emails_show_the_drawn_bottle_as_png(colour: str, region: str, settings: Any) -> None:
     url = email_picture_url(Wine(colour=colour, region=region), None)
     assert url.startswith(f"{settings.SITE_URL}/static/bottles/")

@@ -13,7 +13,7 @@ from django.test import Client
 from django.utils import timezone
 
 from jobs.worker.worker import drain
-from tests.cast import person
+from tests.cast import person, wine
 from tests.purchases.cast import buy, buyer, check_books, state_of, stock, upkeep_now, work
 from tests.purchases.test_pages import read, signed_in
 from tests.purchases.test_webhooks import send
@@ -210,6 +210,15 @@ def test_an_order_is_canceled_while_its_payment_is_pending(provider: PaymentServ
     work(waits=True)
     assert state_of(purchase) is PurchaseState.REFUNDED
     check_books(provider, bottles={purchase.item_id: 12})
+
+
+def test_an_order_names_the_producer_and_invents_no_vintage(provider: PaymentServer) -> None:
+    wine(name="Les Clos", producer="Raveneau", vintage=None, vintage_unknown=True, colour="", country="")
+    purchase = paid(provider)
+    assert purchase.wine_name == "Raveneau Les Clos"
+    signed_in(person()).post(f"/purchases/{purchase.pk}/arrived")
+    bottle = Bottle.objects.get()
+    assert (bottle.vintage, bottle.non_vintage, bottle.colour) == (None, False, "")
 
 
 def test_only_the_buyer_cancels_or_receives_an_order(provider: PaymentServer) -> None:

@@ -11,6 +11,7 @@ from django.db import models
 from django.db.models import F, Q
 from django.db.models.functions import Now
 
+from pricing.display_names import with_producer
 from pricing.listings.matching import MatchedBy
 from pricing.models import PRICE_DECIMALS, PRICE_DIGITS, Wine
 from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
@@ -157,7 +158,7 @@ class Bottle(models.Model):
 
     @property
     def full_name(self) -> str:
-        return name_with_vintage(self.name, self.vintage, non_vintage=self.non_vintage)
+        return name_with_vintage(with_producer(self.name, self.producer), self.vintage, non_vintage=self.non_vintage)
 
 
 class Consumption(models.Model):

@@ -15,6 +15,7 @@ from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
 from jobs.messages import dumps
+from pricing.display_names import with_producer
 from pricing.history.chart import PriceChart, draw
 from pricing.history.price_steps import PriceStep
 from pricing.listings.bottle_sizes import BOTTLE_ML
@@ -296,7 +297,8 @@ def drink_reminders(owner_ids: Sequence[int]) -> dict[int, list[str]]:
     bottles = _list_bottles(cellars, now, {"quantity__gt": 0})
     return {
         cellar.owner_id: [
-            f"{bottle.name} {bottle.vintage_label}".strip() + f": {format_drink_window(bottle, now.year)}"
+            f"{with_producer(bottle.name, bottle.producer)} {bottle.vintage_label}".strip()
+            + f": {format_drink_window(bottle, now.year)}"
             for bottle in list_ready_bottles(bottles[cellar.pk], now.year)[:MAX_REMINDERS]
         ]
         for cellar in cellars

@@ -24,6 +24,7 @@ from jobs.lib.database import by_index, pipelined, run
 from jobs.messages import dumps
 from jobs.outbox import publish
 from pricing.constants import CURRENCIES, TAX_INCLUDED, TAX_UNKNOWN
+from pricing.display_names import with_producer
 from pricing.models import Merchant, Offer, Wine, full_name
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import StockCount, UnknownWineError, record_observations
@@ -78,7 +79,7 @@ SELECT CASE WHEN item.counted IS NOT NULL AND offer.id IS NULL THEN 0 ELSE item.
          ELSE offer.native_currency END,
     CASE WHEN offer.tax = 'excluded' THEN seller.tax_percent END, coalesce(seller.shipping_rates, ''),
     (SELECT delivery_address::text FROM accounts_user WHERE id = %(buyer)s),
-    merchant.name, wine.name, wine.vintage,
+    merchant.name, wine.name, wine.producer, wine.vintage, wine.vintage_unknown,
     wine.retired_at IS NOT NULL, coalesce(card.customer_id, ''), coalesce(card.method_id, ''), coalesce(card.label, ''),
     (SELECT id FROM purchases_purchase WHERE buyer_id = %(buyer)s AND token = %(token)s),
     (SELECT count(*) FROM purchases_purchase WHERE buyer_id = %(buyer)s AND state = ANY(%(reserves)s)),
@@ -94,6 +95,7 @@ LEFT JOIN purchases_card card ON card.user_id = %(buyer)s
 WHERE item.id = %(item)s
 FOR NO KEY UPDATE OF item
 """
+LONGEST_WINE_NAME = 215  # leaves room for the vintage in Purchase.wine_name
 PURCHASE_COLUMNS = [field.attname for field in Purchase._meta.concrete_fields]
 RESERVE = f"""
 WITH item AS (UPDATE purchases_stockitem SET reserved = reserved + %(quantity)s WHERE id = %(item_id)s),
@@ -118,7 +120,9 @@ class StockLookup:
     delivery_address: str  # JSON
     merchant_name: str
     wine: str
+    producer: str
     vintage: int | None
+    vintage_unknown: bool
     is_retired: bool
     customer_id: str
     method_id: str
@@ -127,6 +131,11 @@ class StockLookup:
     open_purchases: int
     is_email_confirmed: bool
     next_purchase_id: int
+
+    @property
+    def wine_name(self) -> str:
+        name = with_producer(self.wine, self.producer)[:LONGEST_WINE_NAME]
+        return full_name(name, self.vintage, vintage_unknown=self.vintage_unknown)
 
     @property
     def price(self) -> Decimal:
@@ -175,7 +184,7 @@ def buy(
                 token=token,
                 item_id=item_id,
                 merchant_name=lookup.merchant_name,
-                wine_name=full_name(lookup.wine, lookup.vintage),
+                wine_name=lookup.wine_name,
                 quantity=quantity,
                 unit_price=lookup.price,
                 shipping=shipping,

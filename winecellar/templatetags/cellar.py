@@ -13,7 +13,8 @@ from django.utils.safestring import SafeString
 
 from pricing.currencies import display_currency
 from pricing.currencies.amounts import NO_BREAK, format_money
-from pricing.listings.bottle_sizes import format_size
+from pricing.display_names import missing_producer, with_producer
+from pricing.listings.bottle_sizes import BOTTLE_ML, format_size
 
 register = template.Library()
 
@@ -38,6 +39,29 @@ def in_money(value: Decimal | str | None, currency: str) -> str:
         return "–"
     code, _, short = currency.partition(" ")
     return format_money(value, code, short=bool(short))
+
+
+@register.filter
+def also(first: str, second: str) -> str:
+    """Joins two parts of a line with a dot, unless one of them is empty."""
+    return " · ".join(filter(None, (first, second)))
+
+
+@register.filter
+def unusual_size(wine: Any) -> str:
+    return "" if wine.size_ml == BOTTLE_ML else format_size(wine.size_ml)
+
+
+@register.filter
+def named(bottle: Any) -> str:
+    """Returns the name of a bottle in a cellar with its producer once."""
+    return with_producer(bottle.name, bottle.producer)
+
+
+@register.filter
+def credit(bottle: Any) -> str:
+    """Returns the producer of a bottle in a cellar, or "" if its name has it."""
+    return missing_producer(bottle.name, bottle.producer)
 
 
 @register.filter

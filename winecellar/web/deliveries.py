@@ -51,7 +51,7 @@ def _details(purchase: Purchase) -> dict[str, Any]:
     has_price = purchase.unit_price <= LARGEST_PRICE
     return {
         **{name: getattr(wine, name) for name in copied},
-        "non_vintage": wine.vintage is None,
+        "non_vintage": wine.vintage is None and not wine.vintage_unknown,
         "paid": purchase.unit_price if has_price else None,
         "paid_currency": purchase.currency if has_price else "",
         "purchased_on": timezone.localdate(purchase.created_at),

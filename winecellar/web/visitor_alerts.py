@@ -66,7 +66,7 @@ def create_alert(request: HttpRequest, wine_id: str) -> HttpResponse:
             created_at=now,
         )
         url = settings.SITE_URL + reverse("alert-activate", args=[SIGNER.sign(str(pending.pk))])
-        wine_name = Truncator(labels.one_line(page.wine.full_name)).chars(LONGEST_NAME)
+        wine_name = Truncator(labels.one_line(page.wine.display_name)).chars(LONGEST_NAME)
         text = compose("alert_requested", {"wine": wine_name, "activate_url": url})
         accounts.queue_email(to=email, user=None, email=text, now=now)
     return render(request, "alerts/check_email.html", {"email": email, "wine": page.wine})

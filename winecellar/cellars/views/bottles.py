@@ -45,7 +45,7 @@ def add_wine(request: HttpRequest, cellar: Cellar, wine_id: str) -> HttpResponse
     initial = {
         "name": wine.name,
         "producer": wine.producer,
-        "vintage": wine.vintage or "NV",
+        "vintage": wine.vintage_label,
         "size_ml": wine.size_ml,
         "colour": wine.colour,
         "country": wine.country,
@@ -145,7 +145,7 @@ def bottle_wine(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         wine_id = request.POST.get("wine", "")
         wine = find_wine(wine_id) if wine_id else None
         services.link_wine(cellar=cellar, bottle_id=pk, wine=wine, now=timezone.now())
-        message = labels.MATCHED.format(wine=wine.full_name) if wine else labels.MATCH_REMOVED
+        message = labels.MATCHED.format(wine=wine.display_name) if wine else labels.MATCH_REMOVED
         messages.success(request, message)
         return redirect("bottle", pk=pk)
     search = _search_context(request) if "wine" in request.GET else {"wine_search": bottle.full_name}
