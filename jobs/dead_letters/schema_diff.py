@@ -1,24 +1,14 @@
-"""Compares a message's body with its JSON Schema, field by field. Pure; imports no Django.
-
-Our schemas are flat objects of typed, bounded fields (pricing/event_schemas.py). Other keywords are ignored.
-"""
+"""Compares a message's body with its JSON Schema, field by field. Pure; imports no Django."""
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
-from decimal import Decimal
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-_TYPES: dict[str, tuple[type, ...]] = {
-    "string": (str,),
-    "number": (int, Decimal, float),
-    "integer": (int,),
-    "boolean": (bool,),
-    "null": (type(None),),
-    "object": (dict,),
-    "array": (list,),
-}
+if TYPE_CHECKING:
+    from jsonschema_rs import ValidationError
+
+WHOLE_BODY = "(whole body)"
 
 
 @dataclass(frozen=True)
@@ -33,20 +23,21 @@ class FieldDifference:
 
 
 def compare_with_schema(schema: dict[str, Any] | None, body: Any) -> list[FieldDifference]:
-    """Returns every field of the schema, then the fields that only the body has."""
+    """Returns every field of the schema, then those that only the body has, then errors that are of no one field."""
     if not isinstance(body, dict):
-        return [FieldDifference("(whole body)", "an object", format_value(body), "not an object")]
+        return [FieldDifference(WHOLE_BODY, "an object", format_value(body), "not an object")]
     properties: dict[str, Any] = (schema or {}).get("properties", {})
-    required = (schema or {}).get("required", ())
-    fields = []
-    for name, wanted in properties.items():
-        if name in body:
-            found, error = format_value(body[name]), _find_error(wanted, body[name])
-        else:
-            found, error = "–", "missing" if name in required else ""
-        fields.append(FieldDifference(name, _describe(wanted), found, error, wanted.get("x-stability", "")))
-    unknown = [name for name in body if name not in properties]
-    return fields + [FieldDifference(name, "–", format_value(body[name]), "") for name in unknown]
+    errors = _find_errors(schema, body) if schema else {}
+    return [
+        FieldDifference(
+            name,
+            _describe(properties[name]) if name in properties else "–",
+            format_value(body[name]) if name in body else "–",
+            errors.get(name, ""),
+            properties.get(name, {}).get("x-stability", ""),
+        )
+        for name in dict.fromkeys([*properties, *body, *errors])
+    ]
 
 
 def format_value(value: Any) -> str:
@@ -71,46 +62,48 @@ def _describe(schema: dict[str, Any]) -> str:
     return ", ".join(part for part in parts if part)
 
 
-def _find_error(schema: dict[str, Any], value: Any) -> str:
-    if "anyOf" in schema:
-        errors = [_find_error(option, value) for option in schema["anyOf"]]
-        return "" if "" in errors else errors[0]
-    types = schema.get("type")
-    names = [types] if isinstance(types, str) else list(types or ())
-    if names and not any(_has_type(value, name) for name in names):
-        return f"not {' or '.join(names)}"
-    if "const" in schema and value != schema["const"]:
-        return f"not {schema['const']!r}"
-    if "enum" in schema and value not in schema["enum"]:
-        return "not one of the allowed values"
-    if isinstance(value, str):
-        return _find_text_error(schema, value)
-    if isinstance(value, int | Decimal | float) and not isinstance(value, bool):
-        return _find_number_error(schema, Decimal(str(value)))
-    return ""
+def _find_errors(schema: dict[str, Any], body: dict[str, Any]) -> dict[str, str]:
+    """Returns one error for each wrong field. A wrong type says more than its other errors."""
+    import jsonschema_rs  # noqa: PLC0415 (large, and most processes never need it)
+
+    validator = jsonschema_rs.validator_for(schema, retriever=_refuse_download)
+    errors: dict[str, str] = {}
+    for error in sorted(validator.iter_errors(body), key=lambda error: error.kind.name != "type"):
+        path = [*error.instance_path, *([error.kind.as_dict()["property"]] if error.kind.name == "required" else [])]
+        name, *inside = map(str, path or [WHOLE_BODY])
+        errors.setdefault(name, f"{'.'.join(inside)}: {_explain(error)}" if inside else _explain(error))
+    return errors
 
 
-def _find_text_error(schema: dict[str, Any], value: str) -> str:
-    if len(value) < schema.get("minLength", 0):
-        return "empty" if not value else "too short"
-    if len(value) > schema.get("maxLength", len(value)):
-        return "too long"
-    if "pattern" in schema and not re.search(schema["pattern"], value):
-        return "wrong format"
-    return ""
+def _refuse_download(url: str) -> Any:
+    raise ValueError(f"The schema refers to {url}. Include that part instead.")
 
 
-def _find_number_error(schema: dict[str, Any], value: Decimal) -> str:
-    if "exclusiveMinimum" in schema and value <= Decimal(str(schema["exclusiveMinimum"])):
-        return f"not greater than {schema['exclusiveMinimum']}"
-    if "maximum" in schema and value > Decimal(str(schema["maximum"])):
-        return f"greater than {schema['maximum']:,.15g}"
-    if "multipleOf" in schema and value % Decimal(str(schema["multipleOf"])):
-        return f"not a multiple of {schema['multipleOf']}"
-    return ""
-
-
-def _has_type(value: Any, name: str) -> bool:
-    if isinstance(value, bool):
-        return name == "boolean"
-    return isinstance(value, _TYPES.get(name, (object,)))
+def _explain(error: ValidationError) -> str:
+    """Says what is wrong without quoting the value, which may be a secret."""
+    details: dict[str, Any] = error.kind.as_dict()
+    match error.kind.name:
+        case "required":
+            return "missing"
+        case "anyOf":
+            return _explain(details["context"][0][0])
+        case "type":
+            return f"not {' or '.join(sorted(details['types'], key=lambda name: name == 'null'))}"
+        case "const":
+            return f"not {details['expected_value']!r}"
+        case "enum":
+            return "not one of the allowed values"
+        case "minLength":
+            return "too short" if error.instance else "empty"
+        case "maxLength":
+            return "too long"
+        case "pattern":
+            return "wrong format"
+        case "exclusiveMinimum":
+            return f"not greater than {details['limit']}"
+        case "maximum":
+            return f"greater than {details['limit']:,.15g}"
+        case "multipleOf":
+            return f"not a multiple of {details['multiple_of']}"
+        case keyword:
+            return f"violates “{keyword}”"

@@ -10,14 +10,16 @@ from decimal import Decimal
 from functools import cache
 from typing import Any
 
-from babel.numbers import get_currency_precision
+from babel import Locale
+from babel.numbers import NumberPattern, get_currency_precision, parse_pattern
 from django import forms
 
 from pricing import labels
 from pricing.constants import LARGEST_NATIVE_PRICE
 
 LONGEST_TEXT = 40
-SIGNS = {"USD": "$", "EUR": "€", "GBP": "£", "JPY": "¥"}
+WITH_SIGN = {"USD", "EUR", "GBP", "JPY"}  # the signs that `read_amount` reads; other currencies get their code
+ENGLISH = Locale("en")
 NO_BREAK = "\u00a0"
 _SIGN = re.compile(r"^(?:[A-Z]{3}|[$€£¥])|(?:[A-Z]{3}|[$€£¥])$", re.IGNORECASE)
 # Between digits only before three of them: “12 50” may mean 12.50.
@@ -41,14 +43,17 @@ def read_amount(text: str) -> Decimal:
 
 def format_money(amount: Decimal, currency: str, *, short: bool = False) -> str:
     """Returns “$1,234.50”, “¥15,000” or “CHF 88.00”. `short` omits zero cents."""
-    decimals = 0 if short and amount == amount.to_integral_value() else _decimals(currency)
-    sign = SIGNS.get(currency, f"{currency}{NO_BREAK}")
-    return f"{'−' if amount < 0 else ''}{sign}{abs(amount):,.{decimals}f}"
+    is_whole = short and amount == amount.to_integral_value()
+    return _pattern(currency, is_whole).apply(amount or Decimal(0), ENGLISH, currency=currency, currency_digits=False)
 
 
 @cache
-def _decimals(currency: str) -> int:
-    return min(get_currency_precision(currency), 2)
+def _pattern(currency: str, is_whole: bool) -> NumberPattern:
+    """Returns a pattern of our own, since Babel's has no space after a code and a hyphen as its minus."""
+    decimals = 0 if is_whole else min(get_currency_precision(currency), 2)
+    sign = "¤" if currency in WITH_SIGN else f"¤¤{NO_BREAK}"
+    digits = f"#,##0.{'0' * decimals}".rstrip(".")
+    return parse_pattern(f"{sign}{digits};−{sign}{digits}")
 
 
 class PriceField(forms.CharField):

@@ -57,6 +57,32 @@ def test_each_field_that_violates_the_schema_is_reported(body: object, wrong: di
     assert {field.name: field.wrong for field in compare_with_schema(SCHEMA, body) if field.wrong} == wrong
 
 
+@pytest.mark.parametrize(
+    ("wanted", "value", "wrong"),
+    [
+        ({"minimum": 5}, 4, "violates “minimum”"),
+        ({"maximum": 1234.5}, Decimal("1234.51"), "greater than 1,234.5"),
+        ({"multipleOf": 0.01}, Decimal("0.07"), ""),
+        ({"multipleOf": 0.01}, Decimal("1E+400"), ""),
+        ({"type": ["string", "null"]}, 1, "not string or null"),
+        ({"minLength": 1}, "", "empty"),
+        ({"pattern": "^wn_"}, "a secret", "wrong format"),
+        ({"enum": ["red"]}, "blue", "not one of the allowed values"),
+        ({"items": {"required": ["id"]}}, [{"id": 1}, {}], "1.id: missing"),
+    ],
+)
+def test_every_keyword_of_a_schema_is_checked_exactly(wanted: dict[str, object], value: object, wrong: str) -> None:
+    [field] = compare_with_schema({"properties": {"field": wanted}}, {"field": value})
+    assert field.wrong == wrong
+
+
+def test_an_error_of_no_one_field_is_reported_for_the_whole_body() -> None:
+    fields = compare_with_schema({"maxProperties": 1}, {"a": 1, "b": 2})
+    assert [(field.name, field.wrong) for field in fields if field.wrong] == [
+        ("(whole body)", "violates “maxProperties”")
+    ]
+
+
 def test_a_selection_round_trips_through_a_query_string() -> None:
     chosen = Selection(
         ids=(3, 5), origin="mch_1", since=datetime(2026, 3, 13, 12, tzinfo=UTC), up_to=9, decision="open"
