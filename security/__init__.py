@@ -1,1 +1,1 @@
-"""Protects secrets, links and our own network. All apps but the queue use it."""
+"""Protects secrets, links, forms and our own network. All apps but the queue use it."""

@@ -9,7 +9,6 @@ import hashlib
 from collections.abc import Sequence
 from urllib.parse import urlsplit
 
-from allauth.core.internal import ratelimit
 from django.conf import settings
 from django.http import Http404, HttpRequest, HttpResponse
 from django.urls import reverse
@@ -23,6 +22,7 @@ from alerts import labels
 from alerts.channels.services import hash_token
 from alerts.labels import alert_url, headline, wine_url
 from alerts.models import AtomFeed, Notification
+from security import rate_limits
 
 MEDIA_TYPE = "application/atom+xml; charset=utf-8"
 RETRY_AFTER_SECONDS = 600
@@ -41,7 +41,7 @@ def atom_feed(request: HttpRequest, key: str) -> HttpResponse:
 def _rate_limit(request: HttpRequest, key: str) -> HttpResponse | None:
     """Returns a 429 if there were too many requests, also for unknown links, so that guessing is limited too."""
     rates = {"atom": settings.ATOM_RATES}
-    if ratelimit.consume(request, app="alerts", action="atom", key=key, config=rates, limit_get=True):
+    if rate_limits.consume(request, app="alerts", action="atom", key=key, rates=rates):
         return None
     response = HttpResponse(
         "Too many requests. Try again later.\n", status=429, content_type="text/plain; charset=utf-8"

@@ -11,7 +11,6 @@ from typing import Any
 from allauth.account.adapter import DefaultAccountAdapter
 from allauth.account.models import EmailAddress
 from allauth.account.stages import EmailVerificationStage
-from allauth.core.internal import ratelimit
 from django.conf import settings
 from django.contrib import messages
 from django.db import IntegrityError, transaction
@@ -20,6 +19,7 @@ from django.urls import reverse
 from django.utils import timezone
 from django.utils.http import urlencode
 
+from security import rate_limits
 from winecellar.accounts import known_devices, labels, services
 from winecellar.accounts.emails import compose
 from winecellar.accounts.models import User
@@ -35,7 +35,7 @@ class ConfirmationStage(EmailVerificationStage):
         return super().handle() if self.login.signup else (None, True)
 
 
-class AccountAdapter(DefaultAccountAdapter):
+class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
     error_messages = DefaultAccountAdapter.error_messages | labels.ERRORS
 
     def get_login_stages(self) -> list[str]:
@@ -92,7 +92,7 @@ class AccountAdapter(DefaultAccountAdapter):
 
     def send_confirmation_link(self, request: HttpRequest, address: EmailAddress) -> bool:
         """Sends the link that confirms an address. Returns False if one was sent a moment ago."""
-        if not ratelimit.consume(request, app="allauth.account", action="confirm_email", key=address.email.lower()):
+        if not rate_limits.count_attempt(request, action="confirm_email", key=address.email.lower()):
             return False
         address.send_confirmation(request)
         return True
@@ -126,19 +126,15 @@ class AccountAdapter(DefaultAccountAdapter):
         counter = known_devices.find_counter(request, str(credentials.get("email", "")))
         if counter is None:
             super().pre_authenticate(request, **credentials)
-            return
-        self._login_failed_rl_usage = known_devices.count_attempt(request, counter)
-        if not self._login_failed_rl_usage:
+        elif attempt := known_devices.count_attempt(request, counter):
+            self.take_back_on_success(attempt)
+        else:
             raise self.validation_error("too_many_login_attempts")
 
     def post_login(self, request: HttpRequest, user: Any, **options: Any) -> HttpResponse:
         response: HttpResponse = super().post_login(request, user, **options)
         known_devices.remember_device(request, response, user)
         return response
-
-    def _get_login_attempts_cache_key(self, request: HttpRequest, **credentials: Any) -> str:
-        """Leaves out the Host header, which allauth includes: with another port, a client would get a new counter."""
-        return str(credentials.get("email", credentials.get("username", ""))).lower()
 
     # --- Pages ---------------------------------------------------------------------------------------------------
 

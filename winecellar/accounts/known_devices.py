@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import secrets
 
-from allauth.core.internal import ratelimit
 from django.conf import settings
 from django.core import signing
 from django.http import HttpRequest, HttpResponse
 
+from security import rate_limits
 from winecellar.accounts.models import User
 
 SALT = "winecellar.accounts.known_devices"
@@ -43,9 +43,9 @@ def find_counter(request: HttpRequest, email: str) -> str | None:
     return f"device:{counters[str(user.pk)]}" if user else None
 
 
-def count_attempt(request: HttpRequest, counter: str) -> ratelimit.RateLimitUsage | None:
+def count_attempt(request: HttpRequest, counter: str) -> rate_limits.Attempt | None:
     """Counts an attempt from a known device; None if there were too many. Roll it back if the attempt succeeds."""
-    return ratelimit.consume(request, app="allauth.account", action="login_failed_known_device", key=counter)
+    return rate_limits.count_attempt(request, action="login_failed_known_device", key=counter)
 
 
 def _read_cookie(request: HttpRequest) -> dict[str, str]:

@@ -63,13 +63,14 @@ class SessionStore(DatabaseStore):
             row_keys.append(session_key)
         return Session.objects.filter(session_key__in=row_keys)
 
-    def _get_session_from_db(self) -> Session | None:
+    def load(self) -> dict[str, Any]:
         session = self._rows(self.session_key or "").filter(expire_date__gt=timezone.now()).first()
         if session is None:
+            # As in each of Django's engines, which have no public way: a key that we did not give out is never saved.
             self._session_key = None
-        else:
-            self._row_key = session.session_key
-        return session
+            return {}
+        self._row_key = session.session_key
+        return self.decode(session.session_data)
 
     def exists(self, session_key: str) -> bool:
         return self._rows(session_key).exists()

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Any
 from urllib.parse import urlsplit
 
-from allauth.core.internal import ratelimit
 from django.conf import settings
 from django.contrib import messages
 from django.contrib.auth.decorators import login_required
@@ -18,6 +17,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from jobs.errors import PermanentError, TransientError
+from security import rate_limits
 from winecellar.purchases import labels, payments, selectors, services
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.emails import SIGNER
@@ -134,11 +134,10 @@ def ship_order(request: HttpRequest, key: str) -> HttpResponse:
     purchase = Purchase.objects.filter(reference=SIGNER.read(key) or "").first()
     if purchase is None:
         raise Http404("Invalid link")
-    if request.method == "POST" and not ratelimit.consume(
-        request, app="winecellar", action="ship-order", key=purchase.reference, config=settings.ACTION_RATES
+    if request.method == "POST" and not rate_limits.consume(
+        request, action="ship-order", key=purchase.reference, rates=settings.ACTION_RATES
     ):
-        response: HttpResponse = ratelimit.respond_429(request)
-        return response
+        return rate_limits.too_many_requests(request)
     form = ShippingForm(request.POST if request.method == "POST" else None, initial={"tracking": purchase.tracking})
     if request.method == "POST" and form.is_valid():
         services.confirm_shipping(

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from functools import lru_cache
 
 import structlog
-from allauth.core.internal import ratelimit
 from django.conf import settings
 from django.db import Error as DatabaseError
 from django.http import HttpRequest, HttpResponse
@@ -16,6 +15,7 @@ from django.urls import resolve
 
 from jobs.lib import tracing
 from jobs.lib.database import is_unavailable, outage, tables_are_missing
+from security import rate_limits
 from winecellar.config.log_config import mask_link_keys
 from winecellar.web.health import VIEWS, is_migrated
 
@@ -172,10 +172,9 @@ def _check_rate(request: HttpRequest, name: str) -> HttpResponse | None:
     if request.method != "POST" or name not in settings.ACTION_RATES or not request.user.is_authenticated:
         return None
     key = str(request.user.pk)  # for rates that views count by another key for visitors
-    if ratelimit.consume(request, app="winecellar", action=name, config=settings.ACTION_RATES, key=key):
+    if rate_limits.consume(request, action=name, rates=settings.ACTION_RATES, key=key):
         return None
-    response: HttpResponse = ratelimit.respond_429(request)
-    return response
+    return rate_limits.too_many_requests(request)
 
 
 class ContentSecurityPolicyMiddleware:

@@ -10,7 +10,6 @@ from datetime import timedelta
 
 from allauth.account.adapter import get_adapter
 from allauth.account.models import EmailAddress
-from allauth.core.internal import ratelimit
 from django.conf import settings
 from django.contrib import messages
 from django.contrib.auth import login
@@ -30,6 +29,7 @@ from alerts.selectors import describe_promise
 from alerts.views.forms import AlertForm
 from alerts.views.wine import load_wine_page, render_wine_page
 from pricing.selectors import all_offers
+from security import rate_limits
 from security.signed_links import LinkSigner
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import compose
@@ -51,11 +51,8 @@ def create_alert(request: HttpRequest, wine_id: str) -> HttpResponse:
     if not page.form.is_valid():
         return render_wine_page(request, page)
     email = page.form.cleaned_data["email"].lower()
-    if not ratelimit.consume(
-        request, app="winecellar", action="visitor-alert", key=email, config=settings.ACTION_RATES
-    ):
-        response: HttpResponse = ratelimit.respond_429(request)
-        return response
+    if not rate_limits.consume(request, action="visitor-alert", key=email, rates=settings.ACTION_RATES):
+        return rate_limits.too_many_requests(request)
     now = timezone.now()
     with transaction.atomic():
         pending = PendingAlert.objects.create(
