@@ -36,6 +36,7 @@ from alerts.matching.price_check import PRICE_FIELDS, check_prices
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
 from jobs.lib import tracing
+from jobs.lib.http.client import NoAnswerError
 from jobs.lib.webhook_signatures import Signed, sign
 from jobs.messages import Message, dumps
 from jobs.outbox import follow_up, publish
@@ -233,7 +234,7 @@ def perform(task: Task) -> ChannelResult:
             )
     except safe_http.RefusedAddressError as error:
         return ChannelResult(AttemptResult.FAILED, str(error))
-    except safe_http.NoAnswerError as error:
+    except NoAnswerError as error:
         return ChannelResult(AttemptResult.FAILED, str(error), may_have_happened=error.may_have_happened)
     text = labels.SERVER_REDIRECTED if 300 <= response.status < 400 else labels.SERVER_ANSWERED
     answer = text.format(status=response.status)

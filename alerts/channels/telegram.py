@@ -23,7 +23,7 @@ from django.views.decorators.http import require_POST
 
 from alerts import labels
 from alerts.channels import services
-from jobs.lib.http_deadline import post
+from jobs.lib.http import client
 from security.signed_links import LinkSigner
 
 API = "https://api.telegram.org"
@@ -44,7 +44,7 @@ def connect_url(user_id: int) -> str:
 def register_webhook() -> int:
     """Registers our webhook for the bot's messages with Telegram. Returns the status of its answer.
 
-    Raises TimeoutError, or urllib3's HTTPError.
+    Raises NoAnswerError.
     """
     body = {
         "url": settings.SITE_URL + reverse("telegram"),
@@ -52,7 +52,8 @@ def register_webhook() -> int:
         "allowed_updates": ["message"],
     }
     headers = {"Content-Type": "application/json"}
-    return post(f"{API}/bot{_token()}/setWebhook", json.dumps(body).encode(), headers, seconds=SECONDS)
+    url = f"{API}/bot{_token()}/setWebhook"
+    return client.request("POST", url, body=json.dumps(body).encode(), headers=headers, seconds=SECONDS).status
 
 
 @csrf_exempt  # called by Telegram, which has no cookie

@@ -20,8 +20,9 @@ from django.core.mail.backends import smtp
 from urllib3.exceptions import MaxRetryError
 
 from jobs.errors import AwayError, UnknownOutcomeError
+from jobs.lib.deadline import Deadline
 from jobs.lib.effect_slots import release_slot
-from jobs.lib.http_deadline import AdapterWithDeadline, Deadline
+from jobs.lib.http.client import limit_session
 
 LOST_ANSWER = "The email provider did not answer after it had received the email, so it may have sent it."
 
@@ -34,10 +35,7 @@ class _HttpDeadline:
     def create_session(self) -> requests.Session:
         session: requests.Session = super().create_session()  # type: ignore[misc]
         self._deadline = Deadline()
-        for scheme in ("https://", "http://"):
-            session.mount(scheme, AdapterWithDeadline(self._deadline))
-        session.max_redirects = 0  # a followed POST would arrive as a GET
-        return session
+        return limit_session(session, self._deadline)
 
     def post_to_esp(self, payload: Any, message: Any) -> Any:
         try:

@@ -23,7 +23,7 @@ from jobs.email import provider_errors
 from jobs.email.backends import SmtpBackend
 from jobs.errors import AwayError, PermanentError, RefusedError
 from jobs.lib import tracing
-from jobs.lib.retry_after import parse_retry_after
+from jobs.lib.http.retry_after import parse_retry_after
 
 log = structlog.get_logger(__name__)
 BREAKER = "mail"  # all subscriptions that send email share this circuit breaker, since they share the provider

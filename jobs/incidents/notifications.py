@@ -28,7 +28,7 @@ from jobs.dead_letters.selectors import username
 from jobs.email.transport import stable_message_id
 from jobs.incidents import runbooks, selectors
 from jobs.lib.database import in_transaction, time_limited
-from jobs.lib.http_deadline import post
+from jobs.lib.http.client import request
 from jobs.lib.time_format import span, span_in_words, utc
 from jobs.lib.webhook_signatures import Signed, read_secret, sign
 from jobs.messages import dumps
@@ -228,7 +228,7 @@ def _resolved_context(incident: Incident) -> dict[str, str]:
 def post_webhook(notification: IncidentNotification) -> None:
     """Posts JSON, signed as Standard Webhooks (standardwebhooks.com) if there is a secret.
 
-    Ends within settings.MONITOR_TIMEOUT. Raises WebhookNotAcceptedError, TimeoutError or urllib3's HTTPError.
+    Ends within settings.MONITOR_TIMEOUT. Raises WebhookNotAcceptedError or NoAnswerError.
     """
     id_ = f"{_reference(notification.incident, Change.OPENED)}-{notification.change}"
     body = _webhook_body(notification)
@@ -242,7 +242,8 @@ def post_webhook(notification: IncidentNotification) -> None:
     if settings.ALARM_WEBHOOK_SECRET:
         secret = read_secret(settings.ALARM_WEBHOOK_SECRET)
         headers["webhook-signature"] = sign(secret, Signed(id_, timestamp, ""), body)
-    status = post(settings.ALARM_WEBHOOK_URL, body, headers, seconds=settings.MONITOR_TIMEOUT.total_seconds())
+    seconds = settings.MONITOR_TIMEOUT.total_seconds()
+    status = request("POST", settings.ALARM_WEBHOOK_URL, body=body, headers=headers, seconds=seconds).status
     if not 200 <= status < 300:
         raise WebhookNotAcceptedError(f"answered {status}")
 

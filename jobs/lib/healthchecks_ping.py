@@ -6,11 +6,10 @@ Guarantee: a ping takes at most settings.MONITOR_TIMEOUT and raises no error. Do
 from __future__ import annotations
 
 import structlog
-import urllib3
 from django.conf import settings
 
 from jobs.lib.database import in_transaction
-from jobs.lib.http_deadline import post
+from jobs.lib.http.client import LateAnswerError, NoAnswerError, request
 
 log = structlog.get_logger(__name__)
 
@@ -21,11 +20,12 @@ def ping(path: str) -> None:
         return
     assert not in_transaction(), "no call to the outside while a transaction is open"
     try:
-        status = post(f"{settings.MONITOR_PING_URL}/{path}", seconds=settings.MONITOR_TIMEOUT.total_seconds())
-    except TimeoutError:
+        url = f"{settings.MONITOR_PING_URL}/{path}"
+        status = request("POST", url, seconds=settings.MONITOR_TIMEOUT.total_seconds()).status
+    except LateAnswerError:
         log.warning("monitor.late", path=path)
-    except urllib3.exceptions.HTTPError as error:
-        log.warning("monitor.unreachable", path=path, error=type(error).__name__)
+    except NoAnswerError as error:
+        log.warning("monitor.unreachable", path=path, error=str(error))
     else:
         if status >= 300:
             log.warning("monitor.refused", path=path, status=status)

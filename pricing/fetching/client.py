@@ -14,10 +14,10 @@ from protego import Protego
 
 from jobs.lib import tracing
 from jobs.lib.database import in_transaction
+from jobs.lib.http.client import NoAnswerError, RemoteResponse, TooLongError
 from pricing import labels
 from pricing.fetching.hosts import HostLease, find_robots, host_key, lease_host, save_robots
 from security import safe_http
-from security.safe_http import RemoteResponse
 
 MAX_REDIRECTS = 3
 REDIRECTS = {301, 302, 303, 307, 308}
@@ -162,9 +162,9 @@ def _request(lease: HostLease, url: str, headers: dict[str, str], max_bytes: int
     try:
         with tracing.client_span("GET", **{"http.request.method": "GET"}):
             response = safe_http.get(url, headers, seconds=seconds, max_bytes=max_bytes)
-    except safe_http.TooLongError as error:
+    except TooLongError as error:
         raise FetchError(str(error)) from error
-    except (safe_http.RefusedAddressError, safe_http.NoAnswerError) as error:
+    except (safe_http.RefusedAddressError, NoAnswerError) as error:
         lease.release(failed=True)
         raise FetchError(str(error)) from error
     if response.status >= 500 or response.status == TOO_MANY_REQUESTS:

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from django.test import override_settings
 
-from security import safe_http
+from jobs.lib.http import connections
 from tests import certificates
 
 NAME, OTHER_NAME = "hooks.test", "other.test"  # the certificate has the first
@@ -107,7 +107,7 @@ def resolve_to(patch: pytest.MonkeyPatch, *addresses: str) -> list[str]:
         kinds = [socket.AF_INET6 if ":" in address else socket.AF_INET for address in addresses]
         return [(k, socket.SOCK_STREAM, 6, "", (a, port)) for k, a in zip(kinds, addresses, strict=True)]
 
-    patch.setattr(safe_http.socket, "getaddrinfo", resolve)
+    patch.setattr(socket, "getaddrinfo", resolve)
     return asked
 
 
@@ -117,4 +117,4 @@ def refuse_to_connect(patch: pytest.MonkeyPatch) -> None:
     def connect(*_: object) -> None:
         raise AssertionError("connected")
 
-    patch.setattr(safe_http, "_connect", connect)
+    patch.setattr(connections, "_connect", connect)

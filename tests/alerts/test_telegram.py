@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
 from dataclasses import replace
 from io import StringIO
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -16,6 +16,7 @@ from django.test import Client
 from alerts.channels import telegram
 from alerts.models import Channel
 from security.encryption import unseal
+from tests.alerts.receiver import NAME, answers, breaks_off, receiving
 from tests.cast import person
 
 pytestmark = pytest.mark.django_db
@@ -97,30 +98,22 @@ def test_groups_and_messages_without_text_get_no_answer(as_alice: Client, change
 
 
 def test_the_command_registers_the_webhook_and_never_shows_the_token(
-    monkeypatch: pytest.MonkeyPatch, settings: Any
+    monkeypatch: pytest.MonkeyPatch, settings: Any, tmp_path: Path
 ) -> None:
     settings.SITE_URL = "https://cellar.example"
-    posted: list[tuple[str, dict[str, Any]]] = []
-    statuses: list[int | Exception] = [200, 401, TimeoutError(TOKEN)]
-
-    def post(url: str, body: bytes, headers: Mapping[str, str], *, seconds: float) -> int:
-        posted.append((url, json.loads(body)))
-        status = statuses.pop(0)
-        if isinstance(status, Exception):
-            raise status
-        return status
-
-    monkeypatch.setattr(telegram, "post", post)
     output = StringIO()
-    call_command("connect_telegram", stdout=output)
-    assert "Connected." in output.getvalue()
-    ((url, body),) = posted
-    assert url == f"https://api.telegram.org/bot{TOKEN}/setWebhook"
-    assert (body["url"], body["secret_token"]) == ("https://cellar.example/telegram", telegram._webhook_secret())
-    for reason in ("Telegram answered 401", "could not be reached"):
-        with pytest.raises(CommandError, match=reason) as caught:
-            call_command("connect_telegram")
-        assert TOKEN not in str(caught.value)
+    with receiving(tmp_path, monkeypatch, answers(200), answers(401), breaks_off) as api:
+        monkeypatch.setattr(telegram, "API", f"https://{NAME}:{api.port}")
+        call_command("connect_telegram", stdout=output)
+        assert "Connected." in output.getvalue()
+        ((line, _, sent),) = api.requests
+        assert line == f"POST /bot{TOKEN}/setWebhook HTTP/1.1"
+        body = json.loads(sent)
+        assert (body["url"], body["secret_token"]) == ("https://cellar.example/telegram", telegram._webhook_secret())
+        for reason in ("Telegram answered 401", "could not be reached"):
+            with pytest.raises(CommandError, match=reason) as caught:
+                call_command("connect_telegram")
+            assert TOKEN not in str(caught.value)
     settings.TELEGRAM_BOT = ""
     with pytest.raises(CommandError, match="TELEGRAM_BOT is not set"):
         call_command("connect_telegram")

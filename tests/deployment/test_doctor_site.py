@@ -38,9 +38,9 @@ def proxy(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
 
     def request(_method: str, url: str, *, headers: dict[str, str], **_: Any) -> Any:
         response = Client().get(url.removeprefix("https://localhost"), headers=headers | added)
-        return SimpleNamespace(status=response.status_code, data=response.content)
+        return SimpleNamespace(status=response.status_code, body=response.content)
 
-    monkeypatch.setattr(site.urllib3, "request", request)
+    monkeypatch.setattr(site, "request", request)
     return added
 
 

@@ -83,7 +83,7 @@ def test_a_monitor_that_is_not_there_harms_nobody(settings: Any, caplog: pytest.
 
 def test_without_an_address_nothing_is_called(monkeypatch: pytest.MonkeyPatch) -> None:
     called: list[str] = []
-    monkeypatch.setattr(healthchecks_ping, "post", lambda url, **_: called.append(url))
+    monkeypatch.setattr(healthchecks_ping, "request", lambda method, url, **_: called.append(url))
     healthchecks_ping.ping("nightly")
     assert called == []
 

@@ -138,8 +138,12 @@ def test_a_redirect_to_nowhere_is_refused(shop: Shop, location: str) -> None:
 
 
 def test_an_odd_header_is_not_sent_back(shop: Shop) -> None:
-    odd = get(shop.shows("/", b"here", headers={"ETag": '"1"\r\n folded', "Last-Modified": "x" * 1_000}))
+    odd = get(shop.shows("/", b"here", headers={"ETag": '"1\x07"', "Last-Modified": "x" * 1_000}))
     assert (odd.etag, odd.last_modified) == ("", "")
+
+
+def test_a_folded_header_is_sent_back_without_its_line_break(shop: Shop) -> None:
+    assert get(shop.shows("/", b"here", headers={"ETag": '"1"\r\n folded'})).etag == '"1" folded'
 
 
 def test_requests_name_the_site_and_whom_to_write_to(shop: Shop, settings: Any) -> None:

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from django.test import override_settings
 
-from security.safe_http import NoAnswerError, RefusedAddressError, get, is_public, post, read_url
+from jobs.lib.http.client import NoAnswerError
+from security.safe_http import RefusedAddressError, get, is_public, post, read_url
 from tests.alerts.receiver import Behaviour, answers, breaks_off, drips, receiving, refuse_to_connect, resolve_to
 
 PRIVATE = [

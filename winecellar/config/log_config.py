@@ -74,6 +74,7 @@ def configure_logging(*, json: bool, level: str) -> None:
                 "django.security": {"level": "ERROR"},
                 "django.template": {"level": "INFO"},
                 "django.db.backends": {"level": "INFO"},
+                "urllib3": {"level": "ERROR"},  # its warnings quote URLs, which may contain secrets
                 # gunicorn's own handler would log the unmasked URL of a request that fails.
                 "gunicorn.error": {"handlers": [], "propagate": True},
             },

@@ -2,9 +2,9 @@ from typing import Any
 
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
-from urllib3.exceptions import HTTPError
 
 from alerts.channels import telegram
+from jobs.lib.http.client import NoAnswerError
 
 
 class Command(BaseCommand):
@@ -15,9 +15,8 @@ class Command(BaseCommand):
             raise CommandError("TELEGRAM_BOT is not set. Use the bot's name and token, such as cellar_bot:12345:AAE…")
         try:
             status = telegram.register_webhook()
-        except (HTTPError, TimeoutError) as error:
-            # The error may contain the address, which has the token.
-            raise CommandError(f"Telegram could not be reached ({type(error).__name__}). Try again.") from None
+        except NoAnswerError as error:
+            raise CommandError(f"Telegram could not be reached. {error} Try again.") from None
         if status != 200:
             raise CommandError(
                 f"Telegram answered {status}. Check the token in TELEGRAM_BOT, and that SITE_URL is https."

@@ -14,7 +14,7 @@ from jobs.email.provider_errors import (
     parse_error_code,
 )
 from jobs.errors import AwayError, PermanentError, RefusedError, ThrottledError, TransientError
-from jobs.lib.retry_after import LONGEST_RETRY_AFTER, parse_retry_after
+from jobs.lib.http.retry_after import LONGEST_RETRY_AFTER, parse_retry_after
 
 
 @pytest.mark.parametrize(

@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 import json
-import ssl
 from collections.abc import Iterator
 from email.utils import parseaddr
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-import urllib3
 from django.conf import settings
 from django.contrib.staticfiles import finders
 from django.http.request import validate_host
 
+from jobs.lib.http.client import NoAnswerError, TlsError, TooLongError, request
 from winecellar.config.environment import HOST
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 from winecellar.web.health import PROXY_REPORT_HEADER, sign_proxy_request
 
+LONGEST_REPORT = 10_000  # bytes
 RESERVED = (".example", ".example.com", ".example.org", ".invalid", ".test")  # nobody can be reached there (RFC 2606)
 
 
@@ -58,9 +58,9 @@ def check_proxy() -> Iterator[Finding]:
         return
     try:
         report = _fetch_proxy_report()
-    except ssl.SSLError as error:
+    except TlsError as error:
         remedy = "Renew or complete the certificate in the proxy. For a private CA, set SSL_CERT_FILE."
-        yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}: {error.reason}.", remedy)
+        yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}. {error}", remedy)
         return
     except ConnectionError as error:
         yield from _check_settings()
@@ -77,30 +77,30 @@ def check_proxy() -> Iterator[Finding]:
 
 
 def _fetch_proxy_report() -> dict[str, Any]:
-    """Raises SSLError, ConnectionError if no server answers, and ValueError if another one does."""
+    """Raises TlsError, ConnectionError if no server answers, and ValueError if another one does."""
     if f".{urlsplit(settings.SITE_URL).hostname}".endswith(RESERVED):
         raise ConnectionError(f"{settings.SITE_URL} is an example address.")
+    other_site = ValueError(f"{settings.SITE_URL} serves another site, or uses a different SECRET_KEY.")
     try:
-        response = urllib3.request(
+        response = request(
             "GET",
             f"{settings.SITE_URL}/healthz",
             headers={PROXY_REPORT_HEADER: sign_proxy_request()},
-            timeout=settings.MONITOR_TIMEOUT.total_seconds(),
-            retries=False,
-            redirect=False,
+            seconds=settings.MONITOR_TIMEOUT.total_seconds(),
+            max_bytes=LONGEST_REPORT,
         )
-    except urllib3.exceptions.SSLError as error:
-        raise next(
-            (each for each in error.args if isinstance(each, ssl.SSLError)), ssl.SSLError(0, str(error))
-        ) from None
-    except urllib3.exceptions.HTTPError as error:
-        raise ConnectionError(f"{settings.SITE_URL} cannot be reached ({type(error).__name__}).") from None
+    except TlsError:
+        raise
+    except TooLongError:
+        raise other_site from None
+    except NoAnswerError as error:
+        raise ConnectionError(f"{settings.SITE_URL} cannot be reached. {error}") from None
     if response.status != 200:
         raise ValueError(f"{settings.SITE_URL} answers {response.status} instead of 200, so the site is unavailable.")
     try:
-        report: dict[str, Any] = json.loads(response.data)
+        report: dict[str, Any] = json.loads(response.body)
     except ValueError:
-        raise ValueError(f"{settings.SITE_URL} serves another site, or uses a different SECRET_KEY.") from None
+        raise other_site from None
     return report
 
 

@@ -18,8 +18,9 @@ import stripe
 from django.conf import settings
 
 from jobs.errors import AwayError, PermanentError
-from jobs.lib.http_deadline import AdapterWithDeadline, Deadline
-from jobs.lib.retry_after import parse_retry_after
+from jobs.lib.deadline import Deadline
+from jobs.lib.http.client import limit_session
+from jobs.lib.http.retry_after import parse_retry_after
 from winecellar.config.payments_url import Account
 from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import from_minor_units, to_minor_units
@@ -51,10 +52,7 @@ class StripePayments:
 
     def __init__(self, account: Account) -> None:
         self._deadline = Deadline()
-        session = requests.Session()
-        for scheme in ("https://", "http://"):
-            session.mount(scheme, AdapterWithDeadline(self._deadline))
-        session.max_redirects = 0
+        session = limit_session(requests.Session(), self._deadline)
         seconds = settings.PAYMENT_TIMEOUT.total_seconds()
         self._client = stripe.StripeClient(
             account.secret_key,

@@ -1,0 +1,186 @@
+"""Sends all HTTP requests of the site, each within a deadline and without following redirects or trying again.
+
+Call `request`. For a URL that a user or a merchant chose, call it through security/safe_http.py. A provider's library
+that is built on `requests` gets its session from `limit_session`.
+"""
+
+from __future__ import annotations
+
+import socket
+import ssl
+from collections.abc import Iterator, Mapping
+from contextlib import closing
+from dataclasses import dataclass
+from functools import partial
+from http import HTTPStatus
+from http.client import HTTPException, HTTPMessage, IncompleteRead, RemoteDisconnected
+from typing import Any
+from urllib.parse import quote, urlsplit
+
+import requests
+import urllib3
+from requests.adapters import HTTPAdapter
+
+from jobs.lib.deadline import Deadline
+from jobs.lib.http.connections import AddressCheck, PlainConnection, TlsConnection
+from jobs.lib.http.retry_after import parse_retry_after
+
+CONNECTIONS = {"http": PlainConnection, "https": TlsConnection}
+PRINTABLE = bytes(range(0x21, 0x7F))  # stay as they are in a URL, which may be signed
+
+
+class NoAnswerError(Exception):
+    """There was no complete response. The message tells the server's owner why, and does not contain the URL.
+
+    `may_have_happened`: the request was sent, so the server may have processed it.
+    """
+
+    def __init__(self, reason: str, *, may_have_happened: bool = False) -> None:
+        super().__init__(reason)
+        self.may_have_happened = may_have_happened
+
+
+class LateAnswerError(NoAnswerError):
+    """The deadline has passed."""
+
+
+class TlsError(NoAnswerError):
+    """No encrypted connection could be made, for example because the certificate is not valid."""
+
+
+class TooLongError(NoAnswerError):
+    """The response is longer than the caller accepts."""
+
+
+@dataclass(frozen=True, slots=True)
+class RemoteResponse:
+    status: int
+    headers: HTTPMessage
+    body: bytes = b""
+
+    @property
+    def retry_after(self) -> float:
+        return parse_retry_after(self.headers)
+
+
+def request(
+    method: str,
+    url: str,
+    *,
+    seconds: float,
+    body: bytes | None = None,
+    headers: Mapping[str, str] | None = None,
+    max_bytes: int | None = None,
+    check_addresses: AddressCheck | None = None,
+) -> RemoteResponse:
+    """Returns the response, whatever its status. Uses no proxy, and the certificates that the system trusts.
+
+    The body is read only of a 200, and only with `max_bytes`. Raises NoAnswerError, also for a body that is incomplete
+    or too long, and what `check_addresses` raises.
+    """
+    deadline, is_sent = Deadline(), False
+    connection, target = _prepare(url, timeout=seconds, deadline=deadline, check_addresses=check_addresses)
+    try:
+        with deadline.within(seconds), closing(connection):
+            connection.connect()
+            is_sent = True
+            connection.request(method, target, body, headers, preload_content=False, decode_content=False)
+            with closing(connection.getresponse()) as answer:
+                response = _read(answer, max_bytes)
+            if deadline.is_over:  # headers that were cut off look complete
+                raise TimeoutError
+            return response
+    except (OSError, HTTPException, urllib3.exceptions.HTTPError) as error:
+        raise _explain(error, is_sent=is_sent) from error
+
+
+def _prepare(url: str, **options: Any) -> tuple[PlainConnection, str]:
+    """Returns a connection that is not open yet, and the path with the query."""
+    try:
+        parts = urlsplit(url)
+        connection_class = CONNECTIONS[parts.scheme]
+        connection = connection_class(parts.hostname or "", parts.port or connection_class.default_port, **options)
+    except (KeyError, ValueError, HTTPException):
+        raise NoAnswerError("This is not a valid web address.") from None
+    return connection, quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), safe=PRINTABLE)
+
+
+def _read(answer: urllib3.HTTPResponse, max_bytes: int | None) -> RemoteResponse:
+    headers = HTTPMessage()
+    for name, value in answer.headers.iteritems():
+        headers[name] = value
+    body = b""
+    if max_bytes is not None and answer.status == HTTPStatus.OK:
+        while len(body) <= max_bytes and (part := answer.read(max_bytes + 1 - len(body))):
+            body += part
+        if len(body) > max_bytes:
+            raise TooLongError(f"The answer is longer than {max_bytes:,} bytes.")
+    return RemoteResponse(answer.status, headers, body)
+
+
+def _explain(error: BaseException, *, is_sent: bool) -> NoAnswerError:
+    """Returns our error for the outermost cause that says what happened."""
+    kind, reason = NoAnswerError, "The connection was lost."
+    for cause in _causes(error):
+        match cause:
+            case TimeoutError():
+                kind, reason = LateAnswerError, "The server did not answer in time."
+            case ssl.SSLCertVerificationError():
+                kind, reason = TlsError, f"The server’s certificate is not valid: {cause.verify_message}."
+            case ssl.SSLError() if not is_sent:
+                kind, reason = TlsError, "No encrypted connection could be made."
+            case socket.gaierror():
+                reason = "The host name was not found."
+            case ConnectionRefusedError():
+                reason = "The server refused the connection."
+            case HTTPException() | urllib3.exceptions.InvalidHeader() if not isinstance(
+                cause, RemoteDisconnected | IncompleteRead
+            ):
+                reason = "The server’s response is not valid HTTP."
+            case _:
+                continue
+        break
+    return kind(reason, may_have_happened=is_sent)
+
+
+def _causes(error: BaseException | None) -> Iterator[BaseException]:
+    while error is not None:
+        yield error
+        error = error.__cause__
+
+
+def limit_session(session: requests.Session, deadline: Deadline) -> requests.Session:
+    """Gives a session our connections, which it keeps open. Use it in one thread, inside `deadline.within`."""
+    for scheme in CONNECTIONS:
+        session.mount(f"{scheme}://", _Adapter(deadline))
+    session.max_redirects = 0  # a followed POST would arrive as a GET
+    return session
+
+
+class _PlainPool(urllib3.HTTPConnectionPool):
+    ConnectionCls = PlainConnection
+
+
+class _TlsPool(urllib3.HTTPSConnectionPool):
+    ConnectionCls = TlsConnection
+
+
+class _Adapter(HTTPAdapter):
+    """Makes `requests` use our connections, also to an HTTP proxy that the environment names."""
+
+    def __init__(self, deadline: Deadline) -> None:
+        self._pools: dict[str, Any] = {
+            "http": partial(_PlainPool, deadline=deadline),
+            "https": partial(_TlsPool, deadline=deadline),
+        }
+        super().__init__(max_retries=0)
+
+    def init_poolmanager(self, *args: Any, **options: Any) -> None:
+        super().init_poolmanager(*args, **options)
+        self.poolmanager.pool_classes_by_scheme = self._pools
+
+    def proxy_manager_for(self, proxy: str, **options: Any) -> Any:
+        manager = super().proxy_manager_for(proxy, **options)
+        if isinstance(manager, urllib3.ProxyManager):
+            manager.pool_classes_by_scheme = self._pools
+        return manager
