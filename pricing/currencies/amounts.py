@@ -44,7 +44,8 @@ def read_amount(text: str) -> Decimal:
 def format_money(amount: Decimal, currency: str, *, short: bool = False) -> str:
     """Returns “$1,234.50”, “¥15,000” or “CHF 88.00”. `short` omits zero cents."""
     is_whole = short and amount == amount.to_integral_value()
-    return _pattern(currency, is_whole).apply(amount or Decimal(0), ENGLISH, currency=currency, currency_digits=False)
+    pattern = _pattern(currency, is_whole)
+    return str(pattern.apply(amount or Decimal(0), ENGLISH, currency=currency, currency_digits=False))  # never −0
 
 
 @cache
