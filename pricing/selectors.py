@@ -1,30 +1,32 @@
 """Reads wines and their prices for pages and alerts. Each function states its number of queries."""
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from decimal import Decimal
+from typing import Any
 from urllib.parse import urlsplit
 
 from django.db import router
 from django.db.models import F
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database import fetch_all, fetch_tuples
 from pricing.display_names import with_producer
 from pricing.history.price_steps import ObservedPrice, PriceStep, best_price_steps
 from pricing.listings.details import comparable
 from pricing.models import Offer, PriceHistory, Wine
 from pricing.models.fields import TAX_LABELS
+from pricing.models.offer_details import DETAIL_FIELDS
 
 CHART_PERIOD = timedelta(days=90)
 WEEK = timedelta(days=7)
 MAX_VINTAGES = 12
 
-# The columns are the fields of CurrentOffer. In SQL, because Django needs longer to build this query than Postgres to
+# The columns fill CurrentOffer by name. In SQL, because Django needs longer to build this query than Postgres to
 # run it, and most pages do. An offer that has not changed since `earlier` had its price then already: the history may
 # not have it yet.
 OFFERS = """
-SELECT offer.wine_id, offer.merchant_id, merchant.name, price_usd, occurred_at, seen_at,
+SELECT offer.wine_id, offer.merchant_id, merchant.name AS merchant_name, price_usd, occurred_at, seen_at,
     CASE
         WHEN %(earlier)s::timestamptz IS NULL THEN NULL
         WHEN occurred_at <= %(earlier)s THEN CASE WHEN withdrawn_at <= %(earlier)s THEN NULL ELSE price_usd END
@@ -39,11 +41,13 @@ SELECT offer.wine_id, offer.merchant_id, merchant.name, price_usd, occurred_at, 
               AND observed_at <= %(earlier)s AND NOT late ORDER BY observed_at DESC, id DESC LIMIT 1
         )
     END AS earlier_price_usd,
-    native_price, native_currency, withdrawn_at, offer.tax, coalesce(nullif(url, ''), website)
+    native_price, native_currency, withdrawn_at, offer.tax, website, {details}
 FROM pricing_offer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 WHERE offer.wine_id = ANY(%(wine_ids)s) {condition} ORDER BY price_usd, merchant.name
 """
-ALL_OFFERS, OFFERS_IN_STOCK = OFFERS.format(condition=""), OFFERS.format(condition="AND withdrawn_at IS NULL")
+_DETAILS = ", ".join(f"offer.{name}" for name in DETAIL_FIELDS)
+ALL_OFFERS = OFFERS.format(details=_DETAILS, condition="")
+OFFERS_IN_STOCK = OFFERS.format(details=_DETAILS, condition="AND withdrawn_at IS NULL")
 # Prices by time, with NULL where an offer was withdrawn. That comes after a price of the same time.
 HISTORY = """
 SELECT observed_at, merchant_id, price_usd FROM (
@@ -61,7 +65,8 @@ class CurrentOffer:
     """A merchant's offer of a wine, with its price at an earlier time, if it was offered then.
 
     `native_price` and `native_currency` are set if the merchant's price is not in dollars. `tax` is “with tax”,
-    “without tax” or "". `url` leads to the wine's page at the merchant, or to the merchant's website.
+    “without tax” or "". `url` leads to the wine's page at the merchant, or to the merchant's website. `details` are
+    the fields of OfferDetails by name.
     """
 
     wine_id: str
@@ -76,6 +81,7 @@ class CurrentOffer:
     withdrawn_at: datetime | None = None
     tax: str = ""
     url: str = ""
+    details: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
     @property
     def host(self) -> str:
@@ -189,5 +195,10 @@ def best_offer(offers: Iterable[CurrentOffer], *, wine_id: str, merchant_id: str
 def _fetch_offers(sql: str, wine_ids: Iterable[str], *, earlier: datetime | None = None) -> list[CurrentOffer]:
     wanted = list(wine_ids)
     values = {"wine_ids": wanted, "earlier": earlier}
-    rows = fetch_tuples(sql, values, using=router.db_for_read(Offer)) if wanted else []
-    return [CurrentOffer(*(*row, TAX_LABELS.get(tax, ""), url)) for *row, tax, url in rows]
+    rows = fetch_all(sql, values, using=router.db_for_read(Offer)) if wanted else []
+    return [_current_offer(**row._asdict()) for row in rows]
+
+
+def _current_offer(*, tax: str, website: str, **columns: Any) -> CurrentOffer:
+    details = {name: columns.pop(name) for name in DETAIL_FIELDS}
+    return CurrentOffer(**columns, tax=TAX_LABELS.get(tax, ""), url=details["url"] or website, details=details)

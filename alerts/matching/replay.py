@@ -32,7 +32,16 @@ def make_offer(
     native_price: Decimal | None = None,
     native_currency: str = "",
 ) -> OfferState:
-    return OfferState(price_usd, at, at, event_id, None, native_price, native_currency, at if withdrawn else None)
+    return OfferState(
+        price_usd=price_usd,
+        occurred_at=at,
+        seen_at=at,
+        event_id=event_id,
+        updated_at=None,
+        native_price=native_price,
+        native_currency=native_currency,
+        withdrawn_at=at if withdrawn else None,
+    )
 
 
 def offer_after(event: OfferEvent, before: OfferState | None = None) -> OfferState:

@@ -24,13 +24,13 @@ from pricing.models.fields import (
     NATIVE_DIGITS,
     PRICE_DECIMALS,
     PRICE_DIGITS,
-    link_field,
     native_price_constraint,
     tax_constraint,
     tax_field,
     validate_currency,
 )
 from pricing.models.matching import LikelyDuplicate, WineAlias, WineKey
+from pricing.models.offer_details import OfferDetails
 from pricing.models.pictures import FetchHost, Picture, WinePicture
 from pricing.models.projections import (
     Availability,
@@ -271,7 +271,7 @@ def full_name(name: str, vintage: int | None, *, vintage_unknown: bool = False) 
     return name if vintage is None and vintage_unknown else f"{name} {vintage or 'NV'}"
 
 
-class Offer(models.Model):
+class Offer(OfferDetails):
     """A merchant's current price of a wine, and the source of truth for it.
 
     `occurred_at` is the merchant's time. An older price never replaces a newer one; it only enters the history.
@@ -298,8 +298,6 @@ class Offer(models.Model):
         null=True, blank=True, help_text="When the wine went out of stock. The offer keeps its last price."
     )
     tax = tax_field("Whether the price includes tax. Empty if unknown.")
-    url = link_field("The wine's page at the merchant.")
-    image_url = link_field("The merchant's picture of the bottle.")
 
     class Meta:
         constraints = (
@@ -313,7 +311,7 @@ class Offer(models.Model):
         return f"{self.wine_id} at {self.merchant_id}: ${self.price_usd}"
 
 
-class HeldPrice(models.Model):
+class HeldPrice(OfferDetails):
     """A price that is not published yet: it is too far from the last one, or its currency has no exchange rate.
 
     A person releases or rejects it. Without a rate, it is also released when the rate is loaded.
@@ -336,8 +334,6 @@ class HeldPrice(models.Model):
     )
     native_currency = models.CharField(max_length=3, blank=True, db_default="")
     tax = tax_field("Whether the price includes tax. Empty if unknown.")
-    url = link_field("Used for the offer when the price is released.")
-    image_url = link_field("Used for the offer when the price is released.")
     last_price_usd = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
     occurred_at = models.DateTimeField()
     seen_at = models.DateTimeField(null=True, blank=True, help_text="When the merchant last sent this price again.")

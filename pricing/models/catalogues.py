@@ -9,7 +9,8 @@ from django.db.models.functions import Now
 
 from pricing.constants import CURRENCIES
 from pricing.listings.matching import MatchedBy
-from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, link_field
+from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS
+from pricing.models.offer_details import OfferDetails
 
 
 class CatalogueSettings(models.Model):
@@ -216,7 +217,7 @@ class CatalogueRemark(models.Model):
         return f"line {self.line}: {self.field}: {self.reason}" if self.line else self.source_id
 
 
-class Listing(models.Model):
+class Listing(OfferDetails):
     """A product that a merchant sells under its own ID, and the wine that it is matched to.
 
     An unmatched listing keeps its last price until a person has matched it.
@@ -253,8 +254,6 @@ class Listing(models.Model):
     counted_at = models.DateTimeField(
         null=True, editable=False, help_text="When the merchant first sent this number of bottles."
     )
-    url = link_field("The product's page at the merchant.")
-    image_url = link_field("The product's picture.")
     set_aside_at = models.DateTimeField(
         null=True, blank=True, help_text="When the product was marked as one that we do not list."
     )

@@ -8,7 +8,8 @@ never a price change. The caller holds the lock of the wine's row.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
@@ -17,7 +18,12 @@ from typing import Any
 from pricing.constants import PRICE_CURRENCY, TAX_UNKNOWN
 
 # The fields that describe a price. Observations, offers and held prices have them.
-PRICE_FIELDS = ("price_usd", "native_price", "native_currency", "tax", "url", "image_url")
+PRICE_FIELDS = ("price_usd", "native_price", "native_currency", "tax")
+
+
+def known_details(details: Mapping[str, Any]) -> dict[str, Any]:
+    """Leaves out the empty values: what a merchant does not say replaces nothing."""
+    return {name: value for name, value in details.items() if value not in ("", None)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,9 +31,9 @@ class PriceObservation:
     """A merchant's price of a wine at a time, or, if `withdrawn`, that the merchant no longer offers it.
 
     A price in another currency is in `native_price` and `native_currency`. `price_usd` is then its conversion, and None
-    until a rate is known. Prices have two decimals, times a time zone. `url` and `image_url` are those of the product's
-    page and picture, checked by `constants.read_link`, or "". `quantity` is the number of bottles in stock, if known.
-    `counted_at` is when the listing with this price last changed its quantity.
+    until a rate is known. Prices have two decimals, times a time zone. `quantity` is the number of bottles in stock,
+    if known. `counted_at` is when the listing with this price last changed its quantity. `details` are checked values
+    for fields of the model OfferDetails, by name; none is empty.
     """
 
     wine_id: str
@@ -37,17 +43,38 @@ class PriceObservation:
     native_currency: str = ""
     tax: str = TAX_UNKNOWN
     withdrawn: bool = False
-    url: str = ""
-    image_url: str = ""
     quantity: int | None = None
     counted_at: datetime | None = None
+    details: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
     @classmethod
-    def of(cls, wine_id: str, price: Decimal, currency: str, occurred_at: datetime, **details: Any) -> PriceObservation:
-        """Creates an observation of a price in any currency, not yet converted. `details` are further fields."""
-        if currency == PRICE_CURRENCY:
-            return cls(wine_id, price, occurred_at, **details)
-        return cls(wine_id, None, occurred_at, price, currency, **details)
+    def of(
+        cls,
+        wine_id: str,
+        price: Decimal,
+        currency: str,
+        occurred_at: datetime,
+        *,
+        tax: str = TAX_UNKNOWN,
+        withdrawn: bool = False,
+        quantity: int | None = None,
+        counted_at: datetime | None = None,
+        **details: Any,
+    ) -> PriceObservation:
+        """Creates an observation of a price in any currency, not yet converted."""
+        is_native = currency != PRICE_CURRENCY
+        return cls(
+            wine_id=wine_id,
+            price_usd=None if is_native else price,
+            occurred_at=occurred_at,
+            native_price=price if is_native else None,
+            native_currency=currency if is_native else "",
+            tax=tax,
+            withdrawn=withdrawn,
+            quantity=quantity,
+            counted_at=counted_at,
+            details=known_details(details),
+        )
 
     @property
     def quoted_price(self) -> tuple[str, Decimal | None]:
@@ -55,7 +82,7 @@ class PriceObservation:
         return (self.native_currency, self.native_price) if self.native_currency else (PRICE_CURRENCY, self.price_usd)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class OfferState:
     """A merchant's offer of a wine. One with a `withdrawn_at` has ended; its price is the last one."""
 
@@ -68,8 +95,7 @@ class OfferState:
     native_currency: str = ""
     withdrawn_at: datetime | None = None
     tax: str = TAX_UNKNOWN
-    url: str = ""
-    image_url: str = ""
+    details: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
     @property
     def quoted_price(self) -> tuple[str, Decimal | None]:
@@ -135,12 +161,11 @@ def _is_jump(observation: PriceObservation, offer: OfferState, *, factor: Decima
 def apply_price(
     observation: PriceObservation, offer: OfferState | None = None, *, event_id: str, now: datetime
 ) -> OfferState:
-    """Returns the offer with the observed price. It keeps its links if the observation has none."""
+    """Returns the offer with the observed price. It keeps the details that the observation does not have."""
     price: dict[str, Any] = {name: getattr(observation, name) for name in PRICE_FIELDS}
-    for link in ("url", "image_url"):
-        price[link] = price[link] or (getattr(offer, link) if offer else "")
+    details = {**(offer.details if offer else {}), **observation.details}
     at = observation.occurred_at
-    return OfferState(occurred_at=at, seen_at=at, event_id=event_id, updated_at=now, **price)
+    return OfferState(occurred_at=at, seen_at=at, event_id=event_id, updated_at=now, details=details, **price)
 
 
 def return_offer(offer: OfferState, observation: PriceObservation, *, event_id: str, now: datetime) -> OfferState:
@@ -157,7 +182,7 @@ def return_offer(offer: OfferState, observation: PriceObservation, *, event_id: 
 def confirm_offer(offer: OfferState, observation: PriceObservation) -> OfferState:
     """Returns the offer after the same price was observed again, possibly in another currency.
 
-    An observation that does not mention tax or links leaves the offer's.
+    An observation that does not mention tax or a detail leaves the offer's.
     """
     if observation.occurred_at < offer.seen_at:
         return offer
@@ -167,8 +192,7 @@ def confirm_offer(offer: OfferState, observation: PriceObservation) -> OfferStat
         native_price=observation.native_price,
         native_currency=observation.native_currency,
         tax=observation.tax or offer.tax,
-        url=observation.url or offer.url,
-        image_url=observation.image_url or offer.image_url,
+        details={**offer.details, **observation.details},
     )
 
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from decimal import Decimal
+from typing import Any
 
 from django.conf import settings
 from django.db import transaction
@@ -32,6 +33,7 @@ from pricing.events import (
     PriceChanged,
 )
 from pricing.models import HeldPrice, Merchant, Wine, full_name
+from pricing.models.offer_details import DETAIL_FIELDS, UNKNOWN_DETAILS
 from pricing.offers import rules
 from pricing.offers.rules import PRICE_FIELDS, OfferState, PriceObservation, PriceVerdict
 
@@ -280,6 +282,7 @@ class OfferChanges:
                 reason=reason,
                 attributes=tracing.with_trace(attributes),  # its event belongs to this request, whoever releases it
                 **{name: getattr(observation, name) for name in PRICE_FIELDS},
+                **observation.details,
             )
         )
 
@@ -315,13 +318,14 @@ class OfferChanges:
 
 # --- Database: one statement for all wines of a batch -----------------------------------------------------------
 
-COLUMNS = tuple(each.name for each in fields(OfferState))
+STATE_COLUMNS = tuple(each.name for each in fields(OfferState) if each.name != "details")
+COLUMNS = (*STATE_COLUMNS, *DETAIL_FIELDS)
 LOCK_WINES = """
 SELECT id, name, vintage, vintage_unknown FROM pricing_wine WHERE id = ANY(%s) AND retired_at IS NULL
 ORDER BY id FOR NO KEY UPDATE
 """
 READ_OFFERS = f"SELECT wine_id, {', '.join(COLUMNS)} FROM pricing_offer WHERE merchant_id = %s AND wine_id = ANY(%s)"  # noqa: S608
-# One JSON parameter: a thousand rows of nine parameters each take the client longer than the server.
+# One JSON parameter: a thousand rows with a parameter per column take the client longer than the server.
 UPSERT_OFFERS = f"""
 INSERT INTO pricing_offer (merchant_id, wine_id, {", ".join(COLUMNS)})
 SELECT %(merchant)s, wine_id, {", ".join(COLUMNS)}
@@ -355,14 +359,24 @@ def _select_offers(merchant: Merchant, wine_ids: list[str]) -> CursorWrapper:
 
 
 def _fetch_offers(cursor: CursorWrapper) -> dict[str, OfferState]:
-    return {wine_id: OfferState(*columns) for wine_id, *columns in cursor.fetchall()}
+    rows = {wine_id: dict(zip(COLUMNS, values, strict=True)) for wine_id, *values in cursor.fetchall()}
+    return {wine_id: _offer_state(row) for wine_id, row in rows.items()}
+
+
+def _offer_state(row: dict[str, Any]) -> OfferState:
+    details = {name: row.pop(name) for name in DETAIL_FIELDS}
+    return OfferState(**row, details=details)
+
+
+def _offer_row(offer: OfferState) -> dict[str, Any]:
+    if unknown := offer.details.keys() - DETAIL_FIELDS.keys():
+        raise TypeError(f"OfferDetails has no field {', '.join(sorted(unknown))}")
+    return {name: getattr(offer, name) for name in STATE_COLUMNS} | UNKNOWN_DETAILS | dict(offer.details)
 
 
 def write_offers(merchant: Merchant, offers: Mapping[str, OfferState]) -> None:
     """Writes the merchant's offers of these wines; the others stay as they are."""
-    rows = [
-        {"wine_id": wine_id, **{name: getattr(offer, name) for name in COLUMNS}} for wine_id, offer in offers.items()
-    ]
+    rows = [{"wine_id": wine_id, **_offer_row(offer)} for wine_id, offer in offers.items()]
     run(UPSERT_OFFERS, {"merchant": merchant.pk, "offers": dumps(rows)})
 
 

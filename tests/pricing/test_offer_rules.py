@@ -12,7 +12,9 @@ from tests.pricing.observed import seen
 MINUTE = timedelta(minutes=1)
 FACTOR = Decimal(10)
 # 189.00 since nine, last confirmed at ten.
-CURRENT = OfferState(Decimal("189.00"), NOW, NOW + 60 * MINUTE, "evt_1", NOW)
+CURRENT = OfferState(
+    price_usd=Decimal("189.00"), occurred_at=NOW, seen_at=NOW + 60 * MINUTE, event_id="evt_1", updated_at=NOW
+)
 TABLE = [
     # price, minutes after nine, verdict
     ("154.00", 61, PriceVerdict.APPLIED),
@@ -50,7 +52,9 @@ def test_a_price_that_a_person_vouches_for_is_never_held(minutes, verdict):
 
 def test_a_repeated_price_changes_only_seen_at():
     later = rules.confirm_offer(CURRENT, seen("189.00", NOW + 90 * MINUTE))
-    assert later == OfferState(Decimal("189.00"), NOW, NOW + 90 * MINUTE, "evt_1", NOW)
+    assert later == OfferState(
+        price_usd=Decimal("189.00"), occurred_at=NOW, seen_at=NOW + 90 * MINUTE, event_id="evt_1", updated_at=NOW
+    )
     assert rules.confirm_offer(CURRENT, seen("189.00", NOW + MINUTE)) == CURRENT
 
 
@@ -75,7 +79,15 @@ def test_the_latest_price_wins_in_all_720_orders_of_six_observations():
 
 # --- Other money, and offers that end ---------------------------------------------------------------------------
 
-IN_EUROS = OfferState(Decimal("110.00"), NOW, NOW + 60 * MINUTE, "evt_1", NOW, Decimal("100.00"), "EUR")
+IN_EUROS = OfferState(
+    price_usd=Decimal("110.00"),
+    occurred_at=NOW,
+    seen_at=NOW + 60 * MINUTE,
+    event_id="evt_1",
+    updated_at=NOW,
+    native_price=Decimal("100.00"),
+    native_currency="EUR",
+)
 GONE = rules.withdraw_offer(CURRENT, at=NOW + 70 * MINUTE, now=NOW)
 
 
@@ -134,7 +146,13 @@ def test_a_repeated_withdrawal_keeps_its_first_time_and_makes_prices_in_between_
 
 def test_what_returns_is_offered_since_then_at_the_price_it_had():
     back = rules.return_offer(GONE, seen("189.00", NOW + 80 * MINUTE), event_id="evt_2", now=NOW)
-    assert back == OfferState(Decimal("189.00"), NOW + 80 * MINUTE, NOW + 80 * MINUTE, "evt_2", NOW)
+    assert back == OfferState(
+        price_usd=Decimal("189.00"),
+        occurred_at=NOW + 80 * MINUTE,
+        seen_at=NOW + 80 * MINUTE,
+        event_id="evt_2",
+        updated_at=NOW,
+    )
 
 
 def test_in_all_orders_of_prices_and_withdrawals_the_latest_says_whether_it_is_offered():

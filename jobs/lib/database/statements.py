@@ -57,9 +57,9 @@ def now() -> datetime:
     return time
 
 
-def fetch_all(sql: Statement, params: Parameters = None) -> list[Any]:
+def fetch_all(sql: Statement, params: Parameters = None, *, using: str = DEFAULT_DB_ALIAS) -> list[Any]:
     """Runs a query and returns its rows as named tuples, so that callers read columns by name."""
-    with connection.cursor() as cursor:
+    with connections[using].cursor() as cursor:
         cursor.cursor.row_factory = namedtuple_row
         cursor.execute(sql, params)
         return list(cursor.fetchall())
