@@ -9,7 +9,7 @@ from typing import Any
 from django.conf import settings
 from django.db.models import Model
 
-from alerts.email.handler import message_id
+from alerts.email.compose import message_id
 from alerts.events import DELIVER_TO_CHANNEL, SEND_ALERT_EMAIL, SEND_DIGEST_EMAIL
 from alerts.models import ChannelDelivery, Decision, Digest, Notification
 from jobs.admin.base import change_url

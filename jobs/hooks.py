@@ -32,9 +32,6 @@ def load_hook(name: str) -> Any:
     return getattr(import_module(settings.HOOKS), name)
 
 
-# --- Dead letters -----------------------------------------------------------------------------------------------
-
-
 @dataclass(frozen=True)
 class DeadLetterMessage:
     """The message of a dead letter. Without a `message_id` it was dead-lettered before it could be published."""
@@ -127,9 +124,6 @@ def origin_of(message_type: str, message: Message | NewMessage) -> str:
     except Exception:
         log.exception("dead_letter.origin_unknown", type=message_type)
         return ""
-
-
-# --- Event history ----------------------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True)

@@ -16,7 +16,7 @@ from typing import Any
 from jobs.default_settings import *  # noqa: F403  (lets django-stubs infer the types of these settings)
 from jobs.default_settings import MAIL_TIMEOUT
 from winecellar import embedded_postgres
-from winecellar.config import database_url, email_url, environment, payments_url
+from winecellar.config import database_url, email_url, environment, parsers, payments_url
 from winecellar.config.log_config import configure_logging
 
 BASE_DIR = Path(__file__).resolve().parent.parent
@@ -29,7 +29,7 @@ DEBUG = False  # always show our own error pages: a stack trace in the browser o
 # Where `manage.py backup` writes.
 BACKUP_FOLDER = env.read(
     "BACKUP_FOLDER",
-    environment.parse_folder,
+    parsers.parse_folder,
     default=embedded_postgres.data_folder() / "backups",
     example="/var/backups/winecellar",
 )
@@ -53,18 +53,18 @@ WORKER_LISTEN = env.flag("WORKER_LISTEN", default=True)
 # WORKER_LANES is the released name of the variable.
 WORKER_CONSUMERS = env.number("WORKER_CONSUMERS", default=env.number("WORKER_LANES", default=2, at_least=1), at_least=1)
 SCHEDULER_RUNS_AT_ONCE = env.number("SCHEDULER_RUNS_AT_ONCE", default=3, at_least=1)
-ALARM_MAIL_TO = env.parts("ALARM_MAIL_TO", environment.parse_email_addresses, default=[], example="ops@cellar.example")
+ALARM_MAIL_TO = env.parts("ALARM_MAIL_TO", parsers.parse_email_addresses, default=[], example="ops@cellar.example")
 ALARM_WEBHOOK_URL = env.read(
-    "ALARM_WEBHOOK_URL", environment.parse_http_url, default="", example="https://hooks.example/winecellar"
+    "ALARM_WEBHOOK_URL", parsers.parse_http_url, default="", example="https://hooks.example/winecellar"
 )
 ALARM_WEBHOOK_SECRET = env.read(
     "ALARM_WEBHOOK_SECRET",
-    environment.parse_webhook_secret,
+    parsers.parse_webhook_secret,
     default="",
     example="whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
 )
 MONITOR_PING_URL = env.read(
-    "MONITOR_PING_URL", environment.parse_http_url, default="", example="https://hc-ping.com/your-ping-key"
+    "MONITOR_PING_URL", parsers.parse_http_url, default="", example="https://hc-ping.com/your-ping-key"
 )
 MANAGE_COMMAND = (
     shlex.join([sys.executable, str(BASE_DIR / "manage.py")])
@@ -193,7 +193,7 @@ ADDRESS_WORKS_EVERY = timedelta(days=1)
 
 CHANNELS_PER_USER = 5
 TELEGRAM_BOT = env.read(  # the name and token of a bot
-    "TELEGRAM_BOT", environment.parse_telegram_bot, default="", example="cellar_bot:12345:AAE-your-token"
+    "TELEGRAM_BOT", parsers.parse_telegram_bot, default="", example="cellar_bot:12345:AAE-your-token"
 )
 CHANNEL_AT_ONCE = 8  # posts in flight per worker process
 CHANNEL_TIMEOUT = timedelta(seconds=20)  # total time from connecting to the response headers, even if bytes trickle in
@@ -358,13 +358,13 @@ if not SECRET_KEY.strip():
 SECRET_KEY_FALLBACKS = env.parts("SECRET_KEY_FALLBACKS", list, default=[], example="the-old-key")
 ALLOWED_HOSTS = env.parts(
     "ALLOWED_HOSTS",
-    environment.parse_hosts,
+    parsers.parse_hosts,
     default=[] if PRODUCTION else ["localhost", "127.0.0.1", "[::1]"],
     example="cellar.example,www.cellar.example",
 )
 SITE_URL = env.read(
     "SITE_URL",
-    environment.parse_http_url,
+    parsers.parse_http_url,
     default="" if PRODUCTION else "http://127.0.0.1:8000",
     example="https://cellar.example",
 )
@@ -485,7 +485,7 @@ DATABASES.update(REPLICAS)
 DATABASE_ROUTERS = ["winecellar.replicas.router.ReplicaRouter"] if REPLICAS else []
 
 # The prefix of database roles such as winecellar_web (see docs/security.md). Each deployment on a server needs its own.
-DATABASE_ROLES = env.read("DATABASE_ROLES", environment.parse_role_prefix, default="winecellar", example="winecellar")
+DATABASE_ROLES = env.read("DATABASE_ROLES", parsers.parse_role_prefix, default="winecellar", example="winecellar")
 # Postgres cancels page and feed statements that take longer. gunicorn's 30 s timeout only covers a hung worker.
 WEB_STATEMENT_LIMIT = timedelta(seconds=25)
 # How long a migration waits for a table lock. Later queries on that table queue behind it in the meantime.
@@ -554,7 +554,7 @@ DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 STATIC_URL = "static/"
 # Where collectstatic writes; development serves from the sources.
 _static_root = env.read(
-    "STATIC_ROOT", environment.parse_folder, default=BASE_DIR / "staticfiles", example="/srv/winecellar/staticfiles"
+    "STATIC_ROOT", parsers.parse_folder, default=BASE_DIR / "staticfiles", example="/srv/winecellar/staticfiles"
 )
 STATIC_ROOT = _static_root if PRODUCTION else None
 STATICFILES_DIRS = [BASE_DIR / "winecellar" / "static"]
@@ -571,7 +571,7 @@ warnings.filterwarnings("ignore", message="No directory at")  # CollectedFilesSt
 
 MAIL_FROM = env.read(
     "MAIL_FROM",
-    environment.parse_email_address,
+    parsers.parse_email_address,
     default="Winecellar <alerts@winecellar.example>",
     example="Winecellar <alerts@cellar.example>",
 )
@@ -579,7 +579,7 @@ DEFAULT_FROM_EMAIL = MAIL_FROM
 SERVER_EMAIL = MAIL_FROM
 MERCHANT_CONTACT = env.read(  # where merchants ask for a feed key
     "MERCHANT_CONTACT",
-    environment.parse_contact,
+    parsers.parse_contact,
     default=parseaddr(MAIL_FROM)[1],
     example="merchants@cellar.example",
 )
@@ -624,9 +624,7 @@ UPLOAD_LIMITS = {
 UPLOAD_FORM_BYTES = 5_000_000
 
 # Where to report vulnerabilities: an email address or a URL. Without it there is no /.well-known/security.txt.
-SECURITY_CONTACT = env.read(
-    "SECURITY_CONTACT", environment.parse_contact, default="", example="security@cellar.example"
-)
+SECURITY_CONTACT = env.read("SECURITY_CONTACT", parsers.parse_contact, default="", example="security@cellar.example")
 X_FRAME_OPTIONS = "DENY"
 SECURE_CONTENT_TYPE_NOSNIFF = True
 SECURE_REFERRER_POLICY = "same-origin"
@@ -654,12 +652,12 @@ if PRODUCTION:
     KNOWN_DEVICE_COOKIE_NAME = "__Host-known-device"
 
 # gunicorn_conf.py reads these web server variables. They are validated here along with all the others.
-WEB_BIND = env.read("BIND", environment.parse_bind, default="127.0.0.1:8000", example="127.0.0.1:8000")
+WEB_BIND = env.read("BIND", parsers.parse_bind, default="127.0.0.1:8000", example="127.0.0.1:8000")
 for _name in ("WEB_CONCURRENCY", "WEB_THREADS", "WEB_SILENCE_SECONDS"):
     env.number(_name, default=8, at_least=1)
 
 LOGGING_CONFIG = None  # structlog formats both our log lines and those of libraries
 _json = env.flag("LOG_JSON", default=False)
-_level = env.read("LOG_LEVEL", environment.parse_log_level, default="INFO", example="INFO")
+_level = env.read("LOG_LEVEL", parsers.parse_log_level, default="INFO", example="INFO")
 env.finish()
 configure_logging(json=PRODUCTION or _json, level=_level)

@@ -29,8 +29,8 @@ from alerts.channels.retry import (
     DeliveryRetry,
     decide_next,
 )
+from alerts.email.attempts import begin_attempts
 from alerts.email.eligibility import is_still_wanted
-from alerts.email.handler import begin_attempts
 from alerts.events import delivery_command
 from alerts.matching.price_check import PRICE_FIELDS, check_prices
 from alerts.models import Channel, ChannelDelivery, Notification

@@ -23,8 +23,9 @@ from django.utils import timezone
 from alerts import labels
 from alerts.digest import content
 from alerts.digest.refresh import refresh_digests
+from alerts.email.attempts import begin_attempts, end_attempts
 from alerts.email.eligibility import gets_alert_emails, gets_digests, with_owner
-from alerts.email.handler import begin_attempts, end_attempts, settle
+from alerts.email.handler import settle
 from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe_headers, unsubscribe_url
 from alerts.models import Digest, Notification
 from jobs.email.transport import stable_message_id

@@ -9,26 +9,21 @@ provider or mailbox that knows it shows one email.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Any
 
-from django.conf import settings
 from django.core.mail import EmailMultiAlternatives
-from django.db.models import F, QuerySet
-from django.template.loader import render_to_string
+from django.db.models import QuerySet
 from django.utils import timezone
 
-from alerts import labels
 from alerts.email import suppressions
+from alerts.email.attempts import begin_attempts, end_attempts
+from alerts.email.compose import compose
 from alerts.email.eligibility import gets_alert_emails, gets_summaries, is_still_wanted, with_owner
-from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe_headers, unsubscribe_url
 from alerts.matching.price_check import check_prices, withdraw_turned_off
 from alerts.models import Digest, Notification, Suppression
-from jobs.email.transport import REFUSED, SENT, stable_message_id
-from jobs.errors import PermanentError, TransientError
-from jobs.lib.database import fetch_tuples
+from jobs.email.transport import REFUSED, SENT
+from jobs.errors import PermanentError
 from jobs.messages import Message
-from pricing.currencies.amounts import format_money
-from pricing.pictures.selectors import BottlePicture, email_picture_url, find_pictures
+from pricing.pictures.selectors import find_pictures
 
 State = Notification.State
 
@@ -107,100 +102,3 @@ def notification_ids(message: Message) -> list[int]:
     if not isinstance(also, list) or not all(isinstance(pk, int) for pk in also):
         raise PermanentError("also must be a list of numbers")
     return [message.number("notification_id"), *also]
-
-
-# --- The email --------------------------------------------------------------------------------------------------
-
-
-def message_id(notification: Notification) -> str:
-    """Returns the same Message-ID for every attempt to send the email."""
-    return stable_message_id(f"alert-{notification.alert_id}.{notification.event_id}")
-
-
-def compose(
-    notification: Notification, *others: Notification, picture: BottlePicture | None = None
-) -> EmailMultiAlternatives:
-    """Returns the email. The alert, its wine and its user must be loaded.
-
-    `others` are about other alerts of the same person that the same event met. By now, those for one merchant may have
-    another price. The email is the same on every attempt, since providers compare emails with the same key: nothing in
-    it depends on the time of sending.
-    """
-    alert, currency, old_price = notification.alert, notification.currency, notification.old_price
-    this_alert = UnsubscribeRequest(Scope.ALERT, alert.user_id, alert.pk)
-    same = [other for other in others if _same_offer(other, notification)]
-    context = {
-        "wine": alert.wine,
-        "merchant": notification.merchant_name,
-        "new_price": format_money(notification.new_price, currency),
-        "old_price": None if old_price is None else format_money(old_price, currency),
-        "change": labels.price_change(old_price, notification.new_price),
-        "target": None if notification.target is None else format_money(notification.target, currency),
-        "headline": labels.headline(notification),
-        "reason": labels.reason(notification),
-        "why_emailed": labels.why_emailed(alert),
-        "notify_again": labels.notify_again(alert),
-        "occurred_at": labels.email_time(notification.occurred_at, alert.user.time_zone),
-        "shop_url": labels.shop_url(notification),
-        "picture_url": email_picture_url(alert.wine, picture),
-        "wine_url": labels.wine_url(notification),
-        "alert_url": labels.alert_url(notification),
-        "same_offer": [{"text": labels.reason(other), "alert_url": labels.alert_url(other)} for other in same],
-        "other_offers": [
-            {"text": labels.offer(other), "alert_url": labels.alert_url(other)} for other in others if other not in same
-        ],
-        "stop_url": unsubscribe_url(this_alert),
-        "stop_all_url": unsubscribe_url(UnsubscribeRequest(Scope.ALERTS, alert.user_id)),
-    }
-    email = EmailMultiAlternatives(
-        subject=labels.alert_subject(notification),
-        body=render_to_string("alerts/email/alert.txt", context),
-        from_email=settings.MAIL_FROM,
-        to=[alert.user.email],
-        headers={
-            "Message-ID": message_id(notification),
-            "X-Winecellar-Event-ID": notification.event_id,
-            "X-Winecellar-Alert-ID": str(notification.alert_id),
-            "Auto-Submitted": "auto-generated",
-            **unsubscribe_headers(this_alert),
-        },
-    )
-    email.attach_alternative(render_to_string("alerts/email/alert.html", context), "text/html")
-    return email
-
-
-def _same_offer(one: Notification, other: Notification) -> bool:
-    """Returns whether both are about the same offer, perhaps in different currencies."""
-    return (one.merchant_name, one.occurred_at) == (other.merchant_name, other.occurred_at)
-
-
-# --- Attempts whose outcome is not known ------------------------------------------------------------------------
-
-# For everything that is sent: emails, summaries, and notifications on other channels. An attempt is counted on its row
-# before it begins. Success settles the row, and a certain failure takes the attempt back. So while the count is above
-# 0, an attempt may have succeeded: its answer was lost, or its worker died.
-BEGIN = """
-UPDATE {table} row SET open_attempts = row.open_attempts + 1
-FROM unnest(%s::bigint[], %s::int[], %s::text[]) AS seen (id, open_attempts, state)
-WHERE row.id = seen.id AND row.open_attempts = seen.open_attempts AND row.state = seen.state
-RETURNING row.id
-"""
-
-
-def begin_attempts(rows: Iterable[Any]) -> None:
-    """Counts an attempt for each of these rows of a table.
-
-    Raises TransientError if one has changed since it was read: another worker, whose lease has expired, is sending it.
-    """
-    rows = list(rows)
-    if not rows:
-        return
-    columns = [[row.pk for row in rows], [row.open_attempts for row in rows], [row.state for row in rows]]
-    begun = fetch_tuples(BEGIN.format(table=rows[0]._meta.db_table), columns)
-    if len(begun) < len(rows):
-        raise TransientError("Another worker is sending this at the same time.")
-
-
-def end_attempts(rows: QuerySet[Any]) -> None:
-    """Removes an attempt from the open count once it is known to have had no effect."""
-    rows.filter(open_attempts__gt=0).update(open_attempts=F("open_attempts") - 1)

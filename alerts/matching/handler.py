@@ -15,17 +15,11 @@ from decimal import Decimal
 from django.utils import timezone
 
 from alerts import services
+from alerts.matching.candidates import Row, find_alerts, group_alerts, lock_alerts
 from alerts.matching.context import MatchingContext, find_wines_with_alerts, load_context, load_repeat_rules
+from alerts.matching.last_prices import save_last_prices
 from alerts.matching.replay import Event, EventContext, FirstCheck, latest_offers, parse_event
-from alerts.matching.store import (
-    DecisionWriter,
-    Row,
-    find_alerts,
-    find_decided,
-    group_alerts,
-    lock_alerts,
-    save_last_prices,
-)
+from alerts.matching.store import DecisionWriter, find_decided
 from alerts.models import Notification
 from alerts.rules import (
     AlertDecision,

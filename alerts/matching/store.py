@@ -1,4 +1,4 @@
-"""Runs the SQL of matching: finds and locks the alerts that a batch can change, and saves what was decided about them.
+"""Saves what matching has decided about alerts.
 
 Guarantees one decision and one notification for each alert and event: the schema refuses a second, and events that were
 decided before are known beforehand. All of it runs in the transaction of matching, mostly in a pipeline, so that the
@@ -8,108 +8,20 @@ server locks and writes one chunk while the next is decided.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
-from django.db.backends.utils import CursorWrapper
-
-from alerts.email import eligibility
-from alerts.events import SEND_ALERT_EMAIL, delivery_command
-from alerts.matching.replay import EventContext, OfferEvent, Offers
-from alerts.rules import AlertDecision, AlertKind, AlertSnapshot, AlertState, DecisionOutcome, OfferView
-from jobs.lib.database import fetch_tuples, run
+from alerts.channels.deliveries import insert_deliveries, publish_deliveries
+from alerts.events import SEND_ALERT_EMAIL
+from alerts.matching.candidates import Row
+from alerts.matching.replay import EventContext
+from alerts.rules import AlertDecision, AlertSnapshot, AlertState, DecisionOutcome, OfferView
+from jobs.lib.database import run
 from jobs.messages import NewMessage, dumps
 from jobs.outbox import follow_up, publish
-
-# --- The alerts that a batch can change -------------------------------------------------------------------------
-
-# A wine may have a hundred thousand alerts. This many are held in memory at a time, all in one transaction.
-CHUNK = 5_000
-
-# Armed alerts whose target is reached, fired alerts, which may arm, alerts without a target, and first checks.
-FIND = """
-SELECT alert.id FROM jsonb_to_recordset(%(prices)s::jsonb) AS new (wine_id text, currency text, price numeric)
-JOIN alerts_alert alert ON alert.wine_id = new.wine_id AND alert.state = 'armed'
- AND alert.currency = new.currency AND alert.target >= new.price
-WHERE NOT (alert.state = 'paused') AND alert.deleted_at IS NULL
-UNION
-SELECT id FROM alerts_alert
-WHERE wine_id = ANY(%(wines)s) AND state = 'fired' AND NOT (state = 'paused') AND deleted_at IS NULL
-UNION
-SELECT id FROM alerts_alert WHERE wine_id = ANY(%(wines)s) AND target IS NULL AND state = 'armed' AND deleted_at IS NULL
-UNION
-SELECT id FROM alerts_alert WHERE id = ANY(%(first_checks)s)
-ORDER BY id
-"""
-# Looks up each alert and its owner's address by itself: a hundred thousand people need not be read for each chunk.
-# The columns after the merchant are the first fields of AlertSnapshot.
-LOCK = f"""
-SELECT alert.id, alert.wine_id, merchant_id, kind, state, currency, target, low_days, last_notified_price,
-       last_notified_at, snoozed_until, snoozed_until_rise, recheck_at
-FROM alerts_alert alert
-WHERE alert.id = ANY(%(ids)s::bigint[]) AND NOT (state = 'paused') AND deleted_at IS NULL
-  AND (expires_at IS NULL OR expires_at > %(now)s) AND {eligibility.CONFIRMED_SQL}
-ORDER BY alert.id FOR NO KEY UPDATE OF alert
-"""  # noqa: S608  (constants)
-
-Row = tuple[Any, ...]  # the columns of LOCK
-
-
-def find_alerts(
-    *, lowest_prices: Mapping[tuple[str, str], Decimal], wine_ids: Iterable[str], first_checks: Iterable[int]
-) -> list[int]:
-    """Returns alert ids in order. `lowest_prices` are by wine and currency, `first_checks` are alert ids."""
-    prices = [{"wine_id": wine, "currency": code, "price": price} for (wine, code), price in lowest_prices.items()]
-    return [
-        alert_id
-        for (alert_id,) in fetch_tuples(
-            FIND, {"prices": dumps(prices), "wines": list(wine_ids), "first_checks": list(first_checks)}
-        )
-    ]
-
-
-def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[Row]]:
-    """Yields chunks of locked alerts in id order. In a pipeline, the server locks the next chunk meanwhile.
-
-    Skips alerts that are paused, deleted or expired, and those of people who have not confirmed their email address:
-    they are checked once it is confirmed.
-    """
-    chunks = [ids[start : start + CHUNK] for start in range(0, len(ids), CHUNK)]
-    pending = [_lock(chunk, now) for chunk in chunks[:1]]
-    for number in range(len(chunks)):
-        pending += [_lock(chunk, now) for chunk in chunks[number + 1 : number + 2]]
-        yield pending.pop(0).fetchall()
-
-
-def _lock(ids: Sequence[int], now: datetime) -> CursorWrapper:
-    return run(LOCK, {"ids": _array(ids), "now": now}, keep_plan=False)
-
-
-def _array(ids: Iterable[int]) -> str:
-    """Returns ids as the text of an array: binding 5,000 parameters takes longer than running the query."""
-    return f"{{{','.join(map(str, ids))}}}"
-
-
-def group_alerts(rows: Iterable[Row], differences: Mapping[int, Hashable]) -> list[AlertSnapshot]:
-    """Groups alerts that differ only in their owners, so that they are decided together.
-
-    `differences` has, by alert id, what else some alerts differ in.
-    """
-    groups: dict[tuple[Row, Hashable], list[int]] = defaultdict(list)
-    for row in rows:
-        groups[row[1:], differences.get(row[0])].append(row[0])
-    alerts = []
-    for ((wine_id, merchant_id, kind, state, *others), _), alert_ids in groups.items():
-        alert = AlertSnapshot(AlertKind(kind), AlertState(state), *others)
-        alert.wine_id, alert.merchant_id, alert.alert_ids = wine_id, merchant_id, alert_ids
-        alerts.append(alert)
-    return alerts
-
-
-# --- Decisions --------------------------------------------------------------------------------------------------
 
 # Looks up each alert by itself (OFFSET 0). The planner would rather read all decisions on the event each time, among
 # them those of the chunks before: five times as slow for a hundred thousand alerts.
@@ -269,68 +181,3 @@ def _email_commands(
         )
         for (_, event_id), [(pk, alert_id), *others] in emails.items()
     ]
-
-
-# --- Deliveries to the owners' channels -------------------------------------------------------------------------
-
-INSERT_DELIVERIES = """
-INSERT INTO alerts_channeldelivery (channel_id, notification_id)
-SELECT channel.id, notification.id
-FROM unnest(%(notifications)s::bigint[], %(owners)s::bigint[]) AS notification (id, user_id)
-JOIN alerts_channel channel ON channel.user_id = notification.user_id AND channel.off_at IS NULL
-ORDER BY notification.id, channel.id
-ON CONFLICT (channel_id, notification_id) DO NOTHING
-RETURNING id, channel_id, notification_id
-"""
-
-
-def insert_deliveries(owners: Mapping[int, int]) -> CursorWrapper:
-    """Inserts one delivery for each notification and channel of its owner. `owners` are user ids by notification.
-
-    `publish_deliveries` takes the result. They are two steps, since in a pipeline this one does not wait.
-    """
-    return run(INSERT_DELIVERIES, {"notifications": _array(owners), "owners": _array(owners.values())}, keep_plan=False)
-
-
-def publish_deliveries(
-    inserted: CursorWrapper, *, events: Mapping[int, str], attributes: Mapping[str, Mapping[str, str]]
-) -> int:
-    """Publishes the commands and returns their number. `events` has the event of each notification."""
-    deliveries = inserted.fetchall()
-    publish([delivery_command(pk, channel_id, attributes[events[about]]) for pk, channel_id, about in deliveries])
-    return len(deliveries)
-
-
-# --- The last prices that matching has processed ----------------------------------------------------------------
-
-# A redriven event may be older than the last price, which then stays.
-SAVE_LAST_PRICES = """
-INSERT INTO alerts_seenprice AS last (wine_id, merchant_id, price_usd, withdrawn, occurred_at, event_id, native_price,
-                                      native_currency)
-SELECT * FROM jsonb_to_recordset(%(offers)s::jsonb) AS offer (
-    wine_id text, merchant_id text, price_usd numeric, withdrawn boolean, occurred_at timestamptz, event_id text,
-    native_price numeric, native_currency text)
-ON CONFLICT (wine_id, merchant_id) DO UPDATE SET
-    price_usd = excluded.price_usd, withdrawn = excluded.withdrawn, occurred_at = excluded.occurred_at,
-    event_id = excluded.event_id, native_price = excluded.native_price, native_currency = excluded.native_currency
-WHERE last.occurred_at <= excluded.occurred_at
-"""
-
-
-def save_last_prices(events: Iterable[OfferEvent], offers: Mapping[str, Offers]) -> None:
-    """Saves the offers that these events changed, for the next batch. Those in the database may be ahead of them."""
-    rows = [
-        {
-            "wine_id": wine_id,
-            "merchant_id": merchant_id,
-            "price_usd": offer.price_usd,
-            "withdrawn": offer.withdrawn_at is not None,
-            "occurred_at": offer.occurred_at,
-            "event_id": offer.event_id,
-            "native_price": offer.native_price,
-            "native_currency": offer.native_currency,
-        }
-        for wine_id, merchant_id in sorted({(event.wine_id, event.merchant_id) for event in events})
-        for offer in [offers[wine_id][merchant_id]]
-    ]
-    run(SAVE_LAST_PRICES, {"offers": dumps(rows)})

@@ -25,9 +25,11 @@ from alerts.views.forms import AlertForm
 from alerts.views.person import is_confirmed
 from pricing.currencies import display_currency
 from pricing.currencies.exchange_rates import list_currencies
-from pricing.history.chart import RANGES, PriceSteps, daily_line, draw, find_range
+from pricing.history.chart import RANGES, PriceSteps, daily_line, find_range
+from pricing.history.chart_drawing import draw
 from pricing.history.daily_store import price_summaries
-from pricing.history.price_steps import PriceStep, best_price_steps, compare_target, price_at, suggest_targets
+from pricing.history.price_steps import PriceStep, best_price_steps, price_at
+from pricing.history.target_prices import compare_target, suggest_targets
 from pricing.models import Wine
 from pricing.pictures.selectors import find_pictures
 from pricing.selectors import WEEK, WinePrices, other_vintages, shop_url, wine_prices

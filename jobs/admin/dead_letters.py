@@ -23,6 +23,7 @@ from jobs import labels
 from jobs.admin.base import QueueAdmin, ReadOnlyAdmin
 from jobs.admin.charts import sparkline
 from jobs.dead_letters import dry_run, selectors, services, store
+from jobs.dead_letters.advice import advise
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS, Action, ActionRefusedError, ActionResult
 from jobs.hooks import load_dead_letter_hooks
@@ -294,7 +295,7 @@ def _offer_actions(request: HttpRequest, dead_letters: Sequence[DeadLetter]) -> 
     allowed = _allowed_actions(request)
     if not allowed or not dead_letters:
         return {"actions": []}
-    advice = services.advise(Selection(ids=tuple(dead_letter.pk for dead_letter in dead_letters)))
+    advice = advise(Selection(ids=tuple(dead_letter.pk for dead_letter in dead_letters)))
     decisions = {dead_letter.decision for dead_letter in dead_letters}
     offered = [each for each in allowed if each.name not in advice.useless and decisions & {*each.applies_to}]
     return {"actions": sorted(offered, key=lambda each: each != advice.recommended), "advice": advice}
@@ -374,7 +375,7 @@ class RedriveAdmin(QueueAdmin):
             other_subscriptions=store.other_subscriptions(Selection(redrive=run.pk), undecided=False)
             if run.ended_at
             else [],
-            may_continue=can_continue and run.kind not in services.advise(Selection(redrive=run.pk)).useless,
+            may_continue=can_continue and run.kind not in advise(Selection(redrive=run.pk)).useless,
         )
 
     def stop_view(self, request: HttpRequest, pk: int) -> HttpResponse:

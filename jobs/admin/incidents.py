@@ -73,8 +73,6 @@ class IncidentAdmin(QueueAdmin):
         for incident in queryset:
             self._resolve(request, incident)
 
-    # --- The page of an incident --------------------------------------------------------------------------------
-
     def get_urls(self) -> list[Any]:
         wrap = self.admin_site.admin_view
         return [

@@ -30,7 +30,8 @@ from jobs.incidents.selectors import CurrentState, current_state, last_checked_a
 from jobs.lib import database, plurals
 from jobs.lib.time_format import span
 from jobs.metrics.calculations import HistoryPoint, PartitionMetrics, SubscriptionMetrics, time_since
-from jobs.metrics.snapshot import JobHeartbeat, MetricsSnapshot, read_history, read_metrics
+from jobs.metrics.history import read_history
+from jobs.metrics.snapshot import JobHeartbeat, MetricsSnapshot, read_metrics
 from jobs.models import Incident, Process, Subscription
 
 THRESHOLDS = {"warn_share": settings.ALARM_WARN_SHARE, "page_share": settings.ALARM_PAGE_SHARE}

@@ -8,7 +8,7 @@ letter is sent once, and deliveries, outcomes and counts agree. The subscription
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
@@ -17,6 +17,7 @@ from django.conf import settings
 from django.db import connection, transaction
 
 from jobs.dead_letters import dry_run, store
+from jobs.dead_letters.redrive_rules import Finish, Send, Stop, Wait, next_action
 from jobs.hooks import DeadLetterMessage, ReadaptError, load_dead_letter_hooks
 from jobs.lib import database
 from jobs.messages import Message, NewMessage
@@ -28,54 +29,6 @@ log = structlog.get_logger(__name__)
 RUN_REDRIVE = "run_redrive"  # the command that continues a redrive
 BATCH_INTERVAL = timedelta(seconds=1)
 POLL_INTERVAL = timedelta(milliseconds=500)  # while waiting for the outcome of sent dead letters
-
-
-# --- What to do next --------------------------------------------------------------------------------------------
-
-
-@dataclass(frozen=True)
-class Send:
-    count: int
-
-
-@dataclass(frozen=True)
-class Wait:
-    """Waits for the outcome of sent dead letters, or for the next second."""
-
-
-@dataclass(frozen=True)
-class Stop:
-    reason: str
-
-
-@dataclass(frozen=True)
-class Finish:
-    """All dead letters are sent and settled."""
-
-
-def next_action(
-    counts: Mapping[str, int], *, rate: int, stop_share: float, sample: int, stop_asked_by: str, may_send: bool
-) -> Send | Wait | Stop | Finish:
-    """Decides how a redrive continues, from the number of dead letters by outcome.
-
-    The first `sample` messages go alone, and the rest waits for their outcome. After that at most two seconds' worth
-    are in the queue, so that few have failed again when the redrive stops. Dead letters that were not sent do not
-    count: they say nothing about the others. `may_send`: the rate allows a batch now.
-    """
-    queued, sent, failed = counts.get("queued", 0), counts.get("sent", 0), counts.get("failed_again", 0)
-    tried = counts.get("applied", 0) + counts.get("older", 0) + failed
-    if stop_asked_by and queued:
-        return Stop("an operator asked for it")
-    if queued and tried >= sample and failed > stop_share * tried:
-        return Stop(f"{failed:,} of the first {tried:,} messages failed again (limit: {stop_share:.0%})")
-    if not queued:
-        return Wait() if sent else Finish()
-    capacity = sample - tried - sent if tried < sample else 2 * rate - sent
-    count = min(rate, capacity, queued)
-    return Send(count) if may_send and count > 0 else Wait()
-
-
-# --- The handler of `run_redrive` -------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True)

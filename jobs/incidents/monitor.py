@@ -20,7 +20,7 @@ from django.conf import settings
 from django.db import Error
 from django.db.models import Max, Min, Sum
 
-from jobs.dead_letters import store as dead_letters
+from jobs.dead_letters.store import counting
 from jobs.hooks import load_dead_letter_hooks
 from jobs.incidents import notifications, rules
 from jobs.incidents import store as incidents_store
@@ -50,7 +50,8 @@ from jobs.lib.database import (
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
-from jobs.metrics.snapshot import ARRIVAL_SLOT, MetricsSnapshot, read_metrics
+from jobs.metrics.history import ARRIVAL_SLOT
+from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 from jobs.models import Breaker, JobRun, PartitionCount, Process, ScheduledJob, Subscription
 from jobs.processes import registry
 from jobs.scheduler import cron
@@ -255,9 +256,9 @@ def _describe_backlog(now: datetime) -> str:
 
 def _check_dead_letters(now: datetime) -> Iterable[Condition]:
     word = load_dead_letter_hooks().origin_word
-    causes = dead_letters.find_main_causes(now)
+    causes = counting.find_main_causes(now)
     waiting = []
-    for row in dead_letters.count_undecided(now):
+    for row in counting.count_undecided(now):
         group = rules.WaitingDeadLetters(*row)
         origin, error = causes.get(group.subscription, ("", ""))
         waiting.append(replace(group, origin=f"{word} {origin}" if origin else "", error=error))

@@ -89,9 +89,6 @@ def _plain(text: str) -> str:
     return text.replace("`", "")
 
 
-# --- Markdown ---------------------------------------------------------------------------------------------------
-
-
 def _parse(text: str) -> list[Token]:
     """Parses Markdown, gives the headings the anchors that GitHub gives them, and adapts commands and links."""
     tokens = _MARKDOWN.parse(text)

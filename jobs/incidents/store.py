@@ -202,9 +202,6 @@ def add_outage(outage: Condition, *, now: datetime) -> None:
             incident.notifications.update(notified_at=now)
 
 
-# --- Decisions of operators -------------------------------------------------------------------------------------
-
-
 def acknowledge(*, incident_id: int, by: str) -> bool:
     """Acknowledges an incident. Returns False if it is not open, is already acknowledged, or is a symptom."""
     with transaction.atomic():

@@ -6,24 +6,24 @@ waiting. The queue's metrics are as old as `counted_at` says.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from django.conf import settings
 from django.db.models import Q
 
-from jobs.dead_letters import store as dead_letters
+from jobs.dead_letters.store import counting
 from jobs.incidents.rules import WORKER_SILENT_AFTER
 from jobs.incidents.selectors import open_incidents
-from jobs.lib.database import fetch_tuples
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
-from jobs.metrics.calculations import ArrivalHistory, HistoryPoint, PartitionMetrics, SubscriptionMetrics
+from jobs.metrics.calculations import PartitionMetrics, SubscriptionMetrics
 from jobs.metrics.counters import APPLIED, ERROR, UNKNOWN, MessageCounts
+from jobs.metrics.history import read_arrival_histories, read_message_counts, read_occurrences
 from jobs.models import Breaker, Incident, PartitionCount, Process, Subscription
-from jobs.scheduler import store as schedule
 from jobs.scheduler.job import load_schedule
+from jobs.scheduler.store.declared import job_histories
 from jobs.subscriptions import External, load_routes
 
 DAY = timedelta(days=1)
@@ -133,7 +133,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
     counts = read_message_counts(since)
     latencies_since = now - settings.METRICS_LATENCY_WINDOW
     occurrences = read_occurrences({APPLIED: latencies_since, ERROR: latencies_since, UNKNOWN: since})
-    arrivals, undecided = read_arrival_histories(now - DAY), dead_letters.count_undecided_by_age(now)
+    arrivals, undecided = read_arrival_histories(now - DAY), counting.count_undecided_by_age(now)
     partitions: dict[int, list[PartitionMetrics]] = {}
     for sample in samples:
         partition = PartitionMetrics(
@@ -179,67 +179,6 @@ def _jobs() -> list[JobHeartbeat]:
     declared = load_schedule()
     return [
         JobHeartbeat(job, ran_at, known_since, declared[job].heartbeat, running_since, paused_at)
-        for job, known_since, paused_at, ran_at, running_since in schedule.job_histories()
+        for job, known_since, paused_at, ran_at, running_since in job_histories()
         if job in declared
-    ]
-
-
-# --- Past minutes -----------------------------------------------------------------------------------------------
-
-ARRIVAL_SLOT = timedelta(minutes=5)  # arrivals are recorded per slot, so that a day of them is quick to read
-
-
-def read_message_counts(since: datetime) -> dict[tuple[int, int], MessageCounts]:
-    """Returns the counts of each subscription and partition since then."""
-    return {
-        (row[0], row[1]): MessageCounts(*row[2:])
-        for row in fetch_tuples(
-            "SELECT subscription_id, part, sum(arrived)::bigint, sum(received)::bigint, sum(acked)::bigint,"
-            " sum(retried)::bigint, sum(buried)::bigint FROM jobs_minute WHERE minute >= %s GROUP BY 1, 2",
-            [since],
-        )
-    }
-
-
-OCCURRENCES = (
-    "SELECT kind, subscription_id, name, sum(count)::bigint FROM jobs_occurrence WHERE {conditions} GROUP BY 1, 2, 3"
-)
-
-
-def read_occurrences(kinds: Mapping[str, datetime]) -> dict[tuple[str, int], dict[str, int]]:
-    """Returns by kind and subscription how often each name occurred, for each kind since its own time.
-
-    The times are part of the statement, so that the planner knows how few rows match. One scan reads all kinds: for a
-    UNION the planner starts parallel workers, which takes five times as long as reading the rows.
-    """
-    found: dict[tuple[str, int], dict[str, int]] = {}
-    conditions = " OR ".join(["(kind = %s AND minute >= %s)"] * len(kinds))
-    values = [part for pair in kinds.items() for part in pair]
-    for kind, subscription, name, count in fetch_tuples(OCCURRENCES.format(conditions=conditions), values):
-        found.setdefault((kind, subscription), {})[name] = count
-    return found
-
-
-def read_arrival_histories(since: datetime) -> dict[int, ArrivalHistory]:
-    """Returns how regularly each subscription's messages arrived."""
-    return {
-        row[0]: ArrivalHistory(*row[1:])
-        for row in fetch_tuples(
-            "SELECT subscription_id, max(minute), coalesce(max(gap), '0'), count(*) FROM ("
-            "  SELECT subscription_id, minute, minute - lag(minute) OVER (PARTITION BY subscription_id ORDER BY minute)"
-            "  AS gap FROM jobs_occurrence WHERE kind = 'arrived' AND minute >= %s) slot GROUP BY 1",
-            [since],
-        )
-    }
-
-
-def read_history(since: datetime) -> list[HistoryPoint]:
-    """Returns each subscription's minutes, oldest first, with the total depth and the longest waiting time."""
-    return [
-        HistoryPoint(*row)
-        for row in fetch_tuples(
-            "SELECT subscription_id, minute, sum(depth)::bigint, max(due_seconds)"
-            " FROM jobs_minute WHERE minute >= %s GROUP BY 1, 2 ORDER BY 1, 2",
-            [since],
-        )
     ]

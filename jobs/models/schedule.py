@@ -1,4 +1,7 @@
-"""Defines scheduled jobs, their runs and locks, and running processes. Only jobs/scheduler/store.py writes them."""
+"""Defines scheduled jobs, their runs and locks, and running processes.
+
+Only jobs/scheduler/store/ and jobs/processes/registry.py write them.
+"""
 
 from __future__ import annotations
 

@@ -19,19 +19,17 @@ from django.conf import settings
 
 from pricing import labels
 from pricing.catalogues.files import open_file
+from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available, read_quantity
 from pricing.catalogues.readers.number_format import NumberColumn, NumberStyle
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileLimits, FileSettings, encoding_named
 from pricing.catalogues.readers.prices import (
     InvalidCurrencyError,
     InvalidPriceError,
-    UnclearAvailabilityError,
-    is_available,
     is_formula_error,
     is_no_price,
     read_currency,
     read_price,
-    read_quantity,
 )
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text

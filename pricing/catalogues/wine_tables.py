@@ -18,7 +18,8 @@ from django.db import transaction
 
 from pricing import labels
 from pricing.catalogues.readers.columns import COLUMN_NAMES, SIZE_UNITS, normalize_name
-from pricing.catalogues.readers.csv_rows import find_header_line, make_reader
+from pricing.catalogues.readers.csv_cells import make_reader
+from pricing.catalogues.readers.csv_header import find_header_line
 from pricing.catalogues.readers.options import DELIMITERS, ColumnKind, FileLimits
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text

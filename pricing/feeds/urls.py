@@ -5,20 +5,20 @@ A merchant's id in the URL says whose signature or key to expect. openapi/docume
 
 from django.urls import path, re_path
 
-from pricing.feeds import views
 from pricing.feeds.openapi import views as openapi_views
+from pricing.feeds.views import catalogues, prices, shop_webhooks
 
 urlpatterns = [
     path("", openapi_views.guide, name="feeds-described"),
     path("reference", openapi_views.reference, name="feeds-reference"),
     path("openapi.json", openapi_views.openapi_json, name="feeds-openapi"),
-    re_path(r"^v1/price-changes/?$", views.price_changes, name="feed-price-changes"),
-    re_path(r"^v1/price-changes/(?P<merchant_id>mch_[a-z0-9_]{1,36})/?$", views.price_changes),
-    re_path(r"^v1/catalogues/?$", views.upload_catalogue, name="feed-catalogues"),
-    re_path(r"^v1/catalogues/(?P<file_id>[0-9]{1,18})/?$", views.catalogue_report, name="feed-catalogue"),
+    re_path(r"^v1/price-changes/?$", prices.price_changes, name="feed-price-changes"),
+    re_path(r"^v1/price-changes/(?P<merchant_id>mch_[a-z0-9_]{1,36})/?$", prices.price_changes),
+    re_path(r"^v1/catalogues/?$", catalogues.upload_catalogue, name="feed-catalogues"),
+    re_path(r"^v1/catalogues/(?P<file_id>[0-9]{1,18})/?$", catalogues.catalogue_report, name="feed-catalogue"),
     re_path(
         r"^v1/(?P<system>shopify|woocommerce)/(?P<merchant_id>mch_[a-z0-9_]{1,36})/?$",
-        views.shop_webhook,
+        shop_webhooks.shop_webhook,
         name="feed-shop",
     ),
 ]

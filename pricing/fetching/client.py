@@ -16,7 +16,8 @@ from jobs.lib import tracing
 from jobs.lib.database import in_transaction
 from jobs.lib.http.client import NoAnswerError, RemoteResponse, TooLongError
 from pricing import labels
-from pricing.fetching.hosts import HostLease, find_robots, host_key, lease_host, save_robots
+from pricing.fetching.hosts import HostLease, host_key, lease_host
+from pricing.fetching.robots_cache import find_robots, save_robots
 from security import safe_http
 
 MAX_REDIRECTS = 3

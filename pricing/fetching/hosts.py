@@ -1,4 +1,4 @@
-"""Leases each host to one request at a time across all workers, with a pause in between, and caches its robots.txt.
+"""Leases each host to one request at a time across all workers, with a pause in between.
 
 The table has a row for each host. One statement acquires a lease and another releases it, so no transaction is open
 during the request. If a worker dies, its lease expires after settings.FETCH_TURN_LIMIT.
@@ -95,23 +95,3 @@ def pause_after(failures: int) -> timedelta:
     """Returns the pause before the next request: FETCH_PAUSE, doubled for each consecutive failure."""
     longest = settings.FETCH_LONGEST_PAUSE
     return longest if failures > 30 else min(settings.FETCH_PAUSE * 2**failures, longest)
-
-
-# --- robots.txt, cached for a day (RFC 9309) --------------------------------------------------------------------
-
-FIND_ROBOTS = "SELECT robots FROM pricing_fetchhost WHERE host = %s AND robots_at > now() - interval '1 day'"
-SAVE_ROBOTS = """
-INSERT INTO pricing_fetchhost (host, free_at, next_start_at, failures, robots, robots_at)
-VALUES (%(host)s, now(), now(), 0, %(robots)s, now())
-ON CONFLICT (host) DO UPDATE SET robots = excluded.robots, robots_at = excluded.robots_at
-"""
-
-
-def find_robots(host: str) -> str | None:
-    """Returns the host's cached robots.txt, or None if it has to be downloaded."""
-    rows = fetch_tuples(FIND_ROBOTS, [host])
-    return rows[0][0] if rows else None
-
-
-def save_robots(host: str, text: str) -> None:
-    execute(SAVE_ROBOTS, {"host": host, "robots": text})

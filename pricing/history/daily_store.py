@@ -56,9 +56,6 @@ WHERE wine_id = ANY(%s) AND low IS NOT NULL ORDER BY wine_id, low, day
 """
 
 
-# --- Reading ---------------------------------------------------------------------------------------------------
-
-
 def price_summaries(wine_ids: Iterable[str], *, now: datetime) -> dict[str, PriceSummary]:
     """Returns a summary for each of the wines: 2 queries. It may be seconds behind the offers."""
     wines, today = list(wine_ids), now.astimezone(UTC).date()
@@ -75,9 +72,6 @@ def all_days(wine_id: str) -> list[Day]:
     """Returns all days of a wine in order, without the merchants' prices: 1 query."""
     rows = DailyPrice.objects.filter(wine_id=wine_id).order_by("day")
     return [Day(*row) for row in rows.values_list("day", *COLUMNS)]
-
-
-# --- Updating --------------------------------------------------------------------------------------------------
 
 
 def record(messages: Sequence[Message]) -> None:

@@ -1,4 +1,4 @@
-"""Calculates a wine's best price over time, as steps, and compares target prices with it. Pure.
+"""Calculates a wine's best price over time, as steps. Pure.
 
 Each merchant's last price counts until the merchant changes it or withdraws the offer. The lowest of them is the best.
 """
@@ -68,49 +68,3 @@ def price_at(steps: Sequence[PriceStep], when: datetime) -> Decimal | None:
     if not begun or (begun[-1].until is not None and begun[-1].until <= when):
         return None
     return begun[-1].price_usd
-
-
-# --- Target prices ---------------------------------------------------------------------------------------------
-
-
-@dataclass(frozen=True, slots=True)
-class TargetComparison:
-    """A target price compared with the best price now and over a period, in USD.
-
-    `percent_below_now` is how far the price must fall: zero or less if the target is met, None without an offer.
-    `times_seen` counts the separate periods at or below the target.
-    """
-
-    target: Decimal
-    percent_below_now: Decimal | None
-    times_seen: int
-
-
-def compare_target(steps: Sequence[PriceStep], target: Decimal) -> TargetComparison:
-    times_seen, was_met = 0, False
-    for step in steps:
-        is_met = step.price_usd <= target
-        times_seen += is_met and not was_met
-        was_met = is_met and step.until is None  # a gap without offers ends the period
-    now = _current_price(steps)
-    return TargetComparison(target, None if now is None else (now - target) / now * 100, times_seen)
-
-
-def suggest_targets(steps: Sequence[PriceStep]) -> list[Decimal]:
-    """Returns up to three targets below the current price, highest first: 5% and 10% below it, and the lowest step."""
-    now = _current_price(steps)
-    if now is None:
-        return []
-    low = min(step.price_usd for step in steps)
-    targets = {_round_down(now * factor) for factor in (Decimal("0.95"), Decimal("0.90"))} | {low}
-    return sorted((price for price in targets if 0 < price < now), reverse=True)
-
-
-def _current_price(steps: Sequence[PriceStep]) -> Decimal | None:
-    return steps[-1].price_usd if steps and steps[-1].until is None else None
-
-
-def _round_down(price: Decimal) -> Decimal:
-    """Rounds down to whole dollars, or to half dollars below $50."""
-    unit = Decimal(1) if price >= 50 else Decimal("0.50")
-    return (price // unit * unit).quantize(Decimal("0.01"))

@@ -19,10 +19,10 @@ from django.utils import timezone
 from pricing import labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.files import FileTooLargeError
-from pricing.catalogues.readers.text_stream import GZIP
+from pricing.catalogues.readers.compression import GZIP
 from pricing.catalogues.row_source import FileRefusedError
-from pricing.currencies import exchange_rates
-from pricing.currencies.exchange_rates import RatesError
+from pricing.currencies import ecb_files, rate_loading
+from pricing.currencies.ecb_files import RatesError
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError
 from pricing.listings import services as listings_services
@@ -134,8 +134,8 @@ def _file_settings(source: PriceSource, charset: str) -> dict[str, Any]:
 def _load_rates(data: bytes | None, now: datetime) -> None:
     if data is not None:
         content = gzip.decompress(data) if data.startswith(GZIP) else data
-        published = exchange_rates.read_ecb_file(content, today=now.date())
-        exchange_rates.save_rates(published, source="ECB")
+        published = ecb_files.read_ecb_file(content, today=now.date())
+        rate_loading.save_rates(published, source="ECB")
     release_held_prices.release_convertible(now=now)
 
 

@@ -27,7 +27,7 @@ from tests.pages.html import Page
 from tests.purchases.cast import buyer, stock
 from winecellar.accounts import personal_data
 from winecellar.accounts.models import AccountMail, Session, User
-from winecellar.accounts.personal_data import exported_relations
+from winecellar.accounts.personal_data.tables import exported_relations
 from winecellar.config import payments_url
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.purchases.forms import new_form

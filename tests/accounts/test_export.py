@@ -23,15 +23,10 @@ from tests.accounts.conftest import PASSWORD
 from tests.cast import NOW, alert, merchant, person, wine, with_app
 from tests.cellars.cast import bottle, cellar, value
 from tests.cellars.exports import inventory
-from winecellar.accounts import personal_data
 from winecellar.accounts.models import AccountMail, User
-from winecellar.accounts.personal_data import (
-    NOT_PERSONAL,
-    SECRETS,
-    export,
-    exported_relations,
-    retained_relations,
-)
+from winecellar.accounts.personal_data import export, exporting
+from winecellar.accounts.personal_data.exporting import SECRETS
+from winecellar.accounts.personal_data.tables import NOT_PERSONAL, exported_relations, retained_relations
 from winecellar.cellars import imports
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -82,7 +77,7 @@ def test_the_export_has_the_keys_of_the_released_version() -> None:
     released = json.loads((Path(__file__).parents[1] / "released/2be6da4/export_columns.json").read_text())
     models = {relation.name: relation.model for relation in exported_relations()}
     for name, columns in released.items():
-        row = personal_data._export_row(models[name](), set(apps.get_models()))
+        row = exporting._export_row(models[name](), set(apps.get_models()))
         assert set(columns) - SECRETS.get(models[name]._meta.label, set()) <= set(row), name
 
 
@@ -160,7 +155,7 @@ def test_excluded_secrets_are_existing_columns() -> None:
 
 
 def test_a_long_log_is_read_page_by_page(alice: User, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(personal_data, "PAGE_SIZE", 3)
+    monkeypatch.setattr(exporting, "PAGE_SIZE", 3)
     one = alert("160.00")
     Decision.objects.bulk_create(
         Decision(alert=one, event_id=f"evt_{number}", outcome="armed", reason="r") for number in range(10)

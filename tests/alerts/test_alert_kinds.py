@@ -11,7 +11,7 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from alerts import scheduled_jobs, services
-from alerts.matching import store
+from alerts.matching import candidates
 from alerts.models import Alert, Decision, Notification, SeenPrice
 from alerts.services import AlertRefusedError, AlertRequest
 from jobs.worker.worker import drain
@@ -364,7 +364,7 @@ def test_the_schema_refuses_invalid_alerts(fields: dict[str, Any], constraint: s
 
 
 def test_many_alerts_on_a_wine_are_handled_in_chunks(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(store, "CHUNK", 7)
+    monkeypatch.setattr(candidates, "CHUNK", 7)
     user = person()
     Alert.objects.bulk_create(
         Alert(user=user, wine=wine(), target=Decimal(150 + number), state=Alert.State.ARMED) for number in range(30)

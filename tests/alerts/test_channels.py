@@ -14,10 +14,9 @@ from django.db import IntegrityError, connection, transaction
 from django.test.utils import CaptureQueriesContext, override_settings
 from django.utils import timezone
 
+from alerts.channels import deliveries, services
 from alerts.channels import handler as channels_handler
-from alerts.channels import services
 from alerts.channels.retry import AttemptResult, ChannelResult
-from alerts.matching import store
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.lib import webhook_signatures
 from jobs.messages import Message, NewMessage
@@ -48,8 +47,8 @@ def let_waits_pass() -> None:
 def enqueue_deliveries(notifications: list[Notification]) -> int:
     """Does what matching does after it has created notifications."""
     events = {row.pk: row.event_id for row in notifications}
-    inserted = store.insert_deliveries({each.pk: each.alert.user_id for each in notifications})
-    return store.publish_deliveries(inserted, events=events, attributes={id_: {} for id_ in events.values()})
+    inserted = deliveries.insert_deliveries({each.pk: each.alert.user_id for each in notifications})
+    return deliveries.publish_deliveries(inserted, events=events, attributes={id_: {} for id_ in events.values()})
 
 
 def get_delivery() -> ChannelDelivery:
@@ -106,7 +105,7 @@ def test_the_deliveries_and_the_notification_are_committed_together(
         raise RuntimeError("after the notifications")
 
     with monkeypatch.context() as patch:
-        patch.setattr(store, "publish_deliveries", fail)
+        patch.setattr("alerts.matching.store.publish_deliveries", fail)
         drain(["alert-matching"])
     assert not Notification.objects.exists()
     assert not LoggedMessage.objects.filter(type="send_alert_email").exists()

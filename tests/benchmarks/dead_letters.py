@@ -39,7 +39,7 @@ def _measure(count: int) -> None:
     from django.db import connection
     from django.test import Client
 
-    from jobs.dead_letters import store
+    from jobs.dead_letters.store import counting
     from winecellar.accounts.models import User
 
     call_command("migrate", verbosity=0)
@@ -74,7 +74,7 @@ def _measure(count: int) -> None:
     for name, at in pages.items():
         _print_timing(name, page(at))
     now = database.now()
-    _print_timing("what the alarms ask", lambda: store.count_undecided(now))
+    _print_timing("what the alarms ask", lambda: counting.count_undecided(now))
 
 
 def _print_timing(name: str, do: Callable[[], object]) -> None:

@@ -23,8 +23,8 @@ WORKER = {
 DJANGO = "Django and middleware"
 WEB = {
     "django.core.handlers.wsgi.WSGIHandler.__call__": DJANGO,
-    "pricing.feeds.views.authenticate": "checking key and rate",
-    "pricing.feeds.views._headers": "parsing and validating",
+    "pricing.feeds.views.prices.authenticate": "checking key and rate",
+    "pricing.feeds.views.prices.read_headers": "parsing and validating",
     "pricing.feeds.intake.accept": "locking, reading the offer",
     "pricing.feeds.intake.record_observations": "deciding",
     "pricing.offers.services.write_offers": "writing",

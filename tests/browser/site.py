@@ -21,7 +21,8 @@ import psycopg
 
 from tests import databases, loaded
 from tests.processes.conftest import Processes, wait_until
-from winecellar.demo.traffic import FeedClient, SentPrice, write_body
+from winecellar.demo.traffic import FeedClient
+from winecellar.demo.traffic.client import SentPrice, write_body
 
 HOST = "127.0.0.1"
 

@@ -30,7 +30,7 @@ def main() -> None:
     from pricing.models import Merchant
     from tests.cast import with_app
     from winecellar.accounts.models import User
-    from winecellar.demo.incident.walkthrough import publish_broken_events
+    from winecellar.demo.incident.broken_release import publish_broken_events
 
     publish_broken_events(Merchant.objects.get(pk="mch_082"))
     look = [f"view_{model}" for model in ("deadletter", "redrive", "auditentry")]

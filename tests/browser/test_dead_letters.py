@@ -19,7 +19,7 @@ from tests.browser.conftest import Visit
 from tests.browser.site import Site
 from tests.browser.test_pages import faults
 from tests.processes.conftest import wait_until
-from winecellar.demo.incident.walkthrough import BROKEN, MESSAGES
+from winecellar.demo.incident.broken_release import BROKEN, MESSAGES
 
 pytestmark = pytest.mark.soak
 KINDS = "/admin/jobs/deadletter/"

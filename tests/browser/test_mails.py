@@ -12,7 +12,7 @@ from playwright.sync_api import Browser
 
 from alerts.digest import content as digest_content
 from alerts.digest import handler as digest_handler
-from alerts.email import handler as email_handler
+from alerts.email import compose
 from alerts.models import Alert, Digest, Notification
 from pricing.models import Wine
 from winecellar.accounts import emails as accounts_emails
@@ -47,7 +47,7 @@ def alert() -> str:
         merchant_name=LONG,
         occurred_at=datetime(2026, 3, 14, 9, 13, tzinfo=UTC),
     )
-    return html_of(email_handler.compose(notification))
+    return html_of(compose.compose(notification))
 
 
 def digest() -> str:

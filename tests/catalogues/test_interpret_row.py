@@ -4,9 +4,9 @@ from decimal import Decimal
 
 import pytest
 
+from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available
 from pricing.catalogues.readers.number_format import NumberStyle
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.prices import UnclearAvailabilityError, is_available
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_source import interpret
 from pricing.listings.bottle_sizes import Packing

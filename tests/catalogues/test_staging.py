@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from pricing.catalogues import staging
 from pricing.catalogues.importer import Prefetcher
 from pricing.catalogues.readers import open_catalogue
-from pricing.catalogues.readers.open_catalogue import IdSet
+from pricing.catalogues.readers.duplicates import IdSet
 from pricing.catalogues.readers.rows import RawRow
 
 # What CSV quotes, what COPY's other form escapes, what ends COPY's input, what would be NULL in either.

@@ -17,8 +17,8 @@ from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.worker.worker import drain
 from pricing.catalogues import files, importer, staging
 from pricing.feeds import credentials
-from pricing.feeds.openapi.document import ENDPOINTS
-from pricing.feeds.views import FILE_MEDIA_TYPES
+from pricing.feeds.openapi.endpoints import ENDPOINTS
+from pricing.feeds.views.catalogues import FILE_MEDIA_TYPES
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Listing
 from tests import cast
 from tests.catalogues.importing import HEAD, NOW, at, csv, go_on, prices, received, row, shelf, stages, taken

@@ -4,8 +4,9 @@ import tracemalloc
 
 import pytest
 
-from pricing.catalogues.readers import product_lists, xml_rows
+from pricing.catalogues.readers import xml_rows
 from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.product_lists import google, wine_searcher
 from pricing.catalogues.readers.rows import DERIVED_ID_PREFIX, RawRow, UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import Text
 from tests.catalogues.reading import NOW, take, whole
@@ -114,8 +115,8 @@ def test_wine_searchers_text_is_read_with_its_names_and_without():
     row = RawRow(
         2, "A1", "Ch. Montrose", "6 x 75cl", "2016", price="924.00", availability="3", url="https://shop.example/7"
     )
-    assert whole(f"{product_lists.WINE_SEARCHER_ORDER}\n{WS_ROW}\n", format="wine-searcher-text") == [row]
-    assert whole(f"{product_lists.WINE_SEARCHER_ORDER}\n{WS_ROW}\n") == [row]
+    assert whole(f"{wine_searcher.WINE_SEARCHER_ORDER}\n{WS_ROW}\n", format="wine-searcher-text") == [row]
+    assert whole(f"{wine_searcher.WINE_SEARCHER_ORDER}\n{WS_ROW}\n") == [row]
     bare = f"{WS_ROW}\n{WS_ROW.replace('A1', 'A2')}\n"
     taken = take(bare, format="wine-searcher-text")
     assert [(each.line, each.source_id) for each in taken.raw] == [(1, "A1"), (2, "A2")]
@@ -247,7 +248,7 @@ def test_memory_does_not_grow_with_the_products():
         count = 0
         tracemalloc.start()
         with pytest.raises(UnreadableCatalogueError, match="is incomplete"):
-            for _ in product_lists.read_google(text, FileSettings(), NOW):
+            for _ in google.read_google(text, FileSettings(), NOW):
                 count += 1
         size = tracemalloc.get_traced_memory()[1]
         tracemalloc.stop()

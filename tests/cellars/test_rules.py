@@ -7,16 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from winecellar.cellars.valuation_rules import (
-    Amount,
-    BottleValue,
-    OfferPrice,
-    Source,
-    ValuationBasis,
-    ValuationLine,
-    explain_change,
-    value_bottle,
-)
+from winecellar.cellars.valuation_rules import Amount, BottleValue, OfferPrice, Source, ValuationBasis, value_bottle
+from winecellar.cellars.value_changes import ValuationLine, explain_change
 
 D = Decimal
 DOLLARS = ValuationBasis("USD", {"USD": D(1), "EUR": D("0.8"), "JPY": D(150)})

@@ -18,7 +18,9 @@ from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, history, offered, un
 from winecellar.cellars import selectors
 from winecellar.cellars import valuation as nightly
 from winecellar.cellars.models import Night, NightPrice, Valuation, ValuationLines
-from winecellar.cellars.valuation_rules import Amount, OfferPrice, Source, ValuationBasis, ValuationLine, value_bottle
+from winecellar.cellars.selectors import valuations
+from winecellar.cellars.valuation_rules import Amount, OfferPrice, Source, ValuationBasis, value_bottle
+from winecellar.cellars.value_changes import ValuationLine
 
 D = Decimal
 RATES = {"USD": D(1), "EUR": D("0.8123456789"), "JPY": D("151.3")}
@@ -36,7 +38,7 @@ def rated(monkeypatch: pytest.MonkeyPatch) -> dict[str, Decimal]:
 
 
 def lines() -> dict[int, ValuationLine]:
-    return {line.bottle_id: line for line in selectors.list_valuation_lines(valuation())}
+    return {line.bottle_id: line for line in valuations.list_valuation_lines(valuation())}
 
 
 # --- Which prices count ----------------------------------------------------------------------------------------
@@ -87,7 +89,7 @@ def test_a_withdrawn_offer_counts_as_the_last_one_known_from_the_day_it_went() -
     Offer.objects.update(withdrawn_at=SLOT - timedelta(days=2))
     Offer.objects.filter(merchant=merchant()).update(withdrawn_at=SLOT + timedelta(days=1, hours=-3))
     value(SLOT + timedelta(days=1))
-    line = selectors.list_valuation_lines(valuation(slot=SLOT + timedelta(days=1)))[0]
+    line = valuations.list_valuation_lines(valuation(slot=SLOT + timedelta(days=1)))[0]
     assert (line.unit_value, line.source, line.seen_on) == (D("100.00"), Source.LAST_OFFER, NIGHT)
 
 
@@ -102,7 +104,7 @@ def test_a_gap_that_has_closed_since_is_a_gap_for_the_nights_in_it() -> None:
     value()
     assert (lines()[mine.pk].source, lines()[mine.pk].seen_on) == (Source.LAST_OFFER, gone.date())
     value(SLOT + timedelta(days=1))
-    assert selectors.list_valuation_lines(valuation(slot=SLOT + timedelta(days=1)))[0].source is Source.OFFER
+    assert valuations.list_valuation_lines(valuation(slot=SLOT + timedelta(days=1)))[0].source is Source.OFFER
 
 
 def test_an_offer_in_other_money_is_worth_itself_in_a_cellar_of_that_money_whatever_the_rate_was() -> None:
@@ -191,7 +193,7 @@ def test_sql_and_python_valuations_agree_on_every_kind_of_bottle(rated: dict[str
     seen = set()
     for owner in owners:
         basis, total = ValuationBasis(owner.currency, rated, owner.scales_by_size), D(0)
-        found = {line.bottle_id: line for line in selectors.list_valuation_lines(valuation(owner))}
+        found = {line.bottle_id: line for line in valuations.list_valuation_lines(valuation(owner))}
         on_pages = [
             (row.id, row.unit_value, row.source, row.seen_on) for row in selectors.list_bottles(owner, now=SLOT)
         ]

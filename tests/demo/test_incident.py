@@ -15,8 +15,9 @@ from jobs.worker.worker import drain
 from pricing.models import RawBody
 from tests.cast import merchant
 from tests.jobs.conftest import make_visible
-from winecellar.demo.incident import walkthrough
-from winecellar.demo.incident.walkthrough import BROKEN, FAILING, Walkthrough
+from winecellar.demo.incident import broken_release
+from winecellar.demo.incident.broken_release import BROKEN
+from winecellar.demo.incident.walkthrough import FAILING, Walkthrough
 from winecellar.demo.report.terminal import TerminalOutput
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events]
@@ -36,9 +37,9 @@ class Workers:
         return False
 
 
-@pytest.mark.parametrize("messages", [8, pytest.param(walkthrough.MESSAGES, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("messages", [8, pytest.param(broken_release.MESSAGES, marks=pytest.mark.soak)])
 def test_the_incident_is_solved_with_default_settings(monkeypatch: pytest.MonkeyPatch, messages: int) -> None:
-    monkeypatch.setattr(walkthrough, "MESSAGES", messages)
+    monkeypatch.setattr("winecellar.demo.incident.walkthrough.MESSAGES", messages)
     monkeypatch.setattr(redrive, "BATCH_INTERVAL", timedelta(0))  # at any speed of this machine
     merchant()
     printed = StringIO()

@@ -16,16 +16,10 @@ from tests.cast import wine
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.load import create_feed_keys
 from winecellar.demo.data.market import Quote
-from winecellar.demo.traffic import (
-    MAX_BATCH,
-    PATH,
-    FeedClient,
-    QueuedQuote,
-    SentPrice,
-    SimulatedMerchant,
-    TrafficCounters,
-    write_body,
-)
+from winecellar.demo.traffic import FeedClient, TrafficCounters
+from winecellar.demo.traffic.client import PATH, SentPrice, write_body
+from winecellar.demo.traffic.counters import QueuedQuote
+from winecellar.demo.traffic.merchant import MAX_BATCH, SimulatedMerchant
 
 SECONDS = 20
 QUENBY = "mch_082"

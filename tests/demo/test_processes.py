@@ -12,14 +12,8 @@ from pathlib import Path
 import pytest
 
 from winecellar.demo.runner import startup
-from winecellar.demo.runner.processes import (
-    SiteExitedError,
-    SiteProcess,
-    StopRequest,
-    StopRequestedError,
-    Waiting,
-    lock_folder,
-)
+from winecellar.demo.runner.processes import SiteExitedError, SiteProcess, lock_folder
+from winecellar.demo.runner.signals import StopRequest, StopRequestedError, Waiting
 
 SECONDS = 60
 

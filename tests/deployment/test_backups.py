@@ -21,8 +21,8 @@ from tests import databases, loaded
 from tests.deployment.test_doctor import assert_names
 from winecellar import embedded_postgres
 from winecellar.deployment.backups import BackupError, find_program, restore_backup
-from winecellar.deployment.doctor.environment import check_backup
 from winecellar.deployment.doctor.finding import FindingLevel
+from winecellar.deployment.doctor.services import check_backup
 from winecellar.deployment.management.commands import restore
 
 TABLES = """

@@ -18,8 +18,9 @@ from jobs.models import Delivery, Incident, Process, Subscription
 from tests.deployment.conftest import CLOSED_PORT, PREFIX, As
 from winecellar.deployment import doctor
 from winecellar.deployment.database_roles import Role, make_roles, role_name
-from winecellar.deployment.doctor import database, environment, queue, run_checks
+from winecellar.deployment.doctor import database, environment, queue, run_checks, schema, services
 from winecellar.deployment.doctor.finding import Finding, FindingLevel, exit_code
+from winecellar.deployment.doctor.roles import check_grants, check_own_role
 
 pytestmark = pytest.mark.django_db
 COMMITS = pytest.mark.django_db(transaction=True)
@@ -89,70 +90,70 @@ def test_a_healthy_deployment_has_no_problems(well: None) -> None:
     ("check", "how", "repair", "level", "words"),
     [
         (
-            database.check_triggers,
+            schema.check_triggers,
             "ALTER TABLE jobs_audit DISABLE TRIGGER jobs_audit_row",
             "ALTER TABLE jobs_audit ENABLE ALWAYS TRIGGER jobs_audit_row",
             FindingLevel.FAIL,
             ("jobs_audit_row", "is disabled"),
         ),
         (
-            database.check_triggers,
+            schema.check_triggers,
             "ALTER TABLE jobs_audit ENABLE TRIGGER jobs_audit_row",  # fires, but not for replication's role
             "ALTER TABLE jobs_audit ENABLE ALWAYS TRIGGER jobs_audit_row",
             FindingLevel.FAIL,
             ("jobs_audit_row",),
         ),
         (
-            database.check_columns,
+            schema.check_columns,
             "ALTER TABLE pricing_wine RENAME COLUMN region TO regio",
             "ALTER TABLE pricing_wine RENAME COLUMN regio TO region",
             FindingLevel.FAIL,
             ("pricing_wine has no column region",),
         ),
         (
-            database.check_columns,
+            schema.check_columns,
             "ALTER TABLE pricing_wine ADD COLUMN hue text",
             "ALTER TABLE pricing_wine DROP COLUMN hue",
             FindingLevel.WARN,
             ("does not know the column hue",),
         ),
         (
-            database.check_columns,
+            schema.check_columns,
             "ALTER TABLE alerts_mailwish RENAME TO alerts_gone",
             "ALTER TABLE alerts_gone RENAME TO alerts_mailwish",
             FindingLevel.FAIL,
             ("alerts_mailwish was removed",),
         ),
         (
-            database.check_indexes_and_constraints,
+            schema.check_indexes_and_constraints,
             "ALTER INDEX jobs_deadletter_waits RENAME TO somewhere",
             "ALTER INDEX somewhere RENAME TO jobs_deadletter_waits",
             FindingLevel.FAIL,
             ("jobs_deadletter_waits on jobs_deadletter",),
         ),
         (
-            database.check_indexes_and_constraints,
+            schema.check_indexes_and_constraints,
             "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'jobs_audit_letters'::regclass",
             "UPDATE pg_index SET indisvalid = true WHERE indexrelid = 'jobs_audit_letters'::regclass",
             FindingLevel.FAIL,
             ("jobs_audit_letters is invalid",),
         ),
         (
-            database.check_indexes_and_constraints,
+            schema.check_indexes_and_constraints,
             "ALTER TABLE pricing_wine ADD CONSTRAINT odd CHECK (size_ml > 0) NOT VALID",
             "ALTER TABLE pricing_wine DROP CONSTRAINT odd",
             FindingLevel.WARN,
             ("odd on pricing_wine",),
         ),
         (
-            database.check_migrations,
+            schema.check_migrations,
             "DELETE FROM django_migrations WHERE app = 'pricing' AND name = '0010_stage_functions'",
             "INSERT INTO django_migrations (app, name, applied) VALUES ('pricing', '0010_stage_functions', now())",
             FindingLevel.FAIL,
             ("pricing.0001_first_release",),
         ),
         (
-            database.check_migrations,
+            schema.check_migrations,
             "INSERT INTO django_migrations (app, name, applied) VALUES ('pricing', '9999_of_tomorrow', now())",
             "DELETE FROM django_migrations WHERE name = '9999_of_tomorrow'",
             FindingLevel.WARN,
@@ -206,18 +207,18 @@ def test_connections_that_run_out_are_named(well: None, monkeypatch: pytest.Monk
 @COMMITS
 def test_excess_and_missing_rights_are_reported(well: None, roles: None, settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
-    assert worst(database.check_grants).level == FindingLevel.OK, worst(database.check_grants)
+    assert worst(check_grants).level == FindingLevel.OK, worst(check_grants)
     web, read = role_name(PREFIX, Role.WEB), role_name(PREFIX, Role.READ)
     sql(f"GRANT DELETE ON jobs_audit TO {web}", f"REVOKE SELECT ON pricing_wine FROM {read}")
-    assert_names(database.check_grants, FindingLevel.FAIL, f"{web} has too many rights (DELETE) on jobs_audit")
-    assert_names(database.check_grants, FindingLevel.FAIL, f"{read} is missing rights (SELECT) on pricing_wine")
+    assert_names(check_grants, FindingLevel.FAIL, f"{web} has too many rights (DELETE) on jobs_audit")
+    assert_names(check_grants, FindingLevel.FAIL, f"{read} is missing rights (SELECT) on pricing_wine")
     make_roles(PREFIX)
-    assert worst(database.check_grants).level == FindingLevel.OK
+    assert worst(check_grants).level == FindingLevel.OK
 
 
 def test_in_production_a_process_that_owns_the_tables_is_named(well: None, settings: Any) -> None:
     settings.PRODUCTION = True
-    assert_names(database.check_own_role, FindingLevel.NOTE, "change the audit log")
+    assert_names(check_own_role, FindingLevel.NOTE, "change the audit log")
 
 
 @contextmanager
@@ -272,12 +273,12 @@ def test_a_role_that_lacks_rights_on_some_tables_is_named(well: None, settings: 
     settings.PRODUCTION = True
     with acting_as("writer"):
         sql("RESET ROLE", f"REVOKE INSERT ON jobs_delivery FROM {PREFIX}_writer", f"SET ROLE {PREFIX}_writer")
-        assert_names(database.check_own_role, FindingLevel.FAIL, "jobs_delivery")
+        assert_names(check_own_role, FindingLevel.FAIL, "jobs_delivery")
 
 
 def test_tables_in_a_schema_that_the_role_does_not_use_are_no_reason_to_migrate(well: None) -> None:
     with broken("SET search_path = pg_catalog", "RESET search_path"):
-        assert_names(database.check_migrations, FindingLevel.FAIL, "The tables are in the schema public")
+        assert_names(schema.check_migrations, FindingLevel.FAIL, "The tables are in the schema public")
 
 
 @COMMITS
@@ -342,15 +343,15 @@ def test_overdue_messages_and_open_incidents_are_reported(well: None) -> None:
 
 @pytest.mark.parametrize("url", [None, f"http://127.0.0.1:{CLOSED_PORT}/"], ids=["mail server", "API"])
 def test_an_unreachable_email_provider_is_reported(settings: Any, url: str | None) -> None:
-    settings.EMAIL_BACKEND = environment.SMTP_BACKEND if url is None else "jobs.email.backends.ResendBackend"
+    settings.EMAIL_BACKEND = services.SMTP_BACKEND if url is None else "jobs.email.backends.ResendBackend"
     settings.EMAIL_HOST, settings.EMAIL_PORT = "127.0.0.1", CLOSED_PORT
     settings.ANYMAIL = {"RESEND_API_URL": url} if url else {}
-    assert_names(environment.check_email, FindingLevel.FAIL, "127.0.0.1 cannot be reached")
+    assert_names(services.check_email, FindingLevel.FAIL, "127.0.0.1 cannot be reached")
 
 
 def test_replicas_that_are_unavailable_or_not_standbys_are_reported(well: None, settings: Any) -> None:
     settings.REPLICAS = {"default": connections.settings["default"]}
-    assert_names(environment.check_replicas, FindingLevel.FAIL, "default is not a standby")
+    assert_names(services.check_replicas, FindingLevel.FAIL, "default is not a standby")
 
 
 def test_a_package_that_is_not_the_pinned_one_is_named(settings: Any, tmp_path: Any) -> None:

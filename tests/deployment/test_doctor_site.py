@@ -12,8 +12,9 @@ from django.test import Client
 
 from tests.certificates import issue
 from tests.deployment.test_doctor import assert_names, worst
-from winecellar.deployment.doctor import environment, site
+from winecellar.deployment.doctor import services, site, static_files
 from winecellar.deployment.doctor.finding import FindingLevel
+from winecellar.deployment.doctor.proxy import check_proxy
 from winecellar.web import health
 from winecellar.web.static_files import CollectedFilesStorage
 
@@ -40,17 +41,17 @@ def proxy(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
         response = Client().get(url.removeprefix("https://localhost"), headers=headers | added)
         return SimpleNamespace(status=response.status_code, body=response.content)
 
-    monkeypatch.setattr(site, "request", request)
+    monkeypatch.setattr("winecellar.deployment.doctor.proxy.request", request)
     return added
 
 
 def test_a_site_behind_a_correct_proxy_is_healthy(proxy: dict[str, str]) -> None:
-    assert worst(site.check_proxy).level == FindingLevel.OK, worst(site.check_proxy)
+    assert worst(check_proxy).level == FindingLevel.OK, worst(check_proxy)
 
 
 def test_a_proxy_that_does_not_say_that_the_request_came_over_https_is_named(proxy: dict[str, str]) -> None:
     del proxy["X-Forwarded-Proto"]
-    assert_names(site.check_proxy, FindingLevel.FAIL, "redirect to themselves")
+    assert_names(check_proxy, FindingLevel.FAIL, "redirect to themselves")
 
 
 @pytest.mark.parametrize(("trusted", "entries"), [(0, 1), (2, 1), (1, 2), (1, 0), (0, 0)])
@@ -59,17 +60,17 @@ def test_a_wrong_number_of_trusted_proxies_is_named(
 ) -> None:
     settings.ALLAUTH_TRUSTED_PROXY_COUNT = trusted
     proxy["X-Forwarded-For"] = ", ".join(["198.51.100.7"] * entries)
-    assert_names(site.check_proxy, FindingLevel.WARN, f"TRUSTED_PROXY_COUNT is {trusted}", f"is {entries}.")
+    assert_names(check_proxy, FindingLevel.WARN, f"TRUSTED_PROXY_COUNT is {trusted}", f"is {entries}.")
 
 
 def test_a_web_server_that_writes_to_a_standby_is_named(proxy: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(health.database, "fetch_value", lambda _: "on")
-    assert_names(site.check_proxy, FindingLevel.FAIL, "accepts no changes")
+    assert_names(check_proxy, FindingLevel.FAIL, "accepts no changes")
 
 
 def test_another_site_at_this_address_is_named(proxy: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(site, "sign_proxy_request", lambda: "signed:with:another-key")
-    assert_names(site.check_proxy, FindingLevel.FAIL, "a different SECRET_KEY")
+    monkeypatch.setattr("winecellar.deployment.doctor.proxy.sign_proxy_request", lambda: "signed:with:another-key")
+    assert_names(check_proxy, FindingLevel.FAIL, "a different SECRET_KEY")
 
 
 def test_strangers_learn_nothing_about_the_proxy() -> None:
@@ -80,11 +81,11 @@ def test_strangers_learn_nothing_about_the_proxy() -> None:
 
 def test_a_site_that_this_host_cannot_reach_is_no_failure(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
-    assert worst(site.check_proxy).level == FindingLevel.NOTE
+    assert worst(check_proxy).level == FindingLevel.NOTE
     settings.ALLAUTH_TRUSTED_PROXY_COUNT = 0
-    assert_names(site.check_proxy, FindingLevel.WARN, "TRUSTED_PROXY_COUNT is not set")
+    assert_names(check_proxy, FindingLevel.WARN, "TRUSTED_PROXY_COUNT is not set")
     settings.BEHIND_TLS_PROXY, settings.WEB_BIND = False, "0.0.0.0:8000"
-    assert_names(site.check_proxy, FindingLevel.WARN, "BEHIND_TLS_PROXY is not set")
+    assert_names(check_proxy, FindingLevel.WARN, "BEHIND_TLS_PROXY is not set")
 
 
 @pytest.fixture
@@ -109,7 +110,7 @@ def untrusted_port(tmp_path: Path) -> Iterator[int]:
 
 def test_a_certificate_that_browsers_refuse_is_named(settings: Any, untrusted_port: int) -> None:
     settings.SITE_URL = f"https://localhost:{untrusted_port}"
-    assert_names(site.check_proxy, FindingLevel.FAIL, "refuse the certificate")
+    assert_names(check_proxy, FindingLevel.FAIL, "refuse the certificate")
 
 
 @pytest.mark.parametrize(
@@ -128,32 +129,32 @@ def test_a_wrong_site_url_is_reported(settings: Any, name: str, value: object, l
 
 
 def test_missing_incident_recipients_are_reported(settings: Any) -> None:
-    assert worst(site.check_alarm_receivers).level == FindingLevel.OK
+    assert worst(services.check_alarm_receivers).level == FindingLevel.OK
     settings.EMAIL_URL = ""
-    assert_names(site.check_alarm_receivers, FindingLevel.WARN, "EMAIL_URL")
+    assert_names(services.check_alarm_receivers, FindingLevel.WARN, "EMAIL_URL")
     settings.ALARM_MAIL_TO = []
-    assert_names(site.check_alarm_receivers, FindingLevel.WARN, "ALARM_MAIL_TO is not set")
+    assert_names(services.check_alarm_receivers, FindingLevel.WARN, "ALARM_MAIL_TO is not set")
     settings.ALARM_WEBHOOK_URL = "https://hooks.cellar.example/secret"
-    assert worst(site.check_alarm_receivers).message == "incidents are reported to ALARM_WEBHOOK_URL"
-    assert worst(site.check_alarm_receivers).level == FindingLevel.OK
+    assert worst(services.check_alarm_receivers).message == "incidents are reported to ALARM_WEBHOOK_URL"
+    assert worst(services.check_alarm_receivers).level == FindingLevel.OK
 
 
 @pytest.mark.parametrize("sender", ["", "Winecellar <alerts@winecellar.example>", "alerts"])
 def test_a_sender_that_mail_servers_refuse_is_named(settings: Any, sender: str) -> None:
     settings.MAIL_FROM = sender
-    assert next(iter(environment.check_email())).level != FindingLevel.OK
+    assert next(iter(services.check_email())).level != FindingLevel.OK
 
 
 def test_static_files_that_are_not_collected_or_of_another_release_are_named(settings: Any, tmp_path: Path) -> None:
     settings.STATIC_ROOT = tmp_path
-    assert_names(site.check_static_files, FindingLevel.WARN, "no collected files")
+    assert_names(static_files.check_static_files, FindingLevel.WARN, "no collected files")
     (tmp_path / "staticfiles.json").write_text("{}")
-    for name, source in site._sources():
+    for name, source in static_files._sources():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_bytes(source.read_bytes())
-    assert worst(site.check_static_files).level == FindingLevel.OK
+    assert worst(static_files.check_static_files).level == FindingLevel.OK
     (tmp_path / "jobs" / "operations.css").write_text("old")
-    assert_names(site.check_static_files, FindingLevel.WARN, "1 files", "operations.css")
+    assert_names(static_files.check_static_files, FindingLevel.WARN, "1 files", "operations.css")
 
 
 def test_pages_work_without_collected_files_but_not_with_a_typing_error(

@@ -23,7 +23,8 @@ from django.db import connection
 
 from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, database_url, wait_until
 from tests.released import RELEASES
-from winecellar.demo.traffic import FeedClient, SentPrice, write_body
+from winecellar.demo.traffic import FeedClient
+from winecellar.demo.traffic.client import SentPrice, write_body
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.soak]
 NAME = f"rolling_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"

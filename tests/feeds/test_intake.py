@@ -6,6 +6,7 @@ from decimal import Decimal
 
 import pytest
 from django.db import connection
+from django.http import JsonResponse
 from django.utils import timezone
 
 from pricing.models import FeedAnswer, HeldPrice, Offer, RawBody, Wine
@@ -178,15 +179,14 @@ def test_a_malformed_traceparent_is_left_out(feed, wine, traceparent):
 
 def test_202_is_sent_only_after_the_commit(feed, wine, monkeypatch):
     """The test's own connection sees the rows at the moment the answer is rendered, outside any transaction."""
-    from pricing.feeds import views
 
-    class Watching(views.JsonResponse):
+    class Watching(JsonResponse):
         def __init__(self, *args, **options):
             assert not connection.in_atomic_block
             assert len(published()) == 1
             super().__init__(*args, **options)
 
-    monkeypatch.setattr(views, "JsonResponse", Watching)
+    monkeypatch.setattr("pricing.feeds.views.base.JsonResponse", Watching)
     accepted(feed.post(observation()))
 
 

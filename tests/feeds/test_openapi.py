@@ -21,7 +21,7 @@ import pricing
 from pricing.feeds import formats, observations
 from pricing.feeds.errors import COMMON_ERRORS, ERROR_CODES, UNREADABLE_CODES, FeedError
 from pricing.feeds.fields import OBSERVATION_FIELDS
-from pricing.feeds.openapi import document, schemas
+from pricing.feeds.openapi import endpoints, schemas
 from pricing.feeds.openapi.document import build_document
 from pricing.feeds.strict_json import parse_json
 from pricing.feeds.urls import urlpatterns
@@ -31,7 +31,7 @@ from tests.pages.html import Page
 
 SOURCES = "\n".join(path.read_text() for path in Path(pricing.__file__).parent.rglob("*.py"))
 RAISED = set(re.findall(r'FeedError\(\s*(\d{3}),\s*"([a-z_]+)"', SOURCES))
-REFUSED = {code for endpoint in document.ENDPOINTS for code in endpoint.errors}
+REFUSED = {code for endpoint in endpoints.ENDPOINTS for code in endpoint.errors}
 NOW = timezone.now()
 
 
@@ -68,16 +68,16 @@ def test_every_address_of_the_feeds_is_described_and_nothing_else() -> None:
     assert reached == {f"feeds/{str(pattern.pattern).lstrip('^')}" for pattern in patterns}
 
 
-@pytest.mark.parametrize("endpoint", document.ENDPOINTS, ids=lambda endpoint: endpoint.name)
-def test_an_address_takes_the_methods_that_are_described(endpoint: document.Endpoint) -> None:
+@pytest.mark.parametrize("endpoint", endpoints.ENDPOINTS, ids=lambda endpoint: endpoint.name)
+def test_an_address_takes_the_methods_that_are_described(endpoint: endpoints.Endpoint) -> None:
     match = resolve(address(endpoint.path))
     refused = match.func(RequestFactory().generic("BREW", address(endpoint.path)), *match.args, **match.kwargs)
     assert refused.status_code == 405
     assert set(refused["Allow"].split(", ")) == set(endpoint.methods)
 
 
-@pytest.mark.parametrize("endpoint", document.ENDPOINTS, ids=lambda endpoint: endpoint.name)
-def test_a_url_with_a_malformed_id_is_not_found(endpoint: document.Endpoint) -> None:
+@pytest.mark.parametrize("endpoint", endpoints.ENDPOINTS, ids=lambda endpoint: endpoint.name)
+def test_a_url_with_a_malformed_id_is_not_found(endpoint: endpoints.Endpoint) -> None:
     name, pattern = next(
         ((each["name"], each["schema"]["pattern"]) for each in endpoint.parameters if each["in"] == "path"), ("", "")
     )
@@ -93,8 +93,8 @@ def test_a_url_with_a_malformed_id_is_not_found(endpoint: document.Endpoint) -> 
             assert re.search(pattern, text)
 
 
-@pytest.mark.parametrize("endpoint", document.ENDPOINTS, ids=lambda endpoint: endpoint.name)
-def test_every_example_matches_its_schema(endpoint: document.Endpoint) -> None:
+@pytest.mark.parametrize("endpoint", endpoints.ENDPOINTS, ids=lambda endpoint: endpoint.name)
+def test_every_example_matches_its_schema(endpoint: endpoints.Endpoint) -> None:
     for media_type, body in endpoint.bodies.items():
         if "example" not in body:
             continue

@@ -31,8 +31,8 @@ from schemathesis.specs.openapi.checks import (
 )
 
 from pricing.feeds import credentials as feeds_credentials
-from pricing.feeds import views as feeds_views
 from pricing.feeds.openapi.document import build_document
+from pricing.feeds.views import catalogues
 from pricing.models import CatalogueFile, Merchant, Wine
 from tests.feeds import shops
 
@@ -74,7 +74,7 @@ class Sender:
         return self.application(environ, start_response)
 
 
-@schemathesis.serializer(*feeds_views.FILE_MEDIA_TYPES)
+@schemathesis.serializer(*catalogues.FILE_MEDIA_TYPES)
 def file(_: Any, value: Any) -> bytes:
     return value if isinstance(value, bytes) else str(value).encode(errors="replace")
 

@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from alerts.models import Notification
 from jobs.dead_letters import dry_run, redrive, selectors, services, store
+from jobs.dead_letters.advice import advise
 from jobs.dead_letters.filters import Selection, siblings
 from jobs.dead_letters.services import ActionRefusedError, ConfirmationNeededError
 from jobs.incidents import monitor
@@ -21,7 +22,7 @@ from pricing.models import Offer, PriceHistory, Wine
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
 from tests.cast import alert, merchant
-from winecellar.demo.incident.walkthrough import MESSAGES, publish_broken_events
+from winecellar.demo.incident.broken_release import MESSAGES, publish_broken_events
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events]
 ON_CALL = {"by": "price-pipeline on-call", "note": "feed adapter 4.1 dropped new_price_usd; 4.2 is deployed"}
@@ -91,7 +92,7 @@ def test_the_341_dead_letters_are_detected_diagnosed_decided_and_redriven(malfor
 
     # The three are known before the redrive.
     lost = Selection(ids=tuple(DeadLetter.objects.filter(event_id__in=malformed[:3]).values_list("pk", flat=True)))
-    advice = services.advise(lost)
+    advice = advise(lost)
     assert advice.recommended == services.ACTIONS["discard"]
     assert advice.problem == (
         "2 because the request has no price for this wine, and 1 because the original request has been deleted"

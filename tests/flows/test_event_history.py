@@ -12,7 +12,7 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
 from alerts.channels import services
-from alerts.email.handler import message_id
+from alerts.email.compose import message_id
 from alerts.models import Alert, Channel, Decision, Notification
 from jobs.event_history import selectors
 from jobs.models import Delivery

@@ -14,7 +14,7 @@ from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, UnreadableCatalogueError
 from pricing.catalogues.row_source import interpret
-from pricing.currencies import exchange_rates
+from pricing.currencies import ecb_files
 from pricing.feeds import cloudevents, formats, observations
 from pricing.feeds.errors import FeedError
 from pricing.feeds.shops import shopify, woocommerce
@@ -272,8 +272,8 @@ TARGETS = [
     Target(
         "rates",
         [RATES, DAILY, zipped(RATES)],
-        lambda content: exchange_rates.read_ecb_file(content, today=date(2026, 3, 14)),
-        (exchange_rates.RatesError,),
+        lambda content: ecb_files.read_ecb_file(content, today=date(2026, 3, 14)),
+        (ecb_files.RatesError,),
         pack=zipped,
     ),
     Target(

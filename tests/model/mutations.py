@@ -17,7 +17,7 @@ from django.db import Error as DatabaseError
 from django.db import connection, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from alerts.email import handler as email_handler
+from alerts.email import compose
 from jobs import outbox
 from jobs.dead_letters import redrive, store
 from jobs.messages import Message
@@ -520,6 +520,6 @@ MUTATIONS = [
         "email key per attempt instead of per crossing",
         "I3",
         pipeline.each_try_of_a_mail_has_the_same_message_id,
-        replace_attribute(email_handler, "message_id", lambda notification: f"<{uuid4()}@winecellar.example>"),
+        replace_attribute(compose, "message_id", lambda notification: f"<{uuid4()}@winecellar.example>"),
     ),
 ]

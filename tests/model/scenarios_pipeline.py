@@ -9,7 +9,7 @@ from django.db import OperationalError, connection, transaction
 from django.test import Client
 from django.utils import timezone
 
-from alerts.email import handler as email_handler
+from alerts.email import compose
 from alerts.models import Notification
 from jobs.messages import NewMessage
 from jobs.outbox import publish
@@ -135,7 +135,7 @@ def of_two_prices_with_one_time_the_first_stays() -> None:
 def each_try_of_a_mail_has_the_same_message_id() -> None:
     notification = Notification(alert_id=7, event_id="evt_1")
     check_promise(
-        email_handler.message_id(notification) == email_handler.message_id(notification),
+        compose.message_id(notification) == compose.message_id(notification),
         "I3: a repeated mail is a second mail",
     )
 

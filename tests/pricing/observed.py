@@ -8,8 +8,8 @@ from typing import Any
 from django.db import connection
 
 from jobs.messages import Message, dumps
-from pricing.currencies import exchange_rates
-from pricing.currencies.exchange_rates import PublishedRate
+from pricing.currencies import rate_loading
+from pricing.currencies.rate_loading import PublishedRate
 from pricing.models import Merchant, Offer, Wine
 from pricing.offers.rules import PriceObservation
 from tests.cast import NOW
@@ -23,7 +23,7 @@ def load_rates(day: str, **per_eur: str) -> None:
     """What one euro was worth on that day; the euro's own 1 comes with it."""
     on = date.fromisoformat(day)
     published = [PublishedRate(on, currency, Decimal(rate)) for currency, rate in {"EUR": "1", **per_eur}.items()]
-    exchange_rates.save_rates(published, source="test")
+    rate_loading.save_rates(published, source="test")
 
 
 def make_offer(merchant: Merchant, wine: Wine, price: str = "189.00", at: datetime = NOW) -> Offer:

@@ -7,8 +7,9 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.currencies import exchange_rates
-from pricing.currencies.exchange_rates import PublishedRate, RatesError
+from pricing.currencies import ecb_files
+from pricing.currencies.ecb_files import RatesError
+from pricing.currencies.rate_loading import PublishedRate
 
 TODAY = date(2026, 3, 14)
 DAILY = b"Date, USD, JPY, BGN, \n13 March 2026, 1.1002, 161.33, N/A, \n"
@@ -23,7 +24,7 @@ HISTORY = (
 def read(content):
     return {
         (rate.day.isoformat(), rate.currency): str(rate.per_eur)
-        for rate in exchange_rates.read_ecb_file(content, today=TODAY)
+        for rate in ecb_files.read_ecb_file(content, today=TODAY)
     }
 
 
@@ -99,7 +100,7 @@ def test_the_file_format_does_not_change_the_rates(content):
 )
 def test_errors_name_their_line(content, words):
     with pytest.raises(RatesError) as refused:
-        exchange_rates.read_ecb_file(content, today=TODAY)
+        ecb_files.read_ecb_file(content, today=TODAY)
     assert words in str(refused.value)
 
 
@@ -114,23 +115,23 @@ def test_a_zip_that_was_damaged_anywhere_is_refused_or_read_and_never_an_error_o
     for at in range(len(whole)):
         damaged = whole[:at] + bytes([whole[at] ^ 0xFF]) + whole[at + 1 :]
         try:
-            exchange_rates.read_ecb_file(damaged, today=TODAY)
+            ecb_files.read_ecb_file(damaged, today=TODAY)
         except RatesError:
             refused += 1
     assert refused > 100
 
 
 def test_a_zip_that_unpacks_to_more_than_any_history_is_refused(monkeypatch):
-    monkeypatch.setattr(exchange_rates, "LARGEST_FILE", 1_000)
+    monkeypatch.setattr(ecb_files, "LARGEST_FILE", 1_000)
     with pytest.raises(RatesError, match="more than 1,000 bytes"):
-        exchange_rates.read_ecb_file(packed(("bomb.csv", b"0" * 2_000)), today=TODAY)
+        ecb_files.read_ecb_file(packed(("bomb.csv", b"0" * 2_000)), today=TODAY)
 
 
 def test_a_file_with_a_mistake_gives_nothing_of_it():
     with pytest.raises(RatesError, match="line 3"):
-        exchange_rates.read_ecb_file(b"Date,USD\n2026-03-12,1.1\n2026-03-13,x\n", today=TODAY)
+        ecb_files.read_ecb_file(b"Date,USD\n2026-03-12,1.1\n2026-03-13,x\n", today=TODAY)
 
 
 def test_a_rate_keeps_all_its_digits():
-    rates = exchange_rates.read_ecb_file(b"Date,USD,IDR\n2026-03-13,1.1,18123.12345678\n", today=TODAY)
+    rates = ecb_files.read_ecb_file(b"Date,USD,IDR\n2026-03-13,1.1,18123.12345678\n", today=TODAY)
     assert rates[-1] == PublishedRate(date(2026, 3, 13), "IDR", Decimal("18123.12345678"))

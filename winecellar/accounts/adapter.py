@@ -71,8 +71,6 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
             request.session.cycle_key()  # keeps this browser signed in
         return True
 
-    # --- Emails --------------------------------------------------------------------------------------------------
-
     def send_notification_mail(
         self, template_prefix: str, user: Any, context: dict[str, Any] | None = None, email: str | None = None
     ) -> None:
@@ -112,8 +110,6 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
         if message:
             messages.add_message(request, level, message, extra_tags=extra_tags)
 
-    # --- Rate limits ---------------------------------------------------------------------------------------------
-
     def get_client_ip(self, request: HttpRequest) -> str:
         """Returns the address for rate limits. A header with too few entries did not pass through our proxies."""
         forwarded = request.headers.get("X-Forwarded-For", "")
@@ -135,8 +131,6 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
         response: HttpResponse = super().post_login(request, user, **options)
         known_devices.remember_device(request, response, user)
         return response
-
-    # --- Pages ---------------------------------------------------------------------------------------------------
 
     def is_ajax(self, request: HttpRequest) -> bool:
         return False  # there are only pages, whatever headers a request has

@@ -47,9 +47,6 @@ def compose(name: str, context: Mapping[str, Any]) -> ComposedEmail:
     )
 
 
-# --- The subscription `account-mail` -----------------------------------------------------------------------------
-
-
 def check(message: Message) -> None:
     """Raises PermanentError for a command without an email's id."""
     message.number("account_mail_id")

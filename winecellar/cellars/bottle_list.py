@@ -11,7 +11,8 @@ from enum import StrEnum
 from typing import Any, NamedTuple
 
 from pricing.search.text import fold
-from winecellar.cellars.valuation_rules import ZERO, Source
+from winecellar.cellars.valuation_rules import Source
+from winecellar.cellars.value_changes import ZERO
 
 MAX_SEARCH_WORDS = 8
 

@@ -15,7 +15,8 @@ from pricing.currencies.amounts import PriceField
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE
 from winecellar.cellars import labels
-from winecellar.cellars.files.cells import DAY_FIRST, MONTH_FIRST, RowError, parse_rating, parse_size, parse_vintage
+from winecellar.cellars.files.cells import RowError, parse_rating, parse_size, parse_vintage
+from winecellar.cellars.files.date_cells import DAY_FIRST, MONTH_FIRST
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH, MAX_RATING
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 

@@ -6,7 +6,8 @@ from datetime import date
 from decimal import Decimal
 
 from winecellar.cellars.bottle_list import DrinkWindowState, HeldBottles, drink_window_state
-from winecellar.cellars.valuation_rules import Source, ValueChange
+from winecellar.cellars.valuation_rules import Source
+from winecellar.cellars.value_changes import ValueChange
 
 # Below a value in a table.
 SOURCES = {

@@ -186,9 +186,6 @@ class Consumption(models.Model):
         return f"{self.quantity} of {self.bottle_id}: {self.how}"
 
 
-# --- Valuations, written by valuation.py only ------------------------------------------------------------------
-
-
 class Night(models.Model):
     """The exchange rates of a night, frozen so that an interrupted run continues with the same ones."""
 

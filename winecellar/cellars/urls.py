@@ -2,14 +2,14 @@
 
 from django.urls import path
 
-from winecellar.cellars.views import bottles, cellar, diary, imports
+from winecellar.cellars.views import adding, bottles, cellar, diary, imports
 
 urlpatterns = [
     path("cellar", cellar.cellar_page, name="cellar"),
     path("cellar/settings", cellar.cellar_settings, name="cellar-settings"),
-    path("cellar/add", bottles.add_search, name="bottle-search"),
-    path("cellar/add/other", bottles.add_other, name="bottle-add-other"),
-    path("cellar/add/<str:wine_id>", bottles.add_wine, name="bottle-add"),
+    path("cellar/add", adding.add_search, name="bottle-search"),
+    path("cellar/add/other", adding.add_other, name="bottle-add-other"),
+    path("cellar/add/<str:wine_id>", adding.add_wine, name="bottle-add"),
     path("cellar/bottles/<int:pk>", bottles.bottle_page, name="bottle"),
     path("cellar/bottles/<int:pk>/edit", bottles.bottle_edit, name="bottle-edit"),
     path("cellar/bottles/<int:pk>/wine", bottles.bottle_wine, name="bottle-wine"),

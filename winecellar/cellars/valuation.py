@@ -69,8 +69,6 @@ def value_cellars(*, slot: datetime, fenced: Fenced, progress: Progress, now: da
     return totals
 
 
-# --- Frozen prices and rates -----------------------------------------------------------------------------------
-
 FREEZE_NIGHT = """
 INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (%(day)s, %(slot)s, %(rates)s::jsonb, %(now)s, 0)
@@ -122,8 +120,6 @@ def _freeze_prices(day: date, slot: datetime, now: datetime) -> None:
         # Without statistics the planner expects one row for a new day, and a chunk takes half a minute.
         execute("SELECT jobs_analyze('{cellars_nightprice}')")
 
-
-# --- A chunk of cellars ----------------------------------------------------------------------------------------
 
 # Claims the next cellars by moving `valued_to` over them. A concurrent run of the same night waits for the row lock.
 NEXT_CELLARS = """

@@ -12,6 +12,7 @@ from django.core.management.base import BaseCommand, CommandError, CommandParser
 
 from jobs import labels
 from jobs.dead_letters import dry_run, selectors, services, store
+from jobs.dead_letters.advice import advise
 from jobs.dead_letters.filters import Selection, parse_time
 from jobs.dead_letters.services import ACTIONS, Action, UselessRedriveError
 from jobs.lib import database
@@ -177,7 +178,7 @@ class Command(BaseCommand):
             lines.append(f"Failed again ({count:,}): {_one_line(reason)}. Details: {_command(f'show {example}')}")
         facts["undecided"] = undecided = store.count_dead_letters(Selection(redrive=run.pk))
         is_stopped = run.state == Redrive.State.STOPPED
-        if undecided and is_stopped and run.kind not in services.advise(Selection(redrive=run.pk)).useless:
+        if undecided and is_stopped and run.kind not in advise(Selection(redrive=run.pk)).useless:
             command = _command(f"{run.kind} --redrive {run.pk} --by NAME --note REASON --wait")
             lines.append(f"To continue with the other {undecided:,}, run {command}.")
         elif undecided:
@@ -194,7 +195,7 @@ def _command(words: str) -> str:
 
 def _recommend(selection: Selection, count: int) -> str:
     """Returns the command that helps undecided dead letters now, or why none does."""
-    advice = services.advise(selection)
+    advice = advise(selection)
     selected = "This dead letter" if selection.ids else count_of(count, "dead letter")
     selected += f" from {selection.origin}" if selection.origin else ""
     if advice.recommended is None:

@@ -9,7 +9,8 @@ from jobs.lib import database
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.processes import loops, registry, supervisor
 from jobs.scheduler.job import load_schedule
-from jobs.scheduler.scheduler import RunProcesses, Scheduler
+from jobs.scheduler.run_processes import RunProcesses
+from jobs.scheduler.scheduler import Scheduler
 
 log = structlog.get_logger(__name__)
 

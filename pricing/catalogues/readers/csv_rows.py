@@ -7,43 +7,33 @@ raises UnreadableCatalogueError after the rows before that point.
 from __future__ import annotations
 
 import csv
-import io
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from itertools import islice
 from operator import itemgetter
-from typing import NamedTuple, Protocol
 
+from pricing.catalogues.readers.availability import NOT_PUBLISHED, add_quantity, is_hidden
 from pricing.catalogues.readers.columns import (
     COLUMN_NAMES,
-    PRICE_NAMES,
     ColumnMap,
     PriceUnit,
     map_columns,
-    normalize_name,
 )
-from pricing.catalogues.readers.options import DELIMITERS, ColumnKind, FileSettings
-from pricing.catalogues.readers.prices import (
-    NOT_PUBLISHED,
-    UnclearDatesError,
-    add_quantity,
-    current_price,
-    is_hidden,
-    join_dates,
-)
+from pricing.catalogues.readers.csv_cells import CsvReader, make_reader
+from pricing.catalogues.readers.csv_header import ColumnNames, Header, find_header
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.packs import add_measure, is_pack, single_bottle
 from pricing.catalogues.readers.rows import (
     MAX_ID_LENGTH,
     RawRow,
     RejectedRow,
     Rows,
     UnreadableCatalogueError,
-    add_measure,
     derive_id,
-    is_pack,
-    single_bottle,
     validate,
 )
+from pricing.catalogues.readers.sales import UnclearDatesError, current_price, join_dates
 from pricing.catalogues.readers.text_stream import Text
 
 RAW_FIELDS = tuple(ColumnKind(name) for name in RawRow._fields[1:])
@@ -52,10 +42,6 @@ AMBIGUOUS_IF_CUT = frozenset(
     map(ColumnKind, ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price"))
 )
 IDENTIFYING = frozenset(map(ColumnKind, ("title", "wine_id", "lwin", "gtin")))
-SEP_LINE = "sep="  # Excel's first line, which names the delimiter
-MAX_HEADER_LINE = 40  # lines that may be above the header
-MAX_LINES_PER_ROW = 1_000
-ColumnNames = Mapping[ColumnKind, tuple[str, ...]]
 
 
 def read(
@@ -73,102 +59,6 @@ def read(
     rows = (builder or RowBuilder)(text, header, columns, settings, now)
     lines = islice(text.lines(), header.ends, None)
     yield from rows.build_all(make_reader(lines, header.delimiter, rows.width))
-
-
-# --- The header -------------------------------------------------------------------------------------------------
-
-
-class Header(NamedTuple):
-    """The delimiter of a file, its column names, and the line on which the header ends."""
-
-    delimiter: str
-    names: Sequence[str]
-    ends: int
-
-
-def find_header(head: str, settings: FileSettings, names: ColumnNames, fixed: Sequence[str] = ()) -> Header:
-    """Finds the column names and their delimiter. A file without them has those in `fixed`.
-
-    Raises UnreadableCatalogueError.
-    """
-    lines = io.StringIO(head, newline="").readlines()[:MAX_HEADER_LINE]
-    delimiters = (settings.delimiter,) if settings.delimiter else DELIMITERS
-    number, found = find_header_line(lines, delimiters, lambda cells: _is_header(cells, settings, names))
-    if len(found) > 1:
-        found = {each: cells for each, cells in found.items() if lines[0].lower().startswith(f"{SEP_LINE}{each}")}
-        if not found:
-            reason = "Could not detect the column delimiter. Please specify it."
-            raise UnreadableCatalogueError(reason, line=number + 1)
-    for delimiter, cells in found.items():
-        return Header(delimiter, cells, number + 1 + sum(cell.count("\n") for cell in cells))
-    first, line = next((each for each in enumerate(lines) if each[1].strip()), (0, ""))
-    fitting = [delimiter for delimiter in delimiters if line.count(delimiter) == len(fixed) - 1]
-    if fixed and len(fitting) == 1:
-        return Header(fitting[0], fixed, first)
-    raise _header_error(lines, delimiters, settings, names)
-
-
-def find_header_line(
-    lines: Sequence[str], delimiters: Sequence[str], is_header: Callable[[list[str]], bool]
-) -> tuple[int, dict[str, list[str]]]:
-    """Returns the first line that is a header, and its cells by each delimiter with which it is one.
-
-    Skips titles, dates and empty rows above it.
-    """
-    for number in range(min(len(lines), MAX_HEADER_LINE)):
-        rows = {delimiter: read_line(lines, number, delimiter) for delimiter in delimiters}
-        if found := {delimiter: cells for delimiter, cells in rows.items() if is_header(cells)}:
-            return number, found
-    return 0, {}
-
-
-def has_header(head: str, settings: FileSettings, names: ColumnNames) -> bool:
-    try:
-        find_header(head, settings, names)
-    except UnreadableCatalogueError:
-        return False
-    return True
-
-
-def _header_error(
-    lines: Sequence[str], delimiters: Sequence[str], settings: FileSettings, names: ColumnNames
-) -> UnreadableCatalogueError:
-    """Returns the error for the line that is most likely the header."""
-    known = {name for usual in names.values() for name in usual} | PRICE_NAMES
-
-    def likeliness(candidate: tuple[int, list[str]]) -> tuple[int, int, int]:
-        number, cells = candidate
-        return sum(normalize_name(cell) in known for cell in cells), len(cells), -number
-
-    candidates = [(number, read_line(lines, number, each)) for number in range(len(lines)) for each in delimiters]
-    number, cells = max(candidates, key=likeliness, default=(0, []))
-    try:
-        map_columns(cells, settings, names)
-    except UnreadableCatalogueError as error:
-        return UnreadableCatalogueError(error.reason, line=number + 1)
-    return UnreadableCatalogueError("The first line must have the names of the columns.", line=1)
-
-
-def read_line(lines: Sequence[str], number: int, delimiter: str) -> list[str]:
-    """Returns the cells of the row that begins on this line. Column names from Excel may contain line breaks."""
-    line = lines[number]
-    if line.count('"') % 2:
-        line = "".join(lines[number : number + 5])
-    try:
-        return next(csv.reader(io.StringIO(line, newline=""), delimiter=delimiter), [])
-    except csv.Error:
-        return []
-
-
-def _is_header(cells: Sequence[str], settings: FileSettings, names: ColumnNames) -> bool:
-    try:
-        map_columns(cells, settings, names)
-    except UnreadableCatalogueError:
-        return False
-    return True
-
-
-# --- Rows -------------------------------------------------------------------------------------------------------
 
 
 class RowBuilder:
@@ -322,64 +212,3 @@ class _CombinedFields:
         return RawRow._make(
             (line, source_id, title, size, vintage, gtin, lwin, wine_id, price, currency, availability, *rest)
         )
-
-
-# --- Cells ------------------------------------------------------------------------------------------------------
-
-
-class CsvReader(Protocol):
-    """The interface of csv.reader. After a csv.Error the next row can be read."""
-
-    @property
-    def line_num(self) -> int: ...
-
-    def __iter__(self) -> Iterator[list[str]]: ...
-
-    def __next__(self) -> list[str]: ...
-
-
-def make_reader(lines: Iterator[str], delimiter: str, width: int) -> CsvReader:
-    if delimiter in "\t|":
-        return _SplitReader(lines, delimiter, width)
-    return csv.reader(lines, delimiter=delimiter, strict=True)
-
-
-class _SplitReader:
-    """Reads cells with tabs or pipes, in which a quote is often part of a name."""
-
-    def __init__(self, lines: Iterator[str], delimiter: str, width: int) -> None:
-        self.lines = lines
-        self.delimiter = delimiter
-        self.width = width
-        self.line_num = 0
-
-    def __iter__(self) -> Iterator[list[str]]:
-        return self
-
-    def __next__(self) -> list[str]:
-        line = next(self.lines)
-        self.line_num += 1
-        cells = line.rstrip("\r\n").split(self.delimiter)
-        if '"' not in line:
-            return cells if any(cells) else []
-        if len(cells) == self.width:
-            return [_unquote(cell) for cell in cells]
-        return self._read_quoted(line)
-
-    def _read_quoted(self, line: str) -> list[str]:
-        """Reads a row in which a quoted cell contains delimiters or line breaks."""
-
-        def row_lines() -> Iterator[str]:
-            yield line
-            for following in islice(self.lines, MAX_LINES_PER_ROW):
-                self.line_num += 1
-                yield following
-
-        return next(csv.reader(row_lines(), delimiter=self.delimiter, strict=True))
-
-
-def _unquote(cell: str) -> str:
-    inside = cell.strip()[1:-1]
-    if len(cell) > 1 and cell.strip() == f'"{inside}"' and '"' not in inside.replace('""', ""):
-        return inside.replace('""', '"')
-    return cell

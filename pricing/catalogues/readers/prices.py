@@ -1,4 +1,4 @@
-"""Reads the price, currency, sale dates and availability of a row. Pure.
+"""Reads the price and currency of a row. Pure.
 
 An empty, zero or “on request” price is None. Anything uncertain is refused, never guessed: negative prices, words, too
 many decimals, or a currency that contradicts the row's.
@@ -7,9 +7,7 @@ many decimals, or a currency that contradicts the row's.
 from __future__ import annotations
 
 import re
-from datetime import UTC, datetime, time, timedelta
 from decimal import ROUND_HALF_UP, Decimal
-from functools import lru_cache
 
 from pricing import labels
 from pricing.catalogues.readers.number_format import NumberStyle, count_decimals, parse_cell
@@ -165,111 +163,3 @@ def possible_currencies(mark: str) -> frozenset[str]:
     if known := CURRENCY_SIGNS.get(fold(mark).strip(" .")):
         return known
     raise InvalidCurrencyError("This is not a currency. Write its code, such as USD.")
-
-
-# --- Sales ------------------------------------------------------------------------------------------------------
-
-
-class UnclearDatesError(Exception):
-    """The text is not a period: two times, the earlier one first."""
-
-
-def current_price(regular: str, sale: str, dates: str, now: datetime) -> str:
-    """Returns the text of the price that counts at `now`. Raises UnclearDatesError."""
-    if not sale or is_no_price(sale):
-        return regular
-    if not dates:
-        return sale
-    begins, ends = parse_period(dates)
-    return sale if begins <= now < ends else regular
-
-
-def join_dates(begins: str, ends: str) -> str:
-    """Joins two dates, either of which may be missing, to a period in Google's format."""
-    return f"{begins or '1900-01-01'}/{ends or '2999-01-01'}" if begins or ends else ""
-
-
-@lru_cache(maxsize=1024)  # the sales of a shop share their dates
-def parse_period(dates: str) -> tuple[datetime, datetime]:
-    """Returns the beginning and the exclusive end of a period. Raises UnclearDatesError."""
-    try:
-        begin, end = (part.strip() for part in dates.split("/"))
-        begins, ends = _parse_time(begin, is_end=False), _parse_time(end, is_end=True)
-    except (ValueError, OverflowError):
-        begins, ends = datetime.max.replace(tzinfo=UTC), datetime.min.replace(tzinfo=UTC)
-    if begins >= ends:
-        message = "Write the dates of a sale as two times with a slash, such as 2030-02-24T13:00Z/2030-02-28T15:30Z."
-        raise UnclearDatesError(message)
-    return begins, ends
-
-
-def _parse_time(text: str, *, is_end: bool) -> datetime:
-    """Parses a time, or a date, which includes its last day."""
-    parsed = datetime.fromisoformat(text)
-    if len(text) <= len("2030-02-24"):
-        parsed = datetime.combine(parsed, time()) + timedelta(days=is_end)
-    return parsed if parsed.tzinfo else parsed.replace(tzinfo=UTC)
-
-
-# --- Availability: unknown words are refused, so that a sold-out wine never has a price -------------------------
-
-# Normalized. Wines that can be ordered now count as available, even if they are delivered later.
-AVAILABLE_WORDS = frozenset(
-    {
-        *("in stock", "instock", "available", "yes", "y", "true", "on sale", "limited availability", "low stock"),
-        *("preorder", "pre order", "backorder", "back order", "available for order", "en primeur", "pre arrival"),
-        *("ja", "auf lager", "lagernd", "verfugbar", "lieferbar", "sofort lieferbar", "vorbestellbar", "subskription"),
-        *("oui", "en stock", "disponible", "disponibile", "si", "precommande", "sur commande"),
-    }
-)
-UNAVAILABLE_WORDS = frozenset(
-    {
-        *("out of stock", "outofstock", "unavailable", "not available", "sold out", "no", "n", "false", "discontinued"),
-        *("nein", "ausverkauft", "nicht verfugbar", "nicht lieferbar", "nicht auf lager", "vergriffen"),
-        *("non", "epuise", "rupture", "rupture de stock", "en rupture", "en rupture de stock", "indisponible"),
-        *("non disponible", "agotado", "esaurito"),
-    }
-)
-NOT_PUBLISHED = "unavailable"  # the availability of a product that its shop does not show
-HIDDEN_WORDS = UNAVAILABLE_WORDS | {"0", "-1", "draft", "archived", "unlisted"}
-_STOCK = re.compile(r"[<>]?\s*(-?[0-9]{1,9})(?:[.,]0+)?\s*\+?(?:\s*(?:bottles?|btls?|flaschen?|bouteilles?|st|stk))?")
-
-
-class UnclearAvailabilityError(Exception):
-    """The text is neither a number nor a known word."""
-
-
-def is_available(text: str) -> bool:
-    """Reads a word or a number of bottles. An empty text means yes. Raises UnclearAvailabilityError."""
-    words = " ".join(re.sub(r"[_\-.]+(?=\D|$)", " ", fold(text)).split())
-    if not words or words in AVAILABLE_WORDS:
-        return True
-    if words in UNAVAILABLE_WORDS:
-        return False
-    if found := _STOCK.fullmatch(" ".join(text.lower().split())):
-        return int(found[1]) > 0
-    raise UnclearAvailabilityError(
-        "The availability is unclear. Write “in stock”, “out of stock” or the number of bottles."
-    )
-
-
-def read_quantity(text: str) -> int | None:
-    """Returns how many bottles there are at least: “12+” are 12, “<6” is one. None for a word."""
-    found = _STOCK.fullmatch(" ".join(text.lower().split()))
-    if found is None:
-        return None
-    quantity = max(int(found[1]), 0)
-    return min(quantity, 1) if text.lstrip().startswith("<") else quantity
-
-
-def add_quantity(availability: str, quantity: str) -> str:
-    """Returns the stock count in place of a word such as “in stock”."""
-    try:
-        return quantity if read_quantity(quantity) and is_available(availability) else availability
-    except UnclearAvailabilityError:
-        return availability
-
-
-def is_hidden(text: str) -> bool:
-    """Returns whether a “published” or “status” cell hides the product. An empty cell does not."""
-    return text.strip().lower() in HIDDEN_WORDS or fold(text).strip() in UNAVAILABLE_WORDS

@@ -12,7 +12,6 @@ from hashlib import blake2b
 from typing import NamedTuple
 
 from pricing import labels
-from pricing.listings.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 
 # As in the table of listings.
 MAX_ID_LENGTH = 200
@@ -112,70 +111,3 @@ def derive_id(title: str, *details: str) -> str:
     """
     words = "\x1f".join(" ".join(text.casefold().split()) for text in (title, *details))
     return DERIVED_ID_PREFIX + blake2b(words.encode(), digest_size=12).hexdigest()
-
-
-# --- Packs: several fields of a row become one size, such as `6 x 75cl` -----------------------------------------
-
-# A pack never becomes a single bottle. Texts that cannot be read stay in the size, which is then unclear.
-_BOTTLES = re.compile(r"0*([0-9]{1,3})(?:[.,]0+)?", re.ASCII)  # some programs write `6.0`
-
-
-def add_pack(pack: str, size: str, title: str = "") -> str:
-    """Adds the number of bottles to the size. Without a size, uses that of the title."""
-    found = _BOTTLES.fullmatch(pack)
-    count = found[1] if found else pack
-    if count in ("", "0", "1"):
-        return size
-    if not found and (packing := _try_read_packing(pack)):
-        count = str(packing.pack)
-    if is_pack(size):
-        return size
-    return f"{count} x {size or _bottle_in(title)}"
-
-
-def single_bottle(size: str) -> str:
-    """Returns the size of one bottle of a pack."""
-    packing = _try_read_packing(size)
-    return f"{packing.size_ml}ml" if packing and packing.pack > 1 else size
-
-
-def is_pack(size: str) -> bool:
-    packing = _try_read_packing(size)
-    return packing is not None and packing.pack > 1
-
-
-def add_measure(size: str, title: str, *, pack: str, total: str) -> str:
-    """Adds the number of bottles by `pack`, and by the `total` volume: 4.5 l are six bottles of 75 cl.
-
-    `total` is Google's unit_pricing_measure, in which some shops put the volume of one bottle.
-    """
-    with_pack = add_pack(pack, size, title)
-    measure = _try_read_packing(total)
-    if measure is None:
-        return with_pack
-    known = _try_read_packing(with_pack) or _try_find_packing(title)
-    if known is None:
-        return with_pack or total
-    count, rest = divmod(measure.size_ml, known.size_ml)
-    if known.pack == 1 and count > 1 and not rest:
-        return f"{count} x {known.size_ml}ml"
-    return with_pack or f"{known.pack} x {known.size_ml}ml"
-
-
-def _bottle_in(title: str) -> str:
-    packing = _try_find_packing(title)
-    return f"{packing.size_ml}ml" if packing else "bottle"
-
-
-def _try_read_packing(text: str) -> Packing | None:
-    try:
-        return read_packing(text) if text else None
-    except UnclearSizeError:
-        return None
-
-
-def _try_find_packing(title: str) -> Packing | None:
-    try:
-        return find_packing(title)[0]
-    except UnclearSizeError:
-        return None

@@ -13,9 +13,9 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
+from pricing.catalogues.readers.availability import NOT_PUBLISHED
 from pricing.catalogues.readers.columns import COLUMN_NAMES, SIDE_FIELDS, normalize_name
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.prices import NOT_PUBLISHED
 from pricing.catalogues.readers.rows import RawRow, Rows, UnreadableCatalogueError, validate
 from pricing.catalogues.readers.text_stream import Text
 from pricing.listings.details import sort_options

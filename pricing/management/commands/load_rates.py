@@ -9,7 +9,7 @@ from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
 from jobs.lib.plurals import count_of
-from pricing.currencies import exchange_rates
+from pricing.currencies import ecb_files, rate_loading
 from pricing.offers import release_held_prices
 
 
@@ -23,12 +23,12 @@ class Command(BaseCommand):
         now = timezone.now()
         try:
             content = sys.stdin.buffer.read() if file == "-" else Path(file).read_bytes()
-            published = exchange_rates.read_ecb_file(content, today=now.date())
+            published = ecb_files.read_ecb_file(content, today=now.date())
         except OSError as error:
             raise CommandError(f"{file}: {error.strerror}.") from None
-        except exchange_rates.RatesError as error:
+        except ecb_files.RatesError as error:
             raise CommandError(f"{file}: {error} Nothing was loaded.") from None
-        loaded = exchange_rates.save_rates(published, source="ECB")
+        loaded = rate_loading.save_rates(published, source="ECB")
         days = {rate.day for rate in published}
         self.stdout.write(
             f"Rates of {count_of(len(days), 'day')}, {min(days)} to {max(days)}. Added: {loaded.added:,}. "

@@ -18,7 +18,7 @@ from jobs.dead_letters import redrive
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS
 from jobs.hooks import ReadaptError
-from jobs.incidents.notifications import compose_email
+from jobs.incidents.emails import compose_email
 from jobs.models import AuditEntry, DeadLetter, Incident, Redrive
 from pricing import hooks as pricing_hooks
 from pricing.feeds import raw_requests

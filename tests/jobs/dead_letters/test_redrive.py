@@ -12,7 +12,7 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
-from jobs.dead_letters import dry_run, redrive, services, store
+from jobs.dead_letters import dry_run, redrive, redrive_rules, services, store
 from jobs.dead_letters.filters import Selection
 from jobs.errors import PermanentError
 from jobs.messages import Message
@@ -279,46 +279,54 @@ PACE = {"rate": 50, "stop_share": 0.1, "sample": 10, "stop_asked_by": "", "may_s
 @pytest.mark.parametrize(
     ("counts", "changed", "expected"),
     [
-        ({"queued": 341}, {}, redrive.Send(10)),  # the first ten go alone ...
-        ({"queued": 331, "sent": 10}, {}, redrive.Wait()),  # ... and are waited for
-        ({"queued": 331, "sent": 9, "applied": 1}, {}, redrive.Wait()),
-        ({"queued": 331, "applied": 10}, {}, redrive.Send(50)),
-        ({"queued": 331, "applied": 9, "failed_again": 1}, {}, redrive.Send(50)),  # a tenth is not more than a tenth
+        ({"queued": 341}, {}, redrive_rules.Send(10)),  # the first ten go alone ...
+        ({"queued": 331, "sent": 10}, {}, redrive_rules.Wait()),  # ... and are waited for
+        ({"queued": 331, "sent": 9, "applied": 1}, {}, redrive_rules.Wait()),
+        ({"queued": 331, "applied": 10}, {}, redrive_rules.Send(50)),
+        (
+            {"queued": 331, "applied": 9, "failed_again": 1},
+            {},
+            redrive_rules.Send(50),
+        ),  # a tenth is not more than a tenth
         (
             {"queued": 331, "applied": 8, "failed_again": 2},
             {},
-            redrive.Stop("2 of the first 10 messages failed again (limit: 10%)"),
+            redrive_rules.Stop("2 of the first 10 messages failed again (limit: 10%)"),
         ),
-        ({"queued": 331, "refused": 10}, {}, redrive.Send(10)),  # only those that were sent say something ...
-        ({"queued": 328, "refused": 3, "applied": 7}, {}, redrive.Send(3)),  # ... and the first ten of them decide
-        ({"queued": 328, "suppressed": 3, "older": 7, "sent": 3}, {}, redrive.Wait()),
-        ({"queued": 300, "refused": 31, "applied": 9, "failed_again": 1}, {}, redrive.Send(50)),
-        ({"queued": 200, "applied": 10, "sent": 100}, {}, redrive.Wait()),  # two seconds' worth are under way
-        ({"queued": 200, "applied": 10, "sent": 70}, {}, redrive.Send(30)),
-        ({"queued": 5, "applied": 10}, {}, redrive.Send(5)),
-        ({"queued": 5, "applied": 10}, {"may_send": False}, redrive.Wait()),
-        ({"queued": 3}, {"sample": 10}, redrive.Send(3)),
+        ({"queued": 331, "refused": 10}, {}, redrive_rules.Send(10)),  # only those that were sent say something ...
+        (
+            {"queued": 328, "refused": 3, "applied": 7},
+            {},
+            redrive_rules.Send(3),
+        ),  # ... and the first ten of them decide
+        ({"queued": 328, "suppressed": 3, "older": 7, "sent": 3}, {}, redrive_rules.Wait()),
+        ({"queued": 300, "refused": 31, "applied": 9, "failed_again": 1}, {}, redrive_rules.Send(50)),
+        ({"queued": 200, "applied": 10, "sent": 100}, {}, redrive_rules.Wait()),  # two seconds' worth are under way
+        ({"queued": 200, "applied": 10, "sent": 70}, {}, redrive_rules.Send(30)),
+        ({"queued": 5, "applied": 10}, {}, redrive_rules.Send(5)),
+        ({"queued": 5, "applied": 10}, {"may_send": False}, redrive_rules.Wait()),
+        ({"queued": 3}, {"sample": 10}, redrive_rules.Send(3)),
         (
             {"queued": 1, "failed_again": 3},
             {},
-            redrive.Send(1),
+            redrive_rules.Send(1),
         ),  # fewer than the sample in all: the last may still tell
-        ({"sent": 2, "applied": 8}, {}, redrive.Wait()),
-        ({"applied": 8, "failed_again": 2}, {}, redrive.Finish()),  # nothing left to spare
-        ({}, {}, redrive.Finish()),
-        ({"queued": 5, "sent": 5}, {"stop_asked_by": "x"}, redrive.Stop("an operator asked for it")),
-        ({"sent": 5}, {"stop_asked_by": "x"}, redrive.Wait()),
+        ({"sent": 2, "applied": 8}, {}, redrive_rules.Wait()),
+        ({"applied": 8, "failed_again": 2}, {}, redrive_rules.Finish()),  # nothing left to spare
+        ({}, {}, redrive_rules.Finish()),
+        ({"queued": 5, "sent": 5}, {"stop_asked_by": "x"}, redrive_rules.Stop("an operator asked for it")),
+        ({"sent": 5}, {"stop_asked_by": "x"}, redrive_rules.Wait()),
     ],
 )
 def test_the_next_action_of_a_redrive(counts: dict[str, int], changed: dict[str, object], expected: object) -> None:
-    assert redrive.next_action(counts, **{**PACE, **changed}) == expected  # type: ignore[arg-type]
+    assert redrive_rules.next_action(counts, **{**PACE, **changed}) == expected  # type: ignore[arg-type]
 
 
 @given(st.dictionaries(st.sampled_from(["queued", "sent", "applied", "failed_again", "refused"]), st.integers(0, 500)))
 def test_a_batch_is_limited_to_the_queued_dead_letters_and_two_seconds_worth(counts: dict[str, int]) -> None:
-    action = redrive.next_action(counts, **PACE)  # type: ignore[arg-type]
-    if isinstance(action, redrive.Send):
+    action = redrive_rules.next_action(counts, **PACE)  # type: ignore[arg-type]
+    if isinstance(action, redrive_rules.Send):
         assert 0 < action.count <= counts.get("queued", 0)
         assert action.count + counts.get("sent", 0) <= 100
-    if isinstance(action, redrive.Finish):
+    if isinstance(action, redrive_rules.Finish):
         assert not counts.get("queued") and not counts.get("sent")

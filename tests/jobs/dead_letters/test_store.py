@@ -11,6 +11,7 @@ from django.utils import timezone
 
 from jobs.dead_letters import store
 from jobs.dead_letters.filters import Selection
+from jobs.dead_letters.store import counting
 from jobs.models import DeadLetter, DeadLetterCount
 from tests.jobs.dead_letters.conftest import make_dead_letter
 
@@ -133,7 +134,7 @@ def test_the_alarms_count_undecided_dead_letters_without_quarantined_ones() -> N
     make_dead_letter(
         3, subscription_name="b", decision="discard", decided_at=now, decided_by="x", note="n", waits_from=None
     )
-    [(name, count, oldest, first)] = store.count_undecided(now)
+    [(name, count, oldest, first)] = counting.count_undecided(now)
     assert (name, count, oldest, first) == ("a", 1, awake.waits_from, asleep.dead_lettered_at)
 
 

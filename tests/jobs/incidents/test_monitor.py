@@ -9,7 +9,7 @@ from django.core import mail
 from django.db import connection
 
 from jobs.errors import PermanentError
-from jobs.incidents import monitor, notifications
+from jobs.incidents import emails, monitor, notifications
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import Condition, Severity
 from jobs.incidents.monitor import Monitor
@@ -178,7 +178,7 @@ def test_a_mail_that_cannot_be_sent_is_tried_again_a_minute_later_under_the_same
 ) -> None:
     settings.ALARM_MAIL_TO = ["ops@winecellar.example"]
     incidents_store.record([NO_SCHEDULER], checked=[NO_SCHEDULER.alarm], now=T, opens_after={}, closes_after=5 * MINUTE)
-    real = notifications.compose_email
+    real = emails.compose_email
 
     def broken(incident: Incident, turn: str) -> Any:
         raise OSError("no mail server")
@@ -230,7 +230,7 @@ def test_a_failing_health_check_hides_no_other_and_closes_no_incident(
     def broken(now: Any) -> Any:
         raise KeyError("a bug")
 
-    monkeypatch.setattr(monitor.dead_letters, "count_undecided", broken)
+    monkeypatch.setattr(monitor.counting, "count_undecided", broken)
     known_since("queued", database.now() - 3 * HOUR)
     Incident.objects.update(last_true_at=database.now() - HOUR)
     assert not monitor.evaluate(database.now()), "whoever asked is told"

@@ -9,7 +9,7 @@ import pytest
 
 from jobs.incidents import rules
 from jobs.incidents.alarms import ALARMS, Severity
-from jobs.incidents.rules import IncidentStep, JobFacts, WaitingDeadLetters
+from jobs.incidents.rules import IncidentStep, JobFacts, WaitingDeadLetters, dead_letters
 from jobs.metrics.calculations import ArrivalHistory, PartitionMetrics, SubscriptionMetrics
 from jobs.metrics.counters import MessageCounts
 from jobs.metrics.postgres import Server, TableStatistics, VacuumBlocker
@@ -210,7 +210,7 @@ FRIDAY = datetime(2026, 3, 13, 12, tzinfo=UTC)
     ],
 )
 def test_business_days_exclude_weekends(until: datetime, expected: float) -> None:
-    assert rules.business_days(FRIDAY, until) == expected
+    assert dead_letters.business_days(FRIDAY, until) == expected
 
 
 # --- The queue and the database ---------------------------------------------------------------------------------

@@ -11,8 +11,7 @@ import pytest
 from django.conf import settings
 
 from jobs.processes.forks import Forked
-from jobs.scheduler import scheduler as scheduler_scheduler
-from jobs.scheduler import store
+from jobs.scheduler import run_processes, store
 from jobs.scheduler.rules import SlotOutcome
 from tests.jobs.scheduler.conftest import DAY, Held, T, chunks, known_since, only, run_of, scheduler
 from tests.jobs.scheduler.under_test import job
@@ -30,9 +29,9 @@ def process() -> Iterator[Forked]:
 
 def check(process: Forked, age: timedelta) -> None:
     """Checks a process that started so long ago."""
-    processes = scheduler_scheduler.RunProcesses(limit=1)
+    processes = run_processes.RunProcesses(limit=1)
     processes._running.append(
-        scheduler_scheduler.RunProcess(JOB, ANY, process, started=time.monotonic() - age.total_seconds())
+        run_processes.RunProcess(JOB, ANY, process, started=time.monotonic() - age.total_seconds())
     )
     processes.check()
 
@@ -53,5 +52,5 @@ def test_a_run_that_was_taken_away_before_its_process_began_does_nothing(schedul
     scheduler(only(schedule, "nightly"), held).step(T)
     ((nightly, run),) = held.runs
     assert store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
-    assert scheduler_scheduler._execute(nightly, run.claimed) == 0
+    assert run_processes._execute(nightly, run.claimed) == 0
     assert (run_of("nightly").outcome, chunks()) == ("waiting", [])

@@ -17,9 +17,10 @@ from typing import NamedTuple
 
 from pricing.listings.bottle_sizes import BOTTLE_ML, Packing
 from winecellar.cellars import labels
-from winecellar.cellars.files import cells
-from winecellar.cellars.files.cells import EMPTY_WORDS, FieldReader, RowError, parse_quantity
+from winecellar.cellars.files import cells, date_cells, price_cells
+from winecellar.cellars.files.cells import EMPTY_WORDS, RowError, parse_quantity
 from winecellar.cellars.files.csv_table import CsvTable, UnreadableCellarFileError
+from winecellar.cellars.files.field_reader import FieldReader
 from winecellar.cellars.files.parsed_rows import BottleDetails, Consumed, ConsumptionDetails, ParsedFile, normalize_key
 
 INVENTORY, LIST, BOTTLES, PURCHASE = "Inventory", "List", "Bottles", "Purchase"
@@ -111,7 +112,7 @@ COLUMNS = frozenset({*_Row._fields, *PRICES, *MARKS})
 
 
 def read(
-    table: CsvTable, parse_amount: cells.AmountParser, parse_date: cells.DateParser, *, max_per_row: int
+    table: CsvTable, parse_amount: price_cells.AmountParser, parse_date: date_cells.DateParser, *, max_per_row: int
 ) -> ParsedFile:
     """Reads any of the tables. Raises UnreadableCellarFileError if it is unknown or lacks a column."""
     kind = next((name for mark, name in MARKS.items() if mark in table.header), None)
@@ -202,7 +203,7 @@ class _RowReader:
         self._add_consumed(details, row, "Consumed", pack, f"inventory:{row.iConsumed}")
 
     def _add_notes_row(self, row: _Row) -> None:
-        details, _ = self._details(row, row.Size or "750ml", cells.NO_PRICE)
+        details, _ = self._details(row, row.Size or "750ml", price_cells.NO_PRICE)
         self._add_consumed(details, row, "TastingDate", 1)
 
     def _add(self, details: BottleDetails, identity: str, quantity: int, *, is_ordered: bool = False) -> None:
@@ -244,7 +245,7 @@ class _RowReader:
         return self.fields.read_price("Price", row.Price, row.Currency)
 
     def _details(
-        self, row: _Row, size: str, paid: Price, own_value: Price = cells.NO_PRICE
+        self, row: _Row, size: str, paid: Price, own_value: Price = price_cells.NO_PRICE
     ) -> tuple[BottleDetails, int]:
         """Returns the details of one bottle, and the number of bottles: 6 for the size `6x750ml`."""
         name = cells.parse_name(cells.parse_text(row.Wine))
@@ -289,7 +290,7 @@ class _RowReader:
 
 def _price_of_one(price: Price, pack: int) -> Price:
     amount, currency = price
-    return ((amount / pack).quantize(cells.CENT) or None, currency) if amount else price
+    return ((amount / pack).quantize(price_cells.CENT) or None, currency) if amount else price
 
 
 # Cached, because a cellar has few vintages, sizes, places and dates, and many bottles.

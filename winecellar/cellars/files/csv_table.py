@@ -12,7 +12,8 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from pricing.catalogues.readers.csv_rows import find_header_line, make_reader, read_line
+from pricing.catalogues.readers.csv_cells import make_reader
+from pricing.catalogues.readers.csv_header import find_header_line, read_line
 from pricing.catalogues.readers.options import FileLimits
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text

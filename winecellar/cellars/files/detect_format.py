@@ -6,9 +6,10 @@ from types import ModuleType
 
 from winecellar.cellars import labels
 from winecellar.cellars.files import cellartracker, own_format
-from winecellar.cellars.files.cells import MONTH_FIRST, make_amount_parser, make_date_parser
 from winecellar.cellars.files.csv_table import UnreadableCellarFileError, read_table
+from winecellar.cellars.files.date_cells import MONTH_FIRST, make_date_parser
 from winecellar.cellars.files.parsed_rows import ParsedFile, check_totals
+from winecellar.cellars.files.price_cells import make_amount_parser
 
 # A file with most of these is a CellarTracker table, even if it lacks iWine.
 CELLARTRACKER_COLUMNS = frozenset({"Wine", "Vintage", "Locale", "Producer", "BeginConsume", "Size"})

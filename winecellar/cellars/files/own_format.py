@@ -14,9 +14,10 @@ from typing import Any
 from pricing.exports.formulas import escape_formula, unescape_formula
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from winecellar.cellars import labels
-from winecellar.cellars.files import cells
-from winecellar.cellars.files.cells import FieldReader, RowError
+from winecellar.cellars.files import cells, date_cells, price_cells
+from winecellar.cellars.files.cells import RowError
 from winecellar.cellars.files.csv_table import CsvTable, UnreadableCellarFileError
+from winecellar.cellars.files.field_reader import FieldReader
 from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetails, Lot, ParsedFile
 
 TABLE = "Winecellar"
@@ -105,7 +106,7 @@ def _format_field(details: BottleDetails, name: str) -> str:
 
 
 def read(
-    table: CsvTable, parse_amount: cells.AmountParser, parse_date: cells.DateParser, *, max_per_row: int
+    table: CsvTable, parse_amount: price_cells.AmountParser, parse_date: date_cells.DateParser, *, max_per_row: int
 ) -> ParsedFile:
     """Reads our own export. Raises UnreadableCellarFileError if a column is missing."""
     if missing := [name for name in COLUMNS if name not in table.header]:

@@ -1,4 +1,4 @@
-"""Serves the pages and actions for bottles: add, show, edit, link to a wine, consume, move and delete."""
+"""Serves the pages and actions for a row of bottles: show, edit, link to a wine, consume, move and delete."""
 
 from typing import Any
 
@@ -8,78 +8,15 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
-from pricing.models import Wine
-from pricing.search.query import Query, find
-from pricing.selectors import cheapest_offers, list_wines
+from pricing.selectors import cheapest_offers
 from winecellar.cellars import labels, selectors, services
 from winecellar.cellars.bottle_list import sum_worth
 from winecellar.cellars.forms import BottleForm, ConsumeForm, MoveForm
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.valuation_rules import Source
-from winecellar.cellars.views.helpers import find_wine, get_query_text, own_cellar
+from winecellar.cellars.views.adding import search_context
+from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, own_cellar
 from winecellar.templatetags.cellar import bottle_count
-
-FORM_METHODS = ["GET", "HEAD", "POST"]
-
-# --- Adding ----------------------------------------------------------------------------------------------------
-
-
-@own_cellar
-@require_safe
-def add_search(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    return render(request, "cellar/add.html", _search_context(request))
-
-
-def _search_context(request: HttpRequest) -> dict[str, Any]:
-    search = get_query_text(request, "wine")
-    if not search:
-        return {"wine_search": ""}
-    found = find(Query(text=search), after=request.GET.get("after", ""))
-    return {"wine_search": search, "found": found, "wines": list_wines(found.wine_ids, now=timezone.now())}
-
-
-@own_cellar
-@require_http_methods(FORM_METHODS)
-def add_wine(request: HttpRequest, cellar: Cellar, wine_id: str) -> HttpResponse:
-    wine = find_wine(wine_id)
-    initial = {
-        "name": wine.name,
-        "producer": wine.producer,
-        "vintage": wine.vintage_label,
-        "size_ml": wine.size_ml,
-        "colour": wine.colour,
-        "country": wine.country,
-        "region": wine.region,
-    }
-    return _add(request, cellar, wine, initial)
-
-
-@own_cellar
-@require_http_methods(FORM_METHODS)
-def add_other(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    return _add(request, cellar, None, {"name": get_query_text(request, "name")[:200]})
-
-
-def _add(request: HttpRequest, cellar: Cellar, wine: Wine | None, initial: dict[str, Any]) -> HttpResponse:
-    form = BottleForm(request.POST or None, initial={**initial, "quantity": 1}, currency=cellar.currency)
-    if request.method == "POST" and form.is_valid():
-        try:
-            bottle = services.add_bottles(
-                cellar=cellar,
-                quantity=form.cleaned_data["quantity"],
-                details=form.details(),
-                wine=wine,
-                now=timezone.now(),
-            )
-        except services.CellarRefusedError as error:
-            form.add_error("quantity", str(error))
-        else:
-            messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
-            return redirect("bottle", pk=bottle.pk)
-    return render(request, "cellar/edit.html", {"form": form, "wine": wine})
-
-
-# --- One row of bottles ----------------------------------------------------------------------------------------
 
 
 @own_cellar
@@ -148,7 +85,7 @@ def bottle_wine(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         message = labels.MATCHED.format(wine=wine.display_name) if wine else labels.MATCH_REMOVED
         messages.success(request, message)
         return redirect("bottle", pk=pk)
-    search = _search_context(request) if "wine" in request.GET else {"wine_search": bottle.full_name}
+    search = search_context(request) if "wine" in request.GET else {"wine_search": bottle.full_name}
     return render(request, "cellar/wine.html", {"bottle": bottle, **search})
 
 

@@ -47,3 +47,6 @@ def find_wine(wine_id: str) -> Wine:
     if "\x00" in wine_id:
         raise BadRequest("NUL in the wine's id")
     return Wine.objects.get(pk=wine_id)
+
+
+FORM_METHODS = ["GET", "HEAD", "POST"]

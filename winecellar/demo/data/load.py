@@ -6,13 +6,9 @@ with the user, so that deleted ones stay deleted.
 
 from __future__ import annotations
 
-import csv
-from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import UTC, datetime, time, timedelta
+from datetime import datetime
 from decimal import ROUND_FLOOR, Decimal
-from pathlib import Path
-from typing import Any
 
 from django.conf import settings
 from django.contrib.auth import get_user_model
@@ -27,12 +23,10 @@ from pricing.history import daily_store, price_drops
 from pricing.models import FeedKey, Merchant, Offer, PriceHistory, Wine
 from pricing.search import index as search_index
 from pricing.wines import describe
-from winecellar.cellars import services
-from winecellar.cellars.models import Bottle, Cellar
-from winecellar.cellars.valuation import value_cellars
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.catalogue import DemoAlert
-from winecellar.demo.data.market import DAYS, past_prices
+from winecellar.demo.data.cellar import add_cellar
+from winecellar.demo.data.market import past_prices
 from winecellar.purchases.models import Card, Seller, StockItem
 
 HISTORY_SEED = 2016
@@ -201,72 +195,3 @@ def _add_stock(now: datetime) -> None:
         )
         if (offer.wine_id, merchant.id) not in existing
     )
-
-
-# --- The demo user's cellar: 90 days of consumption and nightly valuations, through the regular services --------
-
-CELLAR_FILE = Path(__file__).with_name("cellar.csv")
-VALUATION_TIME = time(2)
-CONSUMED_WINES = {45: "wn_4413", 21: "wn_4714", 2: "wn_4518"}  # days ago → wine
-CURRENCY = "USD"
-
-
-@dataclass(frozen=True, slots=True)
-class DemoBottles:
-    """Bottles added `days_ago`. `wine_id` is empty for a wine outside the catalogue."""
-
-    days_ago: int
-    wine_id: str
-    quantity: int
-    fields: dict[str, Any]
-
-
-def add_cellar(*, user_id: int, now: datetime) -> int:
-    """Fills the user's cellar unless it exists, so later changes stay. Returns the number of rows added."""
-    if Cellar.objects.filter(owner_id=user_id).exists():
-        return 0
-    pending = sorted(read_bottles(), key=lambda bottles: -bottles.days_ago)
-    added = len(pending)
-    today = now.astimezone(UTC).date()
-    cellar = services.get_or_create_cellar(user_id=user_id, now=now - timedelta(days=DAYS))
-    for days_ago in range(DAYS - 1, -1, -1):
-        slot = datetime.combine(today - timedelta(days=days_ago), VALUATION_TIME, UTC)
-        if slot > now:
-            break
-        while pending and pending[0].days_ago > days_ago:
-            _add_bottles(cellar, pending.pop(0), slot)
-        if wine_id := CONSUMED_WINES.get(days_ago):
-            _consume_bottle(cellar, wine_id, slot - timedelta(hours=7))
-        value_cellars(slot=slot, fenced=transaction.atomic, progress=lambda *_, **__: None, now=slot)
-    for bottles in pending:
-        _add_bottles(cellar, bottles, now)
-    return added
-
-
-def read_bottles() -> Iterator[DemoBottles]:
-    """Reads cellar.csv."""
-    with CELLAR_FILE.open(encoding="utf-8", newline="") as lines:
-        for row in csv.DictReader(lines):
-            fields: dict[str, Any] = {name: row[name] for name in ("name", "location", "bin")}
-            fields["purchased_on"] = row["purchased_on"] or None
-            for name in ("vintage", "size_ml", "drink_from", "drink_until"):
-                fields[name] = int(row[name]) if row[name] else None
-            for amount, currency in (("paid", "paid_currency"), ("own_value", "own_currency")):
-                fields[amount] = Decimal(row[amount]) if row[amount] else None
-                fields[currency] = CURRENCY if row[amount] else ""
-            yield DemoBottles(int(row["days_ago"]), row["wine_id"], int(row["quantity"]), fields)
-
-
-def _add_bottles(cellar: Cellar, bottles: DemoBottles, now: datetime) -> None:
-    wine = Wine.objects.get(pk=bottles.wine_id) if bottles.wine_id else None
-    fields = dict(bottles.fields)
-    if wine is not None:
-        copied = ("name", "producer", "vintage", "colour", "country", "region")
-        fields.update({name: getattr(wine, name) for name in copied}, non_vintage=wine.vintage is None)
-    services.add_bottles(cellar=cellar, quantity=bottles.quantity, details=fields, wine=wine, now=now)
-
-
-def _consume_bottle(cellar: Cellar, wine_id: str, at: datetime) -> None:
-    bottle = Bottle.objects.filter(cellar=cellar, wine_id=wine_id, quantity__gt=0).first()
-    assert bottle is not None, "cellar.csv contains every consumed wine"
-    services.consume_bottles(cellar=cellar, bottle_id=bottle.pk, quantity=1, how="drunk", on=at.date(), note="", now=at)

@@ -12,7 +12,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from winecellar.demo.runner.processes import StopRequest
+from winecellar.demo.runner.signals import StopRequest
 
 
 def main() -> int:

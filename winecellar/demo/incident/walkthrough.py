@@ -2,37 +2,32 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from datetime import UTC, timedelta
-from decimal import Decimal
+from datetime import timedelta
 from io import StringIO
 from pathlib import Path
 from textwrap import indent
 
 from django.conf import settings
 from django.core.management import call_command
-from django.db import connection, transaction
+from django.db import connection
 from django.utils import timezone
 
 from jobs.dead_letters import selectors
 from jobs.incidents import monitor
-from jobs.incidents.notifications import compose_email
-from jobs.messages import NewMessage, new_event_id
+from jobs.incidents.emails import compose_email
 from jobs.models import DeadLetter, Incident
 from jobs.models.dead_letters import Redrive
-from jobs.outbox import publish
-from pricing.events import PRICE_CHANGED
-from pricing.feeds import raw_requests
-from pricing.feeds.raw_requests import FeedRequest
-from pricing.models import Merchant, Offer, PriceHistory, RawBody, Wine
+from pricing.models import Merchant, PriceHistory
 from winecellar import embedded_postgres
 from winecellar.demo.data.catalogue import OPERATOR
+from winecellar.demo.incident.broken_release import BROKEN, MESSAGES, publish_broken_events
 from winecellar.demo.report.terminal import TerminalOutput
-from winecellar.demo.runner.processes import SiteExitedError, SiteProcess, StopRequest, StopRequestedError, Waiting
+from winecellar.demo.runner.processes import SiteExitedError, SiteProcess
+from winecellar.demo.runner.signals import StopRequest, StopRequestedError, Waiting
 from winecellar.demo.runner.startup import HOST, NotReadyError, SiteStarter
 
 STEP_SECONDS = 90.0
@@ -152,67 +147,3 @@ class Walkthrough:
             self.output.print("\n  Press Enter to continue.")
             self.waiting.for_enter()
         self.output.print(f"\n{text}", "bold")
-
-
-# --- The broken release -----------------------------------------------------------------------------------------
-
-# A release of a feed adapter loses new_price_usd and pads the currency. The merchant's requests were valid and are
-# stored; the 341 events made of them within twenty minutes break the contract. Three of the requests cannot repair
-# their events: two are about another wine, one is no longer stored.
-MESSAGES = 341
-BROKEN = 3
-OLD_PRICE, NEW_PRICE = Decimal("189.00"), Decimal("154.00")
-
-
-def publish_broken_events(merchant: Merchant, *, count: int = MESSAGES, broken: int = BROKEN) -> list[str]:
-    """Publishes the events that the broken release made of the merchant's requests. Returns the event ids in order."""
-    now = timezone.now()
-    messages = []
-    for number, wine in enumerate(_create_wines(count)):
-        at = (now - timedelta(minutes=21) + timedelta(minutes=20) * number / count).replace(microsecond=0)
-        occurred_at = at.astimezone(UTC).isoformat().replace("+00:00", "Z")
-        price = {
-            "wine_id": "wn_9999" if number < broken - 1 else wine.pk,
-            "price": float(NEW_PRICE),
-            "currency": "USD",
-            "occurred_at": occurred_at,
-        }
-        headers = {"content-type": "application/json"}
-        request = FeedRequest(merchant, "price-changes", headers, json.dumps(price).encode(), at)
-        attributes = raw_requests.save_body(request)()
-        if number == broken - 1:
-            RawBody.objects.filter(pk=attributes["raw_body"]).delete()
-        event_id = new_event_id()
-        Offer.objects.create(
-            merchant=merchant, wine=wine, price_usd=NEW_PRICE, occurred_at=at, seen_at=at, event_id=event_id
-        )
-        event = {
-            "event_id": event_id,
-            "type": PRICE_CHANGED,
-            "occurred_at": occurred_at,
-            "wine_id": wine.pk,
-            "wine_name": wine.full_name,
-            "merchant_id": merchant.pk,
-            "old_price_usd": OLD_PRICE,
-            "currency": "USD ",
-        }
-        messages.append(NewMessage(PRICE_CHANGED, wine.pk, event, event_id=event_id, attributes=attributes))
-    with transaction.atomic():
-        return publish(messages)
-
-
-def _create_wines(count: int) -> list[Wine]:
-    wines = [
-        Wine(
-            id=f"wn_{7000 + number}",
-            name=f"Château {number}",
-            producer=f"Château {number}",
-            vintage=2016,
-            colour="red",
-            country="France",
-            region="Saint-Estèphe",
-        )
-        for number in range(count)
-    ]
-    Wine.objects.bulk_create(wines, ignore_conflicts=True)
-    return wines

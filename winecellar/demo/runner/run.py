@@ -19,15 +19,8 @@ from winecellar.demo.data.market import Market
 from winecellar.demo.report import queries, verify
 from winecellar.demo.report.terminal import Screen, TerminalOutput, create_screen, format_batch, format_email
 from winecellar.demo.runner import startup
-from winecellar.demo.runner.processes import (
-    SiteExitedError,
-    SiteProcess,
-    StopRequest,
-    StopRequestedError,
-    Waiting,
-    lock_folder,
-    run_folder,
-)
+from winecellar.demo.runner.processes import SiteExitedError, SiteProcess, lock_folder, run_folder
+from winecellar.demo.runner.signals import StopRequest, StopRequestedError, Waiting
 from winecellar.demo.runner.startup import NotReadyError, Site, SiteStarter
 from winecellar.demo.stubs.mail_store import MailLog, ReceivedEmail
 from winecellar.demo.traffic import SECONDS_BETWEEN_NIGHTS, FeedClient, TrafficCounters, TrafficGenerator

@@ -20,7 +20,8 @@ from winecellar import embedded_postgres
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.load import create_feed_keys, load_catalogue
 from winecellar.demo.report.queries import is_alive, pending_deliveries
-from winecellar.demo.runner.processes import SiteProcess, Waiting
+from winecellar.demo.runner.processes import SiteProcess
+from winecellar.demo.runner.signals import Waiting
 
 HOST = "127.0.0.1"
 READY_SECONDS = 60.0

@@ -19,7 +19,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from winecellar.demo.stubs.scripts import Behaviour, EmailScript, StubHandler, StubServer
+from winecellar.demo.stubs.http_server import StubHandler, StubServer
+from winecellar.demo.stubs.scripts import Behaviour, EmailScript
 
 MAX_BODY = 2_000_000
 DRIP_SECONDS = 0.2  # between two bytes, so that no read times out

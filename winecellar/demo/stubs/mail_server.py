@@ -25,7 +25,8 @@ from typing import Any
 from aiosmtpd.smtp import SMTP, Envelope, Session
 
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
-from winecellar.demo.stubs.mail_store import Mailbox, MailboxServer
+from winecellar.demo.stubs.mail_pages import MailboxServer
+from winecellar.demo.stubs.mail_store import Mailbox
 from winecellar.demo.stubs.scripts import EmailScript
 
 MAX_EMAIL_SIZE = 2_000_000

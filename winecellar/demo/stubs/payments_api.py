@@ -26,8 +26,9 @@ from queue import SimpleQueue
 from typing import Protocol
 from urllib.parse import parse_qsl, urlsplit
 
+from winecellar.demo.stubs.http_server import StubHandler, StubServer
 from winecellar.demo.stubs.payments_bank import Bank, Document, PaymentError
-from winecellar.demo.stubs.scripts import Behaviour, PaymentScript, StubHandler, StubServer
+from winecellar.demo.stubs.scripts import Behaviour, PaymentScript
 
 MAX_BODY = 100_000
 Response = tuple[int, Document]  # status and body

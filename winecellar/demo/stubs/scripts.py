@@ -31,10 +31,8 @@ import random
 import re
 import threading
 import time
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, Self
 
 EMAIL_BEHAVIOURS = {"ok", "hang", "taken-hang", "drip", "reset", "taken-reset", "garbage", "brownout"}
 PAYMENT_BEHAVIOURS = {
@@ -134,41 +132,3 @@ class RandomFailures:
             if self._requests_left < 0 or self._random.random() >= self._share:
                 return OK
             return self._random.choice(self._behaviours)
-
-
-# --- The HTTP servers of the simulated services: for this machine only, in a thread -----------------------------
-
-
-class StubServer(ThreadingHTTPServer):
-    daemon_threads = True
-    request_queue_size = 256
-
-    def __init__(self, port: int, handler: type[BaseHTTPRequestHandler]) -> None:
-        super().__init__(("127.0.0.1", port), handler)
-
-    @property
-    def port(self) -> int:
-        return int(self.server_address[1])
-
-    def start(self) -> Self:
-        threading.Thread(target=self.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-        return self
-
-    def handle_error(self, request: Any, client_address: Any) -> None:
-        """Ignores clients that disconnect before the response, as scripted failures make them do."""
-
-
-class StubHandler(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"  # keeps connections open
-
-    def respond(self, status: int, content: str, content_type: str, headers: Mapping[str, str] | None = None) -> None:
-        body = content.encode()
-        self.send_response(status)
-        all_headers = {"Content-Type": content_type, "Content-Length": str(len(body)), **(headers or {})}
-        for name, value in all_headers.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, format: str, *args: object) -> None:
-        """Logs no requests."""

@@ -28,7 +28,8 @@ from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 from winecellar.demo.data import catalogue
-from winecellar.demo.stubs.scripts import Behaviour, EmailScript, StubHandler, StubServer
+from winecellar.demo.stubs.http_server import StubHandler, StubServer
+from winecellar.demo.stubs.scripts import Behaviour, EmailScript
 
 SYSTEMS = ("shopify", "woocommerce", "pages", "feed")
 PICTURES = Path(__file__).resolve().parents[2] / "static" / "bottles"

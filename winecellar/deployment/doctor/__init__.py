@@ -11,7 +11,17 @@ from collections.abc import Callable, Iterator, Sequence
 from django.db import Error, connection
 
 from jobs.lib.database import describe_error, sqlstate
-from winecellar.deployment.doctor import database, environment, queue, site
+from winecellar.deployment.doctor import (
+    database,
+    environment,
+    proxy,
+    queue,
+    roles,
+    schema,
+    services,
+    site,
+    static_files,
+)
 from winecellar.deployment.doctor.finding import Finding, FindingLevel, fail, note
 
 Check = Callable[[], Iterator[Finding]]
@@ -20,11 +30,11 @@ WITHOUT_DATABASE: tuple[Check, ...] = (
     environment.check_settings,
     environment.check_packages,
     site.check_site_url,
-    site.check_proxy,
-    site.check_static_files,
-    site.check_alarm_receivers,
-    environment.check_email,
-    environment.check_backup,
+    proxy.check_proxy,
+    static_files.check_static_files,
+    services.check_alarm_receivers,
+    services.check_email,
+    services.check_backup,
 )
 BEFORE_MIGRATE: tuple[Check, ...] = (
     database.check_version,
@@ -33,16 +43,16 @@ BEFORE_MIGRATE: tuple[Check, ...] = (
     database.check_durability,
     database.check_connections,
     database.check_pooler,
-    database.check_migrations,
+    schema.check_migrations,
 )
 AFTER_MIGRATE: tuple[Check, ...] = (
     database.check_autovacuum,
-    database.check_columns,
-    database.check_indexes_and_constraints,
-    database.check_triggers,
-    database.check_own_role,
-    database.check_grants,
-    environment.check_replicas,
+    schema.check_columns,
+    schema.check_indexes_and_constraints,
+    schema.check_triggers,
+    roles.check_own_role,
+    roles.check_grants,
+    services.check_replicas,
     queue.check_message_partitions,
     queue.check_subscriptions,
     queue.check_processes,

@@ -61,8 +61,6 @@ class StripePayments:
             http_client=stripe.RequestsClient(timeout=seconds, session=session),
         )
 
-    # --- Charging -----------------------------------------------------------------------------------------------
-
     def look(self, payment: Payment) -> PaymentStatus | None:
         if payment.intent_id:
             return self._retrieve(payment.intent_id)
@@ -122,8 +120,6 @@ class StripePayments:
         except _WrongStateError:
             return self._retrieve(intent_id)
 
-    # --- Refunds ------------------------------------------------------------------------------------------------
-
     def refund(self, payment: Payment, intent_id: str) -> PaymentStatus:
         """Refunds what is left of the amount. Stripe never refunds more than was charged, whatever the key."""
 
@@ -147,8 +143,6 @@ class StripePayments:
         with suppress(_WrongStateError):  # an earlier request refunded it
             self._send_with_key(name, create, find_outcome)
         return self._retrieve(intent_id)
-
-    # --- Cards --------------------------------------------------------------------------------------------------
 
     def begin_card(self, *, reference: str, customer_id: str, back_to: str) -> tuple[str, str]:
         def create(key: str) -> Any:
@@ -191,8 +185,6 @@ class StripePayments:
     def forget_customer(self, customer_id: str) -> None:
         with suppress(_MissingResourceError), self._request():
             self._client.v1.customers.delete(customer_id)
-
-    # --- Requests -----------------------------------------------------------------------------------------------
 
     def _retrieve(self, intent_id: str) -> PaymentStatus:
         try:

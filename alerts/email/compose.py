@@ -1,0 +1,76 @@
+"""Writes the email about an alert."""
+
+from __future__ import annotations
+
+from django.conf import settings
+from django.core.mail import EmailMultiAlternatives
+from django.template.loader import render_to_string
+
+from alerts import labels
+from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe_headers, unsubscribe_url
+from alerts.models import Notification
+from jobs.email.transport import stable_message_id
+from pricing.currencies.amounts import format_money
+from pricing.pictures.selectors import BottlePicture, email_picture_url
+
+
+def message_id(notification: Notification) -> str:
+    """Returns the same Message-ID for every attempt to send the email."""
+    return stable_message_id(f"alert-{notification.alert_id}.{notification.event_id}")
+
+
+def compose(
+    notification: Notification, *others: Notification, picture: BottlePicture | None = None
+) -> EmailMultiAlternatives:
+    """Returns the email. The alert, its wine and its user must be loaded.
+
+    `others` are about other alerts of the same person that the same event met. By now, those for one merchant may have
+    another price. The email is the same on every attempt, since providers compare emails with the same key: nothing in
+    it depends on the time of sending.
+    """
+    alert, currency, old_price = notification.alert, notification.currency, notification.old_price
+    this_alert = UnsubscribeRequest(Scope.ALERT, alert.user_id, alert.pk)
+    same = [other for other in others if _same_offer(other, notification)]
+    context = {
+        "wine": alert.wine,
+        "merchant": notification.merchant_name,
+        "new_price": format_money(notification.new_price, currency),
+        "old_price": None if old_price is None else format_money(old_price, currency),
+        "change": labels.price_change(old_price, notification.new_price),
+        "target": None if notification.target is None else format_money(notification.target, currency),
+        "headline": labels.headline(notification),
+        "reason": labels.reason(notification),
+        "why_emailed": labels.why_emailed(alert),
+        "notify_again": labels.notify_again(alert),
+        "occurred_at": labels.email_time(notification.occurred_at, alert.user.time_zone),
+        "shop_url": labels.shop_url(notification),
+        "picture_url": email_picture_url(alert.wine, picture),
+        "wine_url": labels.wine_url(notification),
+        "alert_url": labels.alert_url(notification),
+        "same_offer": [{"text": labels.reason(other), "alert_url": labels.alert_url(other)} for other in same],
+        "other_offers": [
+            {"text": labels.offer(other), "alert_url": labels.alert_url(other)} for other in others if other not in same
+        ],
+        "stop_url": unsubscribe_url(this_alert),
+        "stop_all_url": unsubscribe_url(UnsubscribeRequest(Scope.ALERTS, alert.user_id)),
+    }
+    email = EmailMultiAlternatives(
+        subject=labels.alert_subject(notification),
+        body=render_to_string("alerts/email/alert.txt", context),
+        from_email=settings.MAIL_FROM,
+        to=[alert.user.email],
+        headers={
+            "Message-ID": message_id(notification),
+            "X-Winecellar-Event-ID": notification.event_id,
+            "X-Winecellar-Alert-ID": str(notification.alert_id),
+            "Auto-Submitted": "auto-generated",
+            **unsubscribe_headers(this_alert),
+        },
+    )
+    email.attach_alternative(render_to_string("alerts/email/alert.html", context), "text/html")
+    return email
+
+
+def _same_offer(one: Notification, other: Notification) -> bool:
+    """Returns whether both are about the same offer, perhaps in different currencies."""
+    return (one.merchant_name, one.occurred_at) == (other.merchant_name, other.occurred_at)

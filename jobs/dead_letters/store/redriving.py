@@ -1,0 +1,105 @@
+"""Writes the steps and outcomes of redrives."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from django.db.models.functions import Now
+
+from jobs.dead_letters.store.reading import load_messages
+from jobs.hooks import DeadLetterMessage
+from jobs.lib.database import execute, fetch_all, fetch_tuples
+from jobs.messages import dumps
+from jobs.models.dead_letters import DeadLetter, RedriveOutcome
+
+
+def lock_queued(redrive: int, limit: int) -> list[DeadLetterMessage]:
+    """Locks and returns the next dead letters of a redrive."""
+    return load_messages(
+        "redrive_id = %(redrive)s AND outcome = 'queued' ORDER BY id LIMIT %(limit)s FOR NO KEY UPDATE",
+        {"redrive": redrive, "limit": limit},
+    )
+
+
+SAVE_OUTCOMES = """
+UPDATE jobs_deadletter l SET outcome = r.outcome, older = r.older,
+    sent_at = CASE WHEN r.outcome = 'sent' THEN clock_timestamp() END,
+    settled_at = CASE WHEN r.outcome <> 'sent' THEN clock_timestamp() END
+FROM jsonb_to_recordset(%s::jsonb) AS r (id bigint, outcome text, older boolean)
+WHERE l.id = r.id AND l.redrive_id = %s
+"""
+
+
+def save_outcomes(redrive: int, outcomes: Mapping[int, str], *, superseded: set[int]) -> None:
+    """Records the outcome of each dead letter just handled, by id."""
+    rows = [{"id": id_, "outcome": outcome, "older": id_ in superseded} for id_, outcome in outcomes.items()]
+    execute(SAVE_OUTCOMES, [dumps(rows), redrive])
+
+
+REFUSE = """
+UPDATE jobs_deadletter l SET decision = '', decided_at = NULL, decided_by = '', note = r.reason,
+    waits_from = clock_timestamp(), outcome = 'refused', settled_at = clock_timestamp()
+FROM jsonb_to_recordset(%s::jsonb) AS r (id bigint, reason text) WHERE l.id = r.id
+"""
+
+
+def refuse(reasons: Mapping[int, str]) -> None:
+    """Makes dead letters that would fail again undecided, and notes the reason of each."""
+    execute(REFUSE, [dumps([{"id": id_, "reason": text[:500].replace("\x00", "�")} for id_, text in reasons.items()])])
+
+
+def fingerprints_not_refused(ids: Sequence[int]) -> list[str]:
+    """Returns the fingerprints of these dead letters, without those that a redrive refused to send."""
+    others = DeadLetter.objects.filter(pk__in=ids).exclude(outcome=RedriveOutcome.REFUSED)
+    return list(others.order_by("fingerprint").values_list("fingerprint", flat=True).distinct())
+
+
+def release(redrive: int) -> int:
+    """Makes the unsent dead letters of a stopped redrive undecided again, and returns how many there were.
+
+    They keep its number, by which another redrive can continue with them.
+    """
+    return DeadLetter.objects.filter(redrive_id=redrive, outcome="queued").update(
+        decision="", decided_at=None, decided_by="", note="", waits_from=Now(), outcome=""
+    )
+
+
+# Dead letters that failed again are settled when they are dead-lettered again.
+SETTLE_APPLIED = """
+UPDATE jobs_deadletter l SET outcome = CASE WHEN l.older THEN 'older' ELSE 'applied' END, settled_at = p.processed_at
+FROM processed_messages p
+WHERE l.redrive_id = %s AND l.outcome = 'sent' AND p.consumer_name = l.subscription_name AND p.event_id = l.event_id
+"""
+
+
+def settle_applied(redrive: int) -> None:
+    """Settles the sent dead letters that the ledger has as applied."""
+    execute(SETTLE_APPLIED, [redrive])
+
+
+def count_outcomes(redrive: int) -> dict[str, int]:
+    rows = fetch_all(
+        "SELECT outcome, count(*) FROM jobs_deadletter WHERE redrive_id = %s AND outcome <> '' GROUP BY outcome",
+        [redrive],
+    )
+    return dict(rows)
+
+
+# Reads the first 1,000 dead letters that failed again in a redrive. Each has a new dead letter of the next generation.
+FAILED_AGAIN = """
+WITH failed AS (
+    SELECT event_id, subscription_name, generation FROM jobs_deadletter
+    WHERE redrive_id = %s AND outcome = 'failed_again' ORDER BY id LIMIT 1000
+)
+SELECT (array_agg(l.error_class || ': ' || l.reason ORDER BY l.id))[1], count(*), min(l.id), l.fingerprint
+FROM failed JOIN jobs_deadletter l USING (event_id, subscription_name) WHERE l.generation = failed.generation + 1
+GROUP BY l.fingerprint ORDER BY 2 DESC, 3 LIMIT 5
+"""
+
+
+def failures_again(redrive: int) -> list[tuple[str, int, int, str]]:
+    """Returns the most frequent errors of messages that failed again.
+
+    Each row has the first error, the count, the first new dead letter and the fingerprint.
+    """
+    return fetch_tuples(FAILED_AGAIN, [redrive])

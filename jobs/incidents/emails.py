@@ -1,0 +1,89 @@
+"""Writes the emails about incidents."""
+
+from __future__ import annotations
+
+import re
+from textwrap import indent
+from typing import Any
+
+from django.conf import settings
+from django.core.mail import EmailMessage
+from django.template.loader import render_to_string
+
+from jobs.dead_letters.selectors import username
+from jobs.email.transport import stable_message_id
+from jobs.incidents import runbooks, selectors
+from jobs.lib.time_format import span, span_in_words, utc
+from jobs.models import Incident, IncidentNotification
+
+PREFIXES = {IncidentNotification.Change.CLOSED: "Resolved: ", IncidentNotification.Change.REMINDER: "Reminder: "}
+
+
+def compose_email(incident: Incident, change: str = IncidentNotification.Change.OPENED) -> EmailMessage:
+    """Builds the email about a change of an incident. All emails about an incident are one thread.
+
+    The Message-ID depends only on incident and change, so a mailbox shows a repeated email once.
+    """
+    is_closed, is_page = change == IncidentNotification.Change.CLOSED, incident.severity == Incident.Severity.PAGE
+    template, context = ("closed", _closed_context(incident)) if is_closed else ("open", _open_context(incident))
+    body = render_to_string(
+        f"jobs/incident_{template}.txt", {"incident": incident, "site_url": settings.SITE_URL, **context}
+    )
+    first = stable_message_id(incident_reference(incident, IncidentNotification.Change.OPENED))
+    thread = {} if change == IncidentNotification.Change.OPENED else {"In-Reply-To": first, "References": first}
+    return EmailMessage(
+        subject=" ".join(f"{PREFIXES.get(IncidentNotification.Change(change), '')}{incident}".split()),
+        body=re.sub(r"\n{3,}", "\n\n", body).strip() + "\n",  # template tags leave empty lines
+        from_email=settings.MAIL_FROM,
+        to=list(settings.ALARM_MAIL_TO),
+        headers={
+            "Message-ID": stable_message_id(incident_reference(incident, change)),
+            **thread,
+            "Auto-Submitted": "auto-generated",
+            "Importance": "high" if is_page and not is_closed else "normal",
+        },
+    )
+
+
+def incident_reference(incident: Incident, change: str) -> str:
+    if incident.pk is None:  # the database is unavailable
+        return f"{incident.alarm}-{incident.since:%Y%m%dT%H%M%S}"
+    if change == IncidentNotification.Change.REMINDER:
+        return f"incident-{incident.pk}-{change}-{incident.notifications.get(change=change).pk}"
+    return f"incident-{incident.pk}" + ("" if change == IncidentNotification.Change.OPENED else f"-{change}")
+
+
+def _open_context(incident: Incident) -> dict[str, Any]:
+    symptoms, commands = incident.details.splitlines(), indent(runbooks.first_commands(incident.alarm), "    ")
+    if incident.pk is None:  # the database is unavailable
+        return {"symptoms": symptoms, "commands": commands, "runbook": runbooks.runbook_text(incident.alarm)}
+    symptoms += [
+        f"{selectors.name_symptom(each, of=incident)}: {each.summary}"
+        for each in selectors.list_symptoms(incident)
+        if not each.closed_at
+    ]
+    resolved = selectors.find_resolved(incident)
+    return {
+        **(_resolved_context(resolved) if resolved else {}),
+        "symptoms": symptoms,
+        "commands": commands,
+        "related_pages": runbooks.related_pages(incident),
+        "runbook_url": runbooks.runbook_url(incident.alarm),
+        "manage": settings.MANAGE_COMMAND,
+        "since": utc(incident.since),
+        "closes_after": span_in_words(settings.INCIDENT_CLOSES_AFTER),
+        "reminder_after": span_in_words(settings.INCIDENT_REMINDER_AFTER),
+    }
+
+
+def _closed_context(incident: Incident) -> dict[str, Any]:
+    context = {"still_open": selectors.still_open(incident)}
+    if incident.resolved_by:
+        return {**context, **_resolved_context(incident)}
+    ended_at = selectors.ended_at(incident)
+    return {**context, "ended_at": utc(ended_at), "duration": span(ended_at - incident.since)}
+
+
+def _resolved_context(incident: Incident) -> dict[str, str]:
+    assert incident.closed_at
+    return {"resolved_by": username(incident.resolved_by), "resolved_at": utc(incident.closed_at)}

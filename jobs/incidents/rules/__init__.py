@@ -1,0 +1,35 @@
+"""Decides what is wrong with jobs, processes, dead letters, providers, queue and database. Pure; imports no Django.
+
+Each check turns facts into conditions that should not hold. `next_step` turns a condition's start and end into an
+incident's life. Thresholds are the settings', which callers pass in. The queue's are shares of the promised time, and
+each partition is checked by itself, so that idle ones cannot hide a late one. No check looks at a depth alone, which
+says nothing without a rate.
+"""
+
+from jobs.incidents.rules.causes import find_cause, group_conditions
+from jobs.incidents.rules.database import check_database, describe_outage
+from jobs.incidents.rules.dead_letters import WaitingDeadLetters, check_breakers, check_dead_letters
+from jobs.incidents.rules.lifecycle import IncidentStep, next_step
+from jobs.incidents.rules.processes import WORKER_SILENT_AFTER, check_coverage, check_processes
+from jobs.incidents.rules.queue import check_arrivals, check_queue, check_unsubscribed_types
+from jobs.incidents.rules.schedule import JobFacts, check_job
+
+__all__ = [
+    "WORKER_SILENT_AFTER",
+    "IncidentStep",
+    "JobFacts",
+    "WaitingDeadLetters",
+    "check_arrivals",
+    "check_breakers",
+    "check_coverage",
+    "check_database",
+    "check_dead_letters",
+    "check_job",
+    "check_processes",
+    "check_queue",
+    "check_unsubscribed_types",
+    "describe_outage",
+    "find_cause",
+    "group_conditions",
+    "next_step",
+]

@@ -1,0 +1,59 @@
+"""Groups conditions under the one that causes them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, TypeVar
+
+from jobs.incidents.alarms import (
+    DATABASE_UNAVAILABLE,
+    Alarm,
+    Condition,
+    Severity,
+)
+
+if TYPE_CHECKING:
+    from jobs.models import Incident
+
+
+Problem = TypeVar("Problem", "Condition", "Incident")
+
+
+def find_cause(found: Condition, others: Iterable[Problem], alarms: Mapping[str, Alarm]) -> Problem | None:
+    """Returns which of the other problems explains a condition, the first in the list of alarms if several do.
+
+    A warning never explains a page, which would not reach the person on call.
+    """
+    order = {name: position for position, name in enumerate(alarms)}
+    causes = [other for other in others if _explains(other, found, alarms)]
+    return min(causes, key=lambda cause: order.get(cause.alarm, len(order)), default=None)
+
+
+def _explains(other: Condition | Incident, found: Condition, alarms: Mapping[str, Alarm]) -> bool:
+    if (other.alarm, other.subject) == (found.alarm, found.subject):
+        return False
+    if other.severity != Severity.PAGE and found.severity == Severity.PAGE:
+        return False
+    if other.alarm == DATABASE_UNAVAILABLE:
+        return True
+    if other.alarm == found.alarm:
+        return other.subject in found.depends_on - {found.subject}
+    known = alarms.get(found.alarm)
+    is_cause = other.alarm in (known.symptom_of if known else ())
+    is_later_stage = other.alarm in alarms and alarms[other.alarm].continues == found.alarm
+    return (is_cause or is_later_stage) and other.subject in {found.subject, *found.depends_on}
+
+
+def group_conditions(
+    conditions: Sequence[Condition], alarms: Mapping[str, Alarm]
+) -> list[tuple[Condition, list[Condition]]]:
+    """Returns each condition that no other one explains, with its symptoms."""
+    causes = {id(found): find_cause(found, conditions, alarms) for found in conditions}
+    symptoms: dict[int, list[Condition]] = {id(found): [] for found in conditions if causes[id(found)] is None}
+    for found in conditions:
+        root = found
+        while cause := causes[id(root)]:
+            root = cause
+        if root is not found:
+            symptoms[id(root)].append(found)
+    return [(found, symptoms[id(found)]) for found in conditions if id(found) in symptoms]

@@ -1,0 +1,138 @@
+"""Checks waiting times, trends and arrivals of the queue."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+
+from jobs.incidents.alarms import (
+    WORKER,
+    Condition,
+    condition,
+)
+from jobs.lib.time_format import span, utc
+from jobs.metrics.calculations import GROWING, ArrivalHistory, PartitionMetrics, SubscriptionMetrics
+
+if TYPE_CHECKING:
+    from django.conf import LazySettings
+
+
+# Arrivals are regular if they came in this many five-minute slots of a day; only then can they stop.
+MIN_ARRIVAL_SLOTS = 24
+
+
+def check_queue(
+    subscriptions: Iterable[SubscriptionMetrics], now: datetime, settings: LazySettings
+) -> Iterator[Condition]:
+    for subscription in subscriptions:
+        depends_on = frozenset({WORKER, subscription.name, subscription.provider} - {""})
+        for found in _check_subscription(subscription, now, settings):
+            yield replace(found, depends_on=depends_on)
+
+
+def _check_subscription(
+    subscription: SubscriptionMetrics, now: datetime, settings: LazySettings
+) -> Iterator[Condition]:
+    paused_at = subscription.paused_at
+    if paused_at and now - paused_at > settings.PAUSED_TOO_LONG:
+        summary = f"Paused since {utc(paused_at)}. Waiting messages: {subscription.depth:,}."
+        yield condition("subscription-suspended", subscription.name, summary)
+    yield from _check_waiting_times(subscription, settings)
+    yield from _check_trends(subscription, settings)
+    if subscription.unknown_types:
+        types = ", ".join(sorted(subscription.unknown_types))
+        summary = (
+            f"The workers run an older version, which does not know {types}. These messages wait until the workers"
+            " are updated."
+        )
+        yield condition("type-unknown", subscription.name, summary)
+
+
+def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:
+    worst, promise = subscription.worst_partition, subscription.promise
+    warn_after = promise * settings.ALARM_WARN_SHARE
+    if worst.waiting < warn_after:
+        return
+    depth, wait = subscription.depth, span(worst.waiting)
+    if depth == 1:
+        summary = f"1 message has waited for {wait}."
+    elif len(subscription.partitions) > 1:
+        summary = f"{depth:,} messages are waiting, the oldest in partition {worst.part} for {wait}."
+    else:
+        summary = f"{depth:,} messages are waiting, the oldest for {wait}."
+    summary += f" The limit is {span(promise)}."
+    if subscription.paused_at:
+        summary = f"The subscription has been paused since {utc(subscription.paused_at)}. {summary}"
+    yield condition("queue-behind", subscription.name, summary)
+    if worst.waiting >= promise * settings.ALARM_PAGE_SHARE:
+        yield condition("queue-late", subscription.name, summary)
+    for partition in subscription.partitions:
+        if partition.waiting >= warn_after and not partition.is_cycling and subscription.is_hot(partition):
+            summary = (
+                f"This partition has {partition.depth:,} of the {subscription.depth:,} waiting messages, the oldest for"
+                f" {span(partition.waiting)}. The other partitions keep up."
+            )
+            yield condition("partition-hot", _partition_name(subscription, partition), summary)
+
+
+def _check_trends(subscription: SubscriptionMetrics, settings: LazySettings) -> Iterator[Condition]:
+    growing = [
+        partition
+        for partition in subscription.partitions
+        if partition.drain_time > subscription.promise and partition.depth > max(partition.completions_per_minute, 10)
+    ]
+    if growing and not subscription.paused_at:
+        worst = max(growing, key=lambda partition: (partition.drain_time, partition.depth))
+        if len(subscription.partitions) > 1:
+            backlog = f"{worst.depth:,} messages are waiting in partition {worst.part}."
+        else:
+            backlog = f"{worst.depth:,} messages are waiting."
+        if worst.drain_time == GROWING:
+            outlook = "The queue is not getting shorter."
+        else:
+            outlook = f"Processing them takes {span(worst.drain_time)} at the current rate."
+        arriving, completing = worst.arrivals_per_minute, worst.completions_per_minute
+        rates = f"Per minute, {arriving:,.0f} arrive and {completing:,.0f} are processed."
+        yield condition("queue-growing", subscription.name, f"{backlog} {outlook} {rates}")
+    for partition in subscription.partitions:
+        if partition.is_cycling and partition.waiting >= subscription.promise * settings.ALARM_WARN_SHARE:
+            age = span(partition.age)
+            if partition.depth == 1:
+                summary = f"1 message keeps failing. It was published {age} ago."
+            else:
+                summary = f"{partition.depth:,} messages keep failing. The oldest was published {age} ago."
+            yield condition("message-cycling", _partition_name(subscription, partition), summary)
+
+
+def _partition_name(subscription: SubscriptionMetrics, partition: PartitionMetrics) -> str:
+    return f"{subscription.name}, partition {partition.part}"
+
+
+def check_arrivals(
+    histories: Mapping[str, ArrivalHistory | None], now: datetime, settings: LazySettings, *, slot: timedelta
+) -> Iterator[Condition]:
+    """Finds subscriptions whose messages stopped coming: an empty queue looks healthy in every other metric.
+
+    `slot`: how precisely the last arrival is known.
+    """
+    for name, history in histories.items():
+        if history is None or history.slots < MIN_ARRIVAL_SLOTS:
+            continue
+        silence = now - history.last - slot
+        if silence > max(settings.ARRIVALS_SILENT_AFTER, settings.ARRIVALS_SILENT_FACTOR * history.longest_gap):
+            summary = (
+                f"No message has arrived for {span(silence)}. The longest pause on the day before was"
+                f" {span(history.longest_gap)}."
+            )
+            yield condition("arrivals-stopped", name, summary)
+
+
+def check_unsubscribed_types(types: Mapping[str, int]) -> Iterator[Condition]:
+    for type_, count in types.items():
+        summary = (
+            f"No subscription receives this message type. Messages in the last minutes: {count:,}. They are kept in the"
+            " message log."
+        )
+        yield condition("type-unsubscribed", type_, summary)

@@ -1,0 +1,97 @@
+"""Checks scheduled jobs: late, failing, stuck or slow."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+
+from jobs.incidents.alarms import (
+    SCHEDULER,
+    Condition,
+    condition,
+)
+from jobs.lib.time_format import span, utc
+
+if TYPE_CHECKING:
+    from django.conf import LazySettings
+
+    from jobs.models import JobRun
+
+
+MIN_RUNS = 5  # fewer runs have no usual duration
+
+
+@dataclass(frozen=True)
+class JobFacts:
+    """The state of a scheduled job.
+
+    `ran_at`: when a run last completed. `last`: the latest run that has ended. `usual`: the median duration of the
+    `samples` runs before `last`. `unnoticed`: a slot long past that no scheduler has planned.
+    """
+
+    name: str
+    heartbeat: timedelta
+    time_limit: timedelta
+    first_seen_at: datetime
+    paused_at: datetime | None
+    ran_at: datetime | None
+    running: JobRun | None
+    lock_expires_at: datetime | None
+    last: JobRun | None
+    usual: timedelta | None
+    samples: int
+    unnoticed: datetime | None
+
+
+def check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator[Condition]:
+    for found in _check_job(job, now, settings):
+        yield replace(found, depends_on=frozenset({SCHEDULER}))
+
+
+def _check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator[Condition]:
+    silent_since = job.ran_at or job.first_seen_at
+    if now - silent_since > job.heartbeat:
+        age = span(now - silent_since)
+        if job.ran_at:
+            summary = f"The job last completed {age} ago, at {utc(job.ran_at)}. The limit is {span(job.heartbeat)}."
+        else:
+            summary = f"The job has not completed once in {age}. The limit is {span(job.heartbeat)}."
+        if job.paused_at:
+            summary += f" It has been paused since {utc(job.paused_at)}."
+        yield condition("job-overdue", job.name, summary)
+    if job.running and job.running.started_at:
+        running_for = now - job.running.started_at
+        if reason := _why_stuck(job, running_for, now, settings):
+            summary = f"The run that started at {utc(job.running.started_at)} has not ended. {reason}"
+            yield condition("job-stuck", job.name, summary)
+    if summary := _why_slow(job, now, settings):
+        yield condition("job-slow", job.name, summary)
+    if job.last and job.last.outcome in {"failed", "crashed"}:
+        summary = f"The run of {utc(job.last.scheduled_for)} has {job.last.outcome}: {job.last.reason}"
+        yield condition("job-failed", job.name, summary)
+    if job.unnoticed:
+        yield condition("slot-unnoticed", job.name, f"No scheduler has planned the run of {utc(job.unnoticed)}.")
+
+
+def _why_stuck(job: JobFacts, running_for: timedelta, now: datetime, settings: LazySettings) -> str:
+    expired = job.lock_expires_at
+    if expired and now - expired > settings.WORKER_GRACE:
+        return f"Its lock expired at {utc(expired)}, and no scheduler has cleaned up."
+    if running_for > job.time_limit + 3 * settings.WORKER_GRACE:
+        return f"Its time limit is {span(job.time_limit)}."
+    return ""
+
+
+def _why_slow(job: JobFacts, now: datetime, settings: LazySettings) -> str:
+    if job.usual is None or job.samples < MIN_RUNS:
+        return ""
+    limit = max(job.usual * settings.SLOW_RUN_FACTOR, settings.SLOW_RUN_FLOOR)
+    running, last = job.running, job.last
+    if running and running.started_at and now - running.started_at > limit:
+        took = span(now - running.started_at)
+        return f"The run of {utc(running.scheduled_for)} has taken {took} so far. It usually takes {span(job.usual)}."
+    if last and last.outcome == "ran" and last.duration and last.duration > limit:
+        return f"The run of {utc(last.scheduled_for)} took {span(last.duration)}. It usually takes {span(job.usual)}."
+    return ""

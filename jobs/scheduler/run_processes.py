@@ -1,0 +1,97 @@
+"""Forks a process for each run, and ends those that outlive their time."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass, field
+from datetime import timedelta
+from signal import SIGKILL, SIGTERM
+
+import structlog
+from django.conf import settings
+
+from jobs.processes.forks import Forked
+from jobs.processes.loops import stopped_by_signal
+from jobs.scheduler import store
+from jobs.scheduler.job import Job, Run
+from jobs.scheduler.rules import SlotOutcome
+from jobs.scheduler.runner import execute_run, record_crash
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass
+class RunProcess:
+    job: Job
+    claimed: store.ClaimedRun
+    process: Forked
+    started: float = field(default_factory=time.monotonic)
+
+
+class RunProcesses:
+    """Runs each job in a process of its own, forked from the scheduler.
+
+    Such a process can be killed when it hangs, crashes alone, and returns its memory. It renews its own lock, so a run
+    that is suspended loses its lock although its scheduler lives, and a run ends when its scheduler dies.
+    """
+
+    def __init__(self, *, limit: int) -> None:
+        self._limit = limit
+        self._running: list[RunProcess] = []
+
+    def has_capacity(self) -> bool:
+        return len(self._running) < self._limit
+
+    def is_busy(self) -> bool:
+        return bool(self._running)
+
+    def start(self, job: Job, claimed: store.ClaimedRun) -> None:
+        process = Forked(lambda: _execute(job, claimed))
+        self._running.append(RunProcess(job, claimed, process))
+        log.info("run_process.started", job=job.name, pid=process.pid, slot=claimed.scheduled_for.isoformat())
+
+    def check(self) -> None:
+        """Records the crash of processes that ended with an error, and kills those far beyond their time limit."""
+        for run in list(self._running):
+            code = run.process.poll()
+            if code is not None:
+                if code:
+                    record_crash(run.job, run.claimed, f"its process ended with code {code}")
+                self._running.remove(run)
+            elif time.monotonic() - run.started > _max_lifetime(run.job).total_seconds():
+                log.error("run_process.hung", job=run.job.name, pid=run.process.pid)
+                run.process.send(SIGKILL)
+
+    def kill(self, token: int) -> None:
+        """Kills the process whose lock expired, since it is suspended or hangs."""
+        for run in self._running:
+            if run.claimed.token == token:
+                run.process.send(SIGKILL)
+
+    def stop(self) -> None:
+        """Stops all processes within settings.WORKER_GRACE, kills the rest, and requeues the slots of those killed."""
+        for run in self._running:
+            run.process.send(SIGTERM)
+        deadline = time.monotonic() + settings.WORKER_GRACE.total_seconds()
+        for run in self._running:
+            if not run.process.ends_within(deadline - time.monotonic()):
+                run.process.send(SIGKILL)
+                run.process.wait()  # end them all before the database may fail
+        for run in self._running:
+            if run.process.code == -SIGKILL:
+                store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
+                log.warning("run_process.killed", job=run.job.name, pid=run.process.pid)
+        self.check()
+
+
+def _execute(job: Job, claimed: store.ClaimedRun) -> int:
+    if store.owns_run(claimed):  # otherwise its lock expired before this process started
+        run = Run(job, claimed)
+        with stopped_by_signal(run):
+            execute_run(job, run, may_exit=True)
+    return 0
+
+
+def _max_lifetime(job: Job) -> timedelta:
+    """Returns when to kill a run's process. Normally the run's own time limit ends it earlier, with a reason."""
+    return settings.WORKER_START_LIMIT + job.time_limit + 2 * settings.WORKER_GRACE

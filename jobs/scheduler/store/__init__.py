@@ -1,0 +1,48 @@
+"""Runs the SQL of the schedule: planning slots, claiming runs, renewing locks and recording results.
+
+Guarantee: a slot has one row (unique), and a job has one run at a time (its lock). Every statement of a run carries its
+fencing token, so a run that has lost its lock changes nothing. All times are the database's. No other package uses SQL
+on jobs_job, jobs_run and jobs_lock.
+
+A run's chunk holds its lock row FOR KEY SHARE until it commits. The row can be renewed meanwhile, but not taken over:
+that needs FOR UPDATE, which skips locked rows.
+"""
+
+from jobs.scheduler.store.claims import (
+    ClaimedRun,
+    claim_due_run,
+    claim_requested_run,
+    due_jobs,
+    request_runs,
+    running_slot,
+    seconds_until_next_run,
+)
+from jobs.scheduler.store.declared import insert_missing_jobs, set_paused, sync_jobs
+from jobs.scheduler.store.locks import hold_lock, owns_run, renew_lock, save_progress
+from jobs.scheduler.store.results import finish, lock_expired_runs, purge_runs, requeue
+from jobs.scheduler.store.slots import lock_for_planning, planned_until, save_planned_slots, supersede_waiting
+
+__all__ = [
+    "ClaimedRun",
+    "claim_due_run",
+    "claim_requested_run",
+    "due_jobs",
+    "finish",
+    "hold_lock",
+    "insert_missing_jobs",
+    "lock_expired_runs",
+    "lock_for_planning",
+    "owns_run",
+    "planned_until",
+    "purge_runs",
+    "renew_lock",
+    "request_runs",
+    "requeue",
+    "running_slot",
+    "save_planned_slots",
+    "save_progress",
+    "seconds_until_next_run",
+    "set_paused",
+    "supersede_waiting",
+    "sync_jobs",
+]

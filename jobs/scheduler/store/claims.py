@@ -1,0 +1,116 @@
+"""Claims due or requested runs by taking their job's lock."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from django.db import transaction
+
+from jobs.lib.database import execute, fetch_tuples, fetch_value
+from jobs.scheduler.store.declared import DeclaredJob
+
+
+@dataclass(frozen=True)
+class ClaimedRun:
+    """A run whose job we have locked under this fencing token."""
+
+    run_id: int
+    job: str
+    scheduled_for: datetime
+    attempt: int
+    token: int
+
+
+def due_jobs(jobs: Iterable[str]) -> list[str]:
+    """Returns the jobs that have a due run and a free lock."""
+    rows = fetch_tuples(
+        "SELECT l.job FROM jobs_lock l WHERE l.job = ANY(%s) AND l.token IS NULL AND EXISTS"
+        " (SELECT FROM jobs_run r WHERE r.job = l.job AND r.outcome = 'waiting' AND r.due_at <= clock_timestamp())"
+        " ORDER BY l.job",
+        [list(jobs)],
+    )
+    return [job for (job,) in rows]
+
+
+def seconds_until_next_run(jobs: Iterable[str]) -> float | None:
+    seconds: float | None = fetch_value(
+        "SELECT extract(epoch FROM min(due_at) - clock_timestamp())::float8 FROM jobs_run"
+        " WHERE outcome = 'waiting' AND job = ANY(%s) AND due_at > clock_timestamp()",
+        [list(jobs)],
+    )
+    return seconds
+
+
+# A statement of its own, so that the snapshot of the next one shows what the previous owner did with the run.
+LOCK_IF_FREE = "SELECT 1 FROM jobs_lock WHERE job = %s AND token IS NULL FOR UPDATE SKIP LOCKED"
+CLAIM = """
+WITH chosen AS MATERIALIZED (
+    SELECT id FROM jobs_run WHERE job = %(job)s AND {condition} LIMIT 1 FOR UPDATE
+),
+locked AS (
+    UPDATE jobs_lock
+    SET token = nextval('jobs_lock_token'), owner = %(owner)s, run_id = chosen.id, taken_at = clock_timestamp(),
+        expires_at = clock_timestamp() + %(ttl)s * interval '1 second'
+    FROM chosen WHERE job = %(job)s RETURNING token, owner
+)
+UPDATE jobs_run r
+SET outcome = 'running', token = locked.token, owner = locked.owner, attempt = attempt + 1,
+    started_at = clock_timestamp(), ended_at = NULL, reason = '', error_class = '',
+    done = NULL, total = NULL, counts = '{{}}'
+FROM chosen, locked WHERE r.id = chosen.id
+RETURNING r.id, r.job, r.scheduled_for, r.attempt, r.token
+"""
+CLAIM_DUE = CLAIM.format(condition="outcome = 'waiting' AND due_at <= clock_timestamp() ORDER BY scheduled_for")
+CLAIM_SLOT = CLAIM.format(condition="outcome = 'waiting' AND scheduled_for = %(slot)s")
+
+
+def claim_due_run(job: DeclaredJob, *, owner: str) -> ClaimedRun | None:
+    """Locks the job and starts its earliest due run. None if there is none or the lock is not free."""
+    with transaction.atomic():
+        return _claim(CLAIM_DUE, job, owner) if fetch_tuples(LOCK_IF_FREE, [job.name]) else None
+
+
+def claim_requested_run(job: DeclaredJob, slot: datetime, *, owner: str, by: str) -> ClaimedRun | None:
+    """Locks the job and runs this slot, even if it has run before. None if the lock is not free."""
+    with transaction.atomic():
+        if not fetch_tuples(LOCK_IF_FREE, [job.name]):
+            return None
+        request_runs(job.name, [slot], by=by)
+        return _claim(CLAIM_SLOT, job, owner, slot=slot)
+
+
+def _claim(sql: str, job: DeclaredJob, owner: str, **parameters: Any) -> ClaimedRun | None:
+    rows = fetch_tuples(sql, {"job": job.name, "owner": owner, "ttl": job.lock_ttl.total_seconds(), **parameters})
+    return ClaimedRun(*rows[0]) if rows else None
+
+
+# Inserts missing slots and restarts ended ones. Those that wait or run are left alone.
+REQUEST_RUNS = """
+INSERT INTO jobs_run AS r (job, scheduled_for, outcome, origin, asked_by, reason, counts, earlier, error_class, owner,
+                           attempt)
+SELECT %(job)s, slot, 'waiting', 'by_hand', %(by)s, '', '{}', '[]', '', '', 0
+FROM unnest(%(slots)s::timestamptz[]) AS slot
+ON CONFLICT (job, scheduled_for) DO UPDATE
+SET outcome = 'waiting', origin = 'by_hand', asked_by = excluded.asked_by, due_at = clock_timestamp(), attempt = 0,
+    reason = '', error_class = '', started_at = NULL, ended_at = NULL, owner = '',
+    earlier = CASE WHEN r.started_at IS NULL THEN r.earlier ELSE r.earlier || jsonb_build_object(
+        'attempt', r.attempt, 'started_at', r.started_at, 'ended_at', r.ended_at, 'outcome', r.outcome,
+        'error_class', r.error_class, 'reason', r.reason) END
+WHERE r.ended_at IS NOT NULL
+"""
+
+
+def request_runs(job: str, slots: Sequence[datetime], *, by: str) -> int:
+    """Makes these slots run, again if they have run before. Returns how many were not waiting or running already."""
+    return execute(REQUEST_RUNS, {"job": job, "slots": list(slots), "by": by})
+
+
+def running_slot(job: str) -> tuple[str, datetime] | None:
+    """Returns the owner and the slot of the job's current run."""
+    rows = fetch_tuples(
+        "SELECT l.owner, r.scheduled_for FROM jobs_lock l JOIN jobs_run r ON r.id = l.run_id WHERE l.job = %s", [job]
+    )
+    return rows[0] if rows else None

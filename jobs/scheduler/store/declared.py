@@ -1,0 +1,82 @@
+"""Copies the declared jobs to their table, pauses them, and reads their history."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from datetime import datetime, timedelta
+from typing import Protocol
+
+from django.db import transaction
+
+from jobs.lib.database import execute, fetch_tuples
+from jobs.messages import dumps
+
+
+class DeclaredJob(Protocol):
+    """What the tables need to know of a `Job`."""
+
+    @property
+    def name(self) -> str: ...
+    @property
+    def cron(self) -> str: ...
+    @property
+    def lock_ttl(self) -> timedelta: ...
+
+
+INSERT_JOBS = """
+WITH declared AS (SELECT * FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text)),
+inserted AS (
+    INSERT INTO jobs_job (name, cron, first_seen_at, noted_until)
+    SELECT name, cron, clock.now, clock.now FROM declared, (SELECT clock_timestamp() AS now) clock
+    ON CONFLICT DO NOTHING RETURNING name
+)
+INSERT INTO jobs_lock (job, owner) SELECT name, '' FROM inserted ON CONFLICT DO NOTHING
+"""
+# A changed schedule starts now: slots that it would have had in the past were not missed. Planned slots stay.
+SYNC_JOBS = """
+UPDATE jobs_job j
+SET cron = d.cron, retired_at = NULL,
+    noted_until = CASE WHEN j.cron <> d.cron OR j.retired_at IS NOT NULL
+                       THEN greatest(j.noted_until, clock_timestamp()) ELSE j.noted_until END
+FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text)
+WHERE j.name = d.name AND (j.cron <> d.cron OR j.retired_at IS NOT NULL)
+"""
+RETIRE_JOBS = "UPDATE jobs_job SET retired_at = clock_timestamp() WHERE retired_at IS NULL AND name <> ALL (%s)"
+
+
+def _declared(jobs: Iterable[DeclaredJob]) -> str:
+    return dumps([{"name": job.name, "cron": job.cron} for job in jobs])
+
+
+def insert_missing_jobs(jobs: Iterable[DeclaredJob]) -> None:
+    execute(INSERT_JOBS, [_declared(jobs)])
+
+
+def sync_jobs(jobs: Collection[DeclaredJob]) -> None:
+    """Inserts new jobs, updates changed schedules, and retires the jobs that the code no longer declares."""
+    with transaction.atomic():
+        insert_missing_jobs(jobs)
+        execute(SYNC_JOBS, [_declared(jobs)])
+        execute(RETIRE_JOBS, [[job.name for job in jobs]])
+
+
+def set_paused(job: str, *, paused: bool) -> bool:
+    """Pauses or resumes a job. Returns whether that changed anything."""
+    return bool(
+        execute(
+            "UPDATE jobs_job SET paused_at = CASE WHEN %(paused)s THEN clock_timestamp() END"
+            " WHERE name = %(job)s AND (paused_at IS NULL) = %(paused)s",
+            {"job": job, "paused": paused},
+        )
+    )
+
+
+def job_histories() -> list[tuple[str, datetime, datetime | None, datetime | None, datetime | None]]:
+    """Returns each job's name, first_seen_at, paused_at, last completion, and the start of its current run."""
+    return fetch_tuples(
+        "SELECT j.name, j.first_seen_at, j.paused_at, ran.ended_at, running.started_at FROM jobs_job j"
+        " LEFT JOIN LATERAL (SELECT ended_at FROM jobs_run r WHERE r.job = j.name AND r.outcome = 'ran'"
+        "   ORDER BY ended_at DESC LIMIT 1) ran ON true"
+        " LEFT JOIN jobs_run running ON running.job = j.name AND running.outcome = 'running'"
+        " WHERE j.retired_at IS NULL ORDER BY j.name"
+    )

@@ -1,0 +1,80 @@
+"""Records how runs end, and deletes old ones."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Any
+
+from jobs.lib.database import execute, fetch_tuples
+from jobs.queue.settle import storable
+from jobs.scheduler.rules import SlotOutcome
+from jobs.scheduler.store.claims import ClaimedRun
+
+# Frees the lock and saves the result in one statement.
+END_RUN = """
+WITH freed AS (
+    UPDATE jobs_lock SET token = NULL, owner = '', run_id = NULL, taken_at = NULL, expires_at = NULL
+    WHERE job = %(job)s AND token = %(token)s RETURNING job
+)
+UPDATE jobs_run r SET token = NULL, {changes}
+FROM freed WHERE r.id = %(run)s AND r.token = %(token)s
+"""
+FINISH = END_RUN.format(
+    changes="outcome = %(outcome)s, ended_at = clock_timestamp(), error_class = %(error_class)s, reason = %(reason)s"
+)
+REQUEUE = END_RUN.format(
+    changes="outcome = 'waiting', started_at = NULL, attempt = attempt - %(uncounted)s,"
+    " due_at = clock_timestamp() + %(delay)s * interval '1 second',"
+    " earlier = CASE WHEN %(uncounted)s > 0 THEN earlier ELSE earlier || jsonb_build_object('attempt', attempt,"
+    " 'started_at', started_at, 'ended_at', clock_timestamp(), 'outcome', %(outcome)s::text,"
+    " 'error_class', %(error_class)s::text, 'reason', %(reason)s::text) END"
+)
+
+
+def finish(claimed: ClaimedRun, outcome: SlotOutcome, *, error_class: str = "", reason: str = "") -> bool:
+    """Saves the final result of the slot and frees the lock. Returns whether it was still ours."""
+    return _end_run(FINISH, claimed, outcome=outcome, error_class=error_class, reason=reason)
+
+
+def requeue(
+    claimed: ClaimedRun,
+    outcome: SlotOutcome,
+    *,
+    error_class: str = "",
+    reason: str = "",
+    delay: float = 0,
+    counts_as_attempt: bool = True,
+) -> bool:
+    """Makes the slot wait for another attempt in `delay` seconds and frees the lock. Returns whether it was still ours.
+
+    An attempt that counts is kept in `earlier`. One that was stopped does not count.
+    """
+    uncounted = 0 if counts_as_attempt else 1
+    return _end_run(
+        REQUEUE, claimed, outcome=outcome, error_class=error_class, reason=reason, delay=delay, uncounted=uncounted
+    )
+
+
+def _end_run(sql: str, claimed: ClaimedRun, **values: Any) -> bool:
+    return bool(execute(sql, {"job": claimed.job, "token": claimed.token, "run": claimed.run_id, **storable(values)}))
+
+
+def lock_expired_runs(jobs: Iterable[str]) -> list[ClaimedRun]:
+    """Returns runs whose lock has expired and locks them until the transaction ends: `finish` or `requeue` them."""
+    rows = fetch_tuples(
+        "SELECT r.id, r.job, r.scheduled_for, r.attempt, l.token FROM jobs_lock l JOIN jobs_run r ON r.id = l.run_id"
+        " WHERE l.job = ANY(%s) AND l.expires_at <= clock_timestamp() FOR UPDATE OF l SKIP LOCKED",
+        [list(jobs)],
+    )
+    return [ClaimedRun(*row) for row in rows]
+
+
+def purge_runs(older_than: datetime, *, batch: int) -> int:
+    """Deletes up to `batch` runs that ended before this time, except each job's last success. Returns their number."""
+    return execute(
+        "DELETE FROM jobs_run WHERE id = ANY(ARRAY(SELECT id FROM jobs_run r WHERE ended_at < %s AND NOT (r.id ="
+        " (SELECT id FROM jobs_run l WHERE l.job = r.job AND l.outcome = 'ran' ORDER BY ended_at DESC LIMIT 1)"
+        " AND outcome = 'ran') ORDER BY id LIMIT %s))",
+        [older_than, batch],
+    )

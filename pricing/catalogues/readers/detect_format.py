@@ -1,0 +1,96 @@
+"""Detects the format of a catalogue file from its beginning. Pure."""
+
+from __future__ import annotations
+
+import re
+
+from pricing.catalogues.readers.columns import normalize_name
+from pricing.catalogues.readers.csv_header import MAX_HEADER_LINE
+from pricing.catalogues.readers.options import FileSettings, Format
+from pricing.catalogues.readers.product_lists import google, shopify, vivino, wine_searcher
+from pricing.catalogues.readers.rows import UnreadableCatalogueError
+from pricing.catalogues.readers.xml_rows import DOCUMENT_TYPE
+
+# Both patterns match a comment as a whole and never backtrack into it (possessive, atomic). Otherwise many comments
+# before something that is not a root would take exponential time.
+_WEB_PAGE = re.compile(
+    r"\s*+(?:(?><!--.*?-->)\s*+)*+<(?:!doctype\s+html|html|head|body|script)\b", re.IGNORECASE | re.DOTALL
+)
+_ROOT = re.compile(r"\s*+(?:(?><\?.*?\?>|<!--.*?-->)\s*+)*+<(?:[\w.-]+:)?(?P<root>[\w.-]+|!DOCTYPE)", re.DOTALL)
+# A row of Wine-Searcher's list without column names: the sixth cell is a price, and the eighth a URL.
+_WINE_SEARCHER_ROW = re.compile(r"(?:[^|]*\|){5}\s*[0-9][0-9.,]*\s*\|[^|]*\|\s*https?://", re.ASCII)
+_GOOGLE_COLUMNS = frozenset({"google product category", "sale price effective date", "image link", "item group id"})
+_FORMATS_BY_ROOT = {
+    vivino.VIVINO_ROOT: Format.VIVINO_XML,
+    wine_searcher.WINE_SEARCHER_ROOT: Format.WINE_SEARCHER_XML,
+}
+
+
+def is_web_page(head: str) -> bool:
+    return bool(_WEB_PAGE.match(head))
+
+
+def reject_unsupported(head: str) -> None:
+    """Raises UnreadableCatalogueError for files that are often sent by mistake, whatever the settings are."""
+    if is_web_page(head):
+        raise UnreadableCatalogueError(
+            "This is a web page, perhaps a sign-in page. Sign in and download the price list itself.",
+            line=1,
+        )
+    if head.lstrip()[:1] in ("{", "["):
+        raise UnreadableCatalogueError(
+            "JSON files are not supported. Send the list as CSV, XML or an Excel workbook.", line=1
+        )
+
+
+def detect_format(name: str, head: str, settings: FileSettings) -> Format:
+    """Returns the format by the beginning of the file, and by its name only where that is not enough.
+
+    Raises UnreadableCatalogueError if the format is unknown or uncertain.
+    """
+    if head.lstrip().startswith("<"):
+        return _detect_xml(head)
+    lines = [each for each in head.splitlines()[:MAX_HEADER_LINE] if each.strip()] or [""]
+    if settings.columns or not _is_headerless_wine_searcher(lines[0]):
+        return next((found for line in lines if (found := _detect_text(line)) != Format.DELIMITED), Format.DELIMITED)
+    if _WINE_SEARCHER_ROW.match(lines[0]) or re.search(r"wine[-_ ]?searcher", name, re.IGNORECASE):
+        return Format.WINE_SEARCHER_TEXT
+    raise UnreadableCatalogueError(
+        "The first line must have the names of the columns. If this is a Wine-Searcher list without them, contact us.",
+        line=1,
+    )
+
+
+def _detect_xml(head: str) -> Format:
+    found = _ROOT.match(head)
+    root = found["root"].lower() if found else ""
+    if found and root == "!doctype":
+        raise UnreadableCatalogueError(DOCUMENT_TYPE, line=1 + head.count("\n", 0, found.end()))
+    if known := _FORMATS_BY_ROOT.get(root):
+        return known
+    if root in ("rss", "feed"):
+        if google.GOOGLE_NAMESPACE in head:
+            return Format.GOOGLE_XML
+        message = f"This {'RSS' if root == 'rss' else 'Atom'} feed has no Google product elements (g:price and others)."
+        raise UnreadableCatalogueError(message, line=1)
+    if wine_searcher.WINE_SEARCHER_MARKS.search(head):
+        return Format.WINE_SEARCHER_XML
+    message = (
+        f"This XML file begins with <{root}>. We do not know this format. Send Google's RSS or Atom feed,"
+        f" Wine-Searcher's <{wine_searcher.WINE_SEARCHER_ROOT}> or Vivino's <{vivino.VIVINO_ROOT}>."
+    )
+    raise UnreadableCatalogueError(message, line=1)
+
+
+def _detect_text(line: str) -> Format:
+    names = {normalize_name(name) for delimiter in "\t,;|" for name in line.split(delimiter)}
+    if shopify.is_shopify_header(names):
+        return Format.SHOPIFY_TEXT
+    if {"id", "title", "price"} <= names and names & _GOOGLE_COLUMNS:
+        return Format.GOOGLE_TEXT
+    return Format.DELIMITED
+
+
+def _is_headerless_wine_searcher(line: str) -> bool:
+    cells = line.split("|")
+    return len(cells) == len(wine_searcher.WINE_SEARCHER_ORDER.split("|")) and "price" not in map(normalize_name, cells)

@@ -1,0 +1,62 @@
+"""Reads feeds for Google Merchant Center: RSS 2.0 and Atom with the `g` namespace. Pure."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from pricing.catalogues.readers import xml_rows
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.packs import add_measure
+from pricing.catalogues.readers.product_lists.conflicts import find_conflict
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_id, validate
+from pricing.catalogues.readers.sales import UnclearDatesError, current_price
+from pricing.catalogues.readers.text_stream import Text
+from pricing.catalogues.readers.xml_rows import Product
+
+GOOGLE_NAMESPACE = "http://base.google.com/ns/1.0"
+# RSS and Atom have elements of these names too, which count if Google's own are missing.
+_SHARED = ("id", "title", "link", "image-link")
+_OWN = (
+    *("size", "gtin", "price", "availability", "sale-price", "sale-price-effective-date"),
+    *("multipack", "unit-pricing-measure", "brand", "product-type", "google-product-category"),
+)
+_GOOGLE_PATHS = ("link@href", *_SHARED, *(f"g:{name}" for name in (*_SHARED, *_OWN)))
+
+
+def read_google(text: Text, settings: FileSettings, now: datetime) -> Rows:
+    for product in xml_rows.read_products(
+        text, elements=("item", "entry"), wanted=_GOOGLE_PATHS, prefixes={GOOGLE_NAMESPACE: "g:"}
+    ):
+        yield _read_google_product(product, now)
+
+
+def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRow:
+    """Reads a product. Its price is for all bottles of `multipack`; `unit_pricing_measure` is the total volume."""
+    get = product.texts.get
+    title = get("g:title") or get("title") or ""
+    pack, total = get("g:multipack", ""), get("g:unit-pricing-measure", "")
+    size, gtin = add_measure(get("g:size", ""), title, pack=pack, total=total), get("g:gtin", "")
+    source_id = get("g:id") or get("id") or derive_id(title, size, gtin)
+    unique = {"g:price": "price", "g:sale-price": "sale_price", "g:id": "source_id"}
+    if conflict := find_conflict(product, source_id, unique):
+        return conflict
+    sale, dates = get("g:sale-price", ""), get("g:sale-price-effective-date", "")
+    try:
+        price = current_price(get("g:price", ""), sale, dates, now)
+    except UnclearDatesError as error:
+        return RejectedRow(product.line, ColumnKind.SALE_DATES, str(error), source_id)
+    return validate(
+        RawRow(
+            line=product.line,
+            source_id=source_id,
+            title=title,
+            size=size,
+            gtin=gtin,
+            price=price,
+            availability=get("g:availability", ""),
+            url=get("g:link") or get("link") or get("link@href") or "",
+            image_url=get("g:image-link") or get("image-link") or "",
+            producer=get("g:brand", ""),
+            category=get("g:product-type") or get("g:google-product-category") or "",
+        )
+    )

@@ -1,0 +1,45 @@
+"""Reads XML feeds for Vivino. Pure."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from pricing.catalogues.readers import xml_rows
+from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.packs import add_pack
+from pricing.catalogues.readers.product_lists.conflicts import find_conflict
+from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
+from pricing.catalogues.readers.text_stream import Text
+
+VIVINO_ROOT = "vivino-product-list"
+_FIELDS = ("product-name", "price", "bottle-size", "bottle-quantity", "bottles", "inventory-count", "link")
+# Some programs write these outside of <extras>, or call it <extra>.
+_EXTRAS = ("product-id", "vintage", "ean", "upc", "jan", "producer", "color", "appellation", "country")
+_PLACES = ("", "extras/", "extra/")
+_VIVINO_PATHS = ("bottles@size", *_FIELDS, *(f"{place}{name}" for place in _PLACES for name in _EXTRAS))
+
+
+def read_vivino(text: Text, settings: FileSettings, now: datetime) -> Rows:
+    """Yields a row for each product. Its price is for all bottles of the quantity, and has no currency."""
+    for product in xml_rows.read_products(text, elements=("product",), wanted=_VIVINO_PATHS):
+        get = product.texts.get
+        extras = {name: next((found for place in _PLACES if (found := get(place + name))), "") for name in _EXTRAS}
+        title = get("product-name", "")
+        quantity = get("bottle-quantity") or get("bottles") or ""
+        size = add_pack(quantity, get("bottle-size") or get("bottles@size") or "")
+        gtin = extras["ean"] or extras["upc"] or extras["jan"]
+        source_id = extras["product-id"] or derive_id(title, size, extras["vintage"], gtin)
+        raw = RawRow(
+            line=product.line,
+            source_id=source_id,
+            title=title,
+            size=size,
+            vintage=extras["vintage"],
+            gtin=gtin,
+            price=get("price", ""),
+            availability=get("inventory-count", ""),
+            url=get("link", ""),
+            producer=extras["producer"],
+            category=", ".join(filter(None, (extras[name] for name in ("color", "appellation", "country")))),
+        )
+        yield find_conflict(product, source_id, {"price": "price"}) or validate(raw)

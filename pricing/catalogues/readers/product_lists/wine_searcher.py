@@ -1,0 +1,54 @@
+"""Reads feeds for Wine-Searcher: XML, and text with pipes, with or without column names. Pure."""
+
+from __future__ import annotations
+
+import re
+from datetime import datetime
+
+from pricing.catalogues.readers import csv_header, csv_rows, xml_rows
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.product_lists.conflicts import find_conflict
+from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
+from pricing.catalogues.readers.text_stream import Text
+
+WINE_SEARCHER_ROOT = "wine-searcher-datafeed"
+# Plugins write the same elements under other roots, such as <items><item>. Only Wine-Searcher has these.
+WINE_SEARCHER_MARKS = re.compile(r"<(?:unit|bottle)[-_]size\b|<wine[-_]?name\b", re.IGNORECASE)
+WINE_SEARCHER_ORDER = (
+    "SKU|name|description|vintage|unit-size|price|stock|url|min-order|tax|offer-type|delivery-time|LWIN|imageurl"
+)
+# Including the names of an older version.
+_WINE_SEARCHER_NAMES: csv_header.ColumnNames = {
+    ColumnKind.SOURCE_ID: ("sku",),
+    ColumnKind.TITLE: ("name", "wine name", "winename"),
+    ColumnKind.SIZE: ("unit size", "unitsize", "bottle size", "bottlesize"),
+    ColumnKind.VINTAGE: ("vintage",),
+    ColumnKind.LWIN: ("lwin",),
+    ColumnKind.PRICE: ("price",),
+    ColumnKind.AVAILABILITY: ("stock",),
+    ColumnKind.URL: ("url", "link", "deeplink"),
+    ColumnKind.IMAGE_URL: ("imageurl", "image url", "image"),
+}
+_WINE_SEARCHER_PATHS = {
+    field: tuple(name.replace(" ", "-") for name in names) for field, names in _WINE_SEARCHER_NAMES.items()
+}
+
+
+def read_wine_searcher_text(text: Text, settings: FileSettings, now: datetime) -> Rows:
+    return csv_rows.read(text, settings, now, _WINE_SEARCHER_NAMES, fixed=WINE_SEARCHER_ORDER.split("|"))
+
+
+def read_wine_searcher_xml(text: Text, settings: FileSettings, now: datetime) -> Rows:
+    """Yields the products. A price is for the whole `unit-size`, such as `6 x 75cl`, and has no currency."""
+    wanted = [path for paths in _WINE_SEARCHER_PATHS.values() for path in paths]
+    for product in xml_rows.read_products(text, elements=("row", "wine", "item", "product"), wanted=wanted):
+        texts = product.texts
+        # The fields have the names of RawRow's.
+        values = {
+            str(field): next((texts[path] for path in paths if texts.get(path)), "")
+            for field, paths in _WINE_SEARCHER_PATHS.items()
+        }
+        if not values["source_id"]:
+            values["source_id"] = derive_id(values["title"], values["size"], values["vintage"], values["lwin"])
+        conflict = find_conflict(product, values["source_id"], {"price": "price"})
+        yield conflict or validate(RawRow(line=product.line, **values))

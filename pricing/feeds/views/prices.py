@@ -1,0 +1,43 @@
+"""Serves the endpoint for price observations."""
+
+from __future__ import annotations
+
+import structlog
+from django.http import HttpRequest
+from django.utils import timezone
+
+from pricing.feeds import fields, formats, intake, observations, raw_requests
+from pricing.feeds.authentication import authenticate
+from pricing.feeds.idempotency import Answer
+from pricing.feeds.raw_requests import FeedRequest
+from pricing.feeds.views.base import check_length, check_media_type, feed_view, get_request_id, read_headers
+
+log = structlog.get_logger(__name__)
+
+
+@feed_view("POST")
+def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answer:
+    """Accepts one price observation or several, in any format of formats.py."""
+    now = timezone.now()
+    length = check_length(request)
+    merchant, webhook_id = authenticate(request, merchant_id, length, now)
+    headers = read_headers(request)
+    media_type = check_media_type(request, headers)
+    feed_request = FeedRequest(
+        merchant=merchant,
+        source="price-changes",
+        headers=headers,
+        body=raw_requests.read_body(request, length),
+        received_at=now,
+        attributes={"request_id": get_request_id(request)},
+    )
+    batches = formats.read(media_type, headers, feed_request.body, merchant_id=merchant.pk, now=now)
+    # A request-level id takes precedence over the ids in the body.
+    key = request.META.get("HTTP_IDEMPOTENCY_KEY")
+    request_key = webhook_id if key is None else fields.check_delivery_id(key, "Idempotency-Key")
+    if request_key is not None and batches:
+        batches = [observations.merge(batches, key=request_key)]
+    answer = intake.accept(feed_request, batches)
+    counts = {"observations": answer["accepted"], "events": len(answer["event_ids"])}
+    log.info("feed.accepted", duplicate=answer["duplicate"], **counts)
+    return answer

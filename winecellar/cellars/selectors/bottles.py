@@ -1,0 +1,216 @@
+"""Reads a cellar's bottles with their values."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence, Set
+from datetime import datetime
+from decimal import Decimal
+from typing import Any, NamedTuple
+
+from django.conf import settings
+from django.utils import timezone
+
+from jobs.lib.database import fetch_tuples
+from jobs.messages import dumps
+from pricing.display_names import with_producer
+from pricing.listings.bottle_sizes import BOTTLE_ML
+from pricing.models import Wine
+from winecellar.cellars.bottle_list import (
+    HeldBottles,
+    list_ready_bottles,
+    name_with_vintage,
+    suggest_drink_window,
+)
+from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetails, Lot
+from winecellar.cellars.imports import STORED_DETAILS
+from winecellar.cellars.labels import format_drink_window
+from winecellar.cellars.models import (
+    EXACT_DECIMALS,
+    Bottle,
+    Cellar,
+    Consumption,
+    Import,
+    Valuation,
+    ValuationLines,
+)
+from winecellar.cellars.selectors.cellars import rates_on
+from winecellar.cellars.selectors.valuations import convert_valuations, make_line
+from winecellar.cellars.valuation_rules import Amount, OfferPrice, ValuationBasis, value_bottle
+from winecellar.cellars.value_changes import ValuationLine
+
+MAX_REMINDERS = 5
+# The best current price of each wine, and its last known one. valuation.py has the same rules for a past night.
+OFFER_PRICES = f"""
+WITH price AS (
+    SELECT wine_id, coalesce(round(native_price / (%(rates)s::jsonb ->> native_currency)::numeric, {EXACT_DECIMALS}),
+                             price_usd) AS usd,
+           coalesce(withdrawn_at, seen_at) AS last_at,
+           withdrawn_at IS NULL AND seen_at >= %(fresh_since)s AS is_current
+    FROM pricing_offer WHERE wine_id = ANY(%(wines)s)
+)
+SELECT wine_id, size_ml, min(usd) FILTER (WHERE is_current), (array_agg(usd ORDER BY last_at DESC, usd))[1],
+       max(last_at AT TIME ZONE 'UTC')::date
+FROM price JOIN pricing_wine ON id = wine_id GROUP BY wine_id, size_ml
+"""  # noqa: S608  (constants)
+
+
+VALUED_COLUMNS = ("own_value", "own_currency", "paid", "paid_currency", "wine__colour")
+
+
+def list_bottles(cellar: Cellar, *, now: datetime, **filters: Any) -> list[HeldBottles]:
+    """Returns a cellar's bottles with their current values: 3 queries. Without `filters`, skips empty rows.
+
+    The values follow the rules of the nightly valuation. Bottles without a drinking window get a suggestion.
+    """
+    return _list_bottles([cellar], now, filters or {"quantity__gt": 0})[cellar.pk]
+
+
+def _list_bottles(
+    cellars: Sequence[Cellar], now: datetime, filters: Mapping[str, Any]
+) -> defaultdict[int, list[HeldBottles]]:
+    columns = HeldBottles._fields[: HeldBottles._fields.index("unit_value")]
+    rows = Bottle.objects.filter(cellar__in=cellars, **filters).order_by("id")
+    found = [
+        (HeldBottles(*row[: len(columns)]), *row[len(columns) :])
+        for row in rows.values_list(*columns, "cellar_id", *VALUED_COLUMNS)
+    ]
+    rates = rates_on(now.date())
+    offers = _find_offer_prices({bottle.wine_id for bottle, *_ in found if bottle.wine_id}, rates, now)
+    basis = {each.pk: ValuationBasis(each.currency, rates, each.scales_by_size) for each in cellars}
+    bottles: defaultdict[int, list[HeldBottles]] = defaultdict(list)
+    for bottle, cellar_id, *amounts in found:
+        offer = offers.get(bottle.wine_id or "")
+        bottles[cellar_id].append(_value_bottles(bottle, offer, basis[cellar_id], *amounts))
+    return bottles
+
+
+def _value_bottles(
+    bottle: HeldBottles,
+    offer: OfferPrice | None,
+    basis: ValuationBasis,
+    own_value: Decimal | None,
+    own_currency: str,
+    paid: Decimal | None,
+    paid_currency: str,
+    wine_colour: str | None,
+) -> HeldBottles:
+    price = Amount(paid, paid_currency) if paid else None
+    own = Amount(own_value, own_currency) if own_value else None
+    value = value_bottle(basis=basis, size_ml=bottle.size_ml, own=own, offer=offer, paid=price)
+    bottle = bottle._replace(
+        unit_value=value.amount,
+        source=value.source,
+        seen_on=value.seen_on,
+        unit_paid=basis.convert(price) if price else None,
+    )
+    if bottle.drink_from is None and bottle.drink_until is None:
+        usd = value.amount and value.amount / basis.rates.get(basis.currency, 1) * BOTTLE_ML / bottle.size_ml
+        if window := suggest_drink_window(bottle.colour or wine_colour or "", bottle.vintage, usd):
+            return bottle._replace(drink_from=window[0], drink_until=window[1], is_suggested=True)
+    return bottle
+
+
+def _find_offer_prices(wine_ids: Set[str], rates: Mapping[str, Decimal], now: datetime) -> dict[str, OfferPrice]:
+    """Returns the best current offer of each wine, or else its last known one: 1 query, none without wines."""
+    if not wine_ids:
+        return {}
+    values = {
+        "wines": list(wine_ids),
+        "rates": dumps({currency: f"{rate:f}" for currency, rate in rates.items()}),
+        "fresh_since": now - settings.VALUATION_OFFER_FRESH,
+    }
+    return {
+        wine_id: OfferPrice(last, size_ml, last_on) if best is None else OfferPrice(best, size_ml)
+        for wine_id, size_ml, best, last, last_on in fetch_tuples(OFFER_PRICES, values)
+    }
+
+
+def drink_reminders(owner_ids: Sequence[int]) -> dict[int, list[str]]:
+    """Returns the wines to drink next, by owner, for those who want to be reminded: 4 queries, or 1 if nobody does."""
+    cellars = list(Cellar.objects.filter(owner__in=owner_ids, drink_reminder=True))
+    if not cellars:
+        return {}
+    now = timezone.now()
+    bottles = _list_bottles(cellars, now, {"quantity__gt": 0})
+    return {
+        cellar.owner_id: [
+            f"{with_producer(bottle.name, bottle.producer)} {bottle.vintage_label}".strip()
+            + f": {format_drink_window(bottle, now.year)}"
+            for bottle in list_ready_bottles(bottles[cellar.pk], now.year)[:MAX_REMINDERS]
+        ]
+        for cellar in cellars
+    }
+
+
+def list_orders(cellar: Cellar) -> list[Bottle]:
+    """Returns the bottles that are not delivered yet: 1 query."""
+    return list(Bottle.objects.filter(cellar=cellar, on_order__gt=0))
+
+
+def find_bottle(cellar: Cellar, bottle_id: int) -> Bottle:
+    """Raises Bottle.DoesNotExist, also for other users' bottles. 1 query."""
+    return Bottle.objects.select_related("wine").get(pk=bottle_id, cellar=cellar)
+
+
+def bottles_of_wine(*, user_id: int, wine_id: str) -> list[Bottle]:
+    """Returns a user's bottles of a wine, the largest lot first: 1 query."""
+    bottles = Bottle.objects.filter(cellar__owner_id=user_id, wine_id=wine_id, quantity__gt=0)
+    return list(bottles.order_by("-quantity", "pk").only("quantity", "size_ml", "location"))
+
+
+def bottle_value_history(bottle: Bottle, cellar: Cellar) -> list[tuple[Valuation, ValuationLine]]:
+    """Returns the values of a bottle in the cellar's currency, the latest first: at most 3 queries.
+
+    Goes back as far as valuation lines are kept.
+    """
+    rows = ValuationLines.objects.filter(cellar=cellar, bottle_ids__contains=[bottle.pk]).order_by("-day")
+    lines = {row.day: row for row in rows}
+    valuations = Valuation.objects.filter(cellar=cellar, day__in=list(lines)).order_by("-day")
+    return [
+        (valuation, make_line(line, line.bottle_ids.index(bottle.pk), valuation.factor))
+        for valuation in convert_valuations(valuations, cellar.currency)
+        for line in [lines[valuation.day]]
+    ]
+
+
+class MatchedWines(NamedTuple):
+    """The wines of a previewed import, each with its name in the file. Guesses begin with their index."""
+
+    matches: list[tuple[str, Wine]]
+    guesses: list[tuple[int, str, Wine]]
+
+
+def list_matched_wines(import_: Import) -> MatchedWines:
+    """Returns the wines that a preview has found: 1 query, or none if there are none."""
+    links = {(_name_in_file(*bottle), wine_id) for *bottle, wine_id, _ in import_.links}
+    wine_ids = {wine_id for _, wine_id in links} | {guess[-1] for guess in import_.guesses}
+    wines = Wine.objects.defer("names", "words").in_bulk(wine_ids) if wine_ids else {}
+    return MatchedWines(
+        [(name, wines[wine_id]) for name, wine_id in sorted(links) if wine_id in wines],
+        [
+            (number, _name_in_file(*bottle), wines[wine_id])
+            for number, (*bottle, wine_id) in enumerate(import_.guesses)
+            if wine_id in wines
+        ],
+    )
+
+
+def _name_in_file(name: str, vintage: int | None, non_vintage: bool, *_: object) -> str:
+    return name_with_vintage(name, vintage, non_vintage=non_vintage)
+
+
+def export_lots(cellar: Cellar) -> Iterator[Lot]:
+    """Yields a cellar's bottles and its diary, for our own file format: 2 queries."""
+    entries: dict[int, list[ConsumptionDetails]] = {}
+    columns = ("bottle_id", *ConsumptionDetails._fields)
+    diary = Consumption.objects.filter(bottle__cellar=cellar).order_by("on", "id").values_list(*columns)
+    for bottle_id, *entry in diary.iterator():
+        entries.setdefault(bottle_id, []).append(ConsumptionDetails(*entry))
+    rows = Bottle.objects.filter(cellar=cellar).order_by("id")
+    for pk, keys, quantity, on_order, wine_id, *details in rows.values_list(
+        "pk", "keys", "quantity", "on_order", "wine_id", *STORED_DETAILS
+    ).iterator():
+        yield Lot(
+            BottleDetails(*details)._replace(wine_id=wine_id or ""), quantity, keys, on_order, entries.get(pk, [])
+        )

@@ -1,0 +1,99 @@
+"""Parses the values of environment variables. Each parser raises ValueError with what it expects."""
+
+from __future__ import annotations
+
+import logging
+import re
+from email.utils import parseaddr
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from django.core.mail.message import sanitize_address
+
+from jobs.lib.webhook_signatures import read_secret
+
+# What Django compares with the host of a request: a domain, all its subdomains, an IP address, or anything.
+HOST = re.compile(r"\*|\.?[^\s:/*.,][^\s:/*,]*|\[[0-9a-fA-F:.]+\]")
+# What gunicorn listens at. A port alone would be taken for a host.
+BIND = re.compile(r"(unix:|fd://).+|(tcp://)?(\[[^]\s]+\]|[^\s:]*[^\s:\d][^\s:]*)?(:\d{1,5})?")
+
+
+def parse_hosts(hosts: list[str]) -> list[str]:
+    """Refuses a list in which no entry can match. `manage.py doctor` names single entries that cannot."""
+    if not any(map(HOST.fullmatch, hosts)):
+        raise ValueError("Must be host names without https://, port or path, separated by commas.")
+    return hosts
+
+
+def parse_http_url(url: str) -> str:
+    """Returns the URL without the slash at its end."""
+    try:
+        parts = urlsplit(url)
+        is_valid = parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
+    except ValueError:
+        is_valid = False
+    if url and (not is_valid or re.search(r"\s", url)):
+        raise ValueError("Must be an address that begins with https:// or http://.")
+    return url.rstrip("/")
+
+
+def parse_email_address(text: str) -> str:
+    """Accepts “Name <address>”, and a name without a domain, which a mail server on this machine may know."""
+    try:
+        is_valid = not text or " " not in parseaddr(sanitize_address(text, "utf-8"))[1]
+    except (ValueError, TypeError):  # TypeError: “Name <>”
+        is_valid = False
+    if not is_valid:
+        raise ValueError("Must be one email address.")
+    return text
+
+
+def parse_email_addresses(addresses: list[str]) -> list[str]:
+    try:
+        return [parse_email_address(address) for address in addresses]
+    except ValueError:
+        raise ValueError("Must be email addresses, separated by commas.") from None
+
+
+def parse_contact(text: str) -> str:
+    if text and "@" not in text and "://" not in text:
+        raise ValueError("Must be an email address or a URL.")
+    return text
+
+
+def parse_folder(text: str) -> Path:
+    folder = Path(text)
+    if folder.exists() and not folder.is_dir():
+        raise ValueError("Must be a folder, not a file.")
+    return folder
+
+
+def parse_role_prefix(prefix: str) -> str:
+    """Refuses a prefix that would make names longer than Postgres keeps, or that is a URL or a list of roles."""
+    if not re.fullmatch(r"[^\s,;:/@]{1,56}", prefix):
+        raise ValueError("Must be a prefix for role names: 1 to 56 letters, digits or underscores.")
+    return prefix
+
+
+def parse_webhook_secret(secret: str) -> str:
+    if secret:
+        read_secret(secret)
+    return secret
+
+
+def parse_telegram_bot(text: str) -> str:
+    if text and not re.fullmatch(r"@?\w+:\d+:[\w-]+", text):
+        raise ValueError("Must be the bot's name and its token, with a colon between them.")
+    return text
+
+
+def parse_log_level(level: str) -> str:
+    if level.strip().upper() not in logging.getLevelNamesMapping():
+        raise ValueError(f"Must be DEBUG, INFO, WARNING, ERROR or CRITICAL, not “{level}”.")
+    return level.strip().upper()
+
+
+def parse_bind(addresses: str) -> str:
+    if addresses and not all(BIND.fullmatch(address.strip()) for address in addresses.split(",")):
+        raise ValueError("Must be a host and a port, or unix: and a path.")
+    return addresses

@@ -1,0 +1,112 @@
+"""Checks the proxy in front of the site, by a request through its public address."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+from urllib.parse import urlsplit
+
+from django.conf import settings
+
+from jobs.lib.http.client import NoAnswerError, TlsError, TooLongError, request
+from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
+from winecellar.web.health import PROXY_REPORT_HEADER, sign_proxy_request
+
+LONGEST_REPORT = 10_000  # bytes
+RESERVED = (".example", ".example.com", ".example.org", ".invalid", ".test")  # nobody can be reached there (RFC 2606)
+
+
+def check_proxy() -> Iterator[Finding]:
+    """Asks the running site, through its public address, how a request arrives there."""
+    if not settings.PRODUCTION or not settings.SITE_URL:
+        yield ok("proxy", "not needed in development" if not settings.PRODUCTION else "see site-url")
+        return
+    try:
+        report = _fetch_proxy_report()
+    except TlsError as error:
+        remedy = "Renew or complete the certificate in the proxy. For a private CA, set SSL_CERT_FILE."
+        yield fail("proxy", f"Browsers refuse the certificate of {settings.SITE_URL}. {error}", remedy)
+        return
+    except ConnectionError as error:
+        yield from _check_settings()
+        remedy = "If browsers cannot open it either, check the DNS, the proxy and SITE_URL."
+        yield note("proxy", f"Not checked from this host: {error}", remedy)
+        return
+    except ValueError as error:
+        remedy = (
+            "Check that the web server runs, that the proxy sends requests to it, and that both use one SECRET_KEY."
+        )
+        yield fail("proxy", str(error), remedy)
+        return
+    yield from _check_proxy_report(report)
+
+
+def _fetch_proxy_report() -> dict[str, Any]:
+    """Raises TlsError, ConnectionError if no server answers, and ValueError if another one does."""
+    if f".{urlsplit(settings.SITE_URL).hostname}".endswith(RESERVED):
+        raise ConnectionError(f"{settings.SITE_URL} is an example address.")
+    other_site = ValueError(f"{settings.SITE_URL} serves another site, or uses a different SECRET_KEY.")
+    try:
+        response = request(
+            "GET",
+            f"{settings.SITE_URL}/healthz",
+            headers={PROXY_REPORT_HEADER: sign_proxy_request()},
+            seconds=settings.MONITOR_TIMEOUT.total_seconds(),
+            max_bytes=LONGEST_REPORT,
+        )
+    except TlsError:
+        raise
+    except TooLongError:
+        raise other_site from None
+    except NoAnswerError as error:
+        raise ConnectionError(f"{settings.SITE_URL} cannot be reached. {error}") from None
+    if response.status != 200:
+        raise ValueError(f"{settings.SITE_URL} answers {response.status} instead of 200, so the site is unavailable.")
+    try:
+        report: dict[str, Any] = json.loads(response.body)
+    except ValueError:
+        raise other_site from None
+    return report
+
+
+def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
+    """Checks the report of the web server, whose settings may differ from those of this process."""
+    has_problem = False
+    if settings.SITE_URL.startswith("https://") and not report["is_secure"]:
+        has_problem = True
+        message = "The web server mistakes HTTPS requests for plain HTTP, so pages redirect to themselves forever."
+        remedy = "Set BEHIND_TLS_PROXY=true and restart the web server."
+        if report["forwarded_proto"] is None:
+            remedy = "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/sizing.md)."
+        yield fail("proxy", message, remedy)
+    proxies, trusted = report["forwarded_for"], report["trusted_proxies"]
+    if proxies != trusted or (report["forwarded_proto"] and not proxies):
+        has_problem = True
+        message = (
+            f"TRUSTED_PROXY_COUNT is {trusted}, and the number of proxies that add to X-Forwarded-For is {proxies}."
+        )
+        remedy = f"Set TRUSTED_PROXY_COUNT={proxies} and restart the web server."
+        if not proxies:
+            remedy = "Let the proxy add the visitor's address to X-Forwarded-For, and set TRUSTED_PROXY_COUNT=1."
+        yield warn("proxy", f"{message} Visitors share one sign-in rate limit, or can bypass it.", remedy)
+    if not report["accepts_changes"]:
+        has_problem = True
+        message = "The web server's database is unavailable or accepts no changes, so nobody can sign in."
+        yield fail("proxy", message, "Point the web server's DATABASE_URL at the primary, and check that it runs.")
+    if not has_problem:
+        yield ok("proxy", f"{settings.SITE_URL} answers, and knows the visitor's address")
+
+
+def _check_settings() -> Iterator[Finding]:
+    """Checks only the settings when the site is unreachable. gunicorn always trusts a proxy on its own host."""
+    is_proxy_elsewhere = not settings.WEB_BIND.startswith(("127.", "localhost", "[::1]", "unix:"))
+    if is_proxy_elsewhere and not settings.BEHIND_TLS_PROXY and settings.SECURE_SSL_REDIRECT:
+        message = "BEHIND_TLS_PROXY is not set, so behind a proxy on another host pages redirect to themselves forever."
+        yield warn("proxy", message, "Set BEHIND_TLS_PROXY=true, and let the proxy send X-Forwarded-Proto.")
+    if settings.BEHIND_TLS_PROXY and not settings.ALLAUTH_TRUSTED_PROXY_COUNT:
+        message = (
+            "TRUSTED_PROXY_COUNT is not set, so all visitors seem to have the proxy's address and share one limit."
+        )
+        remedy = "Set it to the number of your proxies that add to X-Forwarded-For, for example TRUSTED_PROXY_COUNT=1"
+        yield warn("proxy", message, remedy)

@@ -1,0 +1,144 @@
+"""Checks that migrations have run, and that columns, indexes, constraints and triggers are as they left them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from django.apps import apps
+
+from jobs.lib.database import fetch_tuples, fetch_value
+from winecellar.deployment.doctor.database import shorten
+from winecellar.deployment.doctor.finding import Finding, fail, ok, warn
+from winecellar.deployment.pending_migrations import compare_migrations
+
+# The triggers that no model declares: their table, and whether they must fire ALWAYS, also during replication.
+TRIGGERS = {
+    "jobs_audit_row": ("jobs_audit", True),
+    "jobs_audit_whole": ("jobs_audit", True),
+    "jobs_tally_inserted": ("jobs_deadletter", False),
+    "jobs_tally_updated": ("jobs_deadletter", False),
+    "jobs_tally_deleted": ("jobs_deadletter", False),
+}
+
+
+# Visible are those of the schemas in the role's search_path, if it may use them.
+TABLES_SCHEMA = """
+SELECT nspname, pg_table_is_visible(c.oid) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relname = 'django_migrations' ORDER BY 2 DESC LIMIT 1
+"""
+# information_schema.columns has only the columns that the role may use.
+COLUMNS = """
+SELECT relname, attname FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND attnum > 0 AND NOT attisdropped AND pg_table_is_visible(c.oid)
+"""
+
+
+def check_migrations() -> Iterator[Finding]:
+    for schema, is_visible in fetch_tuples(TABLES_SCHEMA):
+        if not is_visible:
+            user = fetch_value("SELECT current_user")
+            message = f"The tables are in the schema {schema}, which the database role {user} does not use."
+            remedy = f"GRANT USAGE ON SCHEMA {schema} TO {user}; ALTER ROLE {user} SET search_path = {schema};"
+            yield fail("migrations", message, f"Do not migrate. Run {remedy}")
+            return
+    found = compare_migrations()
+    if found.missing:
+        yield fail(
+            "migrations",
+            f"{len(found.missing)} required migrations are missing: {shorten(found.missing)}.",
+            "Run manage.py migrate.",
+        )
+    if found.newer:
+        message = f"This host runs an old release. The database has newer migrations: {shorten(found.newer)}."
+        remedy = "Deploy the newer code here too (docs/upgrade.md)."
+        yield warn("migrations", message, remedy)
+    if not found.missing and not found.newer:
+        yield ok("migrations", "all applied")
+
+
+def check_columns() -> Iterator[Finding]:
+    """Compares the names of all columns with the models, but not their types."""
+    columns: dict[str, set[str]] = {}
+    for table, column in fetch_tuples(COLUMNS):
+        columns.setdefault(table, set()).add(column)
+    has_problem = False
+    for model in apps.get_models(include_auto_created=True):
+        if getattr(model, "TABLELESS", False):
+            continue
+        table = model._meta.db_table
+        expected = {field.column for field in model._meta.local_concrete_fields if field.column}
+        if table not in columns:
+            has_problem = True
+            yield fail(
+                "schema",
+                f"The table {table} was removed, so queries that use it fail.",
+                "Restore this table from a backup (docs/backup.md).",
+            )
+            continue
+        for column in sorted(expected - columns[table]):
+            has_problem = True
+            remedy = (
+                f"Add it again with ALTER TABLE {table} ADD COLUMN. Its type is in the output of manage.py sqlmigrate."
+            )
+            yield fail("schema", f"{table} has no column {column}, so queries that use it fail.", remedy)
+        for column in sorted(columns[table] - expected) if model._meta.managed else ():
+            has_problem = True
+            remedy = "Run manage.py migrate. If newer code is being deployed, do nothing."
+            yield warn("schema", f"This code does not know the column {column} of {table}.", remedy)
+    if not has_problem:
+        yield ok("schema", "all tables and columns exist")
+
+
+def check_indexes_and_constraints() -> Iterator[Finding]:
+    existing = {name for (name,) in fetch_tuples("SELECT relname FROM pg_class WHERE relkind IN ('i', 'I')")}
+    existing |= {name for (name,) in fetch_tuples("SELECT conname FROM pg_constraint")}
+    missing = sorted(
+        f"{each.name} on {model._meta.db_table}"
+        for model in apps.get_models()
+        if model._meta.managed
+        for each in (*model._meta.indexes, *model._meta.constraints)
+        if each.name not in existing
+    )
+    for name in missing:
+        remedy = "Create it with the SQL of manage.py sqlmigrate. Create indexes CONCURRENTLY."
+        yield fail("indexes", f"Missing: {name}. Queries become slow, or wrong data is accepted.", remedy)
+    invalid = fetch_tuples(
+        "SELECT c.relname FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid WHERE NOT i.indisvalid ORDER BY 1"
+    )
+    for (name,) in invalid:
+        yield fail(
+            "indexes",
+            f"The index {name} is invalid, because its creation was interrupted. Queries do not use it.",
+            f"Run REINDEX INDEX CONCURRENTLY {name};",
+        )
+    unchecked = fetch_tuples(
+        "SELECT conrelid::regclass::text, conname FROM pg_constraint WHERE NOT convalidated ORDER BY 1, 2"
+    )
+    for table, name in unchecked:
+        remedy = f"Run ALTER TABLE {table} VALIDATE CONSTRAINT {name};"
+        yield warn("indexes", f"The constraint {name} on {table} has not been checked for existing rows.", remedy)
+    if not missing and not invalid and not unchecked:
+        yield ok("indexes", "all exist and are valid")
+
+
+def check_triggers() -> Iterator[Finding]:
+    found = {
+        (name, table): enabled
+        for name, table, enabled in fetch_tuples(
+            "SELECT tgname, tgrelid::regclass::text, tgenabled FROM pg_trigger WHERE NOT tgisinternal"
+        )
+    }
+    has_problem = False
+    for name, (table, always) in TRIGGERS.items():
+        enabled = found.get((name, table))
+        if enabled not in (("A",) if always else ("A", "O")):
+            has_problem = True
+            effect = "The audit log can be changed." if always else "Dead letter counts will be wrong."
+            message = f"The trigger {name} on {table} is disabled."
+            remedy = f"Run ALTER TABLE {table} ENABLE {'ALWAYS ' if always else ''}TRIGGER {name};"
+            if enabled is None:
+                message = f"The trigger {name} on {table} is missing."
+                remedy = "Create it again with the SQL of manage.py sqlmigrate jobs 0008."
+            yield fail("triggers", f"{message} {effect}", remedy)
+    if not has_problem:
+        yield ok("triggers", "all exist and are enabled")
