@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from pricing.catalogues import staging
 from pricing.catalogues.importer import Prefetcher
-from pricing.catalogues.readers import open_catalogue
+from pricing.catalogues.readers import duplicates
 from pricing.catalogues.readers.duplicates import IdSet
 from pricing.catalogues.readers.rows import RawRow
 
@@ -45,9 +45,7 @@ def test_an_id_set_knows_the_added_ids(ids: list[str]) -> None:
 
 def test_a_match_across_two_digests_does_not_count(monkeypatch: pytest.MonkeyPatch) -> None:
     digests = {b"a": b"..1abcdefghi", b"b": b"..j123456789", b"c": b"..abcdefghij"}
-    monkeypatch.setattr(
-        open_catalogue, "blake2b", lambda text, digest_size: SimpleNamespace(digest=lambda: digests[text])
-    )
+    monkeypatch.setattr(duplicates, "blake2b", lambda text, digest_size: SimpleNamespace(digest=lambda: digests[text]))
     ours = IdSet()
     assert [ours.add(each) for each in "abcabc"] == [True, True, True, False, False, False]
 
