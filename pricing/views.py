@@ -99,13 +99,16 @@ def wine_list(request: HttpRequest) -> HttpResponse:
     filters = WineFilterForm(request.GET)
     query = filters.query(text)
     results = search_query.find(query, after=request.GET.get("after", ""))
+    wine_ids = [*results.wine_ids, *results.similar_ids]
+    listed = list_wines(wine_ids, now=timezone.now())
     context = {
         "search": text,
         "filters": filters,
         "query": query,
         "found": results,
-        "wines": list_wines(results.wine_ids, now=timezone.now()),
-        "pictures": find_pictures(results.wine_ids),
+        "wines": [row for row in listed if row.wine.pk not in results.similar_ids],
+        "similar": [row for row in listed if row.wine.pk in results.similar_ids],
+        "pictures": find_pictures(wine_ids),
         "max_count": search_query.MAX_COUNT,
         "has_new_wines": bool(request.user.is_staff and not results.wine_ids) and Wine.objects.exists(),
     }

@@ -16,6 +16,7 @@ from pricing.catalogues import files
 from pricing.feeds import idempotency, raw_requests
 from pricing.history import price_drops
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
+from pricing.search import index as search_index
 from pricing.sources import handler as sources_handler
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
 from winecellar.accounts import services as accounts
@@ -32,6 +33,9 @@ SCHEDULE = [
     # Finds the week's biggest price drops for the home page.
     Job("price-drops", "*/15 * * * *", price_drops.refresh, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.skip(), heartbeat=HOUR, time_limit=5 * MINUTE),
+    # Rebuilds the search documents that an older release wrote.
+    Job("search-documents", "50 * * * *", search_index.update_outdated, lock_ttl=MINUTE, overlap=SKIP,
+        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Values every cellar. Missed nights are caught up for up to a week, each as of its own scheduled time.
     Job("value-cellars", "0 2 * * *", valuation.run, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.each(7), heartbeat=NIGHTLY, time_limit=60 * MINUTE),

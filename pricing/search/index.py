@@ -6,15 +6,18 @@ and late messages do no harm. Updates and rebuilds lock the table before they re
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
 from django.db import transaction
 
-from jobs.lib.database import by_index, execute, pipelined, run
+from jobs.lib.database import by_index, execute, fetch_tuples, pipelined, run
 from jobs.messages import Message, dumps
+from jobs.scheduler.job import Run
 from pricing.events import WINE_DESCRIBED
-from pricing.models import Wine, WineDocument
-from pricing.search import text
+from pricing.models import Wine, WineAlias, WineDocument
+from pricing.search import documents, spelling
+from pricing.search.documents import AliasFacts, WineFacts
 
 WINES_PER_TRANSACTION = 1_000
 
@@ -30,6 +33,9 @@ LATERAL (
 ) AS current
 ON CONFLICT (wine_id) DO UPDATE SET words = excluded.words, place = excluded.place, vintage = excluded.vintage,
     colour = excluded.colour, offers = excluded.offers, best_usd = excluded.best_usd, price_band = excluded.price_band
+"""
+FIND_NEW_WORDS = """
+SELECT given FROM unnest(%s::text[]) AS given WHERE (SELECT true FROM pricing_searchword WHERE word = given) IS NULL
 """
 # Sorted, so that concurrent handlers do not deadlock.
 INSERT_WORDS = """
@@ -49,6 +55,7 @@ updated AS (
 )
 SELECT wine_id FROM pricing_winedocument WHERE wine_id IN (SELECT id FROM current)
 """
+FIND_OUTDATED = "SELECT wine_id FROM pricing_winedocument WHERE NOT words @@ quote_literal(%s)::tsquery ORDER BY 1"
 DELETE_UNUSED_WORDS = """
 DELETE FROM pricing_searchword w
 WHERE NOT EXISTS (SELECT FROM pricing_winedocument d WHERE d.words @@ quote_literal(w.word)::tsquery)
@@ -72,19 +79,30 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
     `progress` receives the number of wines done, and of all.
     """
     selected = wine_ids if wine_ids is not None else Wine.objects.values_list("pk", flat=True)
-    wines, documents = sorted(selected), 0
+    wines, count = sorted(selected), 0
     for start in range(0, len(wines), WINES_PER_TRANSACTION):
         batch = wines[start : start + WINES_PER_TRANSACTION]
         with transaction.atomic():
             execute(LOCK_FOR_REBUILD)
-            documents += _index_documents(batch)
+            count += _index_documents(batch)
         if progress:
             progress(start + len(batch), len(wines))
     if wine_ids is None:
         with transaction.atomic():
             execute(LOCK_FOR_REBUILD)
             execute(DELETE_UNUSED_WORDS)
-    return documents
+    return count
+
+
+def update_outdated(job: Run) -> None:
+    """Rebuilds the documents that an older release wrote, also while it ran beside this one. A scheduled job."""
+    wine_ids = [wine_id for (wine_id,) in fetch_tuples(FIND_OUTDATED, [documents.VERSION_TAG])]
+    for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
+        batch = wine_ids[start : start + WINES_PER_TRANSACTION]
+        with job.fenced():
+            execute(LOCK_FOR_REBUILD)
+            _index_documents(batch)
+        job.progress(start + len(batch), len(wine_ids))
 
 
 def _index_documents(wine_ids: Iterable[str]) -> int:
@@ -92,22 +110,23 @@ def _index_documents(wine_ids: Iterable[str]) -> int:
     selected = set(wine_ids)
     if not selected:
         return 0
-    columns = ("id", "name", "producer", "vintage", "size_ml", "colour", "country", "region")
-    rows = list(Wine.objects.filter(pk__in=selected, retired_at=None).order_by("pk").values_list(*columns))
-    documents, words = [], set()
-    for wine_id, name, producer, vintage, size_ml, colour, country, region in rows:
-        places = f"{region} {country}"
-        documents.append(
-            {
-                "wine_id": wine_id,
-                "words": text.vector(name=name, producer=producer, vintage=vintage, places=places),
-                "place": text.sort_key(name=name, vintage=vintage, size_ml=size_ml, wine_id=wine_id),
-                "vintage": vintage,
-                "colour": colour,
-            }
+    rows = Wine.objects.filter(pk__in=selected, retired_at=None).order_by("pk").values_list(*WineFacts._fields)
+    wines = [WineFacts(*row) for row in rows]
+    aliases = defaultdict(list)
+    of_wines = WineAlias.objects.filter(wine__in=selected).order_by("-pk")
+    for wine_id, *alias in of_wines.values_list("wine_id", *AliasFacts._fields):
+        aliases[wine_id].append(AliasFacts(*alias))
+    built, words = [], set[str]()
+    for wine in wines:
+        vector, of_wine = documents.build(wine, aliases[wine.id])
+        place = documents.sort_key(wine)
+        built.append(
+            {"wine_id": wine.id, "words": vector, "place": place, "vintage": wine.vintage, "colour": wine.colour}
         )
-        words |= set(filter(text.is_correctable, text.words(f"{name} {producer} {places}")))
-    execute(UPSERT_DOCUMENTS, [dumps(documents)])
-    execute(INSERT_WORDS, [dumps([{"word": word, "parts": text.parts(word)} for word in words])])
-    WineDocument.objects.filter(pk__in=selected - {row[0] for row in rows}).delete()
-    return len(rows)
+        words |= of_wine
+    execute(UPSERT_DOCUMENTS, [dumps(built)])
+    new_words = fetch_tuples(FIND_NEW_WORDS, [list(filter(spelling.is_correctable, words))])
+    if new_words:
+        execute(INSERT_WORDS, [dumps([{"word": word, "parts": spelling.parts(word)} for (word,) in new_words])])
+    WineDocument.objects.filter(pk__in=selected - {wine.id for wine in wines}).delete()
+    return len(wines)

@@ -1,4 +1,4 @@
-"""Searches wines by text and filters, a page at a time, and corrects misspelled words.
+"""Searches wines by text and filters, a page at a time.
 
 Uses Postgres full-text search over the documents of index.py, without extensions.
 """
@@ -10,24 +10,20 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import Any
 
-from rapidfuzz import process
-from rapidfuzz.distance import OSA
-
 from jobs.lib.database import fetch_tuples, fetch_value
-from pricing.search import text as search_text
+from pricing.currencies import display_currency
+from pricing.search import terms as search_terms
+from pricing.search.closest import CloseWine, find_closest
+from pricing.search.price_limits import PriceLimit, find_price_limit
+from pricing.search.spelling import find_corrections
+from pricing.search.terms import MAX_SEARCH_LENGTH, Role, SearchTerm, read_search
 
 PAGE_SIZE = 24
+FEW_RESULTS = 10  # fewer are followed by similar wines, up to this number
 MAX_COUNT = 1_000  # counting more results would take longer than finding them
-MAX_CANDIDATES = 50  # words that are compared with a misspelled one
 NO_OFFER_PRICE = 10**9  # sorts wines without an offer last
-VINTAGE = re.compile(r"1[89][0-9]{2}|20[0-9]{2}")
 BY_MATCH, BY_NAME, BY_PRICE = "match", "name", "price"
 
-# Words that no wine's word begins with.
-FIND_UNKNOWN_WORDS = """
-SELECT q.word FROM unnest(%s::text[]) AS q (word) WHERE NOT EXISTS (
-    SELECT FROM pricing_searchword s WHERE s.word ~>=~ q.word AND s.word ~<~ (q.word || chr(1114111)))
-"""
 SOLD_BY = """
 wine_id IN (SELECT offer.wine_id FROM pricing_offer offer JOIN pricing_merchant shop ON shop.id = offer.merchant_id
             WHERE shop.name ILIKE %(shop)s AND offer.withdrawn_at IS NULL)
@@ -55,16 +51,9 @@ SELECT wine_id, place, {key} AS key FROM pricing_winedocument {where}
 ORDER BY price_band, best_usd, place LIMIT %(limit)s
 """
 PRICE_KEY = f"coalesce(best_usd, {NO_OFFER_PRICE})"
-MATCH_KEY = """
-CASE WHEN words @@ %(group_0)s::tsquery THEN 0 WHEN words @@ %(group_1)s::tsquery THEN 2 ELSE 4 END
-    + CASE WHEN offers > 0 THEN 0 ELSE 1 END
-"""
+OUT_OF_STOCK = "CASE WHEN offers > 0 THEN 0 ELSE 1 END"
 UP_TO_PLACE = "place <= %(last_place)s"
 UP_TO_PRICE = f"price_band <= pricing_price_band(%(last_key)s) AND {PRICE_KEY} <= %(last_key)s"
-FIND_SIMILAR_WORDS = """
-SELECT word FROM pricing_searchword WHERE parts && %(any_of)s AND length(word) BETWEEN %(low)s AND %(high)s
-ORDER BY (SELECT count(*) FROM unnest(parts) AS p (part) WHERE p.part = ANY(%(parts)s)) DESC, word LIMIT %(limit)s
-"""
 Row = tuple[Any, ...]  # wine_id, place, key
 
 
@@ -93,6 +82,8 @@ class SearchResults:
     """One page. `after` is the position of the next one, or "".
 
     `corrected` is the text after a spelling correction. `missing_vintage` was in the text, and only others were found.
+    If `is_partial`, no wine has all words. `price_limit` was in the text; it is not applied if it `lacks_rate`.
+    `similar_ids` follow a few results: another shop may sell the same wine under another name.
     """
 
     wine_ids: list[str]
@@ -100,6 +91,10 @@ class SearchResults:
     count: int
     corrected: str = ""
     missing_vintage: str = ""
+    is_partial: bool = False
+    price_limit: PriceLimit | None = None
+    lacks_rate: bool = False
+    similar_ids: tuple[str, ...] = ()
 
     @property
     def exceeds_max_count(self) -> bool:
@@ -107,28 +102,83 @@ class SearchResults:
 
 
 def find(query: Query, *, after: str = "") -> SearchResults:
-    """Returns a page of results: 1 or 2 queries. Without any, up to 21 more look for other vintages and spellings."""
-    results = _find(query, after)
-    if results.count or after or not query.text:
+    """Returns a page of results: 1 or 2 queries. With few, 2 more look for similar wines, and with none, up to 15."""
+    limit, text = find_price_limit(query.text[:MAX_SEARCH_LENGTH])
+    terms = read_search(text)
+    if limit is None:
+        only_punctuation = query.text and not terms
+        return SearchResults([], "", 0) if only_punctuation else _find_best(query, terms, after)
+    limit = replace(limit, currency=limit.currency or display_currency.shown_currency())
+    if all(term.role is Role.FILLER for term in terms):
+        terms = []  # “wine under $20”
+    limited = _apply_limit(query, limit)
+    return replace(_find_best(limited or query, terms, after), price_limit=limit, lacks_rate=limited is None)
+
+
+def _apply_limit(query: Query, limit: PriceLimit) -> Query | None:
+    """Narrows the price filters, or returns None if the limit's currency has no exchange rate."""
+    with display_currency.shown_in(limit.currency):
+        if display_currency.shown_currency() != limit.currency:
+            return None
+        low, high = (amount and _to_dollars(amount) for amount in (limit.low, limit.high))
+    return replace(
+        query,
+        low=max(filter(None, (query.low, low)), default=None),
+        high=min(filter(None, (query.high, high)), default=None),
+    )
+
+
+def _to_dollars(amount: Decimal) -> Decimal:
+    try:
+        return display_currency.to_dollars(amount)
+    except ValueError:  # less than a cent, or more than any price
+        return amount
+
+
+def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResults:
+    """Tries the terms as typed, then corrected, then without the vintage, then only some of them."""
+    results = _find(query, terms, after)
+    if results.count or not terms:
+        return _add_similar(results, query, terms)
+    corrected = ""
+    if corrections := find_corrections(term.words[0] for term in terms if term.role is Role.OWN):
+        corrected = " ".join(corrections.get(term.typed, term.typed) for term in terms)
+        terms = read_search(corrected)
+        if (results := _find(query, terms, after)).count:
+            return _add_similar(replace(results, corrected=corrected), query, terms)
+    closest = _find_closest(query, terms)
+    if not closest:
         return results
-    terms = search_text.search_terms(query.text)
-    years = [term for term in terms if VINTAGE.fullmatch(term)]
-    if len(years) == 1 and len(terms) > 1:
-        others = _find(replace(query, text=" ".join(term for term in terms if term != years[0])), "")
+    years = [term for term in terms if term.role is Role.VINTAGE and term.typed.isdigit()]
+    # A close wine of that vintage may be the same one under a shorter name.
+    if len(years) == 1 and all(wine.vintage != int(years[0].typed) for wine in closest):
+        others = _find(query, [term for term in terms if term not in years], after)
         if others.count:
-            return replace(others, after="", missing_vintage=years[0])
-    corrections = _find_corrections(terms)
-    if not corrections:
+            return replace(others, corrected=corrected, missing_vintage=years[0].typed)
+    return SearchResults(_sort_closest(closest, query.order), "", len(closest), is_partial=True)
+
+
+def _add_similar(results: SearchResults, query: Query, terms: list[SearchTerm]) -> SearchResults:
+    if results.count >= FEW_RESULTS or not any(term.role is Role.OWN for term in terms):
         return results
-    text = search_text.correct_spelling(terms, corrections)
-    corrected = _find(replace(query, text=text), "")
-    return replace(corrected, corrected=text) if corrected.count else results
+    others = [wine for wine in _find_closest(query, terms) if wine.wine_id not in results.wine_ids]
+    return replace(results, similar_ids=tuple(_sort_closest(others[: FEW_RESULTS - results.count], query.order)))
 
 
-def _find(query: Query, after: str) -> SearchResults:
-    terms = search_text.search_terms(query.text)
-    if query.text and not terms:
-        return SearchResults([], "", 0)  # only punctuation
+def _find_closest(query: Query, terms: list[SearchTerm]) -> list[CloseWine]:
+    conditions, values = _conditions(query, [])
+    return find_closest(terms, list(conditions.values()), values, limit=PAGE_SIZE) if len(terms) > 1 else []
+
+
+def _sort_closest(wines: list[CloseWine], order: str) -> list[str]:
+    if order == BY_NAME:
+        wines = sorted(wines, key=lambda wine: wine.place)
+    elif order == BY_PRICE:
+        wines = sorted(wines, key=lambda wine: wine.best_usd or NO_OFFER_PRICE)
+    return [wine.wine_id for wine in wines]
+
+
+def _find(query: Query, terms: list[SearchTerm], after: str) -> SearchResults:
     conditions, values = _conditions(query, terms)
     values |= {"max_count": MAX_COUNT + 1, "limit": PAGE_SIZE + 1}
     position = _parse_position(after)
@@ -162,7 +212,7 @@ def _browse(
 
 
 def _search(
-    query: Query, terms: list[str], conditions: dict[str, str], values: dict[str, Any], from_key: Decimal | None
+    query: Query, terms: list[SearchTerm], conditions: dict[str, str], values: dict[str, Any], from_key: Decimal | None
 ) -> tuple[int, list[Row]]:
     """Returns the number of results and a page of them: 1 query, or 2 if there are too many to count.
 
@@ -171,7 +221,7 @@ def _search(
     """
     groups = _match_groups(terms) if query.order == BY_MATCH and terms else {}
     values = values | groups
-    key = PRICE_KEY if query.order == BY_PRICE else MATCH_KEY if groups else "0"
+    key = PRICE_KEY if query.order == BY_PRICE else _match_key(list(groups)) if groups else "0"
     beyond = "" if from_key is None else "WHERE (key, place) > (%(from_key)s, %(from_place)s)"
     found = fetch_tuples(FIRST_RESULTS.format(key=key, where=_where(conditions), beyond=beyond), values)
     count, rows = found[0][0], [row[1:] for row in found if row[1] is not None]
@@ -184,7 +234,7 @@ def _search(
 
     def page(last_key: Any) -> str:
         if groups:
-            return _page_by_match(conditions, beyond, from_key or Decimal(0), last_key)
+            return _page_by_match(list(groups), conditions, beyond, from_key or Decimal(0), last_key)
         limit = {} if last_key is None else {"last": UP_TO_PRICE if query.order == BY_PRICE else UP_TO_PLACE}
         return SORTED_PAGE.format(key=key, where=_where(conditions | limit), beyond=beyond)
 
@@ -194,32 +244,34 @@ def _search(
     return count, rows
 
 
-def _match_groups(terms: list[str]) -> dict[str, str]:
-    """Returns the text queries of the groups in which results are sorted.
-
-    Wines with these words in their name come first, then names with words that begin so, then other matches. Within
-    each group, wines with an offer come first.
-    """
-    whole, prefix = (search_text.query(terms, whole=whole, in_name=True) for whole in (True, False))
+def _match_groups(terms: list[SearchTerm]) -> dict[str, str]:
+    """Returns the text queries of the groups in which results are sorted. In each, wines with an offer come first."""
+    ranks = search_terms.rank_queries(terms)
     return {
-        "group_0": whole,
-        "group_1": f"({prefix}) & !({whole})",
-        "group_2": f"({search_text.query(terms)}) & !({prefix})",
+        f"group_{number}": " & ".join([f"({rank})", *(f"!({better})" for better in ranks[:number])])
+        for number, rank in enumerate(ranks)
     }
 
 
-def _page_by_match(conditions: dict[str, str], beyond: str, from_key: Decimal, last_key: int | None) -> str:
+def _match_key(groups: list[str]) -> str:
+    cases = " ".join(f"WHEN words @@ %({name})s::tsquery THEN {2 * number}" for number, name in enumerate(groups[:-1]))
+    return f"CASE {cases} ELSE {2 * (len(groups) - 1)} END + {OUT_OF_STOCK}"
+
+
+def _page_by_match(
+    groups: list[str], conditions: dict[str, str], beyond: str, from_key: Decimal, last_key: int | None
+) -> str:
     """Returns the statement of a page with a branch of a UNION ALL for each group, which keeps their order.
 
     Each has a LIMIT. Groups before and after the page are left out.
     """
     branches = []
-    for number in range(3):
+    for number, name in enumerate(groups):
         in_stock = 2 * number
         if from_key < in_stock + 2 and (last_key is None or in_stock <= last_key):
             limit = {"last": f"{UP_TO_PLACE} AND offers > 0"} if last_key == in_stock else {}
-            where = _where(conditions | {"text": f"words @@ %(group_{number})s::tsquery"} | limit)
-            key = f"{in_stock} + CASE WHEN offers > 0 THEN 0 ELSE 1 END"
+            where = _where(conditions | {"text": f"words @@ %({name})s::tsquery"} | limit)
+            key = f"{in_stock} + {OUT_OF_STOCK}"
             branches.append(SORTED_PAGE.format(key=key, where=where, beyond=beyond))
     return f"SELECT * FROM ({' UNION ALL '.join(branches)}) AS all_groups LIMIT %(limit)s"  # noqa: S608
 
@@ -233,12 +285,12 @@ def _where(conditions: dict[str, str]) -> str:
     return f"WHERE {' AND '.join(conditions.values())}" if conditions else ""
 
 
-def _conditions(query: Query, terms: list[str]) -> tuple[dict[str, str], dict[str, Any]]:
+def _conditions(query: Query, terms: list[SearchTerm]) -> tuple[dict[str, str], dict[str, Any]]:
     """Returns the SQL conditions and their values by name. User input is only in the values."""
-    region = search_text.search_terms(query.region)
+    region = read_search(query.region)
     possible: dict[str, tuple[str, Any]] = {
-        "text": ("words @@ %(text)s::tsquery", search_text.query(terms) or None),
-        "region": ("words @@ %(region)s::tsquery", search_text.query(region, weights="C") or None),
+        "text": ("words @@ %(text)s::tsquery", search_terms.query(terms) or None),
+        "region": ("words @@ %(region)s::tsquery", search_terms.query(region, weights="C") or None),
         "shop": (SOLD_BY, f"%{_escape_like(query.shop)}%" if query.shop else None),
         "vintage": ("vintage = %(vintage)s", query.vintage),
         "colour": ("colour = %(colour)s", query.colour or None),
@@ -257,21 +309,3 @@ def _parse_position(after: str) -> tuple[Decimal, str] | None:
     """Returns where a page begins, or None for the first page and for an invalid position."""
     found = _POSITION.fullmatch(after)
     return (Decimal(found[1]), found[2]) if found else None
-
-
-def _find_corrections(terms: list[str]) -> dict[str, str]:
-    """Returns the most likely spelling of each unknown word: 1 query, and 1 or 2 for each unknown word."""
-    corrections = {}
-    for (word,) in fetch_tuples(FIND_UNKNOWN_WORDS, [[word for word in terms if search_text.is_correctable(word)]]):
-        parts = search_text.parts(word)
-        # One typo is more likely, and few words share a deletion. Very many share a trigram.
-        for typos, any_of in ((1, search_text.deletions(word)), (2, parts)):
-            if typos > search_text.max_typos(word):
-                break
-            lengths = {"low": len(word) - typos, "high": len(word) + typos}
-            values = {**lengths, "any_of": any_of, "parts": parts, "limit": MAX_CANDIDATES}
-            candidates = [candidate for (candidate,) in fetch_tuples(FIND_SIMILAR_WORDS, values)]
-            if best := process.extractOne(word, candidates, scorer=OSA.distance, score_cutoff=typos):
-                corrections[word] = best[0]
-                break
-    return corrections

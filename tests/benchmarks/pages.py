@@ -159,6 +159,8 @@ def measure(size: Size) -> None:
         "search, the start of a word": lambda person: f"/wines?q={word()[:3]}",
         "search, two words": lambda person: f"/wines?q={word()}+{word()}",
         "search, a misspelling": lambda person: f"/wines?q={slip(chance.choice(names)[2])}",
+        "search, a shop's title": lambda person: f"/wines?q={'+'.join(chance.choice(names))}+Grand+Vin+2016+750ml",
+        "search, colour, place and price": lambda person: "/wines?q=red+bordeaux+under+50",
         "search, filters": lambda person: (
             f"/wines?q=chateau&vintage={chance.randint(1980, 2022)}&stock=on&low=20&high=90"
         ),

@@ -87,7 +87,7 @@ def test_every_word_may_be_in_name_producer_region_or_vintage_without_its_accent
     assert [row.wine.pk for row in response.context["wines"]] == ["wn_4417"]
 
 
-@pytest.mark.parametrize("search", ["montrose bandol", "%", "_", "\\", "' OR 1=1--", "\ufffd", "<script>"])
+@pytest.mark.parametrize("search", ["sassicaia bolgheri", "%", "_", "\\", "' OR 1=1--", "\ufffd", "<script>"])
 @pytest.mark.usefixtures("cellar")
 def test_a_search_that_finds_nothing_says_what_to_do(stranger: Client, search: str) -> None:
     response = stranger.get("/wines", {"q": search})
@@ -109,11 +109,40 @@ def test_a_vintage_that_we_do_not_have_finds_the_others_and_says_so(stranger: Cl
 
 
 @pytest.mark.usefixtures("cellar")
-@pytest.mark.parametrize("search", ["2015", "bandol 2015 2016", "nothing 2015"])
+@pytest.mark.parametrize("search", ["2015", "2015 2016", "nothing 2015", "nothing 2016"])
 def test_a_vintage_is_only_left_out_beside_a_name_that_we_know(stranger: Client, search: str) -> None:
     response = stranger.get("/wines", {"q": search})
     assert response.context["wines"] == []
     assert "We don’t have" not in Page(response.content.decode()).words
+
+
+@pytest.mark.usefixtures("cellar")
+@pytest.mark.parametrize("search", ["montrose bandol", "bandol 2015 2016"])
+def test_wines_with_only_some_of_the_words_are_shown_as_such(stranger: Client, search: str) -> None:
+    seen = words(stranger, f"/wines?q={search}")
+    assert "No wine matches all your words. These are the closest matches." in seen
+    assert "Bandol Rosé 2022" in seen
+    assert "We don’t have" not in seen
+    assert "Showing results for" not in seen
+
+
+@pytest.mark.django_db
+def test_a_few_results_are_followed_by_similar_wines(stranger: Client) -> None:
+    wine("1", name="Quill Old Block Shiraz", producer="Quill")
+    wine("2", name="Quill Shiraz", producer="Quill")
+    wine("3", name="Tern Shiraz", producer="Tern")
+    found, _, similar = words(stranger, "/wines?q=quill+old+block+shiraz").partition("Similar wines")
+    assert "1 wine Quill Old Block Shiraz 2016" in found
+    assert "Quill Shiraz 2016" in similar
+    assert "Old Block" not in similar
+
+
+@pytest.mark.usefixtures("cellar")
+def test_the_list_states_the_price_limit_or_that_it_is_not_applied(stranger: Client) -> None:
+    assert "1 wine up to $200 " in words(stranger, "/wines?q=france+under+200")
+    assert "Try another price or fewer words." in words(stranger, "/wines?q=france+under+20")
+    seen = words(stranger, "/wines?q=france+under+20+nzd")
+    assert "We can’t convert NZD right now, so your price limit isn’t applied. 2 wines Ch." in seen
 
 
 @pytest.mark.django_db
@@ -180,7 +209,16 @@ def walked(client: Client, **asked: str) -> list[list[str]]:
 
 @pytest.mark.django_db
 @pytest.mark.parametrize(
-    "asked", [{}, {"q": "cru"}, {"q": "cru", "order": "name"}, {"order": "price"}, {"region": "fr"}]
+    "asked",
+    [
+        {},
+        {"q": "cru"},
+        {"q": "cru", "order": "name"},
+        {"order": "price"},
+        {"region": "fr"},
+        {"q": "frnace"},
+        {"q": "france 1999"},
+    ],
 )
 def test_page_after_page_has_every_wine_once_in_one_order(stranger: Client, asked: dict[str, str]) -> None:
     crus(50)
@@ -307,7 +345,7 @@ def test_a_misspelt_word_finds_what_was_meant_and_says_so(stranger: Client, type
 
 
 @pytest.mark.usefixtures("cellar")
-@pytest.mark.parametrize("typed", ["mxxtrxse", "zzzz", "montrose bandol", "1916"])
+@pytest.mark.parametrize("typed", ["mxxtrxse", "zzzz", "1916"])
 def test_what_is_no_slip_is_not_guessed_at(stranger: Client, typed: str) -> None:
     assert stranger.get("/wines", {"q": typed}).context["wines"] == []
 

@@ -2,6 +2,8 @@
 
 import random
 from io import StringIO
+from types import SimpleNamespace
+from typing import Any
 
 import pytest
 from django.core.management import call_command
@@ -9,12 +11,14 @@ from django.db import transaction
 from django.test import Client
 from django.utils import timezone
 
+from jobs.lib.database import execute, fetch_value
+from jobs.scheduler.job import load_schedule
 from jobs.worker.worker import drain
 from pricing import wines
-from pricing.models import SearchWord, Wine, WineDocument
+from pricing.models import SearchWord, Wine, WineAlias, WineDocument
 from pricing.offers import services as offers_services
 from pricing.search import index as search_index
-from pricing.search import text as search_text
+from pricing.search import spelling, terms
 from pricing.search.query import BY_MATCH, BY_NAME, BY_PRICE, Query, find
 from tests.cast import NOW, merchant, price, wine, with_app
 from tests.pricing.observed import received
@@ -79,13 +83,42 @@ def test_a_rebuild_deletes_unused_words(monkeypatch: pytest.MonkeyPatch) -> None
     price("30.00", of=wine("5", name="Talbot"))
     WineDocument.objects.all().delete()
     Wine.objects.filter(pk="wn_9").update(retired_at=timezone.now())
-    SearchWord.objects.create(word="nowhere", parts=search_text.parts("nowhere"))
+    SearchWord.objects.create(word="nowhere", parts=spelling.parts("nowhere"))
     for _ in range(2):
         call_command("rebuild", "search-index", stdout=StringIO(), stderr=StringIO())
         assert documents() == [("wn_4417", 1, "189.00"), ("wn_5", 1, "30.00")]
         words = set(SearchWord.objects.values_list("word", flat=True))
         assert "montrose" in words
         assert not words & {"nowhere", "bandol"}
+
+
+def test_a_new_alias_is_found_once_the_wine_is_described() -> None:
+    described(wine())
+    drain(["search-index"])
+    WineAlias.objects.create(wine=wine(), title="Zweitname Rotwein")
+    described(wine())
+    drain(["search-index"])
+    assert find(Query("zweitname")).wine_ids == ["wn_4417"]
+
+
+def test_documents_of_the_previous_release_are_found_and_then_rebuilt() -> None:
+    search_index.rebuild([wine().pk, wine("2", name="Talbot", producer="Talbot").pk])
+    old = "'ch':1A 'chateau':1A,2B 'montrose':1A,2B '2016':1A 'france':1C '=ch' '=chateau' '=montrose' '=2016'"
+    execute("UPDATE pricing_winedocument SET words = %s::tsvector WHERE wine_id = 'wn_4417'", [old])
+    assert find(Query("Château Montrose 2016")).wine_ids == ["wn_4417"]
+    assert find(Query("claret")).wine_ids == ["wn_2"]
+    steps = []
+    run: Any = SimpleNamespace(fenced=transaction.atomic, progress=lambda *done: steps.append(done))
+    for _ in range(2):
+        load_schedule()["search-documents"].handler(run)
+    assert steps == [(1, 1)]
+    assert find(Query("claret")).wine_ids == ["wn_4417", "wn_2"]
+
+
+@pytest.mark.parametrize("query", ["'mont':* & '2016':*", "'=montrose': & '=ch':", "'estephe':*C", "'st':"])
+def test_queries_of_the_previous_release_find_new_documents(query: str) -> None:
+    search_index.rebuild([wine().pk])
+    assert fetch_value("SELECT words @@ %s::tsquery FROM pricing_winedocument", [query])
 
 
 def test_adding_and_changing_a_wine_in_the_admin_publishes_events(admin_client: Client) -> None:
@@ -144,7 +177,7 @@ def test_one_and_two_typos_are_corrected(typed: str) -> None:
 
 @pytest.mark.parametrize(("typed", "near"), [("montrse", "montrose"), ("kurg", "krug"), ("palmre", "palmer")])
 def test_a_word_shares_a_part_with_its_misspellings(typed: str, near: str) -> None:
-    assert set(search_text.parts(typed)) & set(search_text.parts(near))
+    assert set(spelling.parts(typed)) & set(spelling.parts(near))
 
 
 def test_search_texts_never_become_operators() -> None:
@@ -152,7 +185,7 @@ def test_search_texts_never_become_operators() -> None:
     drain(["search-index"])
     for typed in ("'", "\\", "a' | 'b", "!montrose", "(", ":*", "montrose & !2016", "<->", "\u2019\u2018", "'':A"):
         find(Query(typed, region=typed))
-    assert search_text.query(search_text.search_terms("mont' | !(x:*")) == "'mont':* & 'x':"
+    assert terms.query(terms.read_search("x:* | !(montr'")) == "'x' & 'montr':*"
 
 
 @pytest.mark.cases(2)

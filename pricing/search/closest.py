@@ -1,0 +1,84 @@
+"""Finds the wines that match most of a search, when none matches all of it. Rare words count more."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from decimal import Decimal
+from itertools import combinations
+from typing import Any, NamedTuple
+
+from jobs.lib.database import fetch_tuples
+from pricing.search.terms import Role, SearchTerm, required
+
+MAX_FREQUENCY = 1_000  # words that more wines have count as equally common
+NAMING = {Role.OWN, Role.ORIGIN, Role.CODE}
+RAREST_TERMS = 3  # of those that name a wine; a result has at least one of them
+MAX_CANDIDATES = 400  # for each combination of those
+MIN_SHARE = 0.5  # of the best result's score
+# A vintage counts as much as a word that about 70 wines have, however many wines are from that year.
+FIXED_WEIGHTS = {Role.VINTAGE: 4.0, Role.SIZE: 2.0, Role.TYPE: 2.0, Role.DETAIL: 2.0}
+
+COUNT_WINES = """
+SELECT (SELECT count(*) FROM (SELECT FROM pricing_winedocument WHERE words @@ term::tsquery LIMIT %s) AS found)
+FROM unnest(%s::text[]) WITH ORDINALITY AS terms (term, number) ORDER BY number
+"""
+# Among equal scores, the shorter name has fewer words that nobody asked for.
+SCORE_WINES = """
+WITH candidates AS (
+    SELECT DISTINCT ON (wine_id) found.* FROM unnest(%(seeds)s::text[]) AS seed, LATERAL (
+        SELECT wine_id, place, vintage, best_usd, words FROM pricing_winedocument
+        WHERE words @@ seed::tsquery {conditions} LIMIT %(candidates)s
+    ) AS found
+),
+terms AS MATERIALIZED (
+    SELECT term::tsquery, weight FROM unnest(%(terms)s::text[], %(weights)s::numeric[]) AS given (term, weight)
+)
+SELECT wine_id, place, vintage, best_usd, (SELECT sum(weight) FROM terms WHERE words @@ term) AS score FROM candidates
+ORDER BY score DESC, best_usd IS NULL, strpos(place, chr(9)), place LIMIT %(limit)s
+"""
+
+
+class CloseWine(NamedTuple):
+    wine_id: str
+    place: str
+    vintage: int | None
+    best_usd: Decimal | None
+    score: Decimal
+
+
+def find_closest(
+    terms: Sequence[SearchTerm], conditions: Sequence[str], values: dict[str, Any], *, limit: int
+) -> list[CloseWine]:
+    """Returns the best partial matches that meet the SQL conditions, the best first: up to 2 queries.
+
+    A vintage, size or colour alone makes no match.
+    """
+    terms = required(terms)
+    if not any(term.role in NAMING for term in terms):
+        return []
+    counted = [term for term in terms if term.role not in FIXED_WEIGHTS]
+    rows = fetch_tuples(COUNT_WINES, [MAX_FREQUENCY, [term.query() for term in counted]])
+    counts = {term: count for term, (count,) in zip(counted, rows, strict=True) if count}
+    rarest = sorted((term for term in counts if term.role in NAMING), key=counts.__getitem__)[:RAREST_TERMS]
+    if not rarest:
+        return []
+    weights = {term: round(math.log(4 * MAX_FREQUENCY / count), 2) for term, count in counts.items()}
+    weights |= {term: FIXED_WEIGHTS[term.role] for term in terms if term.role in FIXED_WEIGHTS}
+    values = values | {
+        "seeds": _seeds(rarest, counts, [term for term in terms if term.role is Role.VINTAGE]),
+        "terms": [term.query() for term in weights],
+        "weights": list(weights.values()),
+        "candidates": MAX_CANDIDATES,
+        "limit": limit,
+    }
+    statement = SCORE_WINES.format(conditions="".join(f" AND {condition}" for condition in conditions))
+    found = [CloseWine(*row) for row in fetch_tuples(statement, values)]
+    return [wine for wine in found if wine.score >= MIN_SHARE * float(found[0].score)]
+
+
+def _seeds(rarest: list[SearchTerm], counts: dict[SearchTerm, int], vintages: list[SearchTerm]) -> list[str]:
+    """Returns the tsqueries that find candidates. Words with too many wines to read are also tried together."""
+    common = [term for term in rarest if counts[term] > MAX_CANDIDATES] + vintages[:1]
+    together = [each for size in range(2, len(common) + 1) for each in combinations(common, size)]
+    return [term.query() for term in rarest] + [" & ".join(term.query() for term in each) for each in together]
