@@ -137,7 +137,7 @@ def test_each_is_offered_what_they_may_and_a_raw_body_is_for_those_who_may_view_
     by("vera").sees("154.0")
 
 
-def test_the_341_are_found_looked_at_decided_and_redriven(by: By, site: Site) -> None:
+def test_the_dead_letters_of_a_broken_feed_are_found_looked_at_decided_and_redriven(by: By, site: Site) -> None:
     dead_letter = dead_letter_id(site)
 
     # Detect and diagnose: one kind, one merchant, twenty minutes; nothing is consumed.

@@ -49,7 +49,7 @@ def let_the_lease_end():
 
 
 @pytest.mark.sampled
-def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(merchant, settings, monkeypatch, capsys):
+def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(merchant, settings, monkeypatch):
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 3, 2
     shelf(5)
@@ -77,9 +77,7 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
         staging.drop_unused()
         assert stages() == [], where
 
-    points = sweep(act=act, check_after_crash=check_after_crash, recover=recover, check_end=check_end)
-    with capsys.disabled():
-        print(f"\ncrash points: a catalogue refresh: {points}")
+    sweep(act=act, check_after_crash=check_after_crash, recover=recover, check_end=check_end)
 
 
 def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant, settings):

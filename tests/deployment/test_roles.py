@@ -335,7 +335,7 @@ NO_SECRETS = [
         "jobs_lock.token",
         "jobs_run.token",
     ),
-    *("pricing_cataloguefile.lease_token", "pricing_cataloguefile.sha256"),
+    *("pricing_cataloguefile.lease_token", "pricing_cataloguefile.sha256", "pricing_winekey.key"),
 ]
 
 

@@ -76,13 +76,8 @@ def waiting(subscription: str) -> set[str]:
     return set(Delivery.objects.filter(subscription__name=subscription).values_list("event_id", flat=True))
 
 
-def report(name: str, points: int, capsys: pytest.CaptureFixture[str]) -> None:
-    with capsys.disabled():
-        print(f"\ncrash points: {name}: {points}")
-
-
 @pytest.mark.parametrize("wines", [(1, 2), (1,)], ids=["several prices", "a single price"])
-def test_intake_dies_at_every_point(wines: tuple[int, ...], capsys: pytest.CaptureFixture[str]) -> None:
+def test_intake_dies_at_every_point(wines: tuple[int, ...]) -> None:
     count = len(wines)
     body = json.dumps(
         {
@@ -120,11 +115,10 @@ def test_intake_dies_at_every_point(wines: tuple[int, ...], capsys: pytest.Captu
         counts = Offer.objects.count(), LoggedMessage.objects.count(), Delivery.objects.count()
         assert counts == everything, (where, counts)
 
-    points = sweep(act=lambda _: post(), check_after_crash=all_or_nothing, recover=retry, check_end=check_end)
-    report("feed intake" if count > 1 else "feed intake of a single price", points, capsys)
+    sweep(act=lambda _: post(), check_after_crash=all_or_nothing, recover=retry, check_end=check_end)
 
 
-def test_price_history_dies_at_every_point(capsys: pytest.CaptureFixture[str]) -> None:
+def test_price_history_dies_at_every_point() -> None:
     events = [price(amount, minutes=n).event_id for n, amount in enumerate(["189.00", "154.00", "161.00"])]
 
     def whole() -> None:
@@ -135,17 +129,16 @@ def test_price_history_dies_at_every_point(capsys: pytest.CaptureFixture[str]) -
         assert list(PriceHistory.objects.order_by("id").values_list("event_id", flat=True)) == events, where
         assert not DeadLetter.objects.exists()
 
-    points = sweep(
+    sweep(
         act=drained("price-history"),
         check_after_crash=whole,
         recover=drain_all,
         check_end=check_end,
         reset=mail_server.forget,
     )
-    report("claim and price-history", points, capsys)
 
 
-def test_alert_matching_dies_at_every_point(capsys: pytest.CaptureFixture[str]) -> None:
+def test_alert_matching_dies_at_every_point() -> None:
     alert("160.00")
     fresh = alert("170.00", state="pending", owner="bob")
     created = [price("154.00", old="189.00").event_id]
@@ -164,14 +157,13 @@ def test_alert_matching_dies_at_every_point(capsys: pytest.CaptureFixture[str]) 
         assert Notification.objects.filter(state="sent").count() == 2, where
         assert len(mail_server.accepted()) == len(set(mail_server.accepted())) == 2, where
 
-    points = sweep(
+    sweep(
         act=drained("alert-matching"),
         check_after_crash=whole,
         recover=drain_all,
         check_end=check_end,
         reset=mail_server.forget,
     )
-    report("claim and alert-matching", points, capsys)
 
 
 def test_notification_delivery_dies_at_every_point(
@@ -205,14 +197,13 @@ def test_notification_delivery_dies_at_every_point(
         assert Notification.objects.filter(state="sent").count() == 2
         assert not DeadLetter.objects.exists()
 
-    points = sweep(
+    sweep(
         act=drained("notification-delivery"),
         check_after_crash=whole,
         recover=drain_all,
         check_end=check_end,
         reset=mail_server.forget,
     )
-    report("claim and notification-delivery", points, capsys)
     with capsys.disabled():
         print(f"  a mail went out twice (same Message-ID) after a crash {', '.join(repeated) or 'nowhere'}")
     assert repeated or not SOAK, "the window exists; a sweep that does not meet it is not looking"

@@ -17,7 +17,7 @@ pytestmark = [
 PEOPLE = 5
 
 
-def test_a_week_dies_at_every_point(settings: pytest.FixtureRequest, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_week_dies_at_every_point(settings: pytest.FixtureRequest) -> None:
     settings.DIGEST_CHUNK = 2  # type: ignore[attr-defined]
     fell()
     people = {watcher(f"p{number}").user_id for number in range(PEOPLE)}
@@ -34,11 +34,9 @@ def test_a_week_dies_at_every_point(settings: pytest.FixtureRequest, capsys: pyt
         each_digest_has_its_command()
         assert sorted(Digest.objects.values_list("user_id", flat=True)) == sorted(people), where
 
-    points = sweep(
+    sweep(
         act=act,
         check_after_crash=each_digest_has_its_command,
         recover=make,
         check_end=everybody_has_one,
     )
-    with capsys.disabled():
-        print(f"\ncrash points: a week of digests: {points}")

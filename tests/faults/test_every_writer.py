@@ -92,10 +92,8 @@ def _one_thread(tmp_path: Path, settings: Any, monkeypatch: pytest.MonkeyPatch) 
     mail_server.begin(None)
 
 
-def sweep_writer(subject: Subject) -> int:
-    """Returns the number of points. Raises for the first one at which the work is half done, or not done once after
-    repeating.
-    """
+def sweep_writer(subject: Subject) -> None:
+    """Raises for the first point at which the work is half done, or not done once after repeating."""
     subjects.audit_from[:] = [AuditEntry.objects.aggregate(last=Max("id"))["last"] or 0]
     subject.prepare()
     prepared, untouched = SavedRows(), subject.state()
@@ -118,7 +116,7 @@ def sweep_writer(subject: Subject) -> int:
     def is_done(where: str) -> None:
         assert subject.state() == done, f"not as it should be after {where}"
 
-    return sweep(
+    sweep(
         act=act,
         check_after_crash=not_half_done,
         recover=subject.again or subject.act,
@@ -130,12 +128,8 @@ def sweep_writer(subject: Subject) -> int:
 
 @pytest.mark.cases(6)
 @pytest.mark.parametrize("name", list(SUBJECTS))
-def test_a_writer_that_dies_or_hears_nothing_at_any_point_is_done_once_when_it_is_taken_up_again(
-    name: str, capsys: pytest.CaptureFixture[str]
-) -> None:
-    points = sweep_writer(SUBJECTS[name])
-    with capsys.disabled():
-        print(f"\ncrash points: {name}: {points}")
+def test_a_writer_that_dies_or_hears_nothing_at_any_point_is_done_once_when_it_is_taken_up_again(name: str) -> None:
+    sweep_writer(SUBJECTS[name])
 
 
 def test_every_route_is_in_the_sweep() -> None:

@@ -137,7 +137,7 @@ def sweep_purchase(
         again()
         work(waits=True)
 
-    return sweep(
+    sweep(
         act=lambda these: run_under(these, act),
         check_after_crash=no_half_truth,
         recover=recover,
@@ -146,15 +146,12 @@ def sweep_purchase(
     )
 
 
-def test_a_purchase_dies_at_every_point(provider: PaymentServer, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_purchase_dies_at_every_point(provider: PaymentServer) -> None:
     buy(buyer(provider), stock(3), 2)
-    count = sweep_purchase(provider, act=work, ends={PurchaseState.COMPLETED})
-    report("a purchase that goes well", count, capsys)
+    sweep_purchase(provider, act=work, ends={PurchaseState.COMPLETED})
 
 
-def test_a_purchase_that_is_refunded_dies_at_every_point(
-    provider: PaymentServer, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_purchase_that_is_refunded_dies_at_every_point(provider: PaymentServer) -> None:
     """The response is lost, the reservation expires and the bottles are gone: the purchase is looked up, refunded and
     reported.
     """
@@ -167,14 +164,11 @@ def test_a_purchase_that_is_refunded_dies_at_every_point(
     at_once()
     provider.script = PaymentScript()
     # The test above covers emails.
-    count = sweep_purchase(provider, act=lambda: drain(["purchase-payment"]), ends={PurchaseState.REFUNDED}, bottles=0)
-    report("a purchase that is refunded", count, capsys)
+    sweep_purchase(provider, act=lambda: drain(["purchase-payment"]), ends={PurchaseState.REFUNDED}, bottles=0)
 
 
 @pytest.mark.parametrize("is_reported", [True, False])
-def test_a_paid_purchase_that_is_canceled_dies_at_every_point(
-    provider: PaymentServer, capsys: pytest.CaptureFixture[str], is_reported: bool
-) -> None:
+def test_a_paid_purchase_that_is_canceled_dies_at_every_point(provider: PaymentServer, is_reported: bool) -> None:
     """The refund, the returned bottles and the email to the merchant follow from the cancellation, or nothing does.
 
     It is canceled after or before the emails about the sale are sent. A part was refunded by hand before.
@@ -196,11 +190,10 @@ def test_a_paid_purchase_that_is_canceled_dies_at_every_point(
         work()
 
     end = PurchaseState.REFUNDED
-    count = sweep_purchase(provider, act=cancel_and_work, again=cancel, ends={end}, email=("canceled", end))
-    report(f"a paid purchase that is canceled{'' if is_reported else ' at once'}", count, capsys)
+    sweep_purchase(provider, act=cancel_and_work, again=cancel, ends={end}, email=("canceled", end))
 
 
-def test_confirming_shipping_dies_at_every_point(provider: PaymentServer, capsys: pytest.CaptureFixture[str]) -> None:
+def test_confirming_shipping_dies_at_every_point(provider: PaymentServer) -> None:
     purchase = buy(buyer(provider), stock(3), 2)
     work()
 
@@ -214,13 +207,12 @@ def test_confirming_shipping_dies_at_every_point(provider: PaymentServer, capsys
         work()
 
     end = PurchaseState.COMPLETED
-    count = sweep_purchase(provider, act=ship_and_work, again=ship, ends={end}, email=("shipped", end))
+    sweep_purchase(provider, act=ship_and_work, again=ship, ends={end}, email=("shipped", end))
     purchase.refresh_from_db()
     assert purchase.tracking == "1Z999"
-    report("confirming shipping", count, capsys)
 
 
-def test_an_arrival_dies_at_every_point(provider: PaymentServer, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_arrival_dies_at_every_point(provider: PaymentServer) -> None:
     """The bottles are on the way, or in the cellar once."""
     alice = buyer(provider)
     purchase = buy(alice, stock(3), 2)
@@ -237,19 +229,16 @@ def test_an_arrival_dies_at_every_point(provider: PaymentServer, capsys: pytest.
         assert bottles == ([2] if purchase.arrived_at else []), where
         return bool(bottles)
 
-    count = sweep(
+    sweep(
         act=lambda these: run_under(these, arrive),
         check_after_crash=lambda: moved() and None,
         recover=arrive,
         check_end=lambda where: None if moved(where) else pytest.fail(where),
         reset=restores(provider),
     )
-    report("an arrival", count, capsys)
 
 
-def test_a_feed_with_a_number_of_bottles_dies_at_every_point(
-    provider: PaymentServer, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_feed_with_a_number_of_bottles_dies_at_every_point(provider: PaymentServer) -> None:
     """The price and the stock are recorded together, also if another listing of the wine replaces the first."""
     merchant, now = cast.merchant(), timezone.now()
     cast.wine()
@@ -274,14 +263,13 @@ def test_a_feed_with_a_number_of_bottles_dies_at_every_point(
     def check_end(where: str) -> None:
         assert offered() == [("171.00", 2)], where
 
-    count = sweep(
+    sweep(
         act=lambda these: run_under(these, send),
         check_after_crash=together,
         recover=send,
         check_end=check_end,
         reset=restores(provider),
     )
-    report("a feed with a number of bottles", count, capsys)
 
 
 def test_the_answer_to_each_request_is_lost_once(provider: PaymentServer, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -319,7 +307,7 @@ def test_the_answer_to_each_request_is_lost_once(provider: PaymentServer, monkey
         refund_without_answer_to(request)
 
 
-def test_buying_dies_at_every_point(provider: PaymentServer, capsys: pytest.CaptureFixture[str]) -> None:
+def test_buying_dies_at_every_point(provider: PaymentServer) -> None:
     """Nothing is reserved before the COMMIT, and sending the form again repeats the same purchase."""
     token = "0123456789abcdef" * 2
     stock(3)
@@ -340,19 +328,13 @@ def test_buying_dies_at_every_point(provider: PaymentServer, capsys: pytest.Capt
         send()
         work(waits=True)
 
-    count = sweep(
+    sweep(
         act=lambda these: run_under(these, send),
         check_after_crash=half,
         recover=recover,
         check_end=check_end,
         reset=restores(provider),
     )
-    report("buying", count, capsys)
-
-
-def report(name: str, count: int, capsys: pytest.CaptureFixture[str]) -> None:
-    with capsys.disabled():
-        print(f"\ncrash points: {name}: {count}")
 
 
 @pytest.mark.cases(1)

@@ -39,7 +39,7 @@ def work(run: Run) -> None:
         run.progress(chunk + 1, CHUNKS)
 
 
-def test_a_slot_dies_at_every_point(schedule: Any, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_slot_dies_at_every_point(schedule: Any) -> None:
     acts["yearly"] = work
     jobs = only(schedule, "yearly")
     JobLock.objects.exclude(job="yearly").delete()
@@ -70,6 +70,4 @@ def test_a_slot_dies_at_every_point(schedule: Any, capsys: pytest.CaptureFixture
         assert [chunk for *_, chunk in chunks()] == list(range(CHUNKS)), where
         assert JobLock.objects.get().token is None, where
 
-    points = sweep(act=act, check_after_crash=one_row_and_its_lock, recover=recover, check_end=finished_once)
-    with capsys.disabled():
-        print(f"\ncrash points: a scheduled slot: {points}")
+    sweep(act=act, check_after_crash=one_row_and_its_lock, recover=recover, check_end=finished_once)

@@ -56,7 +56,7 @@ def finish(run: Redrive | None, *subscriptions: str, steps: int = 200) -> Redriv
 
 
 @pytest.mark.parametrize("malformed", [41, pytest.param(MESSAGES, marks=pytest.mark.soak)], indirect=True)
-def test_the_341_dead_letters_are_detected_diagnosed_decided_and_redriven(malformed: list[str]) -> None:
+def test_the_dead_letters_of_a_broken_feed_are_detected_diagnosed_decided_and_redriven(malformed: list[str]) -> None:
     count = len(malformed)
     # Detect: nobody has looked for a quarter of an hour.
     assert monitor.evaluate(timezone.now() + timedelta(minutes=16))
