@@ -150,8 +150,9 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
     if not closest:
         return results
     years = [term for term in terms if term.role is Role.VINTAGE and term.typed.isdigit()]
-    # A close wine of that vintage may be the same one under a shorter name.
-    if len(years) == 1 and all(wine.vintage != int(years[0].typed) for wine in closest):
+    # A filter may hide the vintage, and a close wine of that vintage may be the same one under a shorter name.
+    is_filtered = not replace(query, text="").is_empty
+    if len(years) == 1 and not is_filtered and all(wine.vintage != int(years[0].typed) for wine in closest):
         others = _find(query, [term for term in terms if term not in years], after)
         if others.count:
             return replace(others, corrected=corrected, missing_vintage=years[0].typed)

@@ -21,6 +21,7 @@ MAX_SEARCH_LENGTH = 500
 MAX_TERMS = 24
 NAME_MARK, TAG_MARK = "=", "#"  # no word can contain them
 NICKNAMES = {"claret": ("red", "Bordeaux"), "bubbly": ("sparkling",), "fizz": ("sparkling",)}
+SHOPPING_WORDS = {"buy", "best", "good", "cheap", "price", "for"}
 _VINTAGE = re.compile(r"1[89][0-9]{2}|20[0-9]{2}|nv")
 _MEASURE = re.compile(
     r"""(?<![\w.,])(?:
@@ -132,6 +133,8 @@ def _read_phrase(words: tuple[str, ...], meaning: vocabulary.Term | None) -> Sea
         # “Port” does not begin Portugal, but “mont” may begin Montrose.
         may_be_prefix = role not in {Role.ORIGIN, Role.TYPE} and len(words) == 1 and len(word) > 2
         return SearchTerm(words, role, () if role is Role.FILLER else (tag(meaning.value),), may_be_prefix, meaning)
+    if spelled in SHOPPING_WORDS:
+        return SearchTerm(words, Role.FILLER, may_be_prefix=True)
     if _is_vintage(word):
         return SearchTerm(words, Role.VINTAGE)
     if _CODE.fullmatch(word):

@@ -90,7 +90,12 @@ def found(text: str, **filters: Any) -> str:
         ),
         pytest.param(
             {"muellers": "riesling", "muller's": "riesling", "cigogne rs": "bottle magnum", "tawny 20 ans": "port"}
-            | {"château merle": "pauillac", "weingut müller": "riesling", "the gufo barolo in gift box": "barolo"},
+            | {
+                "buy cheap barolo": "barolo",
+                "château merle": "pauillac",
+                "weingut müller": "riesling",
+            }
+            | {"the gufo barolo in gift box": "barolo"},
             id="spellings and minor words",
         ),
         pytest.param({"port nv": "port", "cigogne rosé N.V.": "half"}, id="non-vintage"),
@@ -146,6 +151,14 @@ def test_a_vintage_is_not_called_missing_if_it_has_a_shorter_name() -> None:
     search_index.rebuild()
     results = find(Query("Luciano Gufo Barolo 2015"))
     assert (results.missing_vintage, sorted(results.wine_ids)) == ("", ["wn_1", "wn_2"])
+
+
+def test_a_vintage_is_not_called_missing_if_it_is_above_the_price_limit() -> None:
+    for vintage, price in ((2015, "40"), (2016, "90")):
+        make_offer(merchant(), add(str(vintage), name="Gufo Barolo", vintage=vintage), price)
+    search_index.rebuild()
+    results = find(Query("barolo 2016 under 50"))
+    assert (results.missing_vintage, results.is_partial, results.wine_ids) == ("", True, ["wn_2015"])
 
 
 def test_a_price_limit_is_in_its_own_currency_or_else_in_the_readers(monkeypatch: pytest.MonkeyPatch) -> None:
