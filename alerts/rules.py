@@ -15,6 +15,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from enum import StrEnum
 
+from jobs.lib import deprecation
 from pricing.currencies.amounts import format_money
 
 
@@ -291,3 +292,6 @@ def _low_period(alert: AlertSnapshot) -> str:
 def format_days(count: int) -> str:
     """Returns “1 day” or “90 days”."""
     return "1 day" if count == 1 else f"{count} days"
+
+
+deprecation.keep_old_names(__name__)

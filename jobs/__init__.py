@@ -1,5 +1,5 @@
 """Provides the queue, outbox, scheduler and dead letters on Postgres, as a Django app."""
 
-from jobs.lib import released_names
+from jobs.lib import deprecation
 
-released_names.install()
+deprecation.keep_old_modules()

@@ -6,7 +6,7 @@ from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate
 
 from jobs import default_settings
-from jobs.lib import released_names
+from jobs.lib import deprecation
 
 
 class JobsConfig(AppConfig):
@@ -19,13 +19,7 @@ class JobsConfig(AppConfig):
         for name, value in vars(default_settings).items():
             if name.isupper() and not hasattr(settings, name):
                 setattr(settings, name, value)
-        for old, new in released_names.SETTINGS.items():
-            source, target = (old, new) if hasattr(settings, old) else (new, old)
-            if hasattr(settings, source):  # other projects lack the settings of the wine site
-                setattr(settings, target, getattr(settings, source))
-        for name, module in released_names.REPLACED_DEFAULTS.items():
-            if getattr(settings, name) == module:
-                setattr(settings, name, "")
+        deprecation.apply_old_settings(settings)
 
     def ready(self) -> None:
         from jobs import checks  # noqa: F401  (registers the system checks)

@@ -9,6 +9,7 @@ from typing import Any, cast
 from django.conf import settings
 from django.db import connection
 
+from jobs.lib import deprecation
 from jobs.models import Subscription
 from jobs.queue import ISOLATED, SHARED, Partition, leases, settle
 from jobs.queue.batches import NOTHING_SCANNED
@@ -164,3 +165,6 @@ class ExternalConsumer:
     def close(self) -> None:
         self.executor.close()
         connection.close()
+
+
+deprecation.keep_old_names(__name__)

@@ -1,27 +1,28 @@
-"""The modules that the released settings CASE_FILES and JOURNEYS name still take effect."""
+"""Hooks that were written for a release take effect: by the settings CASE_FILES and JOURNEYS, or by HOOKS."""
 
 from io import StringIO
-from types import SimpleNamespace
 
 import pytest
 from django.core.management import call_command
 from django.db import transaction
 from django.utils import timezone
 
-import jobs
 from jobs import hooks
-from jobs.apps import JobsConfig
 from jobs.dead_letters.selectors import load_details
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from tests.jobs.dead_letters.conftest import make_dead_letter
+from tests.released.test_interface import load_project, uses_old_names
 
 LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
+pytestmark = uses_old_names
+SETTINGS = {"2be6da4": ["CASE_FILES", "JOURNEYS"], "beb14174": ["HOOKS"]}
 
 
-@pytest.fixture
-def own_hooks(db, settings):
-    settings.CASE_FILES = settings.JOURNEYS = "tests.released.own_hooks"
+@pytest.fixture(params=SETTINGS)
+def own_hooks(db, settings, request):
+    for name in SETTINGS[request.param]:
+        setattr(settings, name, f"tests.released.{request.param}.own_hooks")
     for loader in LOADERS:
         loader.cache_clear()
     yield
@@ -55,9 +56,11 @@ def test_journeys_find_and_describe_an_event(own_hooks) -> None:
 
 
 def test_settings_that_repeat_the_released_defaults_get_the_hooks_of_the_site(monkeypatch) -> None:
-    project = SimpleNamespace(
-        ALARM_JUDGES="winecellar.alarm_judges", CASE_FILES="winecellar.case_files", JOURNEYS="winecellar.journeys"
-    )
-    monkeypatch.setattr("jobs.apps.settings", project)
-    JobsConfig("jobs", jobs)
+    with pytest.warns(DeprecationWarning, match="Use HOOKS"):
+        project = load_project(
+            monkeypatch,
+            ALARM_JUDGES="winecellar.alarm_judges",
+            CASE_FILES="winecellar.case_files",
+            JOURNEYS="winecellar.journeys",
+        )
     assert (project.ALARM_JUDGES, project.CASE_FILES, project.JOURNEYS) == ("", "", "")

@@ -15,6 +15,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from jobs.hooks import load_hook
+from jobs.lib import deprecation
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from security.encryption import seal
@@ -101,3 +102,6 @@ def set_address(*, user: User, email: str) -> EmailAddress:
         EmailAddress.objects.filter(user=user).delete()
         User.objects.filter(pk=user.pk).update(email=email)
         return EmailAddress.objects.create(user=user, email=email, primary=True, verified=False)
+
+
+deprecation.keep_old_names(__name__)

@@ -1,4 +1,4 @@
-"""Hooks as a site wrote them for the released version, with its import paths and field names."""
+"""Hooks as a site wrote them for this release, with its import paths and field names."""
 
 from jobs.dead_letters.case_files import CannotError, Case, CaseFiles, RawSource
 from jobs.journey.hooks import Fact, Found, Journeys, Note, Published, Section
