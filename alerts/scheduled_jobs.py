@@ -63,7 +63,7 @@ def notify_of_retired_wines(run: Run, *, notify: NotifyOfRetirement) -> None:
 
 
 def _notify_of_retired_wines(notify: NotifyOfRetirement, *, now: datetime) -> int:
-    new = Alert.live.filter(wine__retired_at__isnull=False, retirement_emailed_at=None)
+    new = Alert.live.filter(wine__retired_at__isnull=False, wine__merged_into=None, retirement_emailed_at=None)
     pairs = new.order_by("user", "wine").values_list("user", "wine").distinct()[:PEOPLE_AT_ONCE]
     for user_id, wine_id in pairs:
         alerts = list(new.filter(user=user_id, wine=wine_id).select_related("wine").select_for_update(of=("self",)))

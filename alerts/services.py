@@ -231,7 +231,11 @@ def recheck_alerts_of(user_ids: Collection[int]) -> None:
     """
     waiting = Alert.live.filter(user_id__in=user_ids, state__in=[Alert.State.PENDING, Alert.State.ARMED])
     wine_ids = [wine.pk for wine in _lock_wines(waiting.values_list("wine_id", flat=True))]
-    alerts = list(waiting.filter(wine_id__in=wine_ids).select_for_update(no_key=True).order_by("pk"))
+    check_again(list(waiting.filter(wine_id__in=wine_ids).select_for_update(no_key=True).order_by("pk")))
+
+
+def check_again(alerts: Sequence[Alert]) -> None:
+    """Queues checks of alerts that have not fired. The caller has locked their wines, and then the alerts."""
     Alert.objects.filter(pk__in=[alert.pk for alert in alerts]).update(state=Alert.State.PENDING)
     _publish_checks(alerts)
 

@@ -21,6 +21,7 @@ from pricing.events import (
     READ_PAGE,
     REFRESH_CATALOGUE,
     TIME_PATTERN,
+    WINE_CORRECTED,
     WINE_DESCRIBED,
 )
 
@@ -155,6 +156,21 @@ SCHEMAS: dict[str, Schema] = {
             "occurred_at": contract("When the wine changed.", type="string", pattern=TIME_PATTERN),
             "type": convenience("The message type.", const=WINE_DESCRIBED),
             "wine_name": convenience("The current name and vintage of the wine in our catalogue.", type="string"),
+        },
+    ),
+    WINE_CORRECTED: event(
+        WINE_CORRECTED,
+        "1.0",
+        "An operator moved offers and their history from one wine to another. Published for both wines. "
+        "No other events announce the moved offers, so read the wine's offers again.",
+        {
+            "event_id": _EVENT_ID,
+            "wine_id": _WINE_ID,
+            "occurred_at": contract("When the correction was made.", type="string", pattern=TIME_PATTERN),
+            "from_wine_id": contract("The ID of the wine that lost offers.", type="string", maxLength=LONGEST_ID),
+            "to_wine_id": contract("The ID of the wine that got them.", type="string", maxLength=LONGEST_ID),
+            "merged": contract("Whether the first wine was merged into the second one and retired.", type="boolean"),
+            "type": convenience("The message type.", const=WINE_CORRECTED),
         },
     ),
     REFRESH_CATALOGUE: event(

@@ -24,10 +24,14 @@ LATE_PRICE_OBSERVED = "wine.late_price_observed"  # the same body, for a price t
 OFFER_WITHDRAWN = "wine.offer_withdrawn"
 OFFER_RETURNED = "wine.offer_returned"
 WINE_DESCRIBED = "wine.described"  # a wine was created, renamed or retired
+WINE_CORRECTED = "wine.corrected"  # an operator moved offers and their history to or from a wine
 REFRESH_CATALOGUE = "refresh_catalogue"  # a command: import a merchant's catalogue file, or continue
 FETCH_PICTURE = "fetch_picture"  # a command: fetch a merchant's picture of a wine
 CHECK_SOURCE = "check_source"  # a command: read the price list of a shop that we follow
 READ_PAGE = "read_page"  # a command: read a product page that a user added for an alert
+
+CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a correction, and has not changed
+SENT_WINE_ATTRIBUTE = "sent_wine_id"  # on a price that a merchant sent under the ID of a merged wine
 
 LONGEST_ID = 40  # like the columns of wine and merchant ids
 NO_ATTRIBUTES: Mapping[str, str] = MappingProxyType({})

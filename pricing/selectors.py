@@ -8,7 +8,8 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from django.db import router
-from django.db.models import F
+from django.db.models import CharField, F
+from django.db.models.functions import Coalesce
 
 from jobs.lib.database import fetch_all, fetch_tuples
 from pricing.display_names import with_producer
@@ -167,7 +168,8 @@ def _have_one_producer(wine: Wine, other: Wine) -> bool:
 
 def shop_url(*, wine_id: str, merchant_name: str) -> str:
     """Returns the address of a wine's page at a merchant, or of the merchant's website; "" without either: 1 query."""
-    offer = Offer.objects.filter(wine_id=wine_id, merchant__name=merchant_name).select_related("merchant").first()
+    wine = Wine.objects.filter(pk=wine_id).values(current=Coalesce("merged_into", "pk", output_field=CharField()))
+    offer = Offer.objects.filter(wine__in=wine, merchant__name=merchant_name).select_related("merchant").first()
     return (offer.url or offer.merchant.website) if offer else ""
 
 

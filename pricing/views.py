@@ -129,6 +129,7 @@ def prices_csv(request: HttpRequest, wine_id: str) -> StreamingHttpResponse:
     if "\x00" in wine_id:
         raise BadRequest("NUL in the wine's id")
     wine = get_object_or_404(Wine, pk=wine_id)
+    wine = wine.merged_into or wine
     return StreamingHttpResponse(
         price_history.write_csv(wine),
         content_type="text/csv; charset=utf-8",

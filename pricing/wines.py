@@ -23,3 +23,9 @@ def describe(*, wines: Iterable[Wine], now: datetime) -> None:
         }
         messages.append(NewMessage(type=WINE_DESCRIBED, key=wine.pk, body=body, event_id=event_id))
     outbox.publish(messages)
+
+
+def follow_merges(wine_ids: Iterable[str]) -> dict[str, str]:
+    """Returns the ID of the wine that replaces each merged wine among these: 1 query."""
+    merged = Wine.objects.filter(pk__any_of=set(wine_ids), merged_into__isnull=False)
+    return {old: new for old, new in merged.values_list("pk", "merged_into") if new}

@@ -2,17 +2,21 @@
 
 from alerts import hooks as alert_hooks
 from alerts.channels.services import pause_all
+from alerts.corrections import move_alerts
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
 from pricing.feeds import raw_requests
 from pricing.feeds.shops import silence
 from pricing.sources import handler as sources_handler
+from winecellar.cellars.services import move_to_wine
 from winecellar.event_schemas import MESSAGES
 from winecellar.purchases import incident_checks
 from winecellar.purchases.erasure import detach_buyer
-from winecellar.purchases.services import count_stock
+from winecellar.purchases.services import count_stock, move_stock
 
 COUNT_STOCK = count_stock  # called with the stock counts in merchants' feeds
+# Called in the transaction that merges two wines, moves a listing, or undoes either.
+MOVE_STOCK, MOVE_ALERTS, MOVE_BOTTLES = move_stock, move_alerts, move_to_wine
 # Called when a user regains control of an account by resetting the password or first confirming the email address.
 PAUSE_CHANNELS = pause_all
 # Called with user_id and email in the transaction that erases an account, for cleanup beyond deleting rows.

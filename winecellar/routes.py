@@ -23,9 +23,11 @@ from pricing.events import (
     PRICE_CHANGED,
     READ_PAGE,
     REFRESH_CATALOGUE,
+    WINE_CORRECTED,
     WINE_DESCRIBED,
 )
 from pricing.history import daily_store, price_history
+from pricing.history.moved_prices import accepting_corrections, following_corrections
 from pricing.pictures import handler as pictures_handler
 from pricing.search import index as search_index
 from pricing.sources import handler as sources_handler
@@ -67,22 +69,22 @@ ROUTES = [
     # Appends every price and withdrawal to the wine's history. Ordered, so that the history has the real sequence.
     Route(
         "price-history",
-        (PRICE_CHANGED, LATE_PRICE_OBSERVED, OFFER_WITHDRAWN, OFFER_RETURNED),
-        price_history.append,
+        (PRICE_CHANGED, LATE_PRICE_OBSERVED, OFFER_WITHDRAWN, OFFER_RETURNED, WINE_CORRECTED),
+        following_corrections(price_history.append),
         ordered=True,
         partitions=2,
         batch=500,
-        check=price_history.check,
+        check=accepting_corrections(price_history.check),
     ),
     # Decides who is notified of a price. Ordered per wine, so that a drop is never evaluated after a later rise.
     Route(
         "alert-matching",
-        (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED, ALERT_CREATED),
+        (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED, ALERT_CREATED, WINE_CORRECTED),
         matching_handler.match,
         ordered=True,
         partitions=2,
         batch=200,
-        check=parse_event,
+        check=accepting_corrections(parse_event),
     ),
     # Indexes wines and their prices for search. Ordered, so that a wine's last message sees its latest price.
     Route(
@@ -96,12 +98,12 @@ ROUTES = [
     # Rolls up daily prices for long-term charts and statistics. Ordered, so that daily lows and highs are correct.
     Route(
         "analytics-rollup",
-        (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED),
-        daily_store.record,
+        (PRICE_CHANGED, OFFER_WITHDRAWN, OFFER_RETURNED, WINE_CORRECTED),
+        following_corrections(daily_store.record),
         ordered=True,
         partitions=2,
         batch=500,
-        check=daily_store.parse_observation,
+        check=accepting_corrections(daily_store.parse_observation),
     ),
     # Sends alert emails. Unordered, because they are independent of each other.
     Route(

@@ -11,6 +11,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from decimal import Decimal
+from itertools import groupby
 
 from django.utils import timezone
 
@@ -20,7 +21,7 @@ from alerts.matching.context import MatchingContext, find_wines_with_alerts, loa
 from alerts.matching.last_prices import save_last_prices
 from alerts.matching.replay import Event, EventContext, FirstCheck, latest_offers, parse_event
 from alerts.matching.store import DecisionWriter, find_decided
-from alerts.models import Notification
+from alerts.models import Alert, Notification, SeenPrice
 from alerts.rules import (
     AlertDecision,
     AlertSnapshot,
@@ -34,7 +35,7 @@ from alerts.rules import (
 from jobs.lib.database import pipelined
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
-from pricing.events import PriceChanged
+from pricing.events import CORRECTION_ATTRIBUTE, WINE_CORRECTED, PriceChanged
 
 LastEmail = tuple[str, Decimal]  # merchant name and price
 NO_OFFER = OfferView(price=None, is_current=False, best_price=None)
@@ -42,6 +43,20 @@ NO_OFFER = OfferView(price=None, is_current=False, best_price=None)
 
 def match(messages: Sequence[Message]) -> None:
     """Decides about every alert that these messages can change. Raises PermanentError for an invalid message."""
+    if all(message.type != WINE_CORRECTED for message in messages):
+        _match_events(messages)
+        return
+    # The batch is matched in parts, so all of its alerts are locked first, in id order.
+    alerts = Alert.objects.filter(wine__in={message.key for message in messages})
+    list(alerts.select_for_update(no_key=True).order_by("pk").values_list("pk"))
+    for is_correction, part in groupby(messages, key=lambda message: message.type == WINE_CORRECTED):
+        if is_correction:  # from here on, matching starts from the offers that the wine has now
+            SeenPrice.objects.filter(wine__in={message.key for message in part}).delete()
+        else:
+            _match_events(list(part))
+
+
+def _match_events(messages: Sequence[Message]) -> None:
     now = timezone.now()
     events = [parse_event(message) for message in messages]
     # Most wines have no alerts, so only their prices are saved. Withdrawals and returns need the previous price.
@@ -52,7 +67,9 @@ def match(messages: Sequence[Message]) -> None:
         save_last_prices(without_alerts, latest_offers(without_alerts))
     if wines:
         attributes = {message.event_id: message.attributes for message in messages}
-        _match_alerts([event for event in events if event.wine_id in wines], attributes, now=now)
+        # A price that a correction publishes has not changed. alerts/corrections.py has adjusted the alerts to it.
+        changes = (event for event in events if CORRECTION_ATTRIBUTE not in attributes.get(event.event_id, ()))
+        _match_alerts([event for event in changes if event.wine_id in wines], attributes, now=now)
 
 
 def check_confirmation(message: Message) -> None:

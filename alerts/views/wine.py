@@ -50,6 +50,8 @@ class WinePage:
 def wine_page(request: HttpRequest, wine_id: str) -> HttpResponse:
     """Shows a wine. POST creates an alert; parameters such as ?target= and ?kind= fill in the form."""
     page = load_wine_page(request, wine_id)
+    if page.wine.pk != wine_id and request.method != "POST":  # not permanently, since a merge can be undone
+        return redirect(reverse("wine", args=[page.wine.pk], query=request.GET))
     if request.method != "POST" or not page.form.is_valid():
         return render_wine_page(request, page)
     if not request.user.is_authenticated:
@@ -73,6 +75,7 @@ def load_wine_page(request: HttpRequest, wine_id: str) -> WinePage:
     if "\x00" in wine_id:
         raise BadRequest("NUL in the wine's id")
     wine = get_object_or_404(Wine, pk=wine_id)
+    wine = wine.merged_into or wine
     now = timezone.now()
     prices = wine_prices(wine.pk, now=now)
     is_filled_in = request.method == "GET" and not {"target", "kind"}.isdisjoint(request.GET)

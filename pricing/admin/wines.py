@@ -22,7 +22,7 @@ from jobs.lib.plurals import count_of
 from pricing import labels, wines
 from pricing.catalogues import wine_tables
 from pricing.listings import details
-from pricing.models import Availability, ExchangeRate, HeldPrice, Merchant, Offer, PriceHistory, Wine
+from pricing.models import Availability, ExchangeRate, HeldPrice, LikelyDuplicate, Merchant, Offer, PriceHistory, Wine
 from pricing.offers import release_held_prices
 from pricing.offers.rules import PriceVerdict
 from pricing.offers.services import UnknownWineError
@@ -67,7 +67,14 @@ class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     search_fields = ("id", "name", "producer", "region", "=gtin", "=lwin")
 
     def get_readonly_fields(self, request: HttpRequest, obj: Wine | None = None) -> tuple[str, ...]:
+        if obj and obj.merged_into_id:  # only undoing the merge lists it again
+            return ("id", "created_at", "retired_at", "merged_into")
         return ("id", "created_at") if obj else ("created_at",)
+
+    def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
+        """Lets a wine's likely duplicates go with it, although nobody can delete them on their own page."""
+        deleted, counts, lacking, protected = super().get_deleted_objects(objs, request)
+        return deleted, counts, lacking - {str(LikelyDuplicate._meta.verbose_name)}, protected
 
     def get_urls(self) -> list[Any]:
         view = require_POST(self.admin_site.admin_view(self.add_starter_wines))

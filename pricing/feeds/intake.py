@@ -6,12 +6,14 @@ merchant has sent before is answered as it was then.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 import structlog
 
 from jobs.lib import tracing
+from pricing.events import SENT_WINE_ATTRIBUTE
 from pricing.feeds import idempotency, raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
@@ -24,6 +26,7 @@ from pricing.offers.services import (
     UnknownWineError,
     record_observations,
 )
+from pricing.wines import follow_merges
 
 log = structlog.get_logger(__name__)
 APPLIED = frozenset({PriceVerdict.APPLIED, PriceVerdict.RETURNED, PriceVerdict.WITHDRAWN})
@@ -40,14 +43,36 @@ def accept(request: FeedRequest, batches: Sequence[ObservationBatch]) -> Answer:
     """Records the batches of a request. Raises FeedError, and what idempotency.once raises."""
     if not batches:
         return _render_batch([], 0)  # an empty list of events
+    merged: dict[str, str] = {}
+    while True:
+        try:
+            return _accept(request, batches, merged)
+        except _MergesChangedError as error:
+            merged = error.merged
+
+
+class _MergesChangedError(Exception):
+    """The request has to begin again, so that it locks the wines that replace merged ones in the order of IDs."""
+
+    def __init__(self, merged: dict[str, str]) -> None:
+        self.merged = merged
+
+
+def _accept(request: FeedRequest, batches: Sequence[ObservationBatch], merged: Mapping[str, str]) -> Answer:
+    """Records the batches. `merged` has the wines that replace merged ones; most requests never look for them."""
+    wine_ids = {observation.wine_id for batch in batches for observation in batch.observations}
 
     def prepare() -> Any:
-        wine_ids = (observation.wine_id for batch in batches for observation in batch.observations)
-        return raw_requests.save_body(request), offers_services.lock_wines(request.merchant, wine_ids)
+        current_ids = (merged.get(wine_id, wine_id) for wine_id in wine_ids)
+        return raw_requests.save_body(request), offers_services.lock_wines(request.merchant, current_ids)
 
     def record(new: Sequence[int], prepared: Any) -> list[Answer]:
         raw_body, locked = prepared
-        return _record_batches(request, [batches[index] for index in new], raw_body(), locked)
+        wine_names, offers = locked()
+        if (merged or not wine_ids <= wine_names.keys()) and (found := follow_merges(wine_ids)) != merged:
+            raise _MergesChangedError(found)
+        chosen = [batches[index] for index in new]
+        return _record_batches(request, chosen, raw_body(), lambda: (wine_names, offers), merged)
 
     return _merge(idempotency.once(request, batches, record, prepare))
 
@@ -57,22 +82,34 @@ def _record_batches(
     batches: Sequence[ObservationBatch],
     raw_body: dict[str, str],
     locked: offers_services.LockedOffers,
+    merged: Mapping[str, str],
 ) -> list[Answer]:
-    """Records all observations in one call, and answers each batch by itself."""
+    """Records all observations in one call, and answers each batch by itself, with the wine IDs that it has."""
+    sent = [observation for batch in batches for observation in batch.observations]
+    observations = list(sent)
+    own_attributes = [own for batch in batches for own in [_own_attributes(batch)] * len(batch.observations)]
+    replaced = [index for index, observation in enumerate(sent) if observation.wine_id in merged]
+    for index in replaced:
+        observations[index] = replace(sent[index], wine_id=merged[sent[index].wine_id])
+        own_attributes[index] = {**own_attributes[index], SENT_WINE_ATTRIBUTE: sent[index].wine_id}
     try:
         results = record_observations(
             merchant=request.merchant,
-            observations=[observation for batch in batches for observation in batch.observations],
+            observations=observations,
             attributes={**request.attributes, **raw_body},
-            own_attributes=[own for batch in batches for own in [_own_attributes(batch)] * len(batch.observations)],
+            own_attributes=own_attributes,
             now=request.received_at,
             locked=locked,
         )
     except UnknownWineError as error:
         log.info("feed.unknown_wine", wine_id=error.wine_id, count=len(error.wine_ids))
         paths = [path for batch in batches for path in batch.paths]
-        message = f"We do not list these wines: {', '.join(error.wine_ids)}. Leave them out and send the rest."
+        unknown = set(error.wine_ids)
+        sent_ids = dict.fromkeys(each.wine_id for each in sent if merged.get(each.wine_id, each.wine_id) in unknown)
+        message = f"We do not list these wines: {', '.join(sent_ids)}. Leave them out and send the rest."
         raise FeedError(422, "unknown_wine", message, field=f"{paths[error.index]}wine_id") from None
+    for index in replaced:
+        results[index] = replace(results[index], wine_id=sent[index].wine_id)
     remaining = iter(results)
     return [_render_batch([next(remaining) for _ in batch.observations], batch.ignored_fields) for batch in batches]
 

@@ -26,10 +26,10 @@ from pricing.events import (
     AvailabilityChanged,
     PriceChanged,
 )
-from pricing.history import daily_store
-from pricing.models import Offer, PriceHistory, RemovedPrice
+from pricing.history import daily_store, moved_prices
+from pricing.models import MovedPrice, Offer, PriceHistory, RemovedPrice
 
-CONSUMER = "price-history"
+CONSUMER = moved_prices.CONSUMER
 WINES_PER_TRANSACTION = 1_000
 AVAILABILITY_TYPES = frozenset({OFFER_WITHDRAWN, OFFER_RETURNED})
 # The bodies are one JSON parameter, so that Python need not parse them. The WHERE clauses repeat the rules of
@@ -122,9 +122,10 @@ def _append(messages: Sequence[Message], statement: str, parse: Callable[[Messag
 # --- Rebuilding ------------------------------------------------------------------------------------------------
 
 
-# Row by row, as one JSON array holds at most 256 MB.
+# Row by row, as one JSON array holds at most 256 MB. A correction may have given an event to another wine.
 LOGGED_BODIES = """
-(SELECT body AS content FROM applied
+(SELECT CASE WHEN moved.wine_id IS NULL THEN body ELSE body || jsonb_build_object('wine_id', moved.wine_id) END
+ AS content FROM applied LEFT JOIN pricing_movedprice moved USING (event_id)
  WHERE NOT EXISTS (SELECT FROM pricing_removedprice WHERE event_id = applied.event_id) {condition} ORDER BY id) logged,
 jsonb_to_record(content)
 """
@@ -150,12 +151,15 @@ PROJECTIONS = (
     Projection("pricing_availability", AVAILABILITY_COLUMNS, AVAILABILITY_FROM_BODIES),
 )
 DELETE = """
-DELETE FROM {table} WHERE wine_id = ANY(%(keys)s)
+DELETE FROM {table}
+WHERE wine_id = ANY(%(keys)s::text[] || ARRAY(
+        SELECT DISTINCT wine_id::text FROM pricing_movedprice WHERE logged_wine_id = ANY(%(keys)s)))
   AND event_id IN (SELECT event_id FROM applied WHERE key = ANY(%(keys)s))
 """
 COMPARE = """
 WITH derived ({columns}) AS ({select}),
-stored AS (SELECT {columns} FROM {table} WHERE wine_id IN (SELECT key FROM applied)),
+stored AS (SELECT {columns} FROM {table} WHERE wine_id IN (
+    SELECT key FROM applied UNION SELECT wine_id FROM pricing_movedprice JOIN applied USING (event_id))),
 log AS (SELECT event_id FROM applied)
 SELECT (SELECT count(*) FROM derived),
        (SELECT count(*) FROM derived d WHERE NOT EXISTS (SELECT FROM stored s WHERE s.event_id = d.event_id)),
@@ -193,6 +197,9 @@ def compare_with_log(*, wines: Sequence[str] | None) -> Iterator[HistoryDifferen
 
     Workers can append meanwhile: only events that had been applied at the start are compared and rebuilt.
     """
+    if wines is not None:  # some of their events may be logged under other wines
+        moved = MovedPrice.objects.filter(wine_id__in=wines).values_list("logged_wine_id", flat=True)
+        wines = sorted({*wines, *moved.distinct()})
     with applied_messages(CONSUMER, wines):
         counts = []
         for each in PROJECTIONS:
@@ -210,6 +217,7 @@ def rebuild(*, progress: Callable[[int, int], None]) -> None:
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         batch = wine_ids[start : start + WINES_PER_TRANSACTION]
         with transaction.atomic():
+            moved_prices.lock()
             for each in PROJECTIONS:
                 execute(DELETE.format(table=each.table), {"keys": batch})
                 insert = f"INSERT INTO {each.table} ({each.columns}) "

@@ -10,6 +10,7 @@ from django.db.models.functions import Now
 from pricing import labels
 from pricing.display_names import missing_producer, with_producer
 from pricing.models.catalogues import CatalogueFile, CataloguePiece, CatalogueRemark, CatalogueSettings, Listing
+from pricing.models.corrections import Correction, MovedPrice, WrongWineReport
 from pricing.models.feeds import (
     FeedAnswer,
     FeedKey,
@@ -52,6 +53,7 @@ __all__ = [
     "CataloguePiece",
     "CatalogueRemark",
     "CatalogueSettings",
+    "Correction",
     "DailyPrice",
     "ExchangeRate",
     "FeedAnswer",
@@ -63,6 +65,7 @@ __all__ = [
     "LikelyDuplicate",
     "Listing",
     "Merchant",
+    "MovedPrice",
     "Offer",
     "Picture",
     "PriceHistory",
@@ -78,6 +81,7 @@ __all__ = [
     "WineDocument",
     "WineKey",
     "WinePicture",
+    "WrongWineReport",
     "validate_currency",
 ]
 

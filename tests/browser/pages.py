@@ -32,6 +32,7 @@ PAGES = [
     At("wine", "/wines/{wine}?target=150"),
     At("wine", "/wines/{wine}?target=x"),
     At("wine", "/wines/{dear_wine}"),
+    At("wine-report", "/wines/{wine}/report/{shop}"),
     At("alerts", "/alerts"),
     At("alert", "/alerts/{alert}"),
     At("alerts", "/alerts?show=met&sort=nearest"),

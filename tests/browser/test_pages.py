@@ -70,6 +70,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
     return {
         "wine": "wn_4417",
         "dear_wine": "wn_4406",
+        "shop": site.ask("SELECT min(merchant_id) FROM pricing_offer WHERE wine_id = 'wn_4417'"),
         "alert": site.ask(f"SELECT a.id {of_dana} AND a.wine_id = 'wn_4417'"),
         "met_alert": met,
         "bottle": site.ask("SELECT min(id) FROM cellars_bottle WHERE quantity > 0"),

@@ -17,12 +17,13 @@ from jobs.worker.worker import drain
 from pricing.catalogues import staging
 from pricing.feeds.credentials import create_key
 from pricing.history import price_history
-from pricing.models import Merchant, Offer, PriceHistory, PriceSource
+from pricing.models import Merchant, Offer, PriceHistory, PriceSource, WinePicture
 from pricing.sources import services as sources
 from pricing.sources.checks import check_source
 from pricing.sources.pages import read_page
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import merchant, person, wine, with_app
+from tests.corrections import shops
 from tests.deployment.conftest import PREFIX, As
 from tests.jobs.conftest import rows
 from tests.purchases.cast import buy, buyer, stock
@@ -80,6 +81,24 @@ def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_tabl
         assert b"154.00" in client.get("/wines/wn_4417").content
     assert len(mail.outbox) == 1
     assert PriceHistory.objects.count() == 2
+
+
+@COMMITS
+def test_wines_are_corrected_with_the_web_servers_role(acting: As) -> None:
+    wine("a"), wine("b")
+    shops.sell("x", shops.A, 35, image_url="https://x.example/bottle.jpg")
+    WinePicture.objects.create(wine_id=shops.A, url="https://x.example/bottle.jpg", due_at=timezone.now())
+    for correct in (shops.merge, lambda: shops.move("x"), lambda: shops.move("x", None)):
+        with acting(Role.WEB):
+            correction = correct()
+        with acting(Role.WORKER):
+            shops.work()
+        assert (shops.history(correction.target_id), shops.summary(shops.A)) == ([35], (None, None))
+        with acting(Role.WEB):
+            shops.undo(correction)
+        assert shops.history(shops.A) == [35]
+    with acting(Role.ADMIN):
+        shops.assert_rebuilds_the_same()
 
 
 @COMMITS
@@ -185,6 +204,10 @@ PEOPLE = (Role.WEB, Role.WORKER, Role.ADMIN, Role.READ)
         (Role.WEB, "UPDATE jobs_lock SET expires_at = now()"),
         (Role.WEB, "SELECT jobs_drop_months(now())"),
         (Role.WEB, "CREATE TEMPORARY TABLE mine (x int)"),
+        (Role.WEB, "UPDATE pricing_pricehistory SET wine_id = 'wn_1'"),
+        (Role.WEB, "UPDATE pricing_movedprice SET logged_wine_id = 'wn_1'"),
+        (Role.WEB, "DELETE FROM pricing_movedprice"),
+        (Role.READ, "SELECT FROM pricing_wrongwinereport"),
         (Role.WORKER, "DELETE FROM pricing_pricehistory"),
         (Role.WORKER, "SELECT data FROM mfa_authenticator"),
         (Role.WORKER, "SELECT sealed FROM pricing_signingsecret"),

@@ -53,16 +53,19 @@ from jobs.scheduler import store
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.runner import recover_expired_runs
 from jobs.worker.worker import drain
+from pricing.corrections import services as corrections
 from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body
 from pricing.models import (
     CatalogueFile,
+    Correction,
     DailyPrice,
     ExchangeRate,
     FeedAnswer,
     FeedKey,
     FetchHost,
     HeldPrice,
+    LikelyDuplicate,
     Listing,
     Offer,
     PriceHistory,
@@ -892,6 +895,28 @@ def set_aside() -> list[bool]:
     return [each.set_aside_at is None for each in Listing.objects.all()]
 
 
+def a_likely_duplicate() -> None:
+    LikelyDuplicate.objects.create(wine=wine(), other=wine("2"))
+    alert()
+    price("189.00")
+    drain()
+
+
+def a_merge() -> None:
+    a_likely_duplicate()
+    corrections.merge(wine_id="wn_4417", into_id="wn_2", now=NOW)
+
+
+def corrected() -> Any:
+    owners = [list(model.objects.values_list("wine", flat=True)) for model in (Offer, PriceHistory, Alert)]
+    published = LoggedMessage.objects.filter(type="wine.corrected").count()
+    return owners, published, Correction.objects.filter(undone_at=None).count()
+
+
+def dismissed() -> int:
+    return LikelyDuplicate.objects.exclude(dismissed_at=None).count()
+
+
 def confirm_in_admin(act: str) -> Subject:
     """Tests the confirmation page of an action on dead letters."""
     plain = dead_letter_action(act)
@@ -925,6 +950,9 @@ ADMIN = [
     action("revoke", FeedKey, a_credential(credentials.create_key), lambda: is_revoked(FeedKey)),
     action("revoke", SigningSecret, a_credential(credentials.create_secret), lambda: is_revoked(SigningSecret)),
     action("set_aside", Listing, a_listing, set_aside),
+    action("merge", LikelyDuplicate, a_likely_duplicate, corrected),
+    action("dismiss", LikelyDuplicate, a_likely_duplicate, dismissed),
+    action("undo", Correction, a_merge, corrected),
     *(confirm_in_admin(act) for act in ACTIONS),
     Subject("admin redrive stop", signed_in(create_fixed_dead_letters), stop_in_the_admin, stopping),
 ]

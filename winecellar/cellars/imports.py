@@ -22,6 +22,7 @@ from jobs.lib.garbage_collection import gc_disabled
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
 from pricing.listings.matching import Match, MatchedBy
+from pricing.wines import follow_merges
 from winecellar.cellars.bottle_list import name_with_vintage
 from winecellar.cellars.compare_file import Changes, DiaryRow, HeldRow, check_room, compare_file
 from winecellar.cellars.files import own_format
@@ -116,6 +117,8 @@ def apply(*, cellar: Cellar, import_id: int, now: datetime, accepted: Collection
         for index, (*bottle, wine_id) in enumerate(import_.guesses):
             if accepted is None or index in accepted:
                 wines[BottleIdentity(*bottle)] = Match(wine_id, MatchedBy.PERSON)
+        merged = follow_merges(match.wine_id for match in wines.values())
+        wines = {bottle: Match(merged.get(match.wine_id, match.wine_id), match.by) for bottle, match in wines.items()}
         options = ImportOptions(import_.decimal_sign, import_.date_order, import_.encoding)
         plan = _make_plan(cellar, bytes(import_.content), options, wines)
         _copy_bottles(import_, plan, [lot for lot in plan.changes.new if not lot.entries], now)

@@ -7,7 +7,7 @@ Bottles of other users raise DoesNotExist.
 from __future__ import annotations
 
 import secrets
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from datetime import date, datetime
 from typing import Any
 
@@ -54,7 +54,7 @@ def add_bottles(
         return Bottle.objects.create(
             cellar=cellar,
             quantity=quantity,
-            wine=wine,
+            wine=wine and (wine.merged_into or wine),
             linked_by=MatchedBy.PERSON.value if wine else "",
             keys=[new_key()],
             created_at=now,
@@ -146,6 +146,14 @@ def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetim
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
         return _save(bottle, now, wine=wine, linked_by=MatchedBy.PERSON.value if wine else "")
+
+
+def move_to_wine(*, source_id: str, target_id: str, ids: Collection[int] | None) -> list[int]:
+    """Links a wine's bottles with these IDs, or all, to another wine, and returns their IDs. The hook MOVE_BOTTLES."""
+    bottles = Bottle.objects.filter(wine=source_id).order_by("pk").select_for_update(no_key=True)
+    moved = list((bottles if ids is None else bottles.filter(pk__in=ids)).values_list("pk", flat=True))
+    Bottle.objects.filter(pk__in=moved).update(wine=target_id)
+    return moved
 
 
 def delete_bottles(*, cellar: Cellar, bottle_id: int) -> None:

@@ -90,6 +90,14 @@ RULES = (
         read=READ_ONLY,
     ),
     TableRule(
+        "pricing_movedprice",
+        "Corrections give prices to another wine. Which wine they were sent for cannot be changed.",
+        web="SELECT, INSERT, UPDATE (wine_id)",
+        worker=READ_ONLY,
+        read=READ_ONLY,
+    ),
+    TableRule("pricing_(correction|wrongwinereport)", "These name users, or their alerts and bottles."),
+    TableRule(
         "pricing_(dailyprice|biggestdrop|winedocument|searchword)",
         "Only workers update projections.",
         web=READ_ONLY,
@@ -98,8 +106,8 @@ RULES = (
     TableRule("pricing_(picture|fetchhost)", "Only workers fetch pictures.", web=READ_ONLY, read=READ_ONLY),
     TableRule(
         "pricing_winepicture",
-        "Only workers fetch pictures. The web server deletes these rows when it deletes a wine.",
-        web="SELECT, DELETE",
+        "Only workers fetch pictures. The web server moves or deletes these rows when it corrects or deletes a wine.",
+        web="SELECT, DELETE, UPDATE (wine_id)",
         read=READ_ONLY,
     ),
     TableRule(
@@ -144,6 +152,7 @@ OWNERS_FUNCTIONS = {
     "jobs_move_month()": (Role.WORKER,),
     "jobs_analyze(regclass[])": (Role.WORKER,),
     "accounts_hash_sessions(integer)": (Role.WORKER,),
+    "pricing_move_history(text[])": PROCESSES,
     "pricing_stage_create(text)": PROCESSES,
     "pricing_stage_create(text, text[])": PROCESSES,
     "pricing_stage_finish(text)": PROCESSES,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import asdict, dataclass
 from datetime import datetime
 from decimal import Decimal
@@ -426,6 +426,25 @@ def _sold_since(times: Mapping[StockItem, datetime]) -> dict[int, int]:
     """Returns the bottles sold since then, by stock item. The caller has locked the items. No query without sales."""
     rows = [{"id": item.pk, "since": at} for item, at in times.items() if at < item.changed_at]
     return dict(run(SOLD_SINCE, [dumps(rows)], keep_plan=False).fetchall()) if rows else {}
+
+
+def move_stock(
+    *, source_id: str, target_id: str, ids: Collection[int] | None, merchant_ids: Collection[str]
+) -> list[int]:
+    """Moves a wine's stock with these IDs or merchants, or all of it, to another wine. This is the hook MOVE_STOCK.
+
+    Returns the IDs of the moved items. A merchant who has stock of both wines keeps both items where they are.
+    """
+    rows = StockItem.objects.filter(wine__in=[source_id, target_id]).select_for_update(no_key=True)
+    items = list(rows.order_by("pk"))
+    has_both = {item.merchant_id for item in items if item.wine_id == target_id}
+    moved = [
+        item.pk
+        for item in items
+        if item.merchant_id not in has_both and (ids is None or item.pk in ids or item.merchant_id in merchant_ids)
+    ]
+    StockItem.objects.filter(pk__in=moved).update(wine=target_id)
+    return moved
 
 
 def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: datetime) -> None:

@@ -96,7 +96,10 @@ def _find(key: str) -> PendingAlert | None:
     if pk is None:
         return None
     waiting = PendingAlert.objects.filter(pk=pk, created_at__gt=timezone.now() - LIFETIME)
-    return waiting.select_related("wine").first()
+    pending = waiting.select_related("wine").first()
+    if pending and pending.wine.merged_into:
+        pending.wine = pending.wine.merged_into
+    return pending
 
 
 def _activate(request: HttpRequest, pending: PendingAlert) -> Alert:

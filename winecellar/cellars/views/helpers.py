@@ -43,10 +43,11 @@ def get_query_text(request: HttpRequest, name: str) -> str:
 
 
 def find_wine(wine_id: str) -> Wine:
-    """Raises Wine.DoesNotExist."""
+    """Returns the wine, or the one that it was merged into. Raises Wine.DoesNotExist."""
     if "\x00" in wine_id:
         raise BadRequest("NUL in the wine's id")
-    return Wine.objects.get(pk=wine_id)
+    wine = Wine.objects.get(pk=wine_id)
+    return wine.merged_into or wine
 
 
 FORM_METHODS = ["GET", "HEAD", "POST"]

@@ -1,0 +1,89 @@
+"""Reads what operators compare before a correction: wines with their shops, likely duplicates and users' reports."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, field
+from datetime import datetime
+from urllib.parse import urlsplit
+
+from django.db.models import Count, Min, Q, QuerySet
+
+from pricing.models import Correction, LikelyDuplicate, Listing, Offer, Wine, WrongWineReport
+from pricing.search import query as search_query
+
+MAX_REPORTS = 50
+
+
+@dataclass(frozen=True)
+class ShopLine:
+    """A shop's offer of a wine, and the listings behind it. A merchant that sends our wine IDs has none."""
+
+    offer: Offer
+    listings: list[Listing]
+
+
+@dataclass(frozen=True)
+class WineCard:
+    """A wine with its shops, the cheapest first."""
+
+    wine: Wine
+    shops: list[ShopLine] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class ReportedPrice:
+    card: WineCard
+    shop: ShopLine
+    users: int
+    since: datetime
+
+
+def load_cards(wine_ids: Collection[str]) -> dict[str, WineCard]:
+    """Returns the cards of these wines by ID: 3 queries."""
+    cards = {wine.pk: WineCard(wine) for wine in Wine.objects.filter(pk__in=wine_ids)}
+    listings: dict[tuple[str | None, str], list[Listing]] = {}
+    for listing in Listing.objects.filter(wine__in=wine_ids).order_by("price", "pk"):
+        listings.setdefault((listing.wine_id, listing.merchant_id), []).append(listing)
+    for offer in Offer.objects.filter(wine__in=wine_ids).select_related("merchant").order_by("price_usd", "pk"):
+        cards[offer.wine_id].shops.append(ShopLine(offer, listings.get((offer.wine_id, offer.merchant_id), [])))
+    return cards
+
+
+def open_duplicates() -> QuerySet[LikelyDuplicate]:
+    """Returns the pairs that nobody has decided about, and whose wines are both listed."""
+    return LikelyDuplicate.objects.filter(dismissed_at=None, wine__retired_at=None, other__retired_at=None)
+
+
+def reported_prices() -> list[ReportedPrice]:
+    """Returns the prices that most users have reported: 4 queries."""
+    grouped = WrongWineReport.objects.filter(wine__retired_at=None).values_list("wine", "merchant")
+    rows = list(grouped.annotate(users=Count("*"), since=Min("created_at")).order_by("-users", "since")[:MAX_REPORTS])
+    cards = load_cards({wine_id for wine_id, *_ in rows})
+    return [
+        ReportedPrice(cards[wine_id], shop, users, since)
+        for wine_id, merchant_id, users, since in rows
+        for shop in cards[wine_id].shops
+        if shop.offer.merchant_id == merchant_id
+    ]
+
+
+def standing_corrections(wine_ids: Collection[str]) -> QuerySet[Correction]:
+    """Returns the corrections of these wines that are not undone, the latest first."""
+    return Correction.objects.filter(Q(source__in=wine_ids) | Q(target__in=wine_ids), undone_at=None).defer("moved")
+
+
+def find_other_wines(wine: Wine, text: str, *, vintages: Iterable[int | None]) -> list[WineCard]:
+    """Returns the wine with the ID or address `text`. For other texts: likely duplicates, then search results.
+
+    Each of the `vintages` has a search of its own, so that other years do not fill the page. None stands for any.
+    """
+    wine_id = urlsplit(text).path.rpartition("/")[2] if text.startswith(("http://", "https://")) else text
+    ids = list(Wine.objects.filter(pk=wine_id).values_list("pk", flat=True))
+    if not ids:
+        pairs = open_duplicates().filter(Q(wine=wine) | Q(other=wine)).values_list("wine", "other")
+        ids = [id_ for pair in pairs for id_ in pair]
+        for vintage in dict.fromkeys(vintages):
+            ids += search_query.find(search_query.Query(text=text, vintage=vintage)).wine_ids
+    cards = load_cards(set(ids) - {wine.pk})
+    return [cards[id_] for id_ in dict.fromkeys(ids) if id_ in cards and not cards[id_].wine.retired_at]

@@ -1,0 +1,158 @@
+"""Merges two wines, moves a listing to another wine, and undoes either. Each function is one transaction.
+
+A CorrectionError means that nothing was changed. Locks in the order of imports: pages, listings, wines.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from datetime import datetime
+
+from django.db import OperationalError, transaction
+from django.db.models import Q
+
+from jobs.lib.database import is_locked
+from pricing.corrections import labels, rules
+from pricing.corrections.new_wine import add_wine_for
+from pricing.corrections.selectors import standing_corrections
+from pricing.corrections.transfer import Transfer
+from pricing.listings.matching import find_mismatch
+from pricing.listings.state import listing_details
+from pricing.models import Correction, Listing, Offer, PriceSource, Wine, WineAlias
+
+
+class CorrectionError(Exception):
+    """Nothing was changed. The message tells the operator why."""
+
+
+def merge(*, wine_id: str, into_id: str, now: datetime) -> Correction:
+    """Retires a duplicate, and gives everything that it has to the wine that stays."""
+    with transaction.atomic():
+        _lock_listings([wine_id, into_id])
+        source, target = _lock_wines(wine_id, into_id)
+        _check_listed(source, target)
+        if obstacle := rules.find_obstacle(source, target):
+            raise CorrectionError(obstacle)
+        summary = labels.MERGED.format(source=source, target=target)
+        correction = _begin(Correction.Kind.MERGE, source, target, summary, now)
+        name = WineAlias.objects.create(
+            wine=target, title=source.name, producer=source.producer, gtin=source.gtin, lwin=source.lwin
+        )
+        earlier_merges = _retire(source, target, now)
+        moved = Transfer(correction, source, target, list(source.listings.all()), now, everything=True).run()
+        correction.moved = moved | {"name": name.pk, "wines": earlier_merges}
+        correction.save(update_fields=["moved"])
+    return correction
+
+
+def choose_direction(*, newer_id: str, older_id: str) -> tuple[str, str] | None:
+    """Returns which of two duplicates to merge into which, or None if other merges have made them one wine.
+
+    The older wine stays, unless only the newer one has a vintage.
+    """
+    wines = Wine.objects.select_related("merged_into").in_bulk([newer_id, older_id])
+    current = (wines[id_].merged_into or wines[id_] for id_ in (older_id, newer_id))
+    kept, other = sorted(current, key=lambda wine: (not rules.has_vintage(wine), wine.created_at))
+    return None if kept == other else (other.pk, kept.pk)
+
+
+def move_listing(*, listing_id: int, wine_id: str, to_id: str | None, now: datetime) -> Correction:
+    """Moves a listing out of the wine `wine_id`, to another wine or, without `to_id`, to a new one."""
+    with transaction.atomic():
+        _lock_listings([wine_id, to_id or wine_id])
+        listing = Listing.objects.select_related("merchant").filter(pk=listing_id, wine=wine_id).first()
+        if listing is None:
+            raise CorrectionError(labels.LISTING_CHANGED)
+        source, target = _lock_wines(wine_id, add_wine_for(listing, now=now).pk if to_id is None else to_id)
+        _check_listed(source, target)
+        if mismatch := find_mismatch(listing_details(listing), target):
+            raise CorrectionError(mismatch)
+        kind, text = (Correction.Kind.MOVE, labels.MOVED) if to_id else (Correction.Kind.SPLIT, labels.SPLIT)
+        summary = text.format(title=listing.title, shop=listing.merchant, source=source, target=target)
+        correction = _begin(kind, source, target, summary, now)
+        correction.moved = Transfer(correction, source, target, [listing], now).run()
+        correction.save(update_fields=["moved"])
+    return correction
+
+
+def undo(*, correction_id: int, now: datetime) -> Correction:
+    """Moves back what a correction has moved, with the prices that its listings have had since.
+
+    A wine that was created for a listing is merged into the first wine, unless other shops sell it by now.
+    """
+    with transaction.atomic():
+        correction = Correction.objects.get(pk=correction_id)
+        _lock_listings([correction.source_id, correction.target_id])
+        source, target = _lock_wines(correction.source_id, correction.target_id)
+        correction.refresh_from_db()
+        if correction.undone_at:
+            raise CorrectionError(labels.ALREADY_UNDONE)
+        if later := standing_corrections([source.pk, target.pk]).filter(pk__gt=correction.pk).first():
+            raise CorrectionError(labels.UNDO_LATER_FIRST.format(correction=later))
+        moved = correction.moved
+        if correction.kind == Correction.Kind.MERGE:
+            source.retired_at, source.merged_into = None, None
+            source.save(update_fields=["retired_at", "merged_into"])
+            Wine.objects.filter(pk__in=moved["wines"]).update(merged_into=source)
+            WineAlias.objects.filter(pk=moved["name"]).delete()
+        _check_listed(source, target)
+        listings = list(target.listings.filter(pk__in=moved["listings"]))
+        is_left_empty = correction.kind == Correction.Kind.SPLIT and not _has_more(target, correction)
+        if is_left_empty:
+            _retire(target, source, now)
+        Transfer(correction, target, source, listings, now, everything=is_left_empty, undoing=True).run()
+        correction.undone_at = now
+        correction.save(update_fields=["undone_at"])
+    return correction
+
+
+def _begin(kind: Correction.Kind, source: Wine, target: Wine, summary: str, now: datetime) -> Correction:
+    return Correction.objects.create(kind=kind, source=source, target=target, summary=summary, created_at=now)
+
+
+def _retire(wine: Wine, into: Wine, now: datetime) -> list[str]:
+    """Marks a wine as merged. Returns the wines that were merged into it: they lead to `into` directly from now on."""
+    earlier = list(wine.merged_wines.values_list("pk", flat=True))
+    Wine.objects.filter(pk__in=earlier).update(merged_into=into)
+    wine.retired_at, wine.merged_into = now, into
+    wine.save(update_fields=["retired_at", "merged_into"])
+    return earlier
+
+
+def _has_more(wine: Wine, correction: Correction) -> bool:
+    """Returns whether a wine has listings or offers besides those that the correction gave it."""
+    other_listings = wine.listings.exclude(pk__in=correction.moved["listings"])
+    other_offers = Offer.objects.filter(wine=wine).exclude(merchant__in=correction.moved["shops"])
+    return other_listings.exists() or other_offers.exists()
+
+
+def _check_listed(*wines: Wine) -> None:
+    for wine in wines:
+        if wine.retired_at:
+            raise CorrectionError(labels.NOT_LISTED.format(wine=wine))
+
+
+def _lock_listings(wine_ids: Collection[str], *, nowait: bool = False) -> None:
+    """Locks the listings of these wines, after the pages that show them."""
+    sources = PriceSource.objects.filter(wine__in=wine_ids).order_by("pk")
+    listings = Listing.objects.filter(wine__in=wine_ids).order_by("merchant_id", "source_id")
+    for rows in (sources, listings):
+        list(rows.select_for_update(no_key=True, nowait=nowait).values_list("pk"))
+
+
+def _lock_wines(source_id: str, target_id: str) -> tuple[Wine, Wine]:
+    """Locks two wines, the wines that were merged into them, and listings that they got while we waited."""
+    ids = [source_id, target_id]
+    if source_id == target_id:
+        raise CorrectionError(labels.SAME_WINE)
+    rows = Wine.objects.filter(Q(pk__in=ids) | Q(merged_into__in=ids)).order_by("pk")
+    wines = {wine.pk: wine for wine in rows.select_for_update(no_key=True)}
+    if not wines.keys() >= set(ids):
+        raise CorrectionError(labels.UNKNOWN_WINE)
+    try:
+        _lock_listings(ids, nowait=True)  # an import that holds one of them waits for our wines
+    except OperationalError as error:
+        if is_locked(error):
+            raise CorrectionError(labels.BUSY) from error
+        raise
+    return wines[source_id], wines[target_id]

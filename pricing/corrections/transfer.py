@@ -1,0 +1,200 @@
+"""Moves listings from one wine to another, with everything that belongs to them. Merges, moves and undos all do this.
+
+A correction is not a price change: offers and their history move as they are, and `wine.corrected` tells the
+subscriptions. Stock, alerts and bottles belong to other apps, and move through the hooks MOVE_STOCK, MOVE_ALERTS and
+MOVE_BOTTLES. The caller holds the locks of the source's pages, and of both wines and their listings.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from django.db.models import Q
+
+from jobs import outbox
+from jobs.hooks import load_hook
+from jobs.messages import NewMessage, new_event_id
+from pricing import wines
+from pricing.corrections.offers import ShopMove, ShopSide, find_senders
+from pricing.events import WINE_CORRECTED, format_time
+from pricing.history import moved_prices
+from pricing.listings.matching import MatchedBy
+from pricing.models import (
+    Correction,
+    Listing,
+    Merchant,
+    Offer,
+    PriceSource,
+    Wine,
+    WineAlias,
+    WinePicture,
+    WrongWineReport,
+)
+from pricing.sources import pages
+
+Moved = dict[str, Any]  # the IDs of moved rows, by their kind
+
+
+@dataclass
+class Transfer:
+    """`everything`: the source is merged into the target, and keeps nothing. `undoing`: it reverses the correction."""
+
+    correction: Correction
+    source: Wine
+    target: Wine
+    listings: Sequence[Listing]
+    now: datetime
+    everything: bool = False
+    undoing: bool = False
+
+    def run(self) -> Moved:
+        """Returns what was moved, for the transfer that undoes it."""
+        moved: Moved = {"listings": self._move_listings(), "aliases": self._move_aliases()}
+        shops = self._plan_shops()
+        event_ids = [event_id for shop in shops for event_id in shop.event_ids]
+        moved_prices.move(event_ids, source_id=self.source.pk, target_id=self.target.pk)
+        # An undo takes no stock away from a shop that sells the source too, unless the correction has brought it.
+        with_stock = [s.merchant.pk for s in shops if s.takes_offer and not (self.undoing and s.is_divided)]
+        moved["stock"] = self._call("MOVE_STOCK", "stock", merchant_ids=with_stock)
+        moved["shops"] = {s.merchant.pk: s.apply(correction_id=self.correction.pk, now=self.now) for s in shops}
+        moved["picture"] = self._move_picture(shops)
+        moved["pages"] = self._move_pages()
+        self._close_reports(shops)
+        self._publish()  # before the checks of alerts, which must see the new offers
+        moved["alerts"] = self._call(
+            "MOVE_ALERTS",
+            "alerts",
+            page_ids=moved["pages"],
+            divided_shops=[shop.merchant.pk for shop in shops if shop.is_divided],
+            now=self.now,
+        )
+        moved["bottles"] = self._call("MOVE_BOTTLES", "bottles")
+        return moved
+
+    def _earlier(self, kind: str, default: Any = ()) -> Any:
+        """Returns what the correction has moved, if it is being undone."""
+        return self.correction.moved[kind] if self.undoing else default
+
+    def _call(self, hook: str, kind: str, **more: Any) -> list[int]:
+        """Lets another app move its rows with these `ids`, or all of the source's for None."""
+        ids = None if self.everything else self._earlier(kind)
+        moved: list[int] = load_hook(hook)(source_id=self.source.pk, target_id=self.target.pk, ids=ids, **more)
+        return moved
+
+    def _move_listings(self) -> dict[str, str]:
+        """Returns how each listing was matched before. A match by a person outlasts imports."""
+        before = {str(listing.pk): listing.matched_by for listing in self.listings}
+        for listing in self.listings:
+            listing.wine = self.target
+            listing.matched_by = self._earlier("listings", {}).get(str(listing.pk), MatchedBy.PERSON.value)
+        Listing.objects.bulk_update(self.listings, ["wine", "matched_by"])
+        return before
+
+    def _move_aliases(self) -> list[int]:
+        aliases = WineAlias.objects.filter(wine=self.source)
+        if not self.everything:
+            of_listings = (Q(merchant_id=each.merchant_id, source_id=each.source_id) for each in self.listings)
+            aliases = aliases.filter(Q(Q(pk__in=self._earlier("aliases")), *of_listings, _connector=Q.OR))
+        ids = list(aliases.values_list("pk", flat=True))
+        WineAlias.objects.filter(pk__in=ids).update(wine=self.target)
+        return ids
+
+    def _plan_shops(self) -> list[ShopMove]:
+        wine_ids = (self.source.pk, self.target.pk)
+        listings = list(Listing.objects.filter(wine__in=wine_ids).order_by("pk"))
+        offers = {(offer.wine_id, offer.merchant_id): offer for offer in Offer.objects.filter(wine__in=wine_ids)}
+        events = {wine_id: moved_prices.find_events(wine_id) for wine_id in wine_ids}
+        records = self._earlier("shops", {})
+        merchant_ids = {listing.merchant_id for listing in self.listings} | set(records)
+        if self.everything:
+            merchant_ids |= {merchant_id for wine_id, merchant_id in offers if wine_id == self.source.pk}
+            merchant_ids |= set(self.source.heldprice_set.values_list("merchant_id", flat=True))
+            merchant_ids |= {event.merchant_id for event in events[self.source.pk]}
+        elif self.undoing:  # merchants may have begun to send prices under the merged wine's ID
+            senders = find_senders(events[self.source.pk])
+            merchant_ids |= {e.merchant_id for e in events[self.source.pk] if senders.get(e.event_id) == self.target.pk}
+
+        def side(wine_id: str, merchant_id: str) -> ShopSide:
+            return ShopSide(
+                wine_id,
+                [each for each in listings if (each.wine_id, each.merchant_id) == (wine_id, merchant_id)],
+                offers.get((wine_id, merchant_id)),
+                [event for event in events[wine_id] if event.merchant_id == merchant_id],
+            )
+
+        shops = []
+        for merchant in Merchant.objects.filter(pk__in=merchant_ids).order_by("pk"):
+            source, record = side(self.source.pk, merchant.pk), records.get(merchant.pk)
+            had_own_offer = self.undoing and (record is None or self.source.pk in record["offers"])
+            shop = ShopMove(
+                merchant,
+                source,
+                side(self.target.pk, merchant.pk),
+                [listing for listing in self.listings if listing.merchant_id == merchant.pk],
+                is_divided=not self.everything and (bool(source.listings) or had_own_offer),
+                earlier=record,
+                earlier_at=self.correction.created_at,
+            )
+            shops.append(shop)
+        return shops
+
+    def _move_picture(self, shops: Sequence[ShopMove]) -> str:
+        """Moves a picture of the bottle that leaves, unless the target has its own. Returns its URL."""
+        picture = WinePicture.objects.filter(wine=self.source)
+        if not self.everything:
+            urls = {self._earlier("picture", ""), *(listing.image_url for listing in self.listings)}
+            urls |= {shop.source.offer.image_url for shop in shops if shop.source.offer and shop.takes_offer}
+            urls -= set(Offer.objects.filter(wine=self.source).values_list("image_url", flat=True))
+            picture = picture.filter(url__in=urls)
+        url = picture.values_list("url", flat=True).first() or ""
+        if not WinePicture.objects.filter(wine=self.target).exists():
+            picture.update(wine=self.target)
+            return url
+        if not self.everything:
+            picture.delete()
+        return ""
+
+    def _move_pages(self) -> list[int]:
+        """Moves the pages that users have pasted, if they show a listing that has moved."""
+        returning = self._earlier("pages")
+        ids = [
+            page.pk
+            for page in PriceSource.objects.filter(wine=self.source).defer("cached_pages")
+            if self.everything or page.pk in returning or self._shows_target(page)
+        ]
+        PriceSource.objects.filter(pk__in=ids).update(wine=self.target)
+        return ids
+
+    def _shows_target(self, page: PriceSource) -> bool:
+        listing = pages.find_listing(page)
+        return (listing.wine if listing else pages.find_wine(page.address)) == self.target
+
+    def _close_reports(self, shops: Sequence[ShopMove]) -> None:
+        """Deletes the reports that the correction answers. Those about a merged wine stay open, at the target."""
+        reports = WrongWineReport.objects.filter(wine=self.source, merchant__in=[shop.merchant for shop in shops])
+        found = list(reports.select_for_update().order_by("pk"))
+        reports.delete()
+        if self.everything:
+            for report in found:
+                report.wine = self.target
+            WrongWineReport.objects.bulk_create(found, ignore_conflicts=True)
+
+    def _publish(self) -> None:
+        messages = []
+        for wine in (self.source, self.target):
+            event_id = new_event_id()
+            body = {
+                "event_id": event_id,
+                "type": WINE_CORRECTED,
+                "occurred_at": format_time(self.now),
+                "wine_id": wine.pk,
+                "from_wine_id": self.source.pk,
+                "to_wine_id": self.target.pk,
+                "merged": self.everything,
+            }
+            messages.append(NewMessage(type=WINE_CORRECTED, key=wine.pk, body=body, event_id=event_id))
+        outbox.publish(messages)
+        wines.describe(wines=[self.source, self.target], now=self.now)

@@ -1,0 +1,126 @@
+"""Moves prices from one wine's history to another's, for corrections.
+
+The message log stays as it is: MovedPrice says which wine an event belongs to now. Events that are still queued are
+appended to their old wine first, and move when the `wine.corrected` behind them is handled.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from datetime import datetime
+from decimal import Decimal
+from typing import NamedTuple
+
+from django.db.models import TextField, Value
+from django.db.models.functions import Cast
+
+from jobs.errors import PermanentError
+from jobs.lib.database import execute, fetch_tuples
+from jobs.messages import Message
+from jobs.models import DeadLetter, Delivery, LoggedMessage
+from jobs.subscriptions import Apply
+from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN, WINE_CORRECTED
+from pricing.history import daily_store
+from pricing.models import Availability, BiggestDrop, MovedPrice, PriceHistory, RemovedPrice
+
+CONSUMER = "price-history"
+
+
+class WinePriceEvent(NamedTuple):
+    """A row of a wine's history, or an event that will become one. A withdrawal has no price."""
+
+    event_id: str
+    merchant_id: str
+    price_usd: Decimal | None
+    at: datetime
+    late: bool
+    is_availability: bool
+
+
+def find_events(wine_id: str) -> list[WinePriceEvent]:
+    """Returns all events that belong to a wine now, oldest first. Lock the wine, so that it gets no new ones."""
+    keys = {wine_id, *MovedPrice.objects.filter(wine_id=wine_id).values_list("logged_wine_id", flat=True).distinct()}
+    moved = dict(MovedPrice.objects.filter(logged_wine_id__in=keys).values_list("event_id", "wine_id"))
+    # The queue is read first: an event that leaves it meanwhile is then in the history.
+    found = [*_queued_events(keys), *_stored_events(keys)]
+    events = {event.event_id: event for key, event in found if moved.get(event.event_id, key) == wine_id}
+    return sorted(events.values(), key=lambda event: event.at)
+
+
+def _queued_events(keys: Collection[str]) -> Iterator[tuple[str, WinePriceEvent]]:
+    waiting = [
+        *Delivery.objects.filter(subscription__name=CONSUMER, key__in=keys).values_list("event_id", flat=True),
+        *DeadLetter.objects.filter(subscription_name=CONSUMER, key__in=keys).values_list("event_id", flat=True),
+    ]
+    logged = LoggedMessage.objects.filter(event_id__in=waiting).exclude(type=WINE_CORRECTED)
+    for event_id, type_, key, body in logged.values_list("event_id", "type", "key", Cast("body", TextField())):
+        try:
+            _, price = daily_store.parse_observation(Message(0, 0, event_id, type_, key, body, None, "", 1))
+        except PermanentError:  # it never becomes a row
+            continue
+        kind = (type_ == LATE_PRICE_OBSERVED, type_ in (OFFER_WITHDRAWN, OFFER_RETURNED))
+        yield key, WinePriceEvent(event_id, price.merchant_id, price.price_usd, price.at, *kind)
+
+
+def _stored_events(keys: Collection[str]) -> Iterator[tuple[str, WinePriceEvent]]:
+    columns = ("wine_id", "event_id", "merchant_id", "price_usd", "observed_at")
+    for rows in (
+        PriceHistory.objects.filter(wine__in=keys).values_list(*columns, "late", Value(False)),
+        Availability.objects.filter(wine__in=keys).values_list(*columns, Value(False), Value(True)),
+        # A removed price counts as little as a late one.
+        RemovedPrice.objects.filter(wine_id__in=keys).values_list(*columns, Value(True), Value(False)),
+    ):
+        for key, *values in rows:
+            yield key, WinePriceEvent(*values)
+
+
+def move(event_ids: Iterable[str], *, source_id: str, target_id: str) -> None:
+    """Gives events of one wine to another, in the caller's transaction, which must publish `wine.corrected` too."""
+    lock()
+    MovedPrice.objects.bulk_create(
+        [MovedPrice(event_id=event_id, logged_wine_id=source_id, wine_id=target_id) for event_id in event_ids],
+        update_conflicts=True,
+        unique_fields=["event_id"],
+        update_fields=["wine_id"],
+        batch_size=1_000,
+    )
+    _move_rows([source_id])
+
+
+def lock() -> None:
+    """Makes moves and rebuilds of the history wait for each other, until the transaction ends."""
+    fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended('moved prices', 0))")
+
+
+def _move_rows(wine_ids: Sequence[str]) -> None:
+    # The function runs with the owner's rights, since no process may update the history.
+    fetch_tuples("SELECT pricing_move_history(%s)", [list(wine_ids)])
+
+
+def following_corrections(handle: Apply) -> Apply:
+    """Adds `wine.corrected` to the handler of the history or of the daily prices.
+
+    Either subscription can be behind the other, so both move the rows and rebuild the days. The later one sees all.
+    """
+
+    def apply(messages: Sequence[Message]) -> None:
+        corrected = {message.key for message in messages if message.type == WINE_CORRECTED}
+        if not corrected:
+            handle(messages)
+            return
+        execute(daily_store.LOCK_FOR_REBUILD)  # before the weaker lock of an update, or two partitions deadlock
+        if prices := [message for message in messages if message.type != WINE_CORRECTED]:
+            handle(prices)
+        lock()
+        receivers = MovedPrice.objects.filter(logged_wine_id__in=corrected).values_list("wine_id", flat=True)
+        wine_ids = sorted(corrected | set(receivers.distinct()))
+        _move_rows(wine_ids)
+        daily_store.rebuild(wine_ids)
+        BiggestDrop.objects.filter(wine__in=wine_ids).delete()
+
+    return apply
+
+
+def accepting_corrections(check: Callable[[Message], object]) -> Callable[[Message], object]:
+    """Adds `wine.corrected`, of which only the key is read, to a route's check."""
+    return lambda message: message.type == WINE_CORRECTED or check(message)
