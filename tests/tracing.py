@@ -7,7 +7,7 @@ from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
-from jobs.lib import tracing
+from jobs.lib.tracing import spans
 
 
 class RecordedSpans:
@@ -33,11 +33,11 @@ def record_spans() -> Iterator[RecordedSpans]:
     """Traces everything within this context."""
     exporter, provider = InMemorySpanExporter(), TracerProvider()
     provider.add_span_processor(SimpleSpanProcessor(exporter))
-    tracing.use(provider)
+    spans.use(provider)
     try:
         yield RecordedSpans(exporter)
     finally:
-        tracing.use(None)
+        spans.use(None)
         provider.shutdown()
 
 

@@ -115,7 +115,7 @@ def _record_batches(
 
 
 def _own_attributes(batch: ObservationBatch) -> dict[str, str]:
-    """Returns the attributes of a batch's events alone. The request's own trace is added by jobs/lib/tracing.py."""
+    """Returns the attributes of a batch's events alone. The request's own trace is added by `tracing.send`."""
     attributes = {name: value for name, value in batch.attributes.items() if name not in tracing.TRACE_CONTEXT}
     if batch.delivery_id is not None:
         attributes["merchant_delivery_id"] = batch.delivery_id

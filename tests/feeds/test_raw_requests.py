@@ -15,7 +15,7 @@ from jobs.hooks import ReadaptError
 from jobs.models import JobRun
 from pricing.feeds import credentials, raw_requests
 from pricing.feeds.shops import shopify
-from pricing.hooks import reparse
+from pricing.hooks.reparsing import reparse
 from pricing.models import FeedAnswer, HeldPrice, Offer, RawBody
 from pricing.offers.rules import PriceObservation
 from tests.cast import NOW, with_app

@@ -18,6 +18,7 @@ from jobs.dead_letters.filters import Selection
 from jobs.errors import PermanentError
 from jobs.lib import tracing
 from jobs.lib.database import now
+from jobs.lib.tracing import spans as tracing_spans
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, LoggedMessage
 from jobs.models.dead_letters import DeadLetterDecision
@@ -47,7 +48,7 @@ def traceparent(event_id: str) -> str:
 
 
 def test_without_an_sdk_no_span_is_made_and_no_trace_is_minted(send: Publish) -> None:
-    assert tracing.process("strict", []) is tracing.NO_SPAN
+    assert tracing.process("strict", []) is tracing_spans.NO_SPAN
     assert tracing.wrap_perform("outside", None, len) is len  # type: ignore[arg-type]
     (event_id,) = send("a")
     assert LoggedMessage.objects.get(event_id=event_id).attributes == {}
@@ -129,7 +130,7 @@ def test_the_attributes_are_those_of_the_semantic_conventions(send: Publish, spa
 def test_a_batchs_span_is_linked_to_each_span_that_published_but_to_no_more_than_so_many(
     send: Publish, spans: RecordedSpans, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(tracing, "MAX_LINKS", 3)
+    monkeypatch.setattr("jobs.lib.tracing.spans.MAX_LINKS", 3)
     ids = [*send("a", "a"), *send("a"), *send("a"), *send("a", "a", "a")]
     drain(["strict"])
     span = spans.one("process strict")

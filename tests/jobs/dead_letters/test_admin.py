@@ -20,9 +20,9 @@ from jobs.dead_letters.services import ACTIONS
 from jobs.hooks import ReadaptError
 from jobs.incidents.emails import compose_email
 from jobs.models import AuditEntry, DeadLetter, Incident, Redrive
-from pricing import hooks as pricing_hooks
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
+from pricing.hooks import reparsing
 from pricing.models import Merchant, Offer
 from tests.cast import merchant, wine
 from tests.jobs.dead_letters.conftest import Staff, make_dead_letter
@@ -392,7 +392,7 @@ def test_the_action_that_helps_is_the_primary_button_and_what_would_fail_again_i
         assert [label for _, label in MAIN.findall(page)] == ["Re-adapt and redrive"]
         assert set(re.findall(r"/decide/(\w+)/", page)) == {"readapt", "discard", "quarantine"}
     with monkeypatch.context() as before_the_fix:
-        before_the_fix.setattr(pricing_hooks, "reparse", refuse)
+        before_the_fix.setattr(reparsing, "reparse", refuse)
         for path, these in (
             (f"{LIST}?origin=mch_082&decision=open", "These dead letters"),
             (address, "This dead letter"),
@@ -433,9 +433,9 @@ def test_a_dead_letter_that_nothing_can_repair_says_so_before_the_redrive_but_on
         "its siblings can be repaired"
     )
     assert "Deploy a fix first" not in page
-    reparse = pricing_hooks.reparse
+    reparse = reparsing.reparse
     with monkeypatch.context() as before_the_fix:
-        before_the_fix.setattr(pricing_hooks, "reparse", lambda id_: refuse(id_) if id_ else reparse(id_))
+        before_the_fix.setattr(reparsing, "reparse", lambda id_: refuse(id_) if id_ else reparse(id_))
         page = text(client, address)
         assert "Deploy a fix first" in page
         assert "can't be repaired" not in page, "the fix may be one of the check"

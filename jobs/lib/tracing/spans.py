@@ -1,44 +1,31 @@
-"""Passes W3C trace context on in the attributes of messages, and makes spans if an OpenTelemetry SDK is set up.
-
-Guarantee: the trace context of a request reaches its messages also without an SDK. A message keeps the trace context
-with which it was published. A consumer's span is a root, linked to the spans that published its messages.
-"""
+"""Makes the spans of requests, messages and runs, and passes their context on to messages and logs."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from typing import Any
 
 from django.conf import settings
-from django.core.exceptions import ImproperlyConfigured
 from opentelemetry import trace
 from opentelemetry.context import Context
 from opentelemetry.trace import Link, SpanKind, StatusCode
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
+from jobs.lib.tracing.context import TRACE_CONTEXT, TRACESTATE, parse_context, trace_id
+from jobs.lib.tracing.sdk import make_provider
 from jobs.messages import NO_TRACE, TRACEPARENT, Message, NewMessage
 
-TRACESTATE = "tracestate"  # the attribute with the rest of the trace context
-TRACE_CONTEXT = (TRACEPARENT, TRACESTATE)
 ROOT = Context()  # the context of a span without a parent
 SYSTEM = "jobs"  # the name of our messaging system in the semantic conventions
 MAX_LINKS = 128  # of one span, which is the SDK's default limit
-MAX_STATE_LENGTH = 512
 ID, COUNT = "messaging.message.id", "messaging.batch.message_count"
-
-_FORMAT = re.compile(r"(?!ff)[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})")
-_STATE_FORMAT = re.compile(r"[\x20-\x7e]+")
 
 _propagator = TraceContextTextMapPropagator()
 _tracer: trace.Tracer | None = None  # None without an SDK: no spans are made
 # The trace context of the current request's sender. Without an SDK, our messages carry it.
 _sender: ContextVar[Mapping[str, str]] = ContextVar("sender", default=NO_TRACE)
-
-
-# --- Setting up --------------------------------------------------------------------------------------------------
 
 
 def set_up() -> None:
@@ -48,7 +35,7 @@ def set_up() -> None:
     """
     provider = trace.get_tracer_provider()
     if isinstance(provider, trace.ProxyTracerProvider) and settings.TRACES_EXPORTER != "none":
-        provider = _sdk(settings.TRACES_EXPORTER)
+        provider = make_provider(settings.TRACES_EXPORTER)
         trace.set_tracer_provider(provider)
     use(provider)
 
@@ -58,49 +45,6 @@ def use(provider: trace.TracerProvider | None) -> None:
     global _tracer  # noqa: PLW0603  (one flag per process, so that tracing costs nothing while it is off)
     is_off = provider is None or isinstance(provider, trace.ProxyTracerProvider | trace.NoOpTracerProvider)
     _tracer = None if is_off or provider is None else provider.get_tracer("jobs")
-
-
-def _sdk(exporter: str) -> trace.TracerProvider:
-    """Returns the SDK's provider, which sends spans by OTLP over HTTP. The SDK reads its OTEL_… variables itself."""
-    if exporter != "otlp":
-        raise ImproperlyConfigured(f"OTEL_TRACES_EXPORTER is {exporter!r}. Set it to otlp or none.")
-    try:
-        from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter  # noqa: PLC0415
-        from opentelemetry.sdk.resources import Resource  # noqa: PLC0415
-        from opentelemetry.sdk.trace import TracerProvider  # noqa: PLC0415
-        from opentelemetry.sdk.trace.export import BatchSpanProcessor  # noqa: PLC0415
-    except ImportError as error:
-        raise ImproperlyConfigured(
-            "OTEL_TRACES_EXPORTER=otlp needs the OpenTelemetry SDK: pip install 'winecellar[tracing]' "
-            "('.[tracing]' in a checkout)."
-        ) from error
-    provider = TracerProvider(resource=Resource.create({"service.name": settings.TRACES_SERVICE_NAME}))
-    provider.add_span_processor(BatchSpanProcessor(OTLPSpanExporter()))
-    return provider
-
-
-# --- Trace context as text -----------------------------------------------------------------------------------------
-
-
-def parse_context(traceparent: str | None, tracestate: str | None = None) -> Mapping[str, str]:
-    """Returns the headers of a request as attributes, or nothing if they are not well-formed."""
-    if not traceparent or not _FORMAT.fullmatch(traceparent):
-        return NO_TRACE
-    if tracestate and len(tracestate) <= MAX_STATE_LENGTH and _STATE_FORMAT.fullmatch(tracestate):
-        return {TRACEPARENT: traceparent, TRACESTATE: tracestate}
-    return {TRACEPARENT: traceparent}
-
-
-def trace_id(attributes: Mapping[str, str]) -> str:
-    """Returns the id of the trace that a message belongs to, or ""."""
-    found = _FORMAT.fullmatch(attributes.get(TRACEPARENT, ""))
-    return found[1] if found else ""
-
-
-def log_fields(attributes: Mapping[str, str]) -> dict[str, str]:
-    """Returns the fields for a log line about a message: its trace, if it has one."""
-    found = trace_id(attributes)
-    return {"trace_id": found} if found else {}
 
 
 def _to_attributes(span: trace.Span) -> dict[str, str]:
@@ -123,9 +67,6 @@ def with_trace(attributes: Mapping[str, str]) -> dict[str, str]:
     if _tracer is None:
         return {**_sender.get(), **attributes}
     return {**_to_attributes(trace.get_current_span()), **attributes}
-
-
-# --- Publishing ------------------------------------------------------------------------------------------------
 
 
 def send(messages: Sequence[NewMessage]) -> AbstractContextManager[Mapping[str, str]]:
@@ -187,8 +128,6 @@ def _links(published: Sequence[tuple[str, Mapping[str, str]]]) -> list[Link]:
             links.append(Link(context, {name: value}))
     return links
 
-
-# --- Consuming -------------------------------------------------------------------------------------------------
 
 NO_SPAN: AbstractContextManager[None] = nullcontext()
 
@@ -260,9 +199,6 @@ def _record_errors(span: trace.Span) -> Iterator[None]:
         span.set_status(StatusCode.ERROR, type(error).__name__)
         span.set_attribute("error.type", type(error).__qualname__)
         raise
-
-
-# --- Other spans -------------------------------------------------------------------------------------------------
 
 
 def client_span(name: str, **attributes: str) -> AbstractContextManager[None]:
@@ -339,9 +275,6 @@ def _request(tracer: trace.Tracer | None, method: str, sender: Mapping[str, str]
         method, context=context, kind=SpanKind.SERVER, attributes=attributes, record_exception=False
     ) as span:
         yield RequestSpan(span)
-
-
-# --- Logs ------------------------------------------------------------------------------------------------------
 
 
 def add_ids(logger: Any, method: str, line: dict[str, Any]) -> dict[str, Any]:
