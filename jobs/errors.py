@@ -12,6 +12,9 @@ class TransientError(Exception):
     had the whole request and its answer is unknown, so an effect outside our Postgres may have happened.
     """
 
+    retry_after: float = 0.0  # also for subclasses that do not call this constructor
+    may_have_happened = False
+
     def __init__(self, reason: str, *, retry_after: float = 0.0, may_have_happened: bool = False) -> None:
         super().__init__(reason)
         self.retry_after = retry_after
@@ -24,6 +27,8 @@ class AwayError(TransientError):
     The message is not charged with a receive until it is older than settings.OUTAGE_RETRY_PERIOD. The failure counts
     for the circuit breaker, unless only this message's destination is unavailable (`whole` is false).
     """
+
+    whole = True
 
     def __init__(
         self, reason: str, *, retry_after: float = 0.0, whole: bool = True, may_have_happened: bool = False
@@ -50,6 +55,14 @@ class UnknownOutcomeError(TransientError):
 
 class RefusedError(PermanentError):
     """The other service will never accept anything for this recipient."""
+
+
+class HandlerResultError(PermanentError):
+    """A handler returned something that the queue cannot use: a coroutine that has not run, or too few tasks."""
+
+
+class BrokenTransactionError(Exception):
+    """A handler returned although its transaction can no longer be committed."""
 
 
 class LeaseLostError(Exception):

@@ -43,9 +43,9 @@ routed AS (
     FROM message JOIN jobs_subscription s ON s.message_types ? message.type
 ),
 delivery AS (
-    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at)
+    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed)
     SELECT subscription_id, abs(hashtextextended(key, 0) %% partitions), id, published_at, event_id, key,
-           clock_timestamp() + %(delay)s * interval '1 second'
+           clock_timestamp() + %(delay)s * interval '1 second', %(delay)s > 0
     FROM routed ORDER BY id
     RETURNING subscription_id, part
 )

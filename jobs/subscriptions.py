@@ -8,6 +8,8 @@ from datetime import timedelta
 from functools import cache
 from typing import Any
 
+from django.conf import settings
+
 from jobs.hooks import load_declaration
 from jobs.messages import Message
 
@@ -24,10 +26,12 @@ OnFailure = Callable[[Message], None]
 class External:
     """A handler whose effect is outside our Postgres. No transaction is open while it happens.
 
-    prepare  returns a task for each message, or None if the effect is no longer wanted; may read the database
+    prepare  returns a list with a task for each message, in their order, or None where the effect is no longer wanted;
+             may read the database
     perform  performs one task and returns its result; runs in a thread, several at a time, without the database; may
              call `effect_slots.release_slot` while it only waits for an answer
-    record   writes the (message, result or None) pairs, in the transaction that acknowledges the messages
+    record   writes the (message, result or None) pairs, in the transaction that acknowledges the messages; if it
+             fails, it is called again with the same results
     on_failure  notes that the effect certainly did not happen, in the transaction that retries or dead-letters the
              message. Without this call, an effect that was prepared may have happened
     """
@@ -57,6 +61,7 @@ class Route:
     `promise`: an alarm opens when a message waits longer than this. None: settings.ALERT_PROMISE.
     `check`: raises for a message that the handler would always refuse, and changes nothing. It is called before a dead
     letter is redriven.
+    `max_receives`, `retry_backoff`: replace settings.MAX_RECEIVES and settings.RETRY_BACKOFF_BASE for this route.
     """
 
     name: str
@@ -68,6 +73,18 @@ class Route:
     salt: int = 1
     promise: timedelta | None = None
     check: Callable[[Message], object] | None = None
+    max_receives: int | None = None
+    retry_backoff: timedelta | None = None
+
+    @property
+    def receive_limit(self) -> int:
+        return int(settings.MAX_RECEIVES if self.max_receives is None else self.max_receives)
+
+    @property
+    def backoff_seconds(self) -> float:
+        return float(
+            (settings.RETRY_BACKOFF_BASE if self.retry_backoff is None else self.retry_backoff).total_seconds()
+        )
 
 
 @cache

@@ -84,11 +84,10 @@ def _no_second_try_within_a_drain() -> Iterator[None]:
     """Makes failed messages wait for the whole backoff. A random one may be so short that `drain` retries at once."""
     from django.test import override_settings
 
-    from jobs.worker import external_executor, failures
+    from jobs.worker import failures
 
     with pytest.MonkeyPatch.context() as patch, override_settings(RETRY_BACKOFF_BASE=timedelta(hours=1)):
-        for module in (failures, external_executor):
-            patch.setattr(module, "random", SimpleNamespace(uniform=lambda _low, high: high))
+        patch.setattr(failures, "random", SimpleNamespace(uniform=lambda _low, high: high))
         yield
 
 

@@ -12,7 +12,10 @@ from jobs.hooks import load_declaration
 from jobs.messages import is_command
 from jobs.models import Subscription
 from jobs.subscriptions import External, Route
+from jobs.worker.handler_calls import only_returns_its_work
 from jobs.worker.retries import longest_backoff
+
+MOST_RECEIVES = 1_000
 
 
 @register()
@@ -27,10 +30,14 @@ def check_handler_time_limit(**_: Any) -> Iterable[CheckMessage]:
 
 @register()
 def check_retention(**_: Any) -> Iterable[CheckMessage]:
-    waits = sum(
-        longest_backoff(n, base=settings.RETRY_BACKOFF_BASE.total_seconds()) for n in range(1, settings.MAX_RECEIVES)
+    routes: list[Route] = load_declaration("QUEUE_ROUTES", "ROUTES", [])
+    retries = {(route.receive_limit, route.backoff_seconds) for route in routes}
+    retries.add((settings.MAX_RECEIVES, settings.RETRY_BACKOFF_BASE.total_seconds()))
+    longest = max(
+        receives * settings.VISIBILITY_TIMEOUT.total_seconds()
+        + sum(longest_backoff(n, base=base) for n in range(1, min(receives, MOST_RECEIVES)))
+        for receives, base in retries
     )
-    longest = settings.MAX_RECEIVES * settings.VISIBILITY_TIMEOUT.total_seconds() + waits
     if settings.LEDGER_RETENTION.total_seconds() <= longest:
         yield Error(
             f"LEDGER_RETENTION must be longer than {longest:.0f} s, during which a message can be retried.",
@@ -77,3 +84,16 @@ def check_routes(**_: Any) -> Iterable[CheckMessage]:
             )
         if not 1 <= route.partitions <= 1024 or not 1 <= route.batch <= 10_000:
             yield Error(f"{route.name!r}: partitions must be 1 to 1,024 and batch 1 to 10,000.", id="jobs.E008")
+        if not 1 <= route.receive_limit <= MOST_RECEIVES or route.backoff_seconds < 0:
+            yield Error(
+                f"{route.name!r}: max_receives must be 1 to {MOST_RECEIVES:,}, and retry_backoff must not be negative.",
+                id="jobs.E022",
+            )
+        parts = vars(route.handler) if isinstance(route.handler, External) else {"handler": route.handler}
+        for part, function in {**parts, "check": route.check}.items():
+            if only_returns_its_work(function):
+                yield Error(
+                    f"{route.name!r}: {part} is an async function or a generator, so calling it does not run it.",
+                    hint="Use a plain function. asgiref.sync.async_to_sync makes one of an async function.",
+                    id="jobs.E023",
+                )

@@ -14,6 +14,7 @@ from jobs.hooks import load_declaration
 from jobs.models import ScheduledJob
 from jobs.scheduler import cron
 from jobs.scheduler.job import Job, Zone
+from jobs.worker.handler_calls import only_returns_its_work
 
 _SLUG = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*")
 
@@ -41,6 +42,12 @@ def check_schedule(**_: Any) -> Iterable[CheckMessage]:
 
 
 def _check_job(job: Job) -> Iterable[CheckMessage]:
+    if only_returns_its_work(job.handler):
+        yield Error(
+            f"The handler of {job.name!r} is an async function or a generator, so calling it does not run it.",
+            hint="Use a plain function. asgiref.sync.async_to_sync makes one of an async function.",
+            id="jobs.E023",
+        )
     if job.zone is not Zone.UTC:
         yield Error(
             f"The schedule of {job.name!r} is not UTC.",

@@ -2,6 +2,7 @@
 
 jobs_message         the log: append-only, with a partition for each month, so that retention drops whole tables
 jobs_delivery        one row for each message and subscription, deleted on ack; small and frequently updated
+jobs_partition       one row for each partition, which a batch locks; it has no model
 processed_messages   the ledger: which consumer has applied which event
 """
 
@@ -122,8 +123,7 @@ class Delivery(models.Model):
     waiting    for a retry or a delay: not leased, with `visible_at` in the future
     suspect    leased, but `visible_at` has passed: its worker died
 
-    Deliveries are taken in the order of the primary key. No index has a column that a lease changes, which keeps
-    updates cheap.
+    Deliveries are taken in the order of their ids. Claims do not see `delayed` ones (jobs/queue/delays.py).
     """
 
     pk = models.CompositePrimaryKey("subscription", "part", "id")
@@ -139,6 +139,7 @@ class Delivery(models.Model):
     lease_token = models.BigIntegerField(null=True)
     first_received_at = models.DateTimeField(null=True)
     failures = models.JSONField(null=True)
+    delayed = models.BooleanField(db_default=False)
 
     class Meta:
         managed = False

@@ -8,6 +8,7 @@ import signal
 import sys
 import time
 from collections.abc import Callable
+from typing import NoReturn
 
 import structlog
 from django.db import connections
@@ -77,6 +78,11 @@ def _run_forked(work: Callable[[], int]) -> None:
         log.exception("process.failed")
         code = 1
     # A normal exit frees every object, which copies tens of megabytes of the memory that we share with the parent.
+    exit_now(code)
+
+
+def exit_now(code: int) -> NoReturn:
+    """Ends this process after its exit handlers, without waiting for its threads."""
     try:
         atexit._run_exitfuncs()  # sends the last notifications and spans
         sys.stdout.flush()

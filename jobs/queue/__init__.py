@@ -3,6 +3,7 @@
 batches         takes messages whose effects are written to our Postgres; the open transaction is their lease
 leases          claims messages whose effects happen outside it, and acknowledges them
 settle          puts failed deliveries back, dead-letters them, and queues dead letters again
+delays          keeps deliveries that wait for their time out of the way
 ready           finds the partitions that have work; notifications tells workers of them at once
 starting_marks  finds where a new worker starts to scan them
 rates           keeps the rates at which workers may handle them
@@ -13,9 +14,11 @@ message_log     reads the log; months creates and drops its partitions; retentio
 from typing import NamedTuple
 
 # The deliveries of a worker that died are suspects, and are handled one at a time. After one crash, most of them are
-# harmless, so other consumers go on working (SHARED). After two, the worker process does nothing else (ISOLATED), so
-# that further crashes are charged to the right message. The values are the most crashes that each mode allows.
+# harmless, so any worker handles them (SHARED). After two, they get a process of their own (ISOLATED), so that further
+# crashes are charged to the right message. The values are the most crashes that each mode allows.
 SHARED, ISOLATED = 1, 32_767
+# Tells database servers apart. A pooler can lead to another one without ending our connection.
+SERVER = "extract(epoch FROM pg_postmaster_start_time()) || current_database()"
 
 
 class Partition(NamedTuple):
@@ -23,3 +26,8 @@ class Partition(NamedTuple):
 
     subscription: int  # the id
     part: int
+
+    @property
+    def number(self) -> int:
+        """Returns a number that no other partition of any subscription has."""
+        return self.subscription << 15 | self.part

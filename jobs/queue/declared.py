@@ -2,9 +2,17 @@
 
 from __future__ import annotations
 
+from jobs.lib.database import execute
 from jobs.models import Subscription
 from jobs.queue.months import ensure_message_partitions
 from jobs.subscriptions import load_routes
+
+CREATE_PARTITION_ROWS = """
+INSERT INTO jobs_partition (subscription_id, part)
+SELECT id, generate_series(0, partitions - 1) FROM jobs_subscription
+EXCEPT SELECT subscription_id, part FROM jobs_partition
+ORDER BY 1, 2 ON CONFLICT DO NOTHING
+"""
 
 
 def ensure_subscriptions() -> dict[str, int]:
@@ -29,7 +37,13 @@ def ensure_subscriptions() -> dict[str, int]:
     if missing:
         Subscription.objects.bulk_create(missing, ignore_conflicts=True)  # another worker may create them now
         ids = subscription_ids()
+    create_partition_rows()
     return {name: ids[name] for name in routes}
+
+
+def create_partition_rows() -> None:
+    """Creates the missing rows of jobs_partition, which batches lock."""
+    execute(CREATE_PARTITION_ROWS)
 
 
 def update_subscriptions() -> None:

@@ -14,16 +14,19 @@ from django.conf import settings
 
 from jobs.lib.database import execute, fetch_by_index, fetch_tuples
 from jobs.messages import Message, dumps
-from jobs.queue import Partition
+from jobs.queue import Partition, delays
 from jobs.queue.batches import ScanResult
 from jobs.queue.settle import HeldDeliveries
+
+WORKER_SHIFT = 40  # a token is its worker's number, followed by so many bits of a sequence
+SUSPECT_WINDOW = 500  # how many of the oldest deliveries a claim searches for suspects
 
 # Leases the oldest deliveries that are due. These subscriptions have no order, so keys do not matter. A delivery whose
 # worker crashed still has a token and is a suspect. Suspects are claimed separately: those with at most
 # `suspect_crashes` crashes. The first row describes the claim as JSON. The others are the messages, with columns in the
 # order of Message's fields.
-CLAIM = """
-WITH token AS MATERIALIZED (SELECT %(worker)s + nextval('jobs_lease_token') AS value),
+CLAIM = f"""
+WITH token AS MATERIALIZED (SELECT %(worker)s + (nextval('jobs_lease_token') & {2**WORKER_SHIFT - 1}) AS value),
 claimed AS (
     UPDATE jobs_delivery d
     SET visible_at = clock_timestamp() + %(lease)s * interval '1 second', lease_token = token.value,
@@ -32,11 +35,11 @@ claimed AS (
             jsonb_strip_nulls(jsonb_build_object(
                 'at', d.visible_at, 'receive', d.receive_count, 'error_class', 'LeaseExpired',
                 'reason', 'its worker stopped responding',
-                'worker', (SELECT max(owner) FROM jobs_process WHERE number = d.lease_token >> 40)))) END
+                'worker', (SELECT max(owner) FROM jobs_process WHERE number = d.lease_token >> {WORKER_SHIFT})))) END
     FROM token
     WHERE d.ctid = ANY (ARRAY(
         SELECT ctid FROM jobs_delivery
-        WHERE subscription_id = %(subscription)s AND part = %(part)s AND id >= %(from_id)s
+        WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s
           AND visible_at <= clock_timestamp()
           AND CASE %(suspect_crashes)s WHEN 0 THEN lease_token IS NULL
                                 ELSE lease_token IS NOT NULL AND receive_count <= %(suspect_crashes)s END
@@ -48,30 +51,28 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
        jsonb_build_object(
            'token', token.value,
            'count', (SELECT count(*) FROM claimed),
-           'first_id', head.first_id,
+           'first_id', (SELECT id FROM jobs_delivery
+                        WHERE subscription_id = %(subscription)s AND part = %(part)s AND id >= %(from_id)s
+                        ORDER BY id LIMIT 1),
            'xmin', pg_snapshot_xmin(pg_current_snapshot())::text::bigint,
            'xid', CASE WHEN EXISTS (SELECT FROM claimed) THEN pg_current_xact_id()::text::bigint END,
            'suspect_crashes', head.suspect_crashes
        )::text AS claim
 FROM token, (
-    SELECT min(id) AS first_id, min(receive_count) FILTER (WHERE lease_token IS NOT NULL AND due) AS suspect_crashes
+    SELECT min(receive_count) FILTER (WHERE lease_token IS NOT NULL AND due) AS suspect_crashes
     FROM (
         SELECT id, receive_count, lease_token, visible_at <= clock_timestamp() AS due FROM jobs_delivery
-        WHERE subscription_id = %(subscription)s AND part = %(part)s AND id >= %(from_id)s ORDER BY id LIMIT %(window)s
+        WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s ORDER BY id LIMIT %(window)s
     ) oldest
 ) head
 UNION ALL
-SELECT claimed.id, m.id, m.event_id, m.type, m.key, m.body::text, nullif(m.attributes::text, '{}'),
+SELECT claimed.id, m.id, m.event_id, m.type, m.key, m.body::text, nullif(m.attributes::text, '{{}}'),
        m.published_at::text, claimed.receive_count, NULL
 FROM claimed CROSS JOIN LATERAL (
     SELECT * FROM jobs_message WHERE published_at = claimed.published_at AND id = claimed.message_id OFFSET 0
 ) m
 ORDER BY id NULLS FIRST
-"""
-
-
-WORKER_SHIFT = 40  # the bits below are enough for thirty years at a thousand leases a second
-SUSPECT_WINDOW = 500  # how many of the oldest deliveries a claim searches for suspects
+"""  # noqa: S608
 
 
 @dataclass(frozen=True)
@@ -96,6 +97,7 @@ def claim(
     """
     parameters = {
         **partition._asdict(),
+        "number": partition.number,
         "from_id": from_id,
         "window": SUSPECT_WINDOW,
         "batch": batch,
@@ -109,8 +111,22 @@ def claim(
     return Claim(partition, found["token"], [Message._make(row[:-1]) for row in rows], scan, found["suspect_crashes"])
 
 
+# Limits the waits of a handler's code in the open transaction. The leases of other effects are not renewed meanwhile.
+_LIMITS = """set_config('lock_timeout', %(lock_limit)s, true), set_config('statement_timeout', %(limit)s, true)"""
+
+
+def _limits() -> dict[str, str]:
+    limit = settings.HANDLER_TIME_LIMIT.total_seconds() * 1000
+    return {"lock_limit": f"{limit / 10:.0f}ms", "limit": f"{limit * 0.8:.0f}ms"}
+
+
+def limit_waits() -> None:
+    """Lets the server end statements of the open transaction that wait or run for too long. `ack` does so too."""
+    fetch_tuples(f"SELECT {_LIMITS}", _limits())
+
+
 # Deletes the deliveries that are still ours, and writes the ledger.
-ACK = """
+ACK = f"""
 WITH deleted AS (
     DELETE FROM jobs_delivery
     WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = ANY(%(ids)s) AND lease_token = %(token)s
@@ -123,8 +139,9 @@ fresh AS (
 )
 SELECT (SELECT count(*) FROM deleted),
        CASE WHEN (SELECT count(*) FROM fresh) < %(expected)s
-            THEN (SELECT coalesce(array_agg(event_id), '{}') FROM fresh) END
-"""
+            THEN (SELECT coalesce(array_agg(event_id), '{{}}') FROM fresh) END,
+       {_LIMITS}
+"""  # noqa: S608
 
 
 def ack(claim: Claim, consumer: str, messages: Sequence[Message]) -> tuple[int, set[str] | None]:
@@ -137,9 +154,10 @@ def ack(claim: Claim, consumer: str, messages: Sequence[Message]) -> tuple[int, 
         "token": claim.token,
         "consumer": consumer,
         "expected": len(messages),
+        **_limits(),
         "ids": [message.id for message in messages],
     }
-    [(count, fresh)] = fetch_by_index(ACK, parameters)
+    [(count, fresh, *_)] = fetch_by_index(ACK, parameters)
     return count, None if fresh is None else set(fresh)
 
 

@@ -6,10 +6,13 @@ and give the deliveries new ids, so that no worker's low-water mark has passed t
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import datetime
 
 import structlog
+from django.conf import settings
 from django.db import transaction
 from django.db.models.functions import Now
 
@@ -18,6 +21,7 @@ from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
+from jobs.queue.declared import create_partition_rows
 from jobs.subscriptions import load_routes
 
 log = structlog.get_logger(__name__)
@@ -51,35 +55,62 @@ def limit(*, name: str, **limits: float | None) -> None:
 # takes its snapshot afterwards, so it sees the new state. Readers are not blocked.
 LOCK_DELIVERIES = "LOCK TABLE jobs_delivery IN SHARE ROW EXCLUSIVE MODE"
 # The deliveries get new ids in the old order, because the old ids may be below a worker's low-water mark in the new
-# partition. Deliveries in flight go back uncharged, and their worker cannot settle them without its token.
+# partition. A worker could not settle a delivery that has moved, so none may be leased.
 MOVE_DELIVERIES = """
 WITH moved AS (DELETE FROM jobs_delivery WHERE subscription_id = %(subscription)s RETURNING *)
-INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, receive_count,
-                           lease_token, first_received_at, failures)
+INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
+                           receive_count, lease_token, first_received_at, failures)
 SELECT subscription_id, abs(hashtextextended(key, 0) %% %(partitions)s), message_id, published_at, event_id, key,
-       CASE WHEN in_flight THEN clock_timestamp() ELSE visible_at END,
-       receive_count - CASE WHEN in_flight THEN 1 ELSE 0 END, CASE WHEN in_flight THEN NULL ELSE lease_token END,
-       first_received_at, failures
-FROM (SELECT *, lease_token IS NOT NULL AND visible_at > clock_timestamp() AS in_flight FROM moved) moved
-ORDER BY moved.id
+       visible_at, delayed, receive_count, lease_token, first_received_at, failures
+FROM moved ORDER BY moved.id
 """
+LEASED = """
+SELECT count(*) FROM jobs_delivery
+WHERE subscription_id = %s AND lease_token IS NOT NULL AND visible_at > clock_timestamp()
+"""
+WAIT_SECONDS = 0.5  # between two looks at the running effects
 
 
-def repartition(*, name: str, partitions: int) -> int:
+def repartition(*, name: str, partitions: int, on_wait: Callable[[int], None] = lambda running: None) -> int:
     """Changes the number of partitions while the system runs, and keeps the order of every key.
 
-    Publishers and workers wait meanwhile, for about a second per 100,000 deliveries. Returns how many waiting
+    If effects outside Postgres are running, it pauses the subscription until they have ended, and calls `on_wait` with
+    their number. Then publishers and workers wait for about a second per 100,000 deliveries. Returns how many waiting
     deliveries moved. Raises ValueError.
     """
     if not 1 <= partitions <= MAX_PARTITIONS:
         raise ValueError(f"partitions must be from 1 to {MAX_PARTITIONS:,}.")
-    subscription = Subscription.objects.get(name=name).pk
-    with transaction.atomic():
-        execute(LOCK_DELIVERIES)
-        Subscription.objects.filter(pk=subscription).update(partitions=partitions)
-        moved = execute(MOVE_DELIVERIES, {"subscription": subscription, "partitions": partitions})
+    subscription = Subscription.objects.get(name=name)
+    moved = _move_unless_leased(subscription.pk, partitions)
+    if moved is None:
+        with _paused(subscription):
+            on_wait(fetch_value(LEASED, [subscription.pk]))
+            while moved is None:
+                time.sleep(WAIT_SECONDS)
+                if not fetch_value(LEASED, [subscription.pk]):
+                    moved = _move_unless_leased(subscription.pk, partitions)
     log.info("subscription.repartitioned", subscription=name, partitions=partitions, moved=moved)
     return moved
+
+
+def _move_unless_leased(subscription: int, partitions: int) -> int | None:
+    with transaction.atomic():
+        execute(LOCK_DELIVERIES)
+        if fetch_value(LEASED, [subscription]):
+            return None
+        Subscription.objects.filter(pk=subscription).update(partitions=partitions)
+        create_partition_rows()
+        return execute(MOVE_DELIVERIES, {"subscription": subscription, "partitions": partitions})
+
+
+@contextmanager
+def _paused(subscription: Subscription) -> Iterator[None]:
+    pause(name=subscription.name)
+    try:
+        yield
+    finally:
+        if subscription.paused_at is None:
+            resume(name=subscription.name)
 
 
 def remove(*, name: str) -> int:
@@ -94,6 +125,7 @@ def remove(*, name: str) -> int:
         execute(LOCK_DELIVERIES)
         subscription = Subscription.objects.get(name=name)
         removed = execute("DELETE FROM jobs_delivery WHERE subscription_id = %s", [subscription.pk])
+        execute("DELETE FROM jobs_partition WHERE subscription_id = %s", [subscription.pk])
         subscription.delete()
     # Apart, because a redrive locks its dead letters before it writes deliveries.
     sent = DeadLetter.objects.filter(subscription_name=name, outcome=RedriveOutcome.SENT).values_list("pk", flat=True)
@@ -103,27 +135,39 @@ def remove(*, name: str) -> int:
     return removed
 
 
-# Queues the next messages of the log that a subscription has not applied.
-REPLAY = """
-INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
-SELECT s.id, abs(hashtextextended(k.key, 0) %% s.partitions), m.id, m.published_at, m.event_id, k.key
+# The messages of the log that a subscription has not applied. An operator decides about its dead letters separately.
+UNAPPLIED = """
 FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
 CROSS JOIN LATERAL (SELECT CASE s.salt WHEN 1 THEN m.key ELSE m.key || '#' || m.id %% s.salt END AS key) k
-WHERE s.id = %(subscription)s AND m.published_at >= %(since)s AND m.id > %(after)s AND m.id <= %(until)s
-  AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
+WHERE s.id = %(subscription)s AND m.published_at >= %(since)s AND coalesce(m.attributes ->> 'only_for', s.name) = s.name
   AND NOT EXISTS (SELECT FROM processed_messages p WHERE p.consumer_name = s.name AND p.event_id = m.event_id)
+  AND NOT EXISTS (SELECT FROM jobs_deadletter l WHERE l.subscription_name = s.name AND l.event_id = m.event_id)
+"""
+OLDER_THAN_LEDGER = f"SELECT count(*) {UNAPPLIED} AND m.published_at < clock_timestamp() - %(retention)s"
+REPLAY = f"""
+INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
+SELECT s.id, abs(hashtextextended(k.key, 0) %% s.partitions), m.id, m.published_at, m.event_id, k.key
+{UNAPPLIED} AND m.id > %(after)s AND m.id <= %(until)s
 ORDER BY m.id LIMIT %(limit)s
 RETURNING message_id
 """
 
 
-def replay(*, name: str, since: datetime, progress: Callable[[int], None] = lambda queued: None) -> int:
+def replay(*, name: str, since: datetime, told: str = "", progress: Callable[[int], None] = lambda queued: None) -> int:
     """Queues the messages of the log from `since` on that the subscription has not applied. Returns their number.
 
     The subscription is paused meanwhile. Messages published during the replay come after the replayed ones. Raises
-    ValueError if the subscription has a backlog, because its messages would be queued twice.
+    ValueError if the subscription has a backlog, because its messages would be queued twice, and for messages that the
+    ledger may have forgotten, unless `told` names who agreed to process them again.
     """
     subscription = Subscription.objects.get(name=name)
+    retention = settings.LEDGER_RETENTION
+    selection = {"subscription": subscription.pk, "since": since, "retention": retention}
+    if not told.strip() and (old := fetch_value(OLDER_THAN_LEDGER, selection)):
+        raise ValueError(
+            f"The replay includes {count_of(old, 'message')} older than {retention.days} days, which may be processed a"
+            " second time. Choose a later time, or name who agreed to that with --told."
+        )
     was_paused = subscription.paused_at is not None
     pause(name=name)
     if waiting := fetch_value("SELECT count(*) FROM jobs_delivery WHERE subscription_id = %s", [subscription.pk]):
@@ -135,17 +179,14 @@ def replay(*, name: str, since: datetime, progress: Callable[[int], None] = lamb
         until = fetch_value("SELECT coalesce(max(id), 0) FROM jobs_message")
     after = queued = 0
     while after < until:
-        ids = fetch_tuples(
-            REPLAY,
-            {"subscription": subscription.pk, "since": since, "after": after, "until": until, "limit": REPLAY_BATCH},
-        )
+        ids = fetch_tuples(REPLAY, {**selection, "after": after, "until": until, "limit": REPLAY_BATCH})
         after = max(ids)[0] if ids else until
         queued += len(ids)
         progress(queued)
     _move_behind_replayed(subscription.pk)
     if not was_paused:
         resume(name=name)
-    log.info("subscription.replayed", subscription=name, since=since.isoformat(), queued=queued)
+    log.info("subscription.replayed", subscription=name, since=since.isoformat(), queued=queued, told=told)
     return queued
 
 

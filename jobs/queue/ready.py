@@ -6,25 +6,41 @@ from collections.abc import Sequence
 
 from jobs.lib.database import fetch_by_index
 from jobs.messages import dumps
-from jobs.queue import Partition
+from jobs.queue import Partition, delays
+from jobs.queue.declared import create_partition_rows
 
-READY_PARTITIONS = """
-SELECT s.id, p.part
-FROM jobs_subscription s
-CROSS JOIN generate_series(0, s.partitions - 1) AS p (part)
-LEFT JOIN jsonb_to_recordset(%(marks)s::jsonb) AS k (subscription smallint, part smallint, mark bigint)
-       ON k.subscription = s.id AND k.part = p.part
-WHERE s.id = ANY(%(subscriptions)s) AND s.paused_at IS NULL AND EXISTS (
-    SELECT FROM jobs_delivery d
-    WHERE d.subscription_id = s.id AND d.part = p.part AND d.id >= coalesce(k.mark, 0)
-      AND d.visible_at <= clock_timestamp()
-)
-"""
+READY_PARTITIONS = f"""
+SELECT id, part, has_due_delayed,
+       (SELECT true FROM jobs_partition p WHERE (p.subscription_id, p.part) = (found.id, found.part))
+FROM (
+    SELECT s.id, p.part, {delays.FIRST_DUE.format(number="n.number")} <= clock_timestamp() AS has_due_delayed, (
+        SELECT id FROM jobs_delivery
+        WHERE {delays.NUMBER} = n.number AND NOT delayed AND id >= coalesce(k.mark, 0)
+          AND visible_at <= clock_timestamp()
+        ORDER BY id LIMIT 1
+    ) AS first_due
+    FROM jobs_subscription s
+    CROSS JOIN generate_series(0, s.partitions - 1) AS p (part)
+    CROSS JOIN LATERAL (SELECT s.id::int << 15 | p.part) AS n (number)
+    LEFT JOIN jsonb_to_recordset(%(marks)s::jsonb) AS k (subscription smallint, part smallint, mark bigint)
+           ON k.subscription = s.id AND k.part = p.part
+    WHERE s.id = ANY(%(subscriptions)s) AND s.paused_at IS NULL OFFSET 0
+) found
+WHERE has_due_delayed OR first_due IS NOT NULL
+"""  # noqa: S608
 
 
 def ready_partitions(subscriptions: Sequence[int], marks: dict[Partition, int]) -> set[Partition]:
-    """Returns the partitions of unpaused subscriptions that have something due at or after their low-water mark."""
+    """Returns the partitions of unpaused subscriptions that have something due at or after their low-water mark.
+
+    It releases their delayed deliveries that are due.
+    """
     rows = [{**partition._asdict(), "mark": mark} for partition, mark in marks.items()]
     # Otherwise the planner would read all deliveries of other subscriptions to find that an idle one has none.
     found = fetch_by_index(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
-    return {Partition(*row) for row in found}
+    for subscription, part, has_due_delayed, _ in found:
+        if has_due_delayed:
+            delays.release_due(Partition(subscription, part))
+    if not all(has_row for *_, has_row in found):  # the second release adds partitions without rows
+        create_partition_rows()
+    return {Partition(subscription, part) for subscription, part, *_ in found}

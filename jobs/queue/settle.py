@@ -31,7 +31,7 @@ EARLIER = """jsonb_path_query_array(coalesce({failures}, '[]'), '$[*] ? (!(@.rec
 OURS = "CASE WHEN %(token)s::bigint IS NULL THEN d.visible_at <= clock_timestamp() ELSE d.lease_token = %(token)s END"
 PUT_BACK = """
 UPDATE jobs_delivery d
-SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', lease_token = NULL,
+SET visible_at = clock_timestamp() + %(delay)s * interval '1 second', delayed = %(delay)s > 0, lease_token = NULL,
     receive_count = r.receives, first_received_at = coalesce(d.first_received_at, clock_timestamp()),
     failures = CASE WHEN %(failure)s::jsonb IS NULL THEN d.failures
                     ELSE {earlier}
@@ -148,12 +148,12 @@ def _as_parameters(details: DeadLetterDetails) -> dict[str, Any]:
     if details.worker:
         failure["worker"] = details.worker
     return {
-        "origin": _clean(details.origin, 200),
+        "origin": clean_text(details.origin, 200),
         "fingerprint": details.fingerprint,
         "cause": details.cause,
-        "error_class": _clean(details.error_class, 200),
-        "reason": _clean(details.reason, 2_000),
-        "traceback": _clean(details.traceback, 20_000),
+        "error_class": clean_text(details.error_class, 200),
+        "reason": clean_text(details.reason, 2_000),
+        "traceback": clean_text(details.traceback, 20_000),
         "failure": dumps(storable(failure)),
         "receives": details.receives,
     }
@@ -210,14 +210,14 @@ def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[i
     return set(sent), [Partition(*each) for each in json.loads(partitions)]
 
 
-def _clean(text: str, longest: int) -> str:
+def clean_text(text: str, longest: int) -> str:
     text = UNSTORABLE.sub("�", text)
     return text if len(text) <= longest else text[: longest - 1] + "…"
 
 
 def storable(failure: dict[str, Any]) -> dict[str, Any]:
     """Returns the details of a failure with texts that Postgres can store, shortened."""
-    return {key: _clean(value, 500) if isinstance(value, str) else value for key, value in failure.items()}
+    return {key: clean_text(value, 500) if isinstance(value, str) else value for key, value in failure.items()}
 
 
 RECORD_SUPPRESSED = """

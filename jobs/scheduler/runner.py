@@ -22,7 +22,8 @@ from jobs.scheduler import cron, rules, store
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.lock_renewal import LockRenewal
 from jobs.scheduler.rules import SlotOutcome
-from jobs.worker.retries import CRASHES, FailureKind, classify, longest_backoff
+from jobs.worker.handler_calls import HANDLER_ERRORS, call
+from jobs.worker.retries import FailureKind, classify, longest_backoff, reason_of
 
 log = structlog.get_logger(__name__)
 
@@ -52,10 +53,10 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
             tracing.scheduled(run.job, slot, run.attempt),
             structlog.contextvars.bound_contextvars(job=run.job),
         ):
-            job.handler(run)
+            call(job.handler, run)
     except LockLostError as error:
         result, detail = RunResult.LOST, str(error)
-    except (Exception, *CRASHES) as error:
+    except HANDLER_ERRORS as error:
         result = _record_failure(job, run, error, last=last)
     else:
         result = RunResult.RAN if store.finish(run.claimed, SlotOutcome.RAN) else RunResult.LOST
@@ -84,7 +85,7 @@ def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> 
     kind = FailureKind.TRANSIENT if isinstance(error, StoppedError | TimeLimitError) else classify(error)
     if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH}:
         log.error(kind.value, job=run.job, exc_info=error)
-    error_class, reason = type(error).__name__, str(error) or type(error).__name__
+    error_class, reason = type(error).__name__, reason_of(error)
     if last or kind is FailureKind.PERMANENT or not _should_retry(job, run.claimed):
         is_ours = store.finish(run.claimed, SlotOutcome.FAILED, error_class=error_class, reason=reason)
         return RunResult.FAILED if is_ours else RunResult.LOST

@@ -11,19 +11,19 @@ from collections.abc import Callable, Sequence
 from typing import cast
 
 import structlog
-from django.conf import settings
-from django.db import transaction
+from django.db import connection, transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib import tracing
-from jobs.lib.database import connection_is_lost
 from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
 from jobs.queue import batches, settle
-from jobs.queue.batches import NOTHING_SCANNED, Batch, Scan, ScanResult
+from jobs.queue.batches import NOTHING_SCANNED, Batch, BatchAttempt, Scan, ScanResult
 from jobs.subscriptions import Apply, Route
+from jobs.worker.batch_sizes import BatchSize, SlowBatchError, TimedBatch
 from jobs.worker.failures import WorkerCrashError, postpone_unknown_types, settle_failure
-from jobs.worker.retries import CRASHES
+from jobs.worker.handler_calls import HANDLER_ERRORS, call_in_transaction, current_session, raise_if_disconnected
+from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
 
@@ -47,24 +47,26 @@ class BatchExecutor:
         next_scan: Callable[[], Scan],
         on_scan: Callable[[Scan, Batch, int], None],
         stopping: Callable[[], bool],
-        on_attempt: Callable[[], None],
+        activity: Activity,
+        size: BatchSize,
     ) -> None:
         self.route = route
         self.handler = cast(Apply, route.handler)
         self.next_scan = next_scan
         self.on_scan = on_scan
         self.stopping = stopping
-        self.on_attempt = on_attempt
+        self.activity = activity
+        self.size = size
         self.applied = 0
         self.batch: Batch | None = None  # while its transaction is open
-        self._crashed: int | None = None  # the attempt that looked like a crash in the last scan
+        self._crashed: BatchAttempt | None = None  # the attempt that looked like a crash in the last scan
         self._check_ledger = False
 
     def run(self, size: int) -> ScanResult:
         """Applies or settles up to `size` messages and returns the last scan. Raises if the connection is lost."""
         sizes, result = [size], NOTHING_SCANNED
         while sizes:
-            result, further = self._run_transaction(sizes.pop())
+            result, further = self._run_transaction(min(sizes.pop(), self.size.limit))
             if self.stopping():
                 break  # nothing is in flight between two transactions
             sizes += further
@@ -72,8 +74,8 @@ class BatchExecutor:
 
     def _run_transaction(self, size: int) -> tuple[ScanResult, list[int]]:
         """Returns the scan, and the sizes of the batches to try next, in reverse order."""
-        self.on_attempt()
-        scan = self.next_scan()
+        self.activity.start()
+        scan, session = self.next_scan(), current_session()
         try:
             with transaction.atomic():
                 batch = batches.take(scan, size, check_ledger=self._check_ledger)
@@ -87,8 +89,9 @@ class BatchExecutor:
             batches.clear_attempt(scan.partition)
             self._check_ledger = True
             return NOTHING_SCANNED, [size]
-        except (Exception, *CRASHES) as error:
-            if connection_is_lost(error) or self.batch is None:
+        except HANDLER_ERRORS as error:
+            raise_if_disconnected(session, error)
+            if self.batch is None:
                 raise
             batches.clear_attempt(scan.partition)
             return batch.scan, self._fail(batch, error)
@@ -104,13 +107,13 @@ class BatchExecutor:
         return batch.scan, []
 
     def _handle(self, batch: Batch) -> None:
-        messages = batch.messages
+        messages, limit = batch.messages, self.route.receive_limit
         if batch.missing:
             raise LeaseLostError(f"another worker took {batch.missing} of the deliveries")
         if any(message.type not in self.route.message_types for message in messages):
             raise UnknownTypeError
-        if any(message.receive_count > settings.MAX_RECEIVES for message in messages):
-            raise WorkerCrashError
+        if any(message.receive_count > limit for message in messages):
+            raise WorkerCrashError(limit)
         fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)
         if batch.fresh is not None:
             settle.record_suppressed(self.route.name, messages, batch.fresh)
@@ -119,19 +122,33 @@ class BatchExecutor:
             structlog.contextvars.bound_contextvars(subscription=self.route.name, event_id=messages[0].event_id),
         ):
             if fresh:
-                self.handler(fresh)
+                self._call_handler(fresh)
             log.debug("batch.applied", size=len(messages), suppressed=len(messages) - len(fresh))
+
+    def _call_handler(self, messages: Sequence[Message]) -> None:
+        timed, began = TimedBatch(messages), time.monotonic()
+        try:
+            with self.activity.in_handler(messages[0].event_id), connection.execute_wrapper(timed.before_statement):
+                call_in_transaction(self.handler, timed, self.activity)
+        finally:
+            self.size.record(len(messages), time.monotonic() - began)
+            if timed.was_stopped:  # whatever the handler made of that error
+                raise SlowBatchError
 
     def _fail(self, batch: Batch, error: BaseException) -> list[int]:
         """Settles a message that failed alone. Otherwise returns the sizes of the halves to try."""
         messages, name = batch.messages, self.route.name
-        if isinstance(error, LeaseLostError):
+        if batch.missing:
             log.warning("lease.lost", subscription=name, detail=str(error))
         elif isinstance(error, UnknownTypeError):
             self._settle(batch, lambda: postpone_unknown_types(batch, self.route, messages))
             return [len(messages)]
         elif len(messages) == 1:
-            self._settle(batch, lambda: settle_failure(batch, name, messages[0], error))
+            self._settle(batch, lambda: settle_failure(batch, self.route, messages[0], error))
+        elif isinstance(error, SlowBatchError):
+            log.warning("batch.too_slow", subscription=name, size=len(messages))
+            self.size.limit = 1
+            return [1]
         else:
             log.info("batch.halved", subscription=name, size=len(messages), error=type(error).__name__)
             half = len(messages) // 2

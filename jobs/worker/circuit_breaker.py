@@ -93,12 +93,6 @@ class CircuitBreaker:
         if before.is_open and not self._state.is_open:
             log.info("breaker.closed", breaker=self.name)
 
-    def seconds_since(self, moment: datetime) -> float:
-        """Returns how long ago `moment` was by the database's clock."""
-        if self._now is None:
-            self._remember(*_read(self.name)[:2])
-        return (self._database_time() - moment).total_seconds()
-
     def _change(self, change: Callable[[BreakerRow, datetime], BreakerRow], *, reason: str = "") -> BreakerRow:
         """Changes the row under its lock and returns the state before. An empty `reason` keeps the stored one."""
         with transaction.atomic():

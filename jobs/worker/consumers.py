@@ -1,4 +1,4 @@
-"""Runs consumers and polls for their work. Each consumer is a thread with its own database connection.
+"""Runs consumers. Each is a thread with its own database connection.
 
 A `DatabaseConsumer` (database_consumer.py) applies effects in our Postgres; all such subscriptions share a few of them.
 An `ExternalConsumer` (external_consumer.py) performs effects outside it; each such subscription has its own, so that a
@@ -8,144 +8,90 @@ slow provider delays nobody else.
 from __future__ import annotations
 
 import threading
-import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import Enum, auto
 from typing import Any, Protocol
 
 import structlog
+from django.conf import settings
 
-from jobs.lib.database import Recovery
+from jobs.lib.database import Recovery, close_connection
+from jobs.queue import ISOLATED, SHARED
 from jobs.worker.partitions import PartitionTracker
+from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
-# How long a consumer waits for the others of its process before it looks for work again.
-ISOLATION_WAIT_SECONDS = 1.0
+# Of VISIBILITY_TIMEOUT: the longest pause before a consumer reconnects. Others leave its leases alone for longer.
+RECONNECT_SHARE = 1 / 6
+
+
+class Mode(Enum):
+    WORKER = auto()  # beside other consumers
+    ISOLATED = auto()  # alone in a process that handles only suspects
+    DRAIN = auto()  # alone in the calling thread, without pauses
+
+
+@dataclass(frozen=True)
+class Host:
+    """What consumers know of their process. `isolate` asks for a process for the suspects of a subscription."""
+
+    mode: Mode
+    isolate: Callable[[int], None] = lambda subscription: None
+    stopping: threading.Event = field(default_factory=threading.Event)  # take nothing more
+    grace_over: threading.Event = field(default_factory=threading.Event)  # settle nothing more
+
+    @property
+    def suspect_crashes(self) -> int:
+        """Returns the most crashes that a message may have had to be handled here."""
+        return SHARED if self.mode is Mode.WORKER else ISOLATED
 
 
 class Consumer(Protocol):
     claimed: int  # deliveries since the start
     applied: int
-    activity: ActivityTimer
+    activity: Activity
+    partitions: PartitionTracker
 
-    def run_once(self) -> float: ...
+    def run_once(self) -> float:
+        """Does one round of work. Returns how long to wait for more, 0 to look again at once."""
+
+    def recover(self) -> None:
+        """Is called before the first round after an error."""
+
+    def give_back(self) -> None:
+        """Gives up what is unfinished without charging it. Is called from another thread before the process ends."""
+
     def find_hung(self) -> str | None: ...
     def current_work(self) -> dict[str, Any]: ...
-    def recover(self) -> None: ...
     def is_idle(self) -> bool: ...
-    def close(self) -> None: ...
 
 
-class ActivityTimer:
-    """Measures how long an exchange with the database or a transaction has taken.
-
-    The consumer writes it and the worker's main thread reads it. It does not run while the consumer waits for work.
-    """
-
-    def __init__(self) -> None:
-        self._since: float | None = None
-
-    def start(self) -> None:
-        self._since = time.monotonic()
-
-    def stop(self) -> None:
-        self._since = None
-
-    def seconds(self) -> float:
-        since = self._since
-        return 0.0 if since is None else time.monotonic() - since
-
-
-def run(consumer: Consumer, partitions: PartitionTracker, stopped: threading.Event) -> None:
+def run(consumer: Consumer, host: Host, is_needed: Callable[[], bool] = lambda: True) -> None:
     """Runs a consumer until the worker stops and nothing is running. Survives every error, also of the database."""
+
+    def is_done() -> bool:
+        return host.grace_over.is_set() or (consumer.is_idle() and (host.stopping.is_set() or not is_needed()))
+
     recovery = Recovery("consumer")
-    lost_connection = False
-    while not (stopped.is_set() and consumer.is_idle()):
+    has_failed = False
+    while not is_done():
         try:
             consumer.activity.start()
-            if lost_connection:
-                partitions.reset()
+            if has_failed:
+                consumer.partitions.reset()
                 consumer.recover()
-                lost_connection = False
-                log.debug("consumer.reconnected")
+                has_failed = False
             wait = consumer.run_once()
             consumer.activity.stop()
             recovery.succeeded()
-            if wait and not (stopped.is_set() and consumer.is_idle()):
-                partitions.wait_for_work(wait)
+            if wait and not is_done():
+                consumer.partitions.wait_for_work(wait)
         except Exception as error:
-            lost_connection = True
+            has_failed = True
             consumer.activity.stop()
-            pause = recovery.failed(error)
-            if stopped.is_set() and recovery.is_long_outage:
-                break  # the leases expire
-            stopped.wait(pause)
-    consumer.close()
-
-
-class IsolationLock:
-    """Lets one consumer of a worker process work alone, so that a crash is charged to the right message.
-
-    The other consumers share the lock while they hold deliveries. A waiter for exclusive use goes first.
-    """
-
-    def __init__(self) -> None:
-        self._changed = threading.Condition()
-        self._shared_by = 0
-        self._is_exclusive = False
-        self._exclusive_waiters = 0
-
-    def acquire_shared(self, seconds: float) -> bool:
-        """Returns False if the lock does not become available in time."""
-        with self._changed:
-            acquired = self._changed.wait_for(
-                lambda: not self._is_exclusive and not self._exclusive_waiters, timeout=seconds
-            )
-            self._shared_by += acquired
-            return acquired
-
-    def acquire_exclusive(self, seconds: float) -> bool:
-        """Returns False if the other consumers do not finish in time."""
-        with self._changed:
-            self._exclusive_waiters += 1
-            try:
-                acquired = self._changed.wait_for(
-                    lambda: not self._is_exclusive and not self._shared_by, timeout=seconds
-                )
-                self._is_exclusive = self._is_exclusive or acquired
-                return acquired
-            finally:
-                self._exclusive_waiters -= 1
-                self._changed.notify_all()
-
-    def has_exclusive_waiter(self) -> bool:
-        """Returns whether a consumer waits to work alone. Consumers that share the lock should then release it."""
-        return self._exclusive_waiters > 0
-
-    def release(self) -> None:
-        with self._changed:
-            if self._is_exclusive:
-                self._is_exclusive = False
-            else:
-                self._shared_by -= 1
-            self._changed.notify_all()
-
-    @contextmanager
-    def shared(self, seconds: float) -> Iterator[bool]:
-        """Holds the lock for a block. Yields whether it was acquired."""
-        acquired = self.acquire_shared(seconds)
-        try:
-            yield acquired
-        finally:
-            if acquired:
-                self.release()
-
-    @contextmanager
-    def exclusive(self, seconds: float) -> Iterator[bool]:
-        """Holds the lock exclusively for a block. Yields whether it was acquired."""
-        acquired = self.acquire_exclusive(seconds)
-        try:
-            yield acquired
-        finally:
-            if acquired:
-                self.release()
+            pause = min(recovery.failed(error), RECONNECT_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds())
+            (host.grace_over if host.stopping.is_set() else host.stopping).wait(pause)
+    if not host.stopping.is_set():
+        recovery.succeeded()  # or the process would wait for this thread to end an outage
+    close_connection()

@@ -1,64 +1,62 @@
-"""Applies the effects of messages in our Postgres, batch by batch.
-
-Deliveries, ledger, effects and follow-up messages commit together or not at all. If a batch fails, its halves are tried
-separately until the failing messages are alone; failures.py retries or dead-letters those.
-"""
+"""Chooses the partitions whose effects are applied in our Postgres, and the size of their batches."""
 
 from __future__ import annotations
 
+import sys
 import time
-from collections.abc import Callable
+from collections import defaultdict
 from typing import Any
 
-from django.conf import settings
-from django.db import connection
-
-from jobs.queue import ISOLATED, SHARED, Partition
+from jobs.queue import Partition, batches
 from jobs.queue.batches import Batch, Scan
 from jobs.worker.batch_executor import BatchExecutor
-from jobs.worker.batch_sizes import SMALL_BATCH, SmallBatchPauses
-from jobs.worker.consumers import ISOLATION_WAIT_SECONDS, ActivityTimer, IsolationLock
+from jobs.worker.batch_sizes import FIRST_BATCH, SMALL_BATCH, BatchSize, SmallBatchPauses
+from jobs.worker.consumers import Host, Mode
 from jobs.worker.poller import Poller, count_received, limit_to_rate
+from jobs.worker.watchdog import Activity
 
 # How many batches in a row a consumer takes from one partition while others have work too.
 MAX_BATCHES_IN_A_ROW = 4
 # With one suspect per turn, a partition would wait for hundreds of the others' batches after each crash.
 MAX_SUSPECTS_IN_A_ROW = 100
+SPARE_PAUSE_SECONDS = 0.1
 
 
 class DatabaseConsumer:
-    """Applies effects in our Postgres, one batch after another."""
+    """Applies effects in our Postgres, one batch after another.
 
-    def __init__(
-        self, poller: Poller, stopping: Callable[[], bool], isolation: IsolationLock, *, pauses: bool = True
-    ) -> None:
+    A spare consumer serves only subscriptions that no other consumer of its process serves.
+    """
+
+    def __init__(self, poller: Poller, host: Host, *, is_spare: bool = False) -> None:
         self.poller = poller
         self.partitions = poller.partitions
-        self.stopping = stopping
-        self.isolation = isolation
+        self.host = host
+        self.is_spare = is_spare
         self.claimed = self.applied = 0
-        self.activity = ActivityTimer()
+        self.activity = Activity()
         self._last: Partition | None = None
         self._in_a_row = 0  # batches of that partition
-        self._was_small = self._was_full = False  # the last batch
-        self._pauses = SmallBatchPauses(time.monotonic()) if pauses else None
+        self._was_small = self._was_full = self._has_more = False  # the last batch
+        self._pauses = SmallBatchPauses(time.monotonic()) if host.mode is Mode.WORKER else None
+        first = sys.maxsize if host.mode is Mode.DRAIN else FIRST_BATCH
+        self._sizes: dict[int, BatchSize] = defaultdict(lambda: BatchSize(first))
         self._executor: BatchExecutor | None = None  # while it runs
 
     def run_once(self) -> float:
-        """Handles one batch. Returns how long to wait for the next, 0 to look again at once."""
         preferred = self._last if self._in_a_row < MAX_BATCHES_IN_A_ROW and self._was_full else None
-        partition = self.partitions.acquire(preferred, least_recent=True)
+        partition = self.partitions.acquire(preferred, least_recent=True, only_unserved=self.is_spare)
         if partition is None:
+            if self.is_spare:  # waiting for work would return at once, for partitions that are not for us
+                self.partitions.pause(SPARE_PAUSE_SECONDS)
             return self.poller.poll()
         self._in_a_row = self._in_a_row + 1 if partition == self._last else 1
         self._last, self._was_small, self._was_full = partition, False, False
         self._has_more, began = True, time.thread_time()
         try:
             self.poller.poll(busy=True)
-            with self.isolation.shared(ISOLATION_WAIT_SECONDS) as acquired:
-                crashes = self._handle_batch(partition) if acquired else 0
-            if crashes:
-                self._handle_suspects(partition, SHARED if crashes <= SHARED else ISOLATED)
+            if crashes := self._handle_batch(partition):
+                self._handle_suspects(partition, crashes)
         finally:
             self.partitions.release(partition, has_more=self._has_more)
         if (
@@ -69,21 +67,23 @@ class DatabaseConsumer:
             self.partitions.pause(pause)
         return 0.0
 
-    def _handle_suspects(self, partition: Partition, mode: int) -> None:
-        """Handles the suspects at the front of a partition, each in a transaction of its own."""
-        hold = self.isolation.shared if mode == SHARED else self.isolation.exclusive
-        with hold(ISOLATION_WAIT_SECONDS) as acquired:
-            for _ in range(MAX_SUSPECTS_IN_A_ROW if acquired else 0):
-                crashes = self._handle_batch(partition, suspect_crashes=mode)
-                if not 0 < crashes <= mode or self.stopping() or self.isolation.has_exclusive_waiter():
-                    break
-        self._has_more = True
+    def _handle_suspects(self, partition: Partition, crashes: int) -> None:
+        """Handles the suspects at the front of a partition, each in a transaction of its own, or has them isolated."""
+        allowed = self.host.suspect_crashes
+        for _ in range(MAX_SUSPECTS_IN_A_ROW):
+            if not 0 < crashes <= allowed or self.host.stopping.is_set():
+                break
+            crashes = self._handle_batch(partition, suspect_crashes=allowed)
+        self._has_more = crashes <= allowed
+        if crashes > allowed:
+            self.host.isolate(partition.subscription)
 
     def _handle_batch(self, partition: Partition, *, suspect_crashes: int = 0) -> int:
         """Handles the next batch of a partition. If its first message is a suspect, returns that one's crashes."""
         route = self.poller.subscriptions[partition.subscription]
         controls = self.poller.controls(partition.subscription)
-        batch = limit_to_rate(partition, controls.batch or route.batch, controls)
+        size = self._sizes[partition.subscription]
+        batch = limit_to_rate(partition, min(controls.batch or route.batch, size.limit), controls)
         if not batch:
             self._has_more = False  # the next poll finds it
             return 0
@@ -93,15 +93,17 @@ class DatabaseConsumer:
             return Scan(
                 partition,
                 route.name,
+                server=self.partitions.identity,
                 ordered=route.ordered,
                 window=self.partitions.window(partition, max(batch, route.batch)),
                 from_id=self.partitions.low_water_mark(partition),
                 skip_keys=self.partitions.blocked_keys(partition),
                 suspect_crashes=suspect_crashes,
+                only_suspects=self.host.mode is Mode.ISOLATED,
                 worker_number=self.poller.worker_number,
             )
 
-        def on_scan(scan: Scan, taken: Batch, size: int) -> None:
+        def on_scan(scan: Scan, taken: Batch, asked: int) -> None:
             count = len(taken.messages)
             self.claimed += count
             self._was_full = count >= batch
@@ -109,10 +111,15 @@ class DatabaseConsumer:
             self._was_small = 0 < count < min(batch, SMALL_BATCH) and taken.messages[0].receive_count == 1
             count_received(partition, controls, count)
             self._has_more = self.partitions.record_scan(
-                partition, taken.scan, claimed=count, batch=size, skipped_keys=bool(scan.skip_keys), server=self._server
+                partition,
+                taken.scan,
+                claimed=count,
+                batch=asked,
+                skipped_keys=bool(scan.skip_keys),
+                server=self._server,
             )
 
-        self._executor = BatchExecutor(route, next_scan, on_scan, self.stopping, on_attempt=self.activity.start)
+        self._executor = BatchExecutor(route, next_scan, on_scan, self.host.stopping.is_set, self.activity, size)
         try:
             return self._executor.run(batch).suspect_crashes
         finally:
@@ -120,33 +127,31 @@ class DatabaseConsumer:
             self._executor = None
 
     def find_hung(self) -> str | None:
-        """Returns the event that has been handled for longer than a lease lasts, if the server did not end it."""
-        if self.activity.seconds() < settings.VISIBILITY_TIMEOUT.total_seconds():
-            return None
-        batch = self._current_batch()
-        return batch.messages[0].event_id if batch else "no answer from the database"
+        return self.activity.find_hung()
 
     def current_work(self) -> dict[str, Any]:
         """Returns what operators see of the batch that is being handled."""
-        executor, batch = self._executor, self._current_batch()
-        if executor is None or batch is None:
+        if (batch := self._current_batch()) is None:
             return {}
         return {
-            "subscription": executor.route.name,
+            "subscription": self.poller.subscriptions[batch.partition.subscription].name,
             "part": batch.partition.part,
             "messages": len(batch.messages),
             "event_id": batch.messages[0].event_id,
-            "seconds": round(self.activity.seconds(), 1),
+            "seconds": round(self.activity.seconds_in_handler(), 1),
         }
 
     def _current_batch(self) -> Batch | None:
-        return self._executor.batch if self._executor else None
+        executor = self._executor
+        return executor.batch if executor else None
 
     def recover(self) -> None:
         """Does nothing: Postgres has rolled the batch back, and the next scan finds its messages."""
 
     def is_idle(self) -> bool:
-        return True
+        return self._executor is None
 
-    def close(self) -> None:
-        connection.close()
+    def give_back(self) -> None:
+        """Postgres rolls the batch back when the process ends. Unless it hangs, nobody should take that for a crash."""
+        if (batch := self._current_batch()) and not self.find_hung():
+            batches.clear_attempt(batch.partition)

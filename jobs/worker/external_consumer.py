@@ -1,170 +1,158 @@
-"""Claims the messages of a subscription whose effects are outside our Postgres, and gives them to its executor."""
+"""Claims the messages of one subscription whose effects happen outside our Postgres, as far as there is room.
+
+Guarantee: it takes an expired lease only when it has reached the database without a break for half a lease. After an
+outage, all leases have expired, and their workers get this time to reconnect and renew them.
+"""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
 from typing import Any, cast
 
 from django.conf import settings
-from django.db import connection
 
-from jobs.lib import deprecation
 from jobs.models import Subscription
-from jobs.queue import ISOLATED, SHARED, Partition, leases, settle
-from jobs.queue.batches import NOTHING_SCANNED
+from jobs.queue import Partition, leases
 from jobs.subscriptions import External, Route
 from jobs.worker.circuit_breaker import CircuitState
-from jobs.worker.consumers import ISOLATION_WAIT_SECONDS, ActivityTimer, IsolationLock
-from jobs.worker.external_executor import ExternalExecutor
+from jobs.worker.consumers import Host, Mode
+from jobs.worker.external_executor import ExternalExecutor, renewal_seconds
 from jobs.worker.poller import Poller, count_received, limit_to_rate
+from jobs.worker.watchdog import Activity
 
 # How soon a consumer looks again at an open circuit breaker.
 BREAKER_POLL_SECONDS = 0.25
+LONGEST_WAIT_SECONDS = 1.0  # while it has effects
+
+
+class Contact:
+    """Knows for how long a consumer has reached the database without a break. Times are those of a monotonic clock."""
+
+    def __init__(self, *, since: float) -> None:
+        self._since = since
+        self._seen_at = time.monotonic()
+
+    def broke(self) -> None:
+        self._since = time.monotonic()
+
+    def note(self) -> None:
+        """Notes that the consumer is running. A long time since the last call is a break: the database was silent."""
+        longest = settings.VISIBILITY_TIMEOUT / 3 + settings.WORKER_POLL_INTERVAL
+        if time.monotonic() - self._seen_at > longest.total_seconds():
+            self.broke()
+        self._seen_at = time.monotonic()
+
+    def is_steady(self) -> bool:
+        self.note()
+        return bool(time.monotonic() - self._since >= settings.VISIBILITY_TIMEOUT.total_seconds() / 2)
 
 
 class ExternalConsumer:
     """Performs the effects of one subscription outside our Postgres, several at a time."""
 
-    def __init__(
-        self,
-        poller: Poller,
-        route: Route,
-        stopping: Callable[[], bool],
-        isolation: IsolationLock,
-        *,
-        pauses: bool = True,
-    ) -> None:
+    def __init__(self, poller: Poller, route: Route, host: Host) -> None:
         self.poller = poller
         self.partitions = poller.partitions
         (self.subscription,) = poller.subscriptions
-        self.isolation = isolation
-        self._mode = 0  # SHARED or ISOLATED while we hold the lock, else 0
-        self._suspect_crashes: int | None = None  # of the suspect that waits, if one does
-        self.activity = ActivityTimer()
         self.route = route
-        self.stopping = stopping
+        self.host = host
         self.claimed = self.applied = 0
-        self.executor = ExternalExecutor(route, cast(External, route.handler), on_done=self.partitions.wake)
-        self._starting: leases.Claim | None = None
-        self._pauses = pauses
+        self.activity = Activity()
+        self.executor = ExternalExecutor(
+            route,
+            cast(External, route.handler),
+            self.activity,
+            self.partitions.wake,
+            pauses=host.mode is not Mode.DRAIN,
+        )
+        # A worker may have started just after an outage. The one that asks for an isolated process has waited already.
+        self._contact = Contact(since=time.monotonic() if host.mode is Mode.WORKER else float("-inf"))
+        self._with_suspects: set[Partition] = set()  # their next claim takes one
         self._next_claim = 0.0  # not before
 
     def run_once(self) -> float:
-        """Settles finished effects and starts new ones. Returns how long to wait for more, 0 to look again at once."""
-        done = self.executor.collect()
-        self.applied += done
-        self.executor.renew_leases()
-        self._release_if_idle()
-        if self.stopping():
-            return 0.0 if done else 1.0
+        self._contact.note()
+        ended = self.executor.advance()
+        self.applied += ended
+        longest = min(LONGEST_WAIT_SECONDS, renewal_seconds())
+        if self.host.stopping.is_set():
+            if self.executor.count:
+                self.executor.wait_for_any(longest)
+            return 0.0
         until_next_poll = self.poller.poll()
         controls = self.poller.controls(self.subscription)
-        free = self.executor.free_slots(controls.concurrency)
+        free = self._free_slots(controls)
         if not free:
-            self.executor.wait_for_any(ISOLATION_WAIT_SECONDS)
+            self.executor.wait_for_any(longest)
             return 0.0
-        circuit = self.executor.circuit_state()
+        circuit = self.executor.breaker.state()
         if circuit is CircuitState.OPEN:
-            self._release_if_idle()
             self.partitions.pause(BREAKER_POLL_SECONDS)
             return BREAKER_POLL_SECONDS
         if (left := self._next_claim - time.monotonic()) > 0:
             self.partitions.pause(left)
             return 0.0
-        if not self._acquire_isolation():
-            self.executor.wait_for_any(ISOLATION_WAIT_SECONDS)
-            return 0.0
         partition = self.partitions.acquire()
         if partition is None:
-            self._release_if_idle()
-            return 0.0 if done else until_next_poll
-        has_more = True
+            return 0.0 if ended else min(until_next_poll, longest) if self.executor.count else until_next_poll
+        is_probe, has_more = circuit is CircuitState.HALF_OPEN, True
         try:
-            if circuit is CircuitState.HALF_OPEN:
-                if not self.executor.take_probe():
-                    return 0.0  # another worker has it, and the circuit is open for us the next time
-                free = 1
-            claim, has_more = self._claim(partition, free, controls)
-            self.claimed += len(claim.messages)
-            self._suspect_crashes = claim.suspect_crashes
-            self._starting = claim
-            if self._pauses and 0 < len(claim.messages) < free:
-                self._next_claim = time.monotonic() + settings.EXTERNAL_CLAIM_INTERVAL.total_seconds()
-            self.executor.start(claim)
-            self._starting = None
+            if is_probe and not self.executor.breaker.take_probe():
+                return 0.0  # another worker has it, and the circuit is open for us the next time
+            has_more = self._claim(partition, 1 if is_probe else free, controls, is_probe=is_probe)
         finally:
-            self.executor.release_probe()
-            self.partitions.release(partition, has_more=has_more or self._suspect_crashes is not None)
-            self._release_if_idle()
+            self.partitions.release(partition, has_more=has_more)
+        self.executor.begin_claimed()
         self.executor.wait_for_all(settings.EXTERNAL_SETTLE_TOGETHER.total_seconds())
         return 0.0
 
-    def _claim(self, partition: Partition, count: int, controls: Subscription) -> tuple[leases.Claim, bool]:
-        """Claims messages within the operator's limits. Returns also whether to look at the partition again at once."""
-        count = limit_to_rate(partition, count, controls)
-        if not count:
-            return leases.Claim(partition, None, [], NOTHING_SCANNED), False
+    def _free_slots(self, controls: Subscription) -> int:
+        if self.host.mode is Mode.ISOLATED:
+            return 0 if self.executor.count else 1
+        return self.executor.free_slots(controls.concurrency)
+
+    def _claim(self, partition: Partition, free: int, controls: Subscription, *, is_probe: bool) -> bool:
+        """Claims new messages, or one suspect. Returns whether to look at the partition again at once."""
+        count = limit_to_rate(partition, free, controls)
+        is_isolated = self.host.mode is Mode.ISOLATED
+        takes_suspect = (is_isolated or partition in self._with_suspects) and self._contact.is_steady()
+        self._with_suspects.discard(partition)
+        if not count or (is_isolated and not takes_suspect):
+            return False
         server = self.partitions.server
-        takes_suspect = self._suspect_crashes is not None and self._suspect_crashes <= self._mode
         claim = leases.claim(
             partition,
             batch=1 if takes_suspect else count,
             from_id=self.partitions.low_water_mark(partition),
-            suspect_crashes=self._mode if takes_suspect else 0,
+            suspect_crashes=self.host.suspect_crashes if takes_suspect else 0,
             worker_number=self.poller.worker_number,
         )
+        self.executor.add(claim, is_probe=is_probe)
         claimed = len(claim.messages)
+        self.claimed += claimed
         count_received(partition, controls, claimed)
+        if self.host.mode is Mode.WORKER and 0 < claimed < free:
+            self._next_claim = time.monotonic() + settings.EXTERNAL_CLAIM_INTERVAL.total_seconds()
         has_more = self.partitions.record_scan(partition, claim.scan, claimed=claimed, batch=count, server=server)
-        return claim, has_more
-
-    def _needs_isolation(self) -> bool:
-        return self._suspect_crashes is not None and self._suspect_crashes > SHARED
-
-    def _acquire_isolation(self) -> bool:
-        """Returns whether we may claim: beside other consumers, or alone if the next message needs isolation."""
-        if self._mode == ISOLATED:
-            return False
-        if self._mode and (self._needs_isolation() or self.isolation.has_exclusive_waiter()):
-            return False
-        if self._mode:
-            return True
-        if self._needs_isolation():
-            self._mode = ISOLATED if self.isolation.acquire_exclusive(ISOLATION_WAIT_SECONDS) else 0
-        else:
-            self._mode = SHARED if self.isolation.acquire_shared(ISOLATION_WAIT_SECONDS) else 0
-        return bool(self._mode)
-
-    def _release_if_idle(self) -> None:
-        if self._mode and self.executor.is_idle():
-            self._mode = 0
-            self.isolation.release()
+        if claim.suspect_crashes is not None and self._contact.is_steady():
+            if claim.suspect_crashes <= self.host.suspect_crashes:
+                self._with_suspects.add(partition)
+                return True
+            self.host.isolate(self.subscription)
+        return has_more or (takes_suspect and not is_isolated)
 
     def current_work(self) -> dict[str, Any]:
-        count = self.executor.running_count
+        count = self.executor.count
         return {"subscription": self.route.name, "messages": count} if count else {}
 
     def recover(self) -> None:
-        """Puts back what had not started when the connection was lost. Running effects are settled on the new one."""
-        if self._starting is not None:
-            not_started = self.executor.not_started(self._starting)
-            settle.put_back(self._starting, not_started, charged=False)
-            self._starting = None
+        self._contact.broke()
 
     def is_idle(self) -> bool:
-        return self.executor.is_idle()
+        return not self.executor.count
 
     def find_hung(self) -> str | None:
-        """Returns the event whose effect, or exchange with the database, has taken longer than it may."""
-        if self.activity.seconds() > settings.VISIBILITY_TIMEOUT.total_seconds():
-            return "no answer from the database"
-        limit = self.executor.handler.time_limit or settings.EXTERNAL_TIME_LIMIT
-        return self.executor.find_hung(limit.total_seconds())
+        return self.activity.find_hung() or self.executor.find_hung()
 
-    def close(self) -> None:
-        self.executor.close()
-        connection.close()
-
-
-deprecation.keep_old_names(__name__)
+    def give_back(self) -> None:
+        self.executor.give_back()

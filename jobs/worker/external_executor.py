@@ -1,15 +1,15 @@
-"""Performs effects outside our Postgres: several at a time, each settled when it is done.
+"""Takes effects outside our Postgres through their stages (effects.py): prepares, performs and settles them.
 
-Guarantee: no transaction is open while an effect happens. Each effect is settled (acknowledged, entered in the ledger,
-recorded) as soon as its result is known, so a crash repeats at most the effects whose results were not written yet.
+Guarantee: no transaction is open while an effect happens. A finished effect is settled (acknowledged, entered in the
+ledger, recorded) at once. If that fails, its result and its lease are kept, and only the settling is tried again.
 """
 
 from __future__ import annotations
 
-import random
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from concurrent.futures import ALL_COMPLETED, FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from contextlib import AbstractContextManager
 from itertools import repeat
 from typing import Any
 
@@ -17,109 +17,133 @@ import structlog
 from django.conf import settings
 from django.db import transaction
 
-from jobs.errors import AwayError, LeaseLostError, PermanentError, ThrottledError, TransientError, UnknownOutcomeError
+from jobs.errors import LeaseLostError, PermanentError, StoppedError, TransientError
 from jobs.lib import tracing
-from jobs.lib.database import connection_is_lost
+from jobs.lib.database import close_connection, database_is_unavailable, sqlstate
 from jobs.lib.effect_slots import current_effect
-from jobs.messages import Message
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
 from jobs.subscriptions import External, Route
-from jobs.worker.circuit_breaker import CircuitBreaker, CircuitState
-from jobs.worker.failures import WorkerCrashError, dead_letter, postpone_unknown_types, settle_failure
-from jobs.worker.retries import Retry, retry_when_available
+from jobs.worker import failures
+from jobs.worker.effect_breaker import EffectBreaker
+from jobs.worker.effects import Effect, Stage, in_groups
+from jobs.worker.handler_calls import (
+    HANDLER_ERRORS,
+    call,
+    call_in_transaction,
+    call_prepare,
+    current_session,
+    is_disconnected,
+    raise_if_disconnected,
+)
+from jobs.worker.retries import Retry, reason_of
+from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
-
+MAX_WAITING = 32  # effects that have released their slot
 DUPLICATE_DELAY_SECONDS = 1.0  # how long a second delivery of an event waits for the first
-
-
-MAX_WAITING = 32  # effects that have released their slot and wait for an answer
-
-_FAILED = object()
+BUSY_SECONDS = 1.0  # how long a result waits for a database that is locked, full or read-only
+# Of VISIBILITY_TIMEOUT: how often leases are renewed. The rest covers a call of the handler until HANDLER_TIME_LIMIT.
+RENEWAL_SHARE = 1 / 15
+LAST_TRY_SECONDS = 1.0  # for recording results when the worker stops
+QUERY_CANCELED = "57014"
+NOT_RECORDED = "The effect was performed, and a redrive repeats it. Recording it failed: "
 
 
 class ExternalExecutor:
-    """The running effects of one consumer. The consumer's thread does all database work, the pool's threads none."""
+    """The effects of one consumer. The consumer's thread does all of the queue's database work, the pool's none.
 
-    def __init__(self, route: Route, handler: External, on_done: Callable[[], None]) -> None:
+    `on_change` is called when an effect ends or releases its slot. `pauses`: a failed `record` waits for its backoff.
+    """
+
+    def __init__(
+        self, route: Route, handler: External, activity: Activity, on_change: Callable[[], None], *, pauses: bool
+    ) -> None:
         self.route = route
         self.handler = handler
-        self._on_done = on_done
+        self.breaker = EffectBreaker(handler.breaker)
+        self._activity = activity
+        self._on_change = on_change
+        self._pauses = pauses
         self._pool = ThreadPoolExecutor(max_workers=handler.at_once + MAX_WAITING, thread_name_prefix=route.name)
-        self._running: dict[Future[Any], tuple[leases.Claim, Message]] = {}
-        self._waiting: set[int] = set()  # deliveries whose effect has released its slot
-        self._started: dict[Future[Any], float] = {}
+        self._effects: dict[Effect, None] = {}  # a set that keeps the order
         self._renew_at = 0.0
-        self._breaker = CircuitBreaker(handler.breaker) if handler.breaker else None
-        self._probe_token: int | None = None  # if we may make the one probe of a half-open circuit
-        self._probe: Future[Any] | None = None
 
-    def circuit_state(self) -> CircuitState:
-        """Returns the state of the circuit breaker. While our own probe runs, the circuit is open for us."""
-        if self._breaker is None:
-            return CircuitState.CLOSED
-        circuit = self._breaker.circuit_state()
-        return CircuitState.OPEN if circuit is CircuitState.HALF_OPEN and self._probe_token is not None else circuit
+    def add(self, claim: leases.Claim, *, is_probe: bool) -> None:
+        if not self._effects:
+            self._renew_at = time.monotonic() + renewal_seconds()
+        self._effects.update({Effect(claim, message, is_probe): None for message in claim.messages})
 
-    def take_probe(self) -> bool:
-        """Returns whether the next effect is the probe of a half-open circuit."""
-        assert self._breaker is not None
-        self._probe_token = self._breaker.take_probe()
-        return self._probe_token is not None
+    def advance(self) -> int:
+        """Takes each effect as far as it can go now. Returns how many have ended since the last call."""
+        self._renew_leases()
+        ended = self._collect()
+        self._record_finished()
+        self.begin_claimed()
+        return ended
 
-    def release_probe(self) -> None:
-        """Gives the probe back if no effect was started with it."""
-        if self._breaker and self._probe_token is not None and self._probe is None:
-            token, self._probe_token = self._probe_token, None
-            self._breaker.release(token)
+    def begin_claimed(self) -> None:
+        """Starts the claimed effects. Settles what has failed, what the ledger has, and what is no longer wanted."""
+        for group in in_groups(self._in(Stage.CLAIMED)):
+            self._prepare(self._screen(group))
+            self._record_finished(among=group)
+        for effect in self._in(Stage.FAILED):
+            self._settle_failed(effect)
+        if not any(effect.is_probe for effect in self._in(Stage.RUNNING)):
+            self.breaker.release_probe()
 
-    def free_slots(self, concurrency: int | None) -> int:
-        """Returns how many effects may start now. The operator can lower the route's limit, not raise it."""
-        at_once = min(concurrency or self.handler.at_once, self.handler.at_once)
-        if self.handler.per_second:  # claim at most a second's worth, so that others who share the rate get a turn
-            at_once = min(at_once, max(int(self.handler.per_second), 1))
-        waiting = sum(message.id in self._waiting for _, message in self._running.values())
-        return max(at_once + min(waiting, MAX_WAITING) - len(self._running), 0)
+    def _screen(self, group: list[Effect]) -> list[Effect]:
+        """Returns the effects of one claim that are to be prepared, and deals with the others."""
+        claim = group[0].claim
+        if unknown := [effect for effect in group if effect.message.type not in self.route.message_types]:
+            failures.postpone_unknown_types(claim, self.route, [effect.message for effect in unknown])
+            self._forget(unknown)
+        begun = {effect.message.event_id for effect in self._in(Stage.RUNNING, Stage.FINISHED)}
+        runnable = []
+        for effect in (each for each in group if each not in unknown):
+            if effect.message.receive_count > self.route.receive_limit:  # a failure would have dead-lettered it
+                effect.fail(failures.WorkerCrashError(self.route.receive_limit))
+            elif (
+                effect.message.event_id in begun
+            ):  # such as a repeated redrive: it waits until the ledger has the first
+                settle.put_back(claim, [effect.message], delay=DUPLICATE_DELAY_SECONDS, charged=False)
+                self._forget([effect])
+            else:
+                begun.add(effect.message.event_id)
+                runnable.append(effect)
+        processed = leases.already_processed(self.route.name, [each.message for each in runnable]) if runnable else ()
+        for effect in runnable:
+            if effect.message.event_id in processed:
+                effect.finish()
+        return [effect for effect in runnable if effect.stage is Stage.CLAIMED]
 
-    def start(self, claim: leases.Claim) -> None:
-        """Starts the effects of a claim. Settles at once what the ledger has already or what is no longer wanted."""
-        try:
-            known = claim.messages
-            if any(message.type not in self.route.message_types for message in known):
-                known = postpone_unknown_types(claim, self.route, known)
-            runnable = self._postpone_duplicates(claim, self._dead_letter_crashes(claim, known))
-        except LeaseLostError:
+    def _prepare(self, group: list[Effect]) -> None:
+        if not group:
             return
-        if not runnable:
-            return
-        processed = leases.already_processed(self.route.name, runnable)
-        wanted = [message for message in runnable if message.event_id not in processed]
-        settled: list[tuple[Message, Any]] = [(message, None) for message in runnable if message.event_id in processed]
+        self._renew_leases()
+        session = current_session()
         try:
-            tasks = self.handler.prepare(wanted) if wanted else []
-        except Exception as error:
-            if connection_is_lost(error):
-                raise
-            log.info("prepare.one_by_one", subscription=self.route.name, error=type(error).__name__)
-            tasks = self._prepare_one_by_one(claim, wanted)
-        self._renew_at = self._renew_at or self._next_renewal()
-        start_times = self._start_times(sum(task is not None and task is not _FAILED for task in tasks))
-        for message, task in zip(wanted, tasks, strict=True):
+            with self._in_handler(group):
+                tasks = call_prepare(self.handler.prepare, [effect.message for effect in group])
+        except HANDLER_ERRORS as error:
+            if _is_to_blame(group, disconnected=is_disconnected(session, error)):
+                group[0].fail(error)
+            raise_if_disconnected(session, error)
+            if len(group) > 1:
+                log.info("prepare.one_by_one", subscription=self.route.name, error=type(error).__name__)
+                for effect in group:
+                    self._prepare([effect])
+            return
+        start_times = self._start_times(sum(task is not None for task in tasks))
+        for effect, task in zip(group, tasks, strict=True):
             if task is None:
-                settled.append((message, None))
-            elif task is not _FAILED:
-                perform = tracing.wrap_perform(self.route.name, message, self.handler.perform)
-                start_at = next(start_times)
-                future = self._pool.submit(self._perform, perform, task, message.id, start_at)
-                self._running[future] = (claim, message)
-                self._started[future] = start_at
-                if self._probe_token is not None and self._probe is None:
-                    self._probe = future
-                future.add_done_callback(lambda _: self._on_done())
-        if settled:
-            self._settle(claim, settled)
+                effect.finish()
+            else:
+                effect.began_at = next(start_times)
+                effect.future = self._pool.submit(self._perform, effect, task)
+                effect.stage = Stage.RUNNING
+                effect.future.add_done_callback(lambda _: self._on_change())
 
     def _start_times(self, count: int) -> Iterator[float]:
         """Yields when each effect may start, by our monotonic clock: at once, or at the shared rate."""
@@ -129,215 +153,237 @@ class ExternalExecutor:
         first = now + rates.reserve_starts(self.handler.breaker or self.route.name, count, rate)
         return (first + number / rate for number in range(count))
 
-    def _perform(self, perform: Callable[[Any], Any], task: Any, delivery: int, start_at: float) -> Any:
-        time.sleep(max(start_at - time.monotonic(), 0.0))
-        current_effect.on_release = lambda: self._release_slot(delivery)
+    def _perform(self, effect: Effect, task: Any) -> Any:
+        """Runs in a thread of the pool."""
+
+        def release_slot() -> None:
+            effect.has_slot = False
+            self._on_change()
+
+        time.sleep(max(effect.began_at - time.monotonic(), 0.0))
+        current_effect.on_release = release_slot
         try:
+            perform = tracing.wrap_perform(self.route.name, effect.message, lambda it: call(self.handler.perform, it))
             return perform(task)
         finally:
             current_effect.on_release = None
+            close_connection()  # if it used the ORM: nobody would notice when an idle thread's connection breaks
 
-    def _release_slot(self, delivery: int) -> None:
-        self._waiting.add(delivery)
-        self._on_done()
+    def _collect(self) -> int:
+        """Takes the results and errors of the effects that have ended, and returns their number."""
+        ended = [
+            (effect, effect.future) for effect in self._in(Stage.RUNNING) if effect.future and effect.future.done()
+        ]
+        for effect, future in ended:
+            if (error := future.exception()) is not None:
+                effect.until_probe = self.breaker.report_failure(effect, error)
+                effect.fail(error)
+        succeeded = [(effect, future) for effect, future in ended if future.exception() is None]
+        self.breaker.report_answers([effect for effect, _ in succeeded])
+        for effect, future in succeeded:
+            effect.finish(future.result())
+        return len(ended)
 
-    def collect(self) -> int:
-        """Settles the effects that are done and returns their number. Call it after each `on_done`."""
-        done = [future for future in self._running if future.done()]
-        results: dict[int, tuple[leases.Claim, list[tuple[Message, Any]]]] = {}
-        for future in done:
-            claim, message = self._running[future]
-            error = future.exception()
-            if error is not None:
-                retry = self._report_failure(message, error, future)
-                self._fail(claim, message, error, retry=retry, happened=_may_have_happened(error))
-                del self._running[future]
-            else:
-                results.setdefault(claim.token or 0, (claim, []))[1].append((message, future.result()))
-        self._report_successes([future for future in done if future.exception() is None])
-        for claim, pairs in results.values():
-            self._settle(claim, pairs)
-        for future in done:
-            self._running.pop(future, None)
-            self._started.pop(future, None)
-        self._waiting.intersection_update({message.id for _, message in self._running.values()})
-        return len(done)
-
-    def find_hung(self, seconds: float) -> str | None:
-        """Returns the event of an effect that has run for longer than this. Called by the worker's main thread."""
+    def _record_finished(self, among: list[Effect] | None = None) -> None:
         now = time.monotonic()
-        late = [future for future, began in list(self._started.items()) if now - began > seconds and not future.done()]
-        running = self._running.get(late[0]) if late else None
-        return running[1].event_id if running else None
+        due = [each for each in self._in(Stage.FINISHED) if each.record_at <= now and (among is None or each in among)]
+        for group in in_groups(due):
+            self._record(group)
 
-    def renew_leases(self) -> None:
-        """Renews the leases of all running effects each time a third of a lease has passed.
+    def _record(self, group: list[Effect]) -> None:
+        self._renew_leases()
+        session = current_session()
+        try:
+            self._acknowledge(group)
+        except HANDLER_ERRORS as error:
+            disconnected = is_disconnected(session, error)
+            if _is_to_blame(group, disconnected=disconnected):
+                self._retry_record(group[0], error, counts=disconnected or not _is_busy(error))
+            raise_if_disconnected(session, error)
+            if len(group) > 1:
+                log.info("settle.one_by_one", subscription=self.route.name, error=type(error).__name__)
+                for effect in group:
+                    self._record([effect])
+        else:
+            self._forget(group)
 
-        An effect that has lost its lease runs on, but settles nothing.
-        """
-        if not self._running or time.monotonic() < self._renew_at:
+    def _acknowledge(self, group: list[Effect]) -> None:
+        claim, name, messages = group[0].claim, self.route.name, [effect.message for effect in group]
+        with tracing.settle(name, messages), transaction.atomic():
+            leases.record_retried(claim, name, messages)
+            count, fresh = leases.ack(claim, name, messages)
+            if fresh is not None and count == len(messages):  # otherwise another worker may record it
+                settle.record_suppressed(name, messages, fresh)
+            pairs = [(each.message, each.result) for each in group if fresh is None or each.message.event_id in fresh]
+            if pairs:
+                with self._in_handler(group):
+                    call_in_transaction(self.handler.record, pairs, self._activity)
+        worker_counters.count_applied(claim.partition, messages)
+        if count < len(messages):
+            log.warning("lease.lost_after_effect", subscription=name, count=len(messages) - count)
+
+    def _retry_record(self, effect: Effect, error: BaseException, *, counts: bool) -> None:
+        """Plans the next try after `record` has failed. It has as many tries as a message has receives."""
+        effect.error = error
+        effect.failed_records += counts
+        decision: Retry | DeadLetter.Cause = Retry(BUSY_SECONDS)
+        if counts or time.monotonic() - effect.began_at > settings.OUTAGE_RETRY_PERIOD.total_seconds():
+            tries = effect.failed_records if counts else self.route.receive_limit
+            decision = failures.decide(self.route, error, tries=tries)
+        if effect.future is None or not isinstance(decision, Retry):  # without an effect, it is an ordinary failure
+            effect.fail(error)
             return
-        self._renew_at = self._next_renewal()
-        renewed = leases.renew(self._running.values())
-        lost = [message.event_id for _, message in self._running.values() if message.id not in renewed]
-        if lost:
-            log.warning("lease.lost", subscription=self.route.name, event_ids=lost)
+        log.warning(
+            "record.retry",
+            subscription=self.route.name,
+            event_id=effect.message.event_id,
+            error_class=type(error).__name__,
+            reason=reason_of(error),
+        )
+        effect.has_slot = effect.has_slot and not counts  # while the database is busy, no further effects should begin
+        effect.record_at = time.monotonic() + (decision.delay if self._pauses or not counts else 0.0)
 
-    def is_idle(self) -> bool:
-        return not self._running
+    def _settle_failed(self, effect: Effect) -> None:
+        claim, message, error = effect.claim, effect.message, effect.error
+        assert error is not None
+        try:
+            if effect.future and effect.future.exception() is None:
+                cause = DeadLetter.Cause.PERMANENT if isinstance(error, PermanentError) else DeadLetter.Cause.EXHAUSTED
+                failures.dead_letter(claim, self.route, message, cause, error, NOT_RECORDED)
+            elif not (effect.future and _did_not_happen(error) and self._settle_with_hook(effect, error)):
+                failures.settle_failure(claim, self.route, message, error, until_probe=effect.until_probe)
+        except LeaseLostError:
+            log.warning("lease.lost", subscription=self.route.name, event_ids=[message.event_id])
+        self._forget([effect])
+
+    def _settle_with_hook(self, effect: Effect, error: BaseException) -> bool:
+        """Settles a failure together with `on_failure`. Returns False if there is no such hook, or it has failed."""
+        if self.handler.on_failure is None or effect.hook_failures > 1:
+            return False
+        self._renew_leases()
+        session = current_session()
+        try:
+            with transaction.atomic():
+                leases.limit_waits()
+                with self._in_handler([effect]):
+                    call_in_transaction(self.handler.on_failure, effect.message, self._activity)
+                failures.settle_failure(effect.claim, self.route, effect.message, error, until_probe=effect.until_probe)
+        except HANDLER_ERRORS as hook_error:
+            effect.hook_failures += 1
+            raise_if_disconnected(session, hook_error)
+            if not isinstance(hook_error, LeaseLostError):
+                log.exception("on_failure.failed", subscription=self.route.name, reason=reason_of(hook_error))
+            return False
+        return True
+
+    def _renew_leases(self) -> None:
+        """Renews all our leases if that is due. An effect that has lost its lease runs on, but settles nothing."""
+        effects = list(self._effects)
+        if not effects or time.monotonic() < self._renew_at:
+            return
+        renewed = leases.renew((effect.claim, effect.message) for effect in effects)
+        self._renew_at = time.monotonic() + renewal_seconds()
+        if lost := [effect for effect in effects if effect.has_lease and effect.message.id not in renewed]:
+            log.warning("lease.lost", subscription=self.route.name, event_ids=[each.message.event_id for each in lost])
+        for effect in effects:
+            effect.has_lease = effect.message.id in renewed
+
+    def give_back(self) -> None:
+        """Settles what has ended, and puts the rest back uncharged. Leaves what hangs to the end of its lease."""
+        self.close()
+        hangs, is_stuck = self._activity.find_hung(), self._activity.event_id is not None
+        self._activity.cut()  # the consumer's transaction may have locked deliveries
+        self._collect()
+        overdue = self._overdue()
+        for effect in self._in(Stage.RUNNING) + ([] if hangs else self._in(Stage.CLAIMED)):
+            if effect not in overdue:
+                settle.put_back(effect.claim, [effect.message], charged=False)
+                log.info("effect.given_back", subscription=self.route.name, event_id=effect.message.event_id)
+                self._forget([effect])
+        last_try_until = time.monotonic() + LAST_TRY_SECONDS
+        for group in in_groups(self._in(Stage.FINISHED)):
+            if not is_stuck and time.monotonic() < last_try_until:
+                self._record(group)
+        for effect in self._in(Stage.FINISHED):
+            if effect.future is None:
+                settle.put_back(effect.claim, [effect.message], charged=False)
+            else:  # its result ends with this process, and putting it back would repeat it
+                effect.fail(effect.error or StoppedError("the worker stopped before `record` had returned"))
+        for effect in self._in(Stage.FAILED):
+            self._settle_failed(effect)
+        self.breaker.release_probe()
+
+    def free_slots(self, concurrency: int | None) -> int:
+        """Returns how many effects may start now. The operator can lower the route's limit, not raise it."""
+        at_once = min(concurrency or self.handler.at_once, self.handler.at_once)
+        if self.handler.per_second:  # claim at most a second's worth, so that others who share the rate get a turn
+            at_once = min(at_once, max(int(self.handler.per_second), 1))
+        waiting = sum(not effect.has_slot for effect in self._effects)
+        return max(at_once + min(waiting, MAX_WAITING) - len(self._effects), 0)
+
+    def find_hung(self) -> str | None:
+        """Returns the event of an effect that has passed its time limit. Called by the worker's main thread."""
+        return next((effect.message.event_id for effect in self._overdue()), None)
+
+    def _overdue(self) -> list[Effect]:
+        earliest = time.monotonic() - (self.handler.time_limit or settings.EXTERNAL_TIME_LIMIT).total_seconds()
+        running = self._in(Stage.RUNNING)
+        return [each for each in running if each.began_at < earliest and each.future and not each.future.done()]
 
     @property
-    def running_count(self) -> int:
-        return len(self._running)
-
-    def not_started(self, claim: leases.Claim) -> list[Message]:
-        """Returns the messages of a claim whose effects had not started when `start` was interrupted."""
-        running = {message.id for _, message in self._running.values()}
-        return [message for message in claim.messages if message.id not in running]
+    def count(self) -> int:
+        """Returns how many effects are not settled."""
+        return len(self._effects)
 
     def wait_for_any(self, seconds: float) -> None:
         """Waits until a running effect is done, at most this many seconds."""
-        wait(self._running, timeout=seconds, return_when=FIRST_COMPLETED)
+        if futures := self._futures():
+            wait(futures, timeout=seconds, return_when=FIRST_COMPLETED)
+        else:
+            time.sleep(min(seconds, max(min(each.record_at for each in self._effects) - time.monotonic(), 0.0)))
 
     def wait_for_all(self, seconds: float) -> None:
         """Waits until all running effects are done, at most this many seconds."""
-        wait(self._running, timeout=seconds, return_when=ALL_COMPLETED)
+        wait(self._futures(), timeout=seconds, return_when=ALL_COMPLETED)
 
     def close(self) -> None:
-        """Stops waiting. Running effects end by their own time limits, and their leases expire."""
-        self._pool.shutdown(wait=False, cancel_futures=True)
+        """Starts no more effects."""
+        self._pool.shutdown(wait=False)
 
-    def _settle(self, claim: leases.Claim, pairs: Sequence[tuple[Message, Any]]) -> None:
-        try:
-            self._settle_together(claim, pairs)
-        except Exception as error:
-            if connection_is_lost(error):
-                raise
-            if len(pairs) == 1:
-                self._fail(claim, pairs[0][0], error)
-                return
-            log.info("settle.one_by_one", subscription=self.route.name, error=type(error).__name__)
-            for pair in pairs:
-                self._settle(claim, [pair])
+    def _futures(self) -> list[Future[Any]]:
+        return [effect.future for effect in self._in(Stage.RUNNING) if effect.future]
 
-    def _settle_together(self, claim: leases.Claim, pairs: Sequence[tuple[Message, Any]]) -> None:
-        messages = [message for message, _ in pairs]
-        with tracing.settle(self.route.name, messages), transaction.atomic():
-            leases.record_retried(claim, self.route.name, messages)
-            count, fresh = leases.ack(claim, self.route.name, messages)
-            if fresh is not None and count == len(messages):  # otherwise another worker may record it
-                settle.record_suppressed(self.route.name, messages, fresh)
-            to_record = [pair for pair in pairs if fresh is None or pair[0].event_id in fresh]
-            if to_record:
-                self.handler.record(to_record)
-        worker_counters.count_applied(claim.partition, messages)
-        if count < len(messages):
-            log.warning("lease.lost_after_effect", subscription=self.route.name, count=len(messages) - count)
+    def _in(self, *stages: Stage) -> list[Effect]:
+        return [effect for effect in list(self._effects) if effect.stage in stages]
 
-    def _dead_letter_crashes(self, claim: leases.Claim, messages: Sequence[Message]) -> list[Message]:
-        """Dead-letters the messages that used up their receives, and returns the others.
+    def _forget(self, effects: list[Effect]) -> None:
+        for effect in effects:
+            self._effects.pop(effect, None)
 
-        A message that fails with an error is dead-lettered at that time. If it arrives here again, its worker crashed.
-        """
-        runnable = []
-        for message in messages:
-            if message.receive_count > settings.MAX_RECEIVES:
-                dead_letter(claim, self.route.name, message, DeadLetter.Cause.WORKER_CRASH, WorkerCrashError())
-            else:
-                runnable.append(message)
-        return runnable
-
-    def _postpone_duplicates(self, claim: leases.Claim, messages: list[Message]) -> list[Message]:
-        """Puts back second deliveries of an event, such as a repeated redrive, until the first is in the ledger."""
-        running = {message.event_id for _, message in self._running.values()}
-        first: list[Message] = []
-        duplicates: list[Message] = []
-        for message in messages:
-            (duplicates if message.event_id in running else first).append(message)
-            running.add(message.event_id)
-        if duplicates:
-            settle.put_back(claim, duplicates, delay=DUPLICATE_DELAY_SECONDS, charged=False)
-        return first
-
-    def _report_failure(self, message: Message, error: BaseException, future: Future[Any]) -> Retry | None:
-        """Tells the circuit breaker. Returns how the message waits if the other side failed, not the message."""
-        if self._breaker is None:
-            return None
-        if isinstance(error, UnknownOutcomeError):  # no answer counts as a failure of the provider and of the message
-            self._breaker.failed(str(error), retry_after=0.0, token=self._end_probe([future]))
-            return None
-        if not isinstance(error, AwayError):
-            self._report_successes([future])  # the other side answered
-            if isinstance(error, ThrottledError) and self._may_wait_uncharged(message):
-                return Retry(error.retry_after * random.uniform(1.0, 2.0), charged=False)  # noqa: S311
-            return None
-        until_probe = 0.0
-        if error.whole:
-            token = self._end_probe([future])
-            until_probe = self._breaker.failed(str(error), retry_after=error.retry_after, token=token)
-        if not self._may_wait_uncharged(message):
-            return None
-        return retry_when_available(
-            age=self._breaker.seconds_since(message.published_at),
-            retry_after=error.retry_after,
-            until_probe=until_probe,
-            longest=settings.OUTAGE_LONGEST_WAIT.total_seconds(),
-            uniform=random.uniform,
-        )
-
-    def _may_wait_uncharged(self, message: Message) -> bool:
-        """Returns whether a message is young enough to wait for the other side without being charged."""
-        assert self._breaker is not None
-        return self._breaker.seconds_since(message.published_at) <= settings.OUTAGE_RETRY_PERIOD.total_seconds()
-
-    def _report_successes(self, futures: Sequence[Future[Any]]) -> None:
-        if self._breaker and futures:
-            self._breaker.succeeded(len(futures), token=self._end_probe(futures))
-
-    def _end_probe(self, futures: Sequence[Future[Any]]) -> int | None:
-        """Returns the probe's token if one of these effects was the probe."""
-        if self._probe is None or self._probe not in futures:
-            return None
-        token, self._probe_token, self._probe = self._probe_token, None, None
-        return token
-
-    def _fail(
-        self,
-        claim: leases.Claim,
-        message: Message,
-        error: BaseException,
-        *,
-        retry: Retry | None = None,
-        happened: bool = True,
-    ) -> None:
-        """Settles a failed message. `happened`: whether the effect happened, as far as we know."""
-        try:
-            if happened or self.handler.on_failure is None:
-                settle_failure(claim, self.route.name, message, error, retry=retry)
-                return
-            with transaction.atomic():
-                settle_failure(claim, self.route.name, message, error, retry=retry)
-                self.handler.on_failure(message)
-        except LeaseLostError:
-            log.warning("lease.lost", subscription=self.route.name, event_ids=[message.event_id])
-
-    def _prepare_one_by_one(self, claim: leases.Claim, messages: Sequence[Message]) -> list[Any]:
-        tasks: list[Any] = []
-        for message in messages:
-            try:
-                tasks.extend(self.handler.prepare([message]))
-            except Exception as error:
-                self._fail(claim, message, error)
-                tasks.append(_FAILED)
-        return tasks
-
-    @staticmethod
-    def _next_renewal() -> float:
-        return time.monotonic() + settings.VISIBILITY_TIMEOUT.total_seconds() / 3
+    def _in_handler(self, group: list[Effect]) -> AbstractContextManager[None]:
+        return self._activity.in_handler(group[0].message.event_id, settings.HANDLER_TIME_LIMIT)
 
 
-def _may_have_happened(error: BaseException) -> bool:
-    """Returns whether an effect may have happened although it failed. An error of an unknown kind says nothing."""
-    if isinstance(error, TransientError):
-        return error.may_have_happened
-    return not isinstance(error, PermanentError)
+def renewal_seconds() -> float:
+    return float(RENEWAL_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds())
+
+
+def _is_to_blame(group: list[Effect], *, disconnected: bool) -> bool:
+    """Separates the effects of a call that has failed. Returns whether the failure is that of the only one.
+
+    A lost connection is its failure only the second time, as the cause is almost always elsewhere.
+    """
+    was_alone = group[0].alone
+    for effect in group:
+        effect.alone = True
+    return len(group) == 1 and (was_alone or not disconnected)
+
+
+def _is_busy(error: BaseException) -> bool:
+    """Returns whether an error is the database's and says nothing about `record`. A statement that is too slow does."""
+    return database_is_unavailable(error) and sqlstate(error) != QUERY_CANCELED
+
+
+def _did_not_happen(error: BaseException) -> bool:
+    """Returns whether a failed effect certainly did not happen. An error of an unknown kind says nothing."""
+    return not error.may_have_happened if isinstance(error, TransientError) else isinstance(error, PermanentError)

@@ -1,4 +1,7 @@
-"""Puts a failed delivery back or dead-letters it, as retries.py decides."""
+"""Puts a failed delivery back or dead-letters it, as retries.py decides.
+
+Guarantee: it works for any error, whatever its attributes and methods do, and whatever the project's hooks do.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +11,12 @@ from collections.abc import Sequence
 
 import structlog
 from django.conf import settings
+from django.db import transaction
 
 from jobs.dead_letters.filters import fingerprint
-from jobs.errors import LeaseLostError
+from jobs.errors import AwayError, LeaseLostError, ThrottledError
 from jobs.hooks import origin_of
-from jobs.lib import tracing
+from jobs.lib import database, tracing
 from jobs.messages import Message, NewMessage
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
@@ -20,7 +24,8 @@ from jobs.processes.registry import process_name
 from jobs.queue import settle
 from jobs.queue.settle import HeldDeliveries
 from jobs.subscriptions import Route
-from jobs.worker.retries import FailureKind, Retry, classify, decide, shortest_wait
+from jobs.worker import retries
+from jobs.worker.retries import FailureKind, Retry, classify, reason_of, shortest_wait
 
 log = structlog.get_logger(__name__)
 
@@ -28,44 +33,66 @@ log = structlog.get_logger(__name__)
 class WorkerCrashError(Exception):
     """Each worker that received this delivery died or hung, as often as the limit of receives allows."""
 
-    def __str__(self) -> str:
-        return f"the worker died or hung on each of {settings.MAX_RECEIVES} receives"
+    def __init__(self, receives: int) -> None:
+        super().__init__(f"the worker died or hung on each of {receives} receives")
 
 
-def settle_failure(
-    held: HeldDeliveries, consumer: str, message: Message, error: BaseException, *, retry: Retry | None = None
-) -> None:
-    """Puts the delivery back with a delay, or dead-letters it.
-
-    `retry` is the decision, if it has been made already. Raises LeaseLostError if another worker has the delivery.
-    """
+def decide(route: Route, error: BaseException, *, tries: int) -> Retry | DeadLetter.Cause:
+    """Returns what follows if the try with this number has failed: a retry, or why it is a dead letter."""
     if isinstance(error, WorkerCrashError):
-        dead_letter(held, consumer, message, DeadLetter.Cause.WORKER_CRASH, error)
-        return
-    kind = classify(error)
-    decision = retry or decide(
-        kind,
-        receive_count=message.receive_count,
-        max_receives=min(settings.MAX_RECEIVES, getattr(error, "max_receives", settings.MAX_RECEIVES)),
-        base=settings.RETRY_BACKOFF_BASE.total_seconds(),
+        return DeadLetter.Cause.WORKER_CRASH
+    return retries.decide(
+        classify(error),
+        receive_count=tries,
+        max_receives=retries.receive_limit(error, route.receive_limit),
+        base=route.backoff_seconds,
         retry_after=shortest_wait(error),
         uniform=random.uniform,
     )
+
+
+def _wait_uncharged(message: Message, error: BaseException, until_probe: float) -> Retry | None:
+    """Returns how a message waits if the other side has failed, not the message, and it is young enough for that."""
+    if not isinstance(error, AwayError | ThrottledError):
+        return None
+    age = database.now() - message.published_at
+    if age > settings.OUTAGE_RETRY_PERIOD:
+        return None
+    if isinstance(error, ThrottledError):
+        return retries.retry_after_pause(retry_after=shortest_wait(error), uniform=random.uniform)
+    return retries.retry_when_available(
+        age=age.total_seconds(),
+        retry_after=shortest_wait(error),
+        until_probe=until_probe,
+        longest=settings.OUTAGE_LONGEST_WAIT.total_seconds(),
+        uniform=random.uniform,
+    )
+
+
+def settle_failure(
+    held: HeldDeliveries, route: Route, message: Message, error: BaseException, *, until_probe: float = 0.0
+) -> None:
+    """Puts the delivery back with a delay, or dead-letters it. Raises LeaseLostError if another worker has it.
+
+    `until_probe`: the seconds for which the route's circuit breaker stays open.
+    """
+    decision = _wait_uncharged(message, error, until_probe) or decide(route, error, tries=message.receive_count)
+    kind = classify(error)
     details = {
-        "subscription": consumer,
+        "subscription": route.name,
         "event_id": message.event_id,
         "receive_count": message.receive_count,
         "error_class": type(error).__name__,
         **tracing.log_fields(message.attributes),
     }
-    if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH}:
+    if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH} and not isinstance(error, WorkerCrashError):
         log.error(kind.value, **details, exc_info=error)
     match decision:
         case Retry(delay=delay, charged=charged):
             log.info("delivery.retry", **details, kind=kind.value, delay=round(delay, 3), charged=charged)
             failure = {
                 "error_class": type(error).__name__,
-                "reason": str(error),
+                "reason": reason_of(error),
                 "receive": message.receive_count,
                 "worker": process_name(),
             }
@@ -75,11 +102,11 @@ def settle_failure(
                 raise LeaseLostError("another worker has the failed delivery by now")
             worker_counters.count_failed(held.partition, type(error).__name__, dead_lettered=False)
         case cause:
-            dead_letter(held, consumer, message, cause, error)
+            dead_letter(held, route, message, cause, error)
 
 
-def postpone_unknown_types(held: HeldDeliveries, route: Route, messages: Sequence[Message]) -> list[Message]:
-    """Puts messages of types that we do not know back, and returns the others. Call it if there are any.
+def postpone_unknown_types(held: HeldDeliveries, route: Route, messages: Sequence[Message]) -> None:
+    """Puts those of the messages back whose types we do not know. Call it if there are any.
 
     Newer code publishes them, and a worker with that code handles them. No receive is charged.
     """
@@ -87,20 +114,24 @@ def postpone_unknown_types(held: HeldDeliveries, route: Route, messages: Sequenc
     worker_counters.count_unknown_types(held.partition, [message.type for message in unknown])
     log.error("delivery.unknown_type", subscription=route.name, types=sorted({message.type for message in unknown}))
     settle.put_back(held, unknown, delay=settings.UNKNOWN_HANDLER_DELAY.total_seconds(), charged=False)
-    return [message for message in messages if message.type in route.message_types]
 
 
 def dead_letter(
-    held: HeldDeliveries, consumer: str, message: Message, cause: DeadLetter.Cause, error: BaseException
+    held: HeldDeliveries, route: Route, message: Message, cause: DeadLetter.Cause, error: BaseException, note: str = ""
 ) -> None:
-    """Moves a delivery to the dead letters, with everything needed to decide about it. Raises LeaseLostError."""
+    """Moves a delivery to the dead letters, with everything needed to decide about it. Raises LeaseLostError.
+
+    `note` comes before the error's text in its reason.
+    """
+    consumer = route.name
     details = _details(
         consumer,
         message,
         error,
         cause=cause,
         traceback="".join(traceback.format_exception(error)),
-        receives=min(message.receive_count, settings.MAX_RECEIVES),
+        receives=min(message.receive_count, route.receive_limit),
+        note=note,
     )
     if settle.dead_letter(held, consumer, message, details) is None:
         raise LeaseLostError("lease lost before the message could be dead-lettered")
@@ -134,9 +165,10 @@ def _details(
     cause: DeadLetter.Cause,
     traceback: str,
     receives: int,
+    note: str = "",
 ) -> settle.DeadLetterDetails:
     error_class = type(error).__name__
-    reason = str(error) or error_class
+    reason = note + reason_of(error)
     return settle.DeadLetterDetails(
         cause=cause.value,
         error_class=error_class,
@@ -145,6 +177,14 @@ def _details(
         receives=receives,
         # After a crash it was another worker, and nobody knows which.
         worker="" if cause is DeadLetter.Cause.WORKER_CRASH else process_name(),
-        origin=origin_of(message.type, message),
-        fingerprint=fingerprint(consumer, message.type, error_class, reason),
+        origin=_origin(message),
+        fingerprint=fingerprint(consumer, message.type, error_class, settle.clean_text(reason, 2_000)),
     )
+
+
+def _origin(message: Message | NewMessage) -> str:
+    """Asks the project's hook in a savepoint, so that a failed statement of it does not break our transaction."""
+    with transaction.atomic():
+        origin = origin_of(message.type, message)
+        transaction.set_rollback(True)
+    return origin if isinstance(origin, str) else ""

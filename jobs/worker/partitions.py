@@ -5,7 +5,7 @@ id and commit late; its message would then be overtaken by the next one of its k
 becomes the mark only when a later scan's `xmin` has reached the first scan's own transaction id. Every transaction
 that ran at that time has ended by then. (The snapshot's `xmax` is not enough, as it is one above the highest
 transaction that had ended.) After a failover that lost commits, ids and transactions start again lower, so the marks
-are dropped.
+are dropped after a lost connection, and when the server turns out to be another.
 """
 
 from __future__ import annotations
@@ -45,6 +45,7 @@ class PartitionTracker:
 
     def __init__(self) -> None:
         self.server = 0  # changes when we may be connected to another server
+        self.identity: str | None = None  # of the server where the marks were found; read it before a mark
         self._states: dict[Partition, _State] = {}
         self._limits: dict[int, int] = {}
         self._open: set[int] | None = None  # subscriptions that are not paused; None until the first poll
@@ -55,13 +56,19 @@ class PartitionTracker:
         self._pause = threading.Condition(self._lock)  # pausing consumers wait here, even if there is work
         self._woken = False
 
-    def acquire(self, preferred: Partition | None = None, *, least_recent: bool = False) -> Partition | None:
+    def acquire(
+        self, preferred: Partition | None = None, *, least_recent: bool = False, only_unserved: bool = False
+    ) -> Partition | None:
         """Returns a partition that may have work and that no other consumer here has. Give it back with `release`.
 
-        `least_recent` chooses among the partitions that were not handled lately, so that batches get equally large.
+        Subscriptions that no consumer here serves come first, or with `only_unserved` alone. `least_recent` chooses
+        among the partitions that were not handled lately, so that batches get equally large.
         """
         with self._lock:
             free = self._free()
+            served = self.served()
+            unserved = {each for each in free if each.subscription not in served}
+            free = unserved if unserved or only_unserved else free
             if not free:
                 return None
             partition = preferred
@@ -77,6 +84,11 @@ class PartitionTracker:
             self._ready.discard(partition)
             self._busy.add(partition)
             return partition
+
+    def served(self) -> set[int]:
+        """Returns the subscriptions of which a consumer here has a partition."""
+        with self._lock:
+            return {partition.subscription for partition in self._busy}
 
     def release(self, partition: Partition, *, has_more: bool) -> None:
         with self._lock:
@@ -150,6 +162,13 @@ class PartitionTracker:
             self.server += 1
             self._states = {}
 
+    def note_server(self, identity: str) -> None:
+        """Forgets everything if the database server is another than before."""
+        with self._lock:
+            if identity != self.identity:
+                self.reset()
+                self.identity = identity
+
     def record_scan(
         self,
         partition: Partition,
@@ -178,6 +197,8 @@ class PartitionTracker:
         state.crowded_until = time.monotonic() + CROWDED_SECONDS if is_crowded else 0.0
         if scan.blocked_keys and len(state.blocked_keys) < MAX_BLOCKED_KEYS:
             state.blocked_keys.update(scan.blocked_keys)
+            return True
+        if scan.put_aside:
             return True
         # A smaller batch than asked for was the last one. A later commit sends a notification.
         return claimed > 0 and (scan.seen >= batch or claimed < scan.seen)

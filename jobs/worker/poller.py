@@ -8,10 +8,11 @@ import time
 from collections.abc import Mapping
 
 from django.conf import settings
+from django.db.models.expressions import RawSQL
 
 from jobs.metrics.counters import worker_counters
 from jobs.models import Subscription
-from jobs.queue import Partition, rates
+from jobs.queue import SERVER, Partition, rates
 from jobs.queue.ready import ready_partitions
 from jobs.queue.starting_marks import Horizon, find_marks, read_horizon
 from jobs.subscriptions import Route
@@ -50,7 +51,10 @@ class Poller:
                 return max(left, 0.0)
             self._due = time.monotonic() + pause
         self.partitions.forget_blocked_keys()
-        self._controls = Subscription.objects.in_bulk()
+        rows = list(Subscription.objects.annotate(server=RawSQL(SERVER, [])))  # noqa: S611
+        self._controls = {row.pk: row for row in rows}
+        if rows:
+            self.partitions.note_server(rows[0].server)
         self.partitions.restrict(
             {subscription for subscription in self.subscriptions if not self.controls(subscription).paused_at},
             {s: c.concurrency for s, c in self._controls.items() if c.concurrency is not None},

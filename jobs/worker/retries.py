@@ -8,8 +8,10 @@ too: they are often recoverable, and the limit of receives bounds them.
 from __future__ import annotations
 
 import errno
+import math
 from collections.abc import Callable
 from dataclasses import dataclass
+from datetime import timedelta
 from enum import StrEnum
 
 from django.conf import settings
@@ -28,6 +30,8 @@ class FailureKind(StrEnum):
 
 # A handler that raises one of these has broken its worker, although Python can still catch it.
 CRASHES = (MemoryError, RecursionError, SystemExit, KeyboardInterrupt, GeneratorExit)
+MAX_DOUBLINGS = 12  # of the backoff: a little over an hour with a base of one second
+THROTTLED_SECONDS = 1.0  # if the other side asks for a pause without saying how long
 
 
 @dataclass(frozen=True)
@@ -54,12 +58,35 @@ def shortest_wait(error: BaseException) -> float:
     """
     if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
         return settings.VISIBILITY_TIMEOUT.total_seconds()
-    return float(getattr(error, "retry_after", 0.0))
+    return min(_number(error, "retry_after") or 0.0, settings.MESSAGE_RETENTION.total_seconds())
+
+
+def receive_limit(error: BaseException, limit: int) -> int:
+    """Returns the route's limit of receives, or the error's own if that is lower."""
+    return min(limit, math.ceil(_number(error, "max_receives") or limit))
+
+
+def _number(error: BaseException, name: str) -> float | None:
+    """Returns an attribute of an error if it is a positive number. Errors of any library can have anything there."""
+    try:
+        value = getattr(error, name)
+        number = value.total_seconds() if isinstance(value, timedelta) else float(value)
+    except Exception:
+        return None
+    return number if 0 < number < math.inf else None
+
+
+def reason_of(error: BaseException) -> str:
+    """Returns an error's text, or the name of its class if it has none or cannot make it."""
+    try:
+        return str(error) or type(error).__name__
+    except Exception:
+        return type(error).__name__
 
 
 def longest_backoff(receive_count: int, *, base: float) -> float:
     """Returns the longest wait in seconds after the n-th receive: base · 1, 2, 4, 8, 16."""
-    return float(base * 2 ** (receive_count - 1))
+    return float(base * 2 ** min(receive_count - 1, MAX_DOUBLINGS))
 
 
 def decide(
@@ -92,3 +119,8 @@ def retry_when_available(
     if until_probe:
         wait = until_probe + uniform(1.0, max(min(until_probe, longest), 2.0))
     return Retry(max(wait, retry_after), charged=False)
+
+
+def retry_after_pause(*, retry_after: float, uniform: Callable[[float, float], float]) -> Retry:
+    """Decides about a delivery for which the other side asked for a pause. It waits, and no receive is charged."""
+    return Retry((retry_after or THROTTLED_SECONDS) * uniform(1.0, 2.0), charged=False)

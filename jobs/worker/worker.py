@@ -1,11 +1,12 @@
 """Runs a worker process with its consumers. `manage.py run_worker` starts one; any number can run on any host.
 
-After SIGTERM or SIGINT it takes no more messages, finishes the running ones within settings.WORKER_GRACE, and exits
-with 0. The main thread sends heartbeats to the supervisor, and ends the process if a consumer hangs.
+After SIGTERM or SIGINT it takes no more messages, finishes what it can within settings.WORKER_GRACE, and gives the rest
+back uncharged. The main thread sends heartbeats to the supervisor, and stops the worker if a handler hangs.
 """
 
 from __future__ import annotations
 
+import math
 import os
 import select
 import signal
@@ -18,81 +19,44 @@ from typing import Any
 import structlog
 from django.conf import settings
 
+from jobs.lib.database import close_connection
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.metrics.reporter import KIND, MetricsReporter
 from jobs.processes import registry
 from jobs.processes.registry import process_name
-from jobs.processes.supervisor import Heartbeat
+from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat
 from jobs.queue import Partition
-from jobs.queue.declared import ensure_subscriptions
 from jobs.queue.notifications import Listener
 from jobs.queue.ready import ready_partitions
-from jobs.subscriptions import External, Route, load_routes
-from jobs.worker import consumers
-from jobs.worker.consumers import IsolationLock
-from jobs.worker.database_consumer import DatabaseConsumer
+from jobs.worker.consumers import Consumer, Host, Mode
 from jobs.worker.external_consumer import ExternalConsumer
-from jobs.worker.partitions import PartitionTracker
-from jobs.worker.poller import Poller
+from jobs.worker.groups import ConsumerGroup, groups
+from jobs.worker.isolation import Isolation
 
 log = structlog.get_logger(__name__)
 REPORT_SECONDS = 30
-BEAT_SECONDS = 1.0
-HUNG, CONSUMER_ENDED = 70, 71  # exit codes: a handler passed its deadline, a consumer ended by itself
-
-
-class ConsumerGroup:
-    """The consumers of all subscriptions with effects in Postgres, or of one with effects outside it."""
-
-    def __init__(
-        self,
-        subscriptions: dict[int, Route],
-        count: int,
-        stopping: Callable[[], bool],
-        isolation: IsolationLock,
-        *,
-        pauses: bool,
-    ) -> None:
-        self.partitions = PartitionTracker()
-        self.poller = Poller(self.partitions, subscriptions)
-        self.subscriptions = subscriptions
-        (first, *_) = subscriptions.values()
-        self.consumers: list[DatabaseConsumer | ExternalConsumer] = (
-            [ExternalConsumer(self.poller, first, stopping, isolation, pauses=pauses)]
-            if isinstance(first.handler, External)
-            else [DatabaseConsumer(self.poller, stopping, isolation, pauses=pauses) for _ in range(count)]
-        )
-
-    def mark_ready(self, partitions: Iterable[Partition]) -> None:
-        self.partitions.mark_ready(p for p in partitions if p.subscription in self.subscriptions)
-
-
-def groups(
-    names: Iterable[str] | None, count: int, stopping: Callable[[], bool], *, pauses: bool = True
-) -> list[ConsumerGroup]:
-    """Returns the consumers for these subscriptions, by default for all. Raises KeyError for an unknown name."""
-    routes = load_routes()
-    ids = ensure_subscriptions()
-    chosen = [routes[name] for name in (names or routes)]
-    effects = {ids[r.name]: r for r in chosen if not isinstance(r.handler, External)}
-    externals = [{ids[r.name]: r} for r in chosen if isinstance(r.handler, External)]
-    isolation = IsolationLock()
-    return [
-        ConsumerGroup(subscriptions, count, stopping, isolation, pauses=pauses)
-        for subscriptions in [effects, *externals]
-        if subscriptions
-    ]
+LAST_ROUND_SECONDS = 1.5  # after the grace, for what consumers are just doing
+GIVE_BACK_SECONDS = 4.0  # after that
+# The grace of a worker that has to be replaced. It is short, because no new worker starts meanwhile.
+FAULT_GRACE_SECONDS = 3.0
+ISOLATED_IDLE_POLLS = 3  # an isolated process ends after so many poll intervals without a suspect
+# Exit codes: not all could be given back, a handler passed its deadline, a consumer or the helper ended by itself.
+NOT_GIVEN_BACK, HUNG, CONSUMER_ENDED = 1, 70, 71
 
 
 class Worker:
-    """A worker process. `run` returns the exit code: 0 after an orderly stop, 1 if the grace ran out."""
+    """A worker process. `run` returns the exit code; threads of effects that were given back may still run then."""
 
-    def __init__(self, names: Iterable[str] | None = None, heartbeat: Heartbeat | None = None) -> None:
+    def __init__(
+        self, names: Iterable[str] | None = None, heartbeat: Heartbeat | None = None, mode: Mode = Mode.WORKER
+    ) -> None:
         self._names = sorted(names) if names else None
-        self._stopped = threading.Event()
-        self._groups = groups(self._names, settings.WORKER_CONSUMERS, self._stopped.is_set)
+        self._host = Host(mode, self._isolate)
+        self._groups = groups(self._names, settings.WORKER_CONSUMERS if mode is Mode.WORKER else 1, self._host)
+        self._isolation = Isolation(self._handle_suspects) if mode is Mode.WORKER else None
         self._heartbeat = heartbeat or Heartbeat(None)
         self._progress = (0, time.monotonic())  # the number applied, and since when
+        self._last_busy = (0, time.monotonic())  # the number claimed, and when it last had a message
         self._wake_reader, self._wake_writer = os.pipe()
         os.set_blocking(self._wake_writer, False)
 
@@ -100,62 +64,109 @@ class Worker:
         signal.signal(signal.SIGTERM, self._on_signal)
         signal.signal(signal.SIGINT, self._on_signal)
         number = registry.register_process(KIND, process_name())
-        for group in self._groups:
-            group.poller.worker_number = number
-            # Only one group reads the whole table. External effects have far fewer deliveries to skip.
-            group.poller.needs_starting_marks = isinstance(group.consumers[0], DatabaseConsumer)
-        listener = Listener(self._on_notification) if settings.WORKER_LISTEN else None
+        close_connection()  # this thread needs it no more
+        is_worker = self._host.mode is Mode.WORKER
+        listener = Listener(self._on_notification) if settings.WORKER_LISTEN and is_worker else None
         if listener:
             listener.start()
         reporter = MetricsReporter(self._current_work, number)
         reporter.start()
-        threads = [
-            threading.Thread(
-                target=consumers.run,
-                args=(consumer, group.partitions, self._stopped),
-                name=f"consumer-{i}",
-                daemon=True,
-            )
-            for group in self._groups
-            for i, consumer in enumerate(group.consumers)
-        ]
-        for thread in threads:
-            thread.start()
+        for group in self._groups:
+            group.start(number)
         freeze_loaded_objects()
         self._heartbeat.beat()  # the supervisor expects one each second from now on
-        log.info("worker.started", subscriptions=sorted(r.name for g in self._groups for r in g.subscriptions.values()))
-        self._work(threads)
-        log.info("worker.stopping", grace_seconds=settings.WORKER_GRACE.total_seconds())
-        self._stopped.set()
-        for group in self._groups:
-            group.partitions.wake()
-        hung = join(threads, settings.WORKER_GRACE.total_seconds(), self._heartbeat.beat)
-        if listener:
-            listener.close()
-        reporter.close()
-        log.info("worker.stopped", applied=self._applied(), hung=hung)
-        return 1 if hung else 0
+        names = sorted(route.name for group in self._groups for route in group.subscriptions.values())
+        log.info("worker.started" if is_worker else "isolated.started", subscriptions=names)
+        fault = self._supervise()
+        unsettled = self._stop(after_fault=bool(fault))
+        if not fault:  # otherwise the process stays listed as one that has died
+            reporter.close()
+            if listener:
+                listener.close()
+        log.info("worker.stopped" if is_worker else "isolated.stopped", applied=self._applied(), unsettled=unsettled)
+        return fault or (NOT_GIVEN_BACK if unsettled else 0)
 
-    def _work(self, threads: list[threading.Thread]) -> None:
-        """Runs until the process should stop. Ends the process if the supervisor is gone or a consumer hangs."""
+    def _supervise(self) -> int:
+        """Runs until the process should stop. Returns 0, or the exit code if a fault is the reason."""
         reported, report_at = 0, time.monotonic() + REPORT_SECONDS
         while not select.select([self._wake_reader], [], [], BEAT_SECONDS)[0]:
             if not self._heartbeat.beat():
                 log.error("worker.orphaned")
-                return
-            for group in self._groups:
-                for consumer in group.consumers:
-                    if hung := consumer.find_hung():
-                        log.error("handler.hung", event_id=hung)
-                        os._exit(HUNG)
-            if not all(thread.is_alive() for thread in threads):
+                break
+            for consumer in self._threads():
+                if hung := consumer.find_hung():
+                    log.error("handler.hung", event_id=hung)
+                    return HUNG
+                consumer.activity.cut_if_stuck()
+            has_lost_helper = self._isolation and self._isolation.helper.poll() is not None
+            if has_lost_helper or any(group.has_lost_consumer() for group in self._groups):
                 log.error("consumer.ended")
-                os._exit(CONSUMER_ENDED)
+                return CONSUMER_ENDED
+            if self._host.mode is Mode.ISOLATED and self._idle_polls() > ISOLATED_IDLE_POLLS:
+                break
+            for group in self._groups:
+                group.adjust_spares()
             if time.monotonic() > report_at:
                 report_at += REPORT_SECONDS
                 if self._applied() != reported:
                     reported = self._applied()
                     log.info("worker.progress", applied=reported)
+        return 0
+
+    def _stop(self, *, after_fault: bool) -> list[str]:
+        """Waits for the consumers, then gives back what they still have. Returns the threads that could not."""
+        grace = min(settings.WORKER_GRACE.total_seconds(), FAULT_GRACE_SECONDS if after_fault else math.inf)
+        log.info("worker.stopping", grace_seconds=grace)
+        ends_at = time.monotonic() + grace
+        self._host.stopping.set()
+        if self._isolation:
+            self._isolation.stop()
+        for group in self._groups:
+            group.partitions.wake()
+        threads = self._threads()
+        working = [thread for consumer, thread in threads.items() if not consumer.activity.find_hung()]
+        join(working, grace, self._watch)
+        if self._isolation and not after_fault:  # or systemd would kill its processes while they give back
+            self._isolation.helper.ends_within(ends_at + 2 * LAST_ROUND_SECONDS - time.monotonic())
+        self._host.grace_over.set()
+        join(working, LAST_ROUND_SECONDS, self._heartbeat.beat)
+        # In new threads, because a consumer's own may be in a handler, and because the database may not answer.
+        done: list[Consumer] = []
+        helpers = {
+            consumer: threading.Thread(target=_give_back, args=(consumer, done), daemon=True)
+            for consumer in threads
+            if not consumer.is_idle()
+        }
+        for helper in helpers.values():
+            helper.start()
+        join(list(helpers.values()), GIVE_BACK_SECONDS, self._heartbeat.beat)
+        return [threads[consumer].name for consumer in helpers if consumer not in done]
+
+    def _watch(self) -> None:
+        self._heartbeat.beat()
+        for consumer in self._threads():
+            consumer.activity.cut_if_stuck()
+
+    def _isolate(self, subscription: int) -> None:
+        if self._isolation:
+            self._isolation.request(subscription)
+
+    def _handle_suspects(self, subscription: int, heartbeat: Heartbeat) -> int:
+        """Runs in an isolated process."""
+        names = [
+            group.subscriptions[subscription].name for group in self._groups if subscription in group.subscriptions
+        ]
+        return Worker(names, heartbeat, Mode.ISOLATED).run()
+
+    def _idle_polls(self) -> float:
+        """Returns for how many poll intervals the consumers have had no message."""
+        claimed = sum(consumer.claimed for consumer in self._threads())
+        if claimed != self._last_busy[0] or any(consumer.current_work() for consumer in self._threads()):
+            self._last_busy = (claimed, time.monotonic())
+        return float((time.monotonic() - self._last_busy[1]) / settings.WORKER_POLL_INTERVAL.total_seconds())
+
+    def _threads(self) -> dict[Consumer, threading.Thread]:
+        return {consumer: thread for group in self._groups for consumer, thread in group.threads.items()}
 
     def _on_signal(self, signum: int, frame: FrameType | None) -> None:
         os.write(self._wake_writer, b".")
@@ -169,13 +180,23 @@ class Worker:
         applied = self._applied()
         if applied != self._progress[0]:
             self._progress = (applied, time.monotonic())
-        batches = [work for group in self._groups for consumer in group.consumers if (work := consumer.current_work())]
+        batches = [work for consumer in self._threads() if (work := consumer.current_work())]
         quiet_seconds = round(time.monotonic() - self._progress[1], 1)
         only = {"subscriptions": self._names} if self._names else {}
         return {"batches": batches, "applied": applied, "quiet_seconds": quiet_seconds, **only}
 
     def _applied(self) -> int:
-        return sum(consumer.applied for group in self._groups for consumer in group.consumers)
+        return sum(group.applied for group in self._groups)
+
+
+def _give_back(consumer: Consumer, done: list[Consumer]) -> None:
+    try:
+        consumer.give_back()
+        done.append(consumer)
+    except Exception:
+        log.exception("consumer.not_given_back")
+    finally:
+        close_connection()
 
 
 def join(threads: Sequence[threading.Thread], seconds: float, meanwhile: Callable[[], object]) -> list[str]:
@@ -194,7 +215,7 @@ def drain(names: Iterable[str] | None = None, *, seconds: float = 60.0) -> int:
     For tests and for `run_worker --until-empty`. It does not wait for retries. Raises TimeoutError after `seconds`.
     """
     deadline = time.monotonic() + seconds
-    all_groups = groups(names, 1, lambda: False, pauses=False)
+    all_groups = groups(names, 1, Host(Mode.DRAIN))
     subscriptions = [subscription for group in all_groups for subscription in group.subscriptions]
     while True:
         ready = {subscription for subscription, _ in ready_partitions(subscriptions, {})}
@@ -207,7 +228,7 @@ def drain(names: Iterable[str] | None = None, *, seconds: float = 60.0) -> int:
     for group in all_groups:
         if isinstance(group.consumers[0], ExternalConsumer):
             group.consumers[0].executor.close()
-    return sum(consumer.applied for group in all_groups for consumer in group.consumers)
+    return sum(group.applied for group in all_groups)
 
 
 def _run_until_idle(group: ConsumerGroup, deadline: float) -> bool:

@@ -99,7 +99,7 @@ def test_the_message_id_is_the_same_on_every_attempt(monkeypatch: pytest.MonkeyP
 
     monkeypatch.setattr(locmem.EmailBackend, "send_messages", fail_once)
     monkeypatch.setattr(
-        "jobs.worker.external_executor.random", SimpleNamespace(uniform=lambda *_: 3_600.0)
+        "jobs.worker.failures.random", SimpleNamespace(uniform=lambda *_: 3_600.0)
     )  # so that drain() does not retry it
     drain()
     assert not mail.outbox

@@ -247,7 +247,7 @@ def test_after_an_unknown_outcome_the_same_email_is_sent_again_whatever_the_pric
     price("154.00", minutes=1)
     with monkeypatch.context() as patch:
         if lost == "crash":
-            patch.setattr(external_executor.ExternalExecutor, "_settle", lambda *_: None)
+            patch.setattr(external_executor.ExternalExecutor, "_acknowledge", lambda *_: None)
         else:
             provider.after = lost
         drain()

@@ -1,6 +1,7 @@
 """The queue under test: its own routes, and a table its handlers write to."""
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from datetime import timedelta
 from typing import Any
 
@@ -55,6 +56,21 @@ def send(queue_db: None) -> Publish:
     return publish_keys
 
 
+@pytest.fixture
+def declare(queue_db: None, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
+    """Changes a route, or parts of its External handler: declare("outside", record=…, max_receives=2)."""
+
+    def change(name: str, **changes: Any) -> None:
+        route = load_routes()[name]
+        if parts := {part: changes.pop(part) for part in list(changes) if not hasattr(route, part)}:
+            changes["handler"] = replace(route.handler, **parts)
+        changed = [replace(each, **changes) if each.name == name else each for each in routes.ROUTES]
+        monkeypatch.setattr(routes, "ROUTES", changed)
+        load_routes.cache_clear()
+
+    return change
+
+
 def rows(sql: str, *parameters: Any) -> list[tuple[Any, ...]]:
     with connection.cursor() as cursor:
         cursor.execute(sql, parameters)
@@ -68,4 +84,4 @@ def effects(order: str = "id") -> list[str]:
 def make_visible() -> None:
     """Let every backoff and every lease run out, as time would."""
     with connection.cursor() as cursor:
-        cursor.execute("UPDATE jobs_delivery SET visible_at = clock_timestamp() - interval '1 ms'")
+        cursor.execute("UPDATE jobs_delivery SET visible_at = clock_timestamp() - interval '1 ms', delayed = false")

@@ -8,7 +8,7 @@ from typing import Any
 from jobs.models import Subscription
 from jobs.queue import ISOLATED, Partition
 from jobs.subscriptions import Apply, load_routes
-from jobs.worker.consumers import IsolationLock
+from jobs.worker.consumers import Host, Mode
 from jobs.worker.database_consumer import DatabaseConsumer
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.poller import Poller
@@ -21,12 +21,16 @@ def partition(name: str) -> Partition:
 
 
 def make_consumer(
-    name: str, handler: Apply = record_effects, partitions: PartitionTracker | None = None, **route: Any
+    name: str,
+    handler: Apply = record_effects,
+    partitions: PartitionTracker | None = None,
+    host: Host | None = None,
+    **route: Any,
 ) -> DatabaseConsumer:
     """`route`: what is to be other than it is declared."""
     declared = replace(load_routes()[name], handler=handler, **route)
     poller = Poller(partitions or PartitionTracker(), {partition(name)[0]: declared})
-    return DatabaseConsumer(poller, lambda: False, IsolationLock(), pauses=False)
+    return DatabaseConsumer(poller, host or Host(Mode.DRAIN))
 
 
 def turn(

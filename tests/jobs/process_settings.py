@@ -1,12 +1,13 @@
 """Settings of worker processes under test: the queue's own routes, and short leases so that tests need not wait."""
 
 from winecellar.settings import *  # noqa: F403
+from winecellar.settings import env, timedelta
 
 QUEUE_ROUTES = "tests.jobs.routes"
-VISIBILITY_TIMEOUT = timedelta(seconds=2)  # noqa: F405
-HANDLER_TIME_LIMIT = timedelta(seconds=1.5)  # noqa: F405
-RETRY_BACKOFF_BASE = timedelta(milliseconds=50)  # noqa: F405
-WORKER_POLL_INTERVAL = timedelta(milliseconds=500)  # noqa: F405
-WORKER_GRACE = timedelta(seconds=60)  # noqa: F405
-WORKER_WATCHDOG = timedelta(seconds=4)  # noqa: F405
-WORKER_START_LIMIT = timedelta(seconds=20)  # noqa: F405
+VISIBILITY_TIMEOUT = timedelta(seconds=env.decimal("TEST_LEASE", default=2.0))
+HANDLER_TIME_LIMIT = 0.75 * VISIBILITY_TIMEOUT
+RETRY_BACKOFF_BASE = timedelta(seconds=env.decimal("TEST_BACKOFF", default=0.05))
+WORKER_POLL_INTERVAL = timedelta(milliseconds=500)
+WORKER_GRACE = timedelta(seconds=env.decimal("TEST_GRACE", default=60.0))
+WORKER_WATCHDOG = timedelta(seconds=4)
+WORKER_START_LIMIT = timedelta(seconds=20)

@@ -6,12 +6,14 @@ import resource
 import sys
 import time
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any
 
 from django.db import connection
 
 from jobs.messages import Message
 from jobs.subscriptions import External, Route
+from tests.jobs.gate import Gate
 
 # What the handlers do besides recording; a test replaces these.
 before_effect: list[Callable[[Sequence[Message]], None]] = []
@@ -22,6 +24,8 @@ def _fault(body: dict[str, Any]) -> None:
     """What a message may do to its worker; only in processes started with QUEUE_FAULTS, never in the test's own."""
     if not os.environ.get("QUEUE_FAULTS"):
         return
+    if "gate" in body:
+        Gate(Path(body["gate"])).pass_(body["seq"])
     match body.get("fault"):
         case "exit":
             os._exit(1)
@@ -41,6 +45,8 @@ def _fault(body: dict[str, Any]) -> None:
             time.sleep(5)
         case "slow":
             time.sleep(0.005)
+        case "80 ms":
+            time.sleep(0.08)
         case "nap":
             time.sleep(0.7)
 

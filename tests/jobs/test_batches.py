@@ -21,6 +21,7 @@ from jobs.queue import ISOLATED, SHARED, Partition, batches
 from jobs.queue.batches import Batch, Scan
 from jobs.subscriptions import load_routes
 from jobs.worker import failures
+from jobs.worker.consumers import Host, Mode
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, rows
@@ -89,6 +90,7 @@ def test_at_most_the_batch_is_taken_whatever_the_planner_does(
 TYPES = {
     "subscription": "bigint", "part": "int", "consumer": "text", "ordered": "boolean", "window": "int",
     "from_id": "bigint", "skip_keys": "text[]", "suspect_crashes": "int", "worker_number": "int", "batch": "int",
+    "number": "int", "only_suspects": "boolean", "attempts": "text",
 }  # fmt: skip
 
 
@@ -109,7 +111,7 @@ def test_no_more_than_the_window_is_touched_at_a_hundred_thousand_rows_with_stal
         )
         # No ANALYZE: the planner believes what it believed of the empty tables. One key waits, as it may.
         cursor.execute("UPDATE jobs_delivery SET visible_at = 'infinity' WHERE part = 0 AND key = 'k4'")
-        parameters = scan().parameters(500)
+        parameters = {**scan().parameters(500), "attempts": "jobs_attempt_0"}
         cursor.execute("BEGIN")
         batches.lock(partition())
         cursor.execute(database.USE_INDEXES)
@@ -211,7 +213,7 @@ def test_what_a_dead_worker_had_in_hand_is_charged_and_comes_one_by_one(send: An
     assert (found.messages, found.crashed is not None) == ([], True)
     with transaction.atomic():
         assert batches.lock(partition())
-        assert batches.charge_crash(scan(), found.crashed or 0) == 3
+        assert batches.charge_crash(scan(), found.crashed) == 3
     assert waiting() == [(ids[0], 1), (ids[1], 1), (ids[2], 1), (ids[3], 0)]
     beside = take()
     assert (beside.messages, beside.scan.suspect_crashes) == ([], 1), "a suspect is taken only on request"
@@ -219,31 +221,33 @@ def test_what_a_dead_worker_had_in_hand_is_charged_and_comes_one_by_one(send: An
     assert events(take()) == ids[3:]
 
 
-def test_a_crashed_batch_is_handled_in_one_turn_while_another_consumer_is_busy(send: Any, one_partition: None) -> None:
-    """The other one may download a shop's price list for minutes."""
+def test_a_worker_handles_a_crashed_batch_itself_in_one_turn(send: Any, one_partition: None) -> None:
     ids = send(*"abcdefgh")
     die(6)
-    consumer = make_consumer("strict")
+    consumer = make_consumer("strict", host=Host(Mode.WORKER, isolate=lambda _: pytest.fail("no need")))
     consumer.partitions.mark_ready([partition()])
-    with consumer.isolation.shared(0):
-        consumer.run_once()
+    consumer.run_once()
     assert effects() == ids
 
 
-def test_after_its_second_crash_a_message_waits_until_no_other_consumer_is_busy(
-    send: Any, one_partition: None, monkeypatch: pytest.MonkeyPatch
+def test_after_its_second_crash_a_message_is_left_to_an_isolated_process_which_takes_only_suspects(
+    send: Any, one_partition: None
 ) -> None:
-    monkeypatch.setattr("jobs.worker.database_consumer.ISOLATION_WAIT_SECONDS", 0)
     ids = send("a", "b")
-    consumer = make_consumer("strict")
+    asked: list[int] = []
+    worker = make_consumer("strict", host=Host(Mode.WORKER, isolate=asked.append))
     die()
-    consumer._handle_batch(partition())  # charges the crash
+    worker._handle_batch(partition())  # charges the crash
     assert events(die(suspect_crashes=SHARED)) == ids[:1]
-    consumer.partitions.mark_ready([partition()])
-    with consumer.isolation.shared(0):
-        consumer.run_once()
-    assert waiting() == [(ids[0], 2), (ids[1], 1)]
-    consumer.run_once()
+    (new,) = send("c")
+    worker.partitions.mark_ready([partition()])
+    worker.run_once()
+    assert waiting() == [(ids[0], 2), (ids[1], 1), (new, 0)]
+    assert set(asked) == {partition().subscription}
+    isolated = make_consumer("strict", host=Host(Mode.ISOLATED))
+    for _ in range(2):
+        isolated.partitions.mark_ready([partition()])
+        isolated.run_once()
     assert effects() == ids
 
 
@@ -280,10 +284,10 @@ def test_a_failure_that_is_recorded_late_replaces_the_crash_that_another_worker_
     found = take()
     with transaction.atomic():
         assert batches.lock(partition())
-        assert batches.charge_crash(scan(), found.crashed or 0) == 1
+        assert batches.charge_crash(scan(), found.crashed) == 1
     with transaction.atomic():
         assert batches.lock(partition())
-        failures.settle_failure(slow, "strict", slow.messages[0], TransientError("slow"))
+        failures.settle_failure(slow, load_routes()["strict"], slow.messages[0], TransientError("slow"))
     kept = Delivery.objects.get(subscription__name="strict") if received < 5 else DeadLetter.objects.get()
     assert [failure["receive"] for failure in kept.failures] == list(range(1, received + 1))
     assert {failure["error_class"] for failure in kept.failures} == {"TransientError"}
@@ -356,3 +360,54 @@ def test_what_is_in_hand_is_seen_from_outside(send: Any, one_partition: None) ->
         assert [found["strict", event_id][0].leased for event_id in ids] == [True, True, False]
         batch.end(commit=False)
     assert not any(gauge.total("in_flight") for gauge in read_subscriptions(database.now()))
+
+
+def test_a_partition_is_claimed_as_a_row_and_skipped_while_that_is_locked(send: Any, one_partition: None) -> None:
+    ids = send("a")
+    lock = "SELECT FROM jobs_partition WHERE (subscription_id, part) = (%s, %s) FOR UPDATE SKIP LOCKED"
+    with elsewhere() as other:
+        held = Open(other, lambda: rows(lock, *partition()))
+        assert take().messages == []
+        held.end()
+        batch = Open(other, lambda: batches.take(scan(), 1))
+        assert rows(lock, *partition()) == []
+        batch.end()
+    assert (len(ids), waiting()) == (1, [])
+
+
+def test_workers_of_the_second_release_and_ours_keep_each_other_out(send: Any, one_partition: None) -> None:
+    send("a")
+    theirs = f"SELECT pg_try_advisory_xact_lock({0x77696E65}, {partition().subscription << 15})"
+    with elsewhere() as other:
+        held = Open(other, lambda: rows(theirs))
+        assert take().messages == []
+        held.end()
+        batch = Open(other, lambda: batches.take(scan(), 1))
+        assert rows(theirs) == [(False,)]
+        batch.end()
+
+
+def test_partitions_that_the_second_release_has_added_get_their_rows(send: Any) -> None:
+    consumer = make_consumer("strict")
+    database.execute("DELETE FROM jobs_partition")
+    ids = send("a")
+    consumer.poller.poll(now=True)
+    consumer.run_once()
+    assert effects() == ids
+
+
+@pytest.mark.parametrize("first", [2**40 - 2, 2**41 - 3, 2**62])
+def test_batches_and_their_crashes_are_handled_at_any_delivery_id(send: Any, one_partition: None, first: int) -> None:
+    ((before,),) = rows("SELECT nextval('jobs_delivery_id')")
+    Subscription.objects.filter(name="second").delete()
+    rows("SELECT setval('jobs_delivery_id', %s, false)", first)
+    try:
+        ids = send(*"abcde")
+        die(4, worker_number=7)
+        drain(["strict"])
+        assert rows("SELECT event_id, receive_count FROM test_effect ORDER BY id") == list(
+            zip(ids, [2, 2, 2, 2, 1], strict=True)
+        )
+    finally:
+        batches.clear_attempt(partition())
+        rows("SELECT setval('jobs_delivery_id', %s)", before)

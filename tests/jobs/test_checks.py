@@ -1,11 +1,15 @@
 """The system checks refuse what would fail at 3 a.m."""
 
+from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 from types import ModuleType
 from typing import Any
 
 import pytest
 from django.core.checks import run_checks
+from django.db import connection
+from psycopg import IsolationLevel
 
 from jobs.models import ScheduledJob, Subscription
 from jobs.scheduler.job import CatchUp, Job, Overlap, Zone
@@ -48,6 +52,13 @@ def nothing(*_: Any) -> Any:
     return None
 
 
+async def coroutine(*_: Any) -> None: ...
+
+
+def generator(*_: Any) -> Any:
+    yield
+
+
 @pytest.mark.parametrize(
     ("routes", "check"),
     [
@@ -55,6 +66,12 @@ def nothing(*_: Any) -> Any:
         ([Route("a", ("do_x",), nothing, ordered=True), Route("b", ("do_x",), nothing, ordered=True)], "jobs.E006"),
         ([Route("a", ("do_x",), External(nothing, nothing, nothing, at_once=1), ordered=True)], "jobs.E007"),
         ([Route("a", ("do_x",), nothing, ordered=True, partitions=0)], "jobs.E008"),
+        ([Route("a", ("do_x",), nothing, ordered=True, max_receives=0)], "jobs.E022"),
+        ([Route("a", ("do_x",), nothing, ordered=True, max_receives=200)], "jobs.E003"),
+        ([Route("a", ("do_x",), coroutine, ordered=True)], "jobs.E023"),
+        ([Route("a", ("do_x",), partial(coroutine, 1), ordered=True)], "jobs.E023"),
+        ([Route("a", ("do_x",), generator, ordered=True)], "jobs.E023"),
+        ([Route("a", ("do_x",), External(nothing, coroutine, nothing, at_once=1), ordered=False)], "jobs.E023"),
     ],
 )
 def test_routes_that_cannot_work_are_refused(
@@ -96,6 +113,7 @@ def job(name: str = "nightly", cron: str = "0 2 * * *", **changes: Any) -> Job:
         ([job("Nightly valuation")], "jobs.E014"),
         ([job(attempts=0)], "jobs.E014"),
         ([job(time_limit=timedelta(0))], "jobs.E014"),
+        ([replace(job(), handler=coroutine)], "jobs.E023"),
         ([job()], None),
     ],
 )
@@ -121,3 +139,36 @@ def test_a_cron_that_nobody_migrated_is_reported_when_the_database_is_checked() 
 def test_a_deployment_may_not_open_its_own_network(settings: Any) -> None:
     settings.ALLOWED_PRIVATE_SERVERS = ["127.0.0.1:8000"]
     assert "jobs.E021" in {message.id for message in run_checks(include_deployment_checks=True)}
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "check"),
+    [
+        ("OPTIONS", {"pool": True}, "jobs.E024"),
+        ("OPTIONS", {"isolation_level": IsolationLevel.SERIALIZABLE}, "jobs.E025"),
+        ("OPTIONS", {"isolation_level": IsolationLevel.READ_COMMITTED}, None),
+        ("AUTOCOMMIT", False, "jobs.E026"),
+    ],
+)
+def test_database_options_that_cannot_work_are_refused_with_the_remedy(
+    settings: Any, monkeypatch: pytest.MonkeyPatch, name: str, value: Any, check: str | None
+) -> None:
+    monkeypatch.setitem(settings.DATABASES["default"], name, value)
+    found = [message for message in run_checks() if message.id and message.id.startswith("jobs.")]
+    assert [(message.id, message.hint.split()[0]) for message in found] == ([(check, "Remove")] if check else [])
+
+
+class ToAnotherDatabase:
+    def db_for_write(self, model: Any, **_: Any) -> str:
+        return "other"
+
+
+def test_a_router_that_moves_the_queue_is_refused(settings: Any) -> None:
+    settings.DATABASE_ROUTERS = [ToAnotherDatabase()]
+    assert "jobs.E027" in ids()
+
+
+@pytest.mark.django_db
+def test_a_server_with_another_isolation_level_is_refused() -> None:
+    connection.cursor().execute("SET LOCAL default_transaction_isolation = 'repeatable read'")
+    assert "jobs.E025" in {message.id for message in run_checks(databases=["default"])}

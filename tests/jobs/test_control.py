@@ -14,13 +14,16 @@ from django.db import connection, transaction
 from django.utils import timezone
 
 from jobs import scheduled_jobs
+from jobs.errors import PermanentError
 from jobs.messages import Message, NewMessage
 from jobs.models import Delivery, JobRun, PastDelivery, ProcessedMessage, Subscription
 from jobs.outbox import publish
 from jobs.queue import Partition, leases, maintenance
 from jobs.queue import months as queue_months
 from jobs.subscriptions import load_routes
-from jobs.worker.worker import drain, groups
+from jobs.worker.consumers import Host, Mode
+from jobs.worker.groups import groups
+from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, rows
 
@@ -127,14 +130,20 @@ def test_raising_the_partitions_moves_the_backlog_and_keeps_every_keys_order(sen
     assert all(in_order(key) for key in "abcde")
 
 
-def test_whose_leased_deliveries_are_moved_has_lost_them_and_no_receive_is_charged(send: Any) -> None:
-    send("a", type_="do_outside")
-    ((part,),) = Delivery.objects.values_list("part")
+def test_repartitioning_waits_for_running_effects_so_that_their_worker_can_settle_them(send: Any) -> None:
+    send("a", "a", type_="do_outside")
+    (part,) = set(Delivery.objects.values_list("part", flat=True))
     claim = leases.claim(Partition(subscription("outside").pk, part), batch=1)
-    run("repartition", "outside", "32")
-    with transaction.atomic():
-        assert leases.ack(claim, "outside", claim.messages)[0] == 0
-    assert Delivery.objects.filter(lease_token=None, receive_count=0).count() == 1
+    acknowledged = []
+
+    def finish(running: int) -> None:
+        assert not leases.claim(claim.partition, batch=1).messages, "nothing new begins meanwhile"
+        with transaction.atomic():
+            acknowledged.append((running, leases.ack(claim, "outside", claim.messages)[0]))
+
+    assert maintenance.repartition(name="outside", partitions=32, on_wait=finish) == 1
+    assert acknowledged == [(1, 1)]
+    assert (subscription("outside").partitions, subscription("outside").paused_at) == (32, None)
 
 
 def test_a_publisher_in_the_middle_of_its_transaction_is_waited_for_and_one_that_comes_waits(send: Any) -> None:
@@ -182,7 +191,7 @@ def test_a_publisher_in_the_middle_of_its_transaction_is_waited_for_and_one_that
 
 
 def test_a_tracker_that_has_moved_on_still_finds_what_was_moved_into_its_partition(send: Any) -> None:
-    (group,), pk = groups(["strict"], 1, lambda: False), subscription().pk
+    (group,), pk = groups(["strict"], 1, Host(Mode.WORKER)), subscription().pk
     (consumer,) = group.consumers
 
     def work() -> None:
@@ -218,6 +227,32 @@ def test_salting_spreads_one_hot_key_and_each_message_still_counts_once(send: An
         )
     drain(["strict"])
     assert len(effects()) == 30, "a failing message holds up a quarter of its key"
+
+
+def test_a_replay_beyond_the_ledger_needs_consent(send: Any, settings: Any) -> None:
+    ids = send("a", type_="do_loosely")
+    drain(["loose"])
+    settings.LEDGER_RETENTION = timedelta(0)
+    ProcessedMessage.objects.all().delete()
+    with pytest.raises(CommandError, match=r"1 message older than 0 days.*--told"):
+        run("replay", "loose", "--since", "2020-01-01T00:00Z")
+    assert (Delivery.objects.exists(), subscription("loose").paused_at) == (False, None)
+    run("replay", "loose", "--since", "2020-01-01T00:00Z", "--told", "Alice")
+    drain(["loose"])
+    assert effects() == ids * 2
+
+
+@pytest.mark.parametrize("decision", ["", "discard"])
+def test_a_replay_leaves_dead_letters_to_their_decision(send: Any, decision: str) -> None:
+    def refuse(messages: Any) -> None:
+        raise PermanentError("no such wine")
+
+    send("a", type_="do_loosely")
+    routes.before_effect.append(refuse)
+    drain(["loose"])
+    if decision:
+        call_command("dead_letters", decision, "--subscription", "loose", "--by", "Alice", "--note", "wrong")
+    assert maintenance.replay(name="loose", since=timezone.now() - timedelta(days=1)) == 0
 
 
 def test_a_replay_queues_what_the_log_holds_and_was_not_applied_before_what_came_meanwhile(

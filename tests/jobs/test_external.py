@@ -1,6 +1,7 @@
 """Effects outside Postgres: no transaction while they happen, each settled on its own, failures classified."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import timedelta
 from threading import Event
 from time import monotonic, sleep
@@ -11,8 +12,10 @@ import pytest
 from jobs.errors import PermanentError, TransientError
 from jobs.lib.database import in_transaction
 from jobs.models import DeadLetter, Delivery, ProcessedMessage
+from jobs.worker.consumers import Host, Mode
 from jobs.worker.external_consumer import ExternalConsumer
-from jobs.worker.worker import drain, groups
+from jobs.worker.groups import groups
+from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, make_visible, rows
 
@@ -73,7 +76,7 @@ def test_a_failing_effect_is_retried_and_a_permanent_one_is_dead_lettered_while_
 @pytest.fixture
 def consumer(send: Any) -> Iterator[ExternalConsumer]:
     """The consumer of the subscription, as a worker has it; it does not wait but writes down for how long it would."""
-    (group,) = groups(["outside"], 1, lambda: False)
+    (group,) = groups(["outside"], 1, Host(Mode.WORKER))
     (made,) = group.consumers
     assert isinstance(made, ExternalConsumer)
     yield made
@@ -126,13 +129,8 @@ def test_what_is_done_soon_is_settled_together(
 ) -> None:
     settings.EXTERNAL_SETTLE_TOGETHER = timedelta(seconds=30)
     settled: list[int] = []
-    settle = consumer.executor._settle
-
-    def counted(claim: Any, pairs: Any) -> None:
-        settled.append(len(pairs))
-        settle(claim, pairs)
-
-    monkeypatch.setattr(consumer.executor, "_settle", counted)
+    counted = replace(consumer.executor.handler, record=lambda pairs: settled.append(len(pairs)))
+    monkeypatch.setattr(consumer.executor, "handler", counted)
     routes.perform_with.append(lambda task: sleep(0.05))  # what a quick provider takes
     send(*"aaaa", type_="do_outside")
     step(consumer)

@@ -5,7 +5,8 @@ from typing import Any
 import pytest
 
 from jobs.worker.batch_sizes import LONGEST_COUNTED, SMALL_BATCH_CREDIT, SMALL_BATCH_SHARE, SmallBatchPauses
-from jobs.worker.worker import groups
+from jobs.worker.consumers import Host, Mode
+from jobs.worker.groups import groups
 from tests.jobs.conftest import Publish, effects, make_visible, rows
 
 
@@ -41,7 +42,7 @@ def test_a_slow_batch_does_not_cause_a_long_pause() -> None:
 
 def small_batches(monkeypatch: pytest.MonkeyPatch, *, pauses: bool = True) -> list[bool]:
     """Work off what there is for `strict`, and say for each claim whether it counted as a small one."""
-    (group,) = groups(["strict"], 1, lambda: False, pauses=pauses)
+    (group,) = groups(["strict"], 1, Host(Mode.WORKER if pauses else Mode.DRAIN))
     counted: list[bool] = []
     monkeypatch.setattr(SmallBatchPauses, "after", lambda *_: counted.append(True) or 0.0)
     found = []
@@ -76,7 +77,7 @@ def test_waiting_for_a_busy_machine_or_a_slow_disk_is_no_cost(send: Publish, mon
     costs: list[float] = []
     monkeypatch.setattr(SmallBatchPauses, "after", lambda _, cpu_seconds, now: costs.append(cpu_seconds) or 0.0)
     monkeypatch.setattr("jobs.worker.database_consumer.time.thread_time", iter([1.0, 1.25]).__next__)
-    (group,) = groups(["strict"], 1, lambda: False)
+    (group,) = groups(["strict"], 1, Host(Mode.WORKER))
     send("a")
     group.poller.poll(now=True)
     while not costs:

@@ -24,7 +24,7 @@ from jobs.queue import ISOLATED, Partition, batches, declared
 from jobs.queue.batches import Scan
 from jobs.subscriptions import Apply, load_routes
 from jobs.worker.partitions import PartitionTracker
-from tests.jobs.conftest import rows
+from tests.jobs.conftest import make_visible, rows
 from tests.jobs.consumers import make_consumer
 from tests.model.redriving import redrive
 from tests.model.reference import OK, PERMANENT, TRANSIENT, UNKNOWN, Reference
@@ -227,8 +227,7 @@ class QueueMachine(RuleBasedStateMachine):
 
     @rule()
     def run_out(self) -> None:
-        with connection.cursor() as cursor:
-            cursor.execute("UPDATE jobs_delivery SET visible_at = clock_timestamp() - interval '1 ms'")
+        make_visible()
         self.reference.run_out()
 
     @precondition(lambda self: self.reference.dead_letters)

@@ -82,7 +82,7 @@ def _by_a_cursor(self: PartitionTracker, partition: Partition, scan: ScanResult,
 
 
 STAGE = '__import__("tests.model.stage", fromlist=["stage"])'
-EFFECT = "self.handler(fresh)"
+EFFECT = "self._call_handler(fresh)"
 FRESH = "fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)"
 
 
@@ -170,7 +170,7 @@ MUTATIONS = [
         "partition taken without its lock",
         "I8",
         taking.nobody_waits_for_anothers_partition,
-        edit_sql(batches, "current_setting('jobs.partition') = 'true'", "TRUE", *TAKES),
+        edit_source(batches, "take", "if not is_ours:", "if False:"),
     ),
     Mutation(
         "batch that finds some gone goes on with the rest",
@@ -182,7 +182,7 @@ MUTATIONS = [
         "head check ignoring rows in backoff",
         "I5",
         taking.a_key_in_backoff_waits_as_a_whole,
-        edit_sql(batches, "AND id >= %(from_id)s", "AND id >= %(from_id)s AND visible_at <= clock_timestamp()", *TAKES),
+        edit_sql(batches, "WHERE due AND behind IS NULL", "WHERE due", *TAKES),
     ),
     Mutation(
         "death that is not charged",
@@ -222,14 +222,14 @@ MUTATIONS = [
             BatchExecutor,
             "_handle",
             EFFECT,
-            f"(transaction.get_connection().connection.commit(), {EFFECT})",
+            "(transaction.get_connection().connection.commit(), self.handler(fresh))",
         ),
     ),
     Mutation(
         "effect committed before the ledger and the deletion",
         "I3",
         taking.a_worker_may_die_at_any_statement,
-        edit_source(BatchExecutor, "_handle", EFFECT, f"{STAGE}.in_other_session(lambda: {EFFECT})"),
+        edit_source(BatchExecutor, "_handle", EFFECT, f"{STAGE}.in_other_session(lambda: self.handler(fresh))"),
     ),
     Mutation(
         "ledger row written before the effect",
@@ -394,6 +394,12 @@ MUTATIONS = [
             "pg_snapshot_xmax(pg_current_snapshot())::text::bigint",
             *TAKES,
         ),
+    ),
+    Mutation(
+        "low-water mark above the ids drawn before the lock",
+        "I5",
+        taking.a_publisher_that_begins_between_lock_and_scan_is_not_overtaken,
+        edit_source(batches, "take", 'min(found["first_id"], newest + 1)', 'found["first_id"]'),
     ),
     Mutation(
         "id-cursor reader",

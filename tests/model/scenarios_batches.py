@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
+from typing import Any
 
 from django.conf import settings
 from django.db import OperationalError, connection, transaction
@@ -30,6 +32,7 @@ from tests.model.stage import (
     reset,
     send,
     transient,
+    wait_until,
 )
 
 
@@ -208,6 +211,30 @@ def the_newest_transaction_is_not_overtaken_when_it_drew_its_id_first() -> None:
             send("k", type_="thing.happened")
             for _ in range(4):
                 turn("strict", partitions=partitions)
+    _promise_order("k")
+
+
+def a_publisher_that_begins_between_lock_and_scan_is_not_overtaken() -> None:
+    """A batch has its transaction id before it scans. A younger transaction draws a lower id than the scan sees."""
+    partitions, opened = PartitionTracker(), []
+    with elsewhere() as one, elsewhere() as another:
+
+        def publish_before_the_scan(execute: Callable[..., Any], sql: str, *rest: Any) -> Any:
+            if sql == batches.TAKE and not opened:
+                opened.append(Open(one, lambda: send("k", type_="thing.happened")))
+                another.run(lambda: send("other", type_="thing.happened"))
+            return execute(sql, *rest)
+
+        with connection.execute_wrapper(publish_before_the_scan):
+            turn("strict", partitions=partitions)
+        ((late,),) = one.run(lambda: rows("SELECT pg_current_xact_id()::text::bigint"))
+        oldest = "SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint"
+        wait_until(lambda: rows(oldest) == [(late,)], "older transactions to end")
+        send("other", type_="thing.happened")
+        turn("strict", partitions=partitions)
+        opened[0].end()
+    send("k", type_="thing.happened")
+    turn("strict", partitions=partitions)
     _promise_order("k")
 
 

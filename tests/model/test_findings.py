@@ -10,8 +10,10 @@ from django.db import connection
 from jobs.models import DeadLetter
 from jobs.queue import Partition, batches
 from jobs.queue.batches import ScanResult
+from jobs.worker.consumers import Host, Mode
+from jobs.worker.groups import groups
 from jobs.worker.partitions import PartitionTracker
-from jobs.worker.worker import drain, groups
+from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects, queue_db, rows, send
 from tests.jobs.consumers import turn
@@ -55,7 +57,7 @@ def test_a_handler_that_outstays_its_time_limit_is_charged_for_it(send: Any, set
     settings.RETRY_BACKOFF_BASE = timedelta(0)
     send("a", type_="do_loosely")
     routes.before_effect.append(lambda messages: wait_until_the_server_hangs_up())
-    (group,) = groups(["loose"], 1, lambda: False)
+    (group,) = groups(["loose"], 1, Host(Mode.DRAIN))
     consumer, lost = group.consumers[0], False
     for _ in range(12):
         try:

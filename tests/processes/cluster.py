@@ -54,6 +54,11 @@ class Sandbox:
             )
         return [message.event_id for message in messages]
 
+    def send(self, type_: str, *bodies: dict[str, Any], key: str = "a") -> list[str]:
+        messages = [NewMessage(type_, key, body) for body in bodies]
+        self.execute(INSERT_MESSAGES, {"messages": dumps([message.as_row() for message in messages]), "delay": 0})
+        return [message.event_id for message in messages]
+
     def effects(self) -> list[str]:
         """Returns the event ids with an effect, in order; empty while the database is unavailable."""
         try:

@@ -6,12 +6,15 @@ import os
 import signal
 import subprocess
 from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
+from pathlib import Path
 
 import psycopg
 import pytest
 
 from tests import databases
 from tests.chaos.network import Network
+from tests.jobs.gate import Gate
 from tests.processes.cluster import Sandbox
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 from tests.soak import choose
@@ -202,7 +205,7 @@ def test_told_to_stop_during_a_commit_it_exits_with_zero_and_loses_nothing(
 
 
 @pytest.mark.soak
-def test_a_worker_in_a_black_hole_is_replaced_and_goes_on(sandbox: Sandbox, processes: Processes) -> None:
+def test_a_worker_in_a_black_hole_reconnects_and_goes_on(sandbox: Sandbox, processes: Processes) -> None:
     """The connection stays open, but nothing ever comes back: no error and no timeout."""
     network = Network(f"{sandbox.cluster.socket_dir}/.s.PGSQL.5432")
     try:
@@ -212,9 +215,46 @@ def test_a_worker_in_a_black_hole_is_replaced_and_goes_on(sandbox: Sandbox, proc
         wait_until(all_applied(sandbox, acknowledged), what="effects through the network")
         network.break_("black hole")
         acknowledged += sandbox.publish(50, key="b")
-        wait_until(lambda: "handler.hung" in processes.log(process), what="the silence is noticed")
+        wait_until(lambda: "consumer.stuck" in processes.log(process), what="the silence is noticed")
         network.heal()
-        wait_until(all_applied(sandbox, acknowledged), what="its successor's effects")
+        wait_until(all_applied(sandbox, acknowledged), what="the effects on a new connection")
         check_once(sandbox, acknowledged)
+    finally:
+        network.close()
+
+
+@pytest.mark.parametrize("outage", ["stopped", pytest.param("silent", marks=pytest.mark.soak)])
+def test_an_outage_that_is_longer_than_a_lease_repeats_no_effect(
+    sandbox: Sandbox, processes: Processes, tmp_path: Path, outage: str
+) -> None:
+    """Two workers have four effects each. Four end during the outage, and four run on beyond it."""
+    ending, lasting = Gate(tmp_path / "ending"), Gate(tmp_path / "lasting")
+    network = Network(f"{sandbox.cluster.socket_dir}/.s.PGSQL.5432")
+    url = f"postgres://postgres@127.0.0.1:{network.port}/sandbox"
+    environment = {**sandbox.environment, "DATABASE_URL": url, "QUEUE_FAULTS": "1", "TEST_LEASE": "4"}
+    try:
+        ids = []
+        for gate in (ending, lasting):
+            gate.folder.mkdir()
+            started = processes.start("manage.py", "run_worker", "outside", "loose", **environment)
+            wait_until(lambda started=started: "worker.started" in processes.log(started), what="a worker starts")
+            ids += sandbox.send("do_outside", *map(gate.body, range(4)))
+            wait_until(lambda gate=gate: len(gate.seen("began")) == 4, what="a worker is full")
+        idle = processes.start("manage.py", "run_worker", "outside", **environment)
+        wait_until(lambda: "worker.started" in processes.log(idle), what="a third worker waits for work")
+        ((now, leases_end),) = sandbox.execute("SELECT now(), max(visible_at) FROM jobs_delivery")
+        sandbox.cluster.stop("fast") if outage == "stopped" else network.break_("black hole")
+        ending.open()
+        wait_until(lambda: datetime.now(UTC) > leases_end + 1.5 * (leases_end - now), what="all leases have expired")
+        sandbox.cluster.start() if outage == "stopped" else network.heal()
+        wait_until(all_applied(sandbox, ids[:4]), what="the results from the outage are recorded")
+        assert ending.seen("began") == [0, 1, 2, 3]
+        renewed = "SELECT min(visible_at) > %s + interval '8 s' FROM jobs_delivery"
+        ((back,),) = sandbox.execute("SELECT now()")
+        wait_until(lambda: sandbox.execute(renewed, [back])[0][0], what="a lease later, the others are still leased")
+        lasting.open()
+        wait_until(all_applied(sandbox, ids), what="all effects")
+        assert lasting.seen("began") == [0, 1, 2, 3]
+        assert sandbox.execute("SELECT DISTINCT receive_count FROM test_effect") == [(1,)]
     finally:
         network.close()

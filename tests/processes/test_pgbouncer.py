@@ -17,7 +17,7 @@ import psycopg
 import pytest
 
 from tests.processes.cluster import Sandbox
-from tests.processes.conftest import Processes, wait_until
+from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 from winecellar.embedded_postgres import ROOT, Cluster
 
 PGBOUNCER = shutil.which("pgbouncer") or shutil.which("pgbouncer", path="/usr/sbin")
@@ -55,7 +55,7 @@ def pooled(sandbox: Sandbox, tmp_path: Path, request: pytest.FixtureRequest) -> 
         f"[databases]\nsandbox = host={sandbox.cluster.socket_dir} user=postgres\n"
         f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\n"
         f"pool_mode = transaction\ndefault_pool_size = {size}\nserver_reset_query_always = 0\n"
-        f"idle_transaction_timeout = {LEAK_SECONDS}\n"
+        f"idle_transaction_timeout = {LEAK_SECONDS}\nadmin_users = postgres\n"
     )
     # PgBouncer refuses to run as root, and its user must be one that the server's socket accepts.
     user = "postgres" if os.geteuid() == 0 else None
@@ -121,6 +121,35 @@ def test_a_pool_of_one_connection_that_is_leaked_for_a_while_comes_to_no_deadloc
                 leaker.execute("SELECT 1")
         acknowledged = [event_id for each in running_count for event_id in each.result()]
     assert_applied(sandbox, acknowledged)
+
+
+def test_a_failover_to_a_copy_that_lacks_the_last_commits_strands_nothing(
+    pooled: tuple[Sandbox, str], processes: Processes, tmp_path: Path
+) -> None:
+    """The pooler leads to the copy without ending the worker's connections. Its delivery ids begin lower."""
+    sandbox, url = pooled
+    creating = processes.start("manage.py", "run_worker", "strict", "--until-empty", **sandbox.environment)
+    assert creating.wait(timeout=WAIT_TIMEOUT) == 0  # now the subscriptions exist
+    with psycopg.connect(sandbox.cluster.url("postgres"), autocommit=True) as server:
+        server.execute("DROP DATABASE IF EXISTS standby WITH (FORCE)")
+        server.execute("SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_activity WHERE datname = 'sandbox'")
+        server.execute("CREATE DATABASE standby TEMPLATE sandbox")
+    given = {**sandbox.environment, "DATABASE_URL": url, "WORKER_LISTEN": "false", "PREPARED_STATEMENTS": "false"}
+    worker = processes.start("manage.py", "run_worker", "strict", **given, TEST_LEASE="600")
+    for _ in range(4):  # the worker's low-water marks rise
+        lost = sandbox.publish(70)
+        wait_until(lambda lost=lost: set(lost) <= set(sandbox.effects()), what="the effects before the failover")
+    errors = processes.log(worker).count("database.unavailable")
+    with psycopg.connect(url.replace("/sandbox", "/pgbouncer"), autocommit=True) as console:
+        psycopg.ClientCursor(console).execute("PAUSE")
+        config = tmp_path / "pgbouncer.ini"
+        config.write_text(config.read_text().replace("sandbox = ", "sandbox = dbname=standby "))
+        psycopg.ClientCursor(console).execute("RELOAD")
+        psycopg.ClientCursor(console).execute("RESUME")
+    standby = Sandbox(sandbox.cluster)
+    standby.url = sandbox.cluster.url("standby")
+    assert_applied(standby, standby.publish(300))
+    assert processes.log(worker).count("database.unavailable") == errors, "it kept its connections"
 
 
 @pytest.mark.soak

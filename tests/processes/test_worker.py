@@ -67,8 +67,11 @@ def test_a_message_that_kills_its_worker_is_dead_lettered_after_five_receives_an
     dead_letter = DeadLetter.objects.get()
     assert (dead_letter.event_id, dead_letter.receive_count, dead_letter.cause) == (killer, 5, "worker_crash")
     assert sorted(effects()) == sorted(before + after)
-    deaths = processes.log(worker).count("worker.died")
-    assert deaths == (5 if fault in DEADLY else 0), "five deaths, or five failures that Python could still catch"
+    deaths = [2, 3] if fault in DEADLY else [0, 0]  # otherwise five failures that Python could still catch
+    wait_until(
+        lambda: [processes.log(worker).count(f"{kind}.died") for kind in ("worker", "isolated")] == deaths,
+        what="the worker has died twice, and then only processes for suspects",
+    )
     if fault in DEADLY:
         held = [failure["worker"] for failure in dead_letter.failures if failure["error_class"] == "LeaseExpired"]
         assert len(set(held)) == 5, "each attempt names the worker that stopped responding, and they were five"
@@ -83,7 +86,7 @@ def test_a_message_that_kills_its_worker_is_dead_lettered_after_five_receives_an
 def test_what_another_consumer_had_in_hand_when_a_message_killed_the_worker_is_charged_twice_at_most(
     send: Any, processes: Processes, mates: str, killers: str
 ) -> None:
-    """The message is being processed at each death. After the second death the killer runs alone in the process."""
+    """The message is being processed at each death. After the second death the killer has a process of its own."""
     first, second = key_of_part(0), key_of_part(1)  # so that two consumers claim them
     (mate,) = send(first, type_=mates, fault="nap")
     (killer,) = send(second, type_=killers, fault="segfault")

@@ -15,7 +15,7 @@ SECRET = "whsec_of_the_tests"
 @pytest.fixture
 def provider(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[PaymentServer]:
     # Retries wait for the longest backoff, so that none is due again within one `work()`.
-    monkeypatch.setattr("jobs.worker.external_executor.random", SimpleNamespace(uniform=lambda low, high: high))
+    monkeypatch.setattr("jobs.worker.failures.random", SimpleNamespace(uniform=lambda low, high: high))
     server = PaymentServer().start()
     settings.PAYMENTS = payments_url.read(server.url)
     settings.PAYMENTS_WEBHOOK_SECRET = SECRET

@@ -16,6 +16,7 @@ from django.conf import settings
 from django.db import (
     Error,
     connection,
+    connections,
 )
 
 from jobs.lib.database.errors import (
@@ -127,10 +128,6 @@ class Recovery:
         self._next = self.SHORTEST
         self._worked_at = float("inf")
 
-    @property
-    def is_long_outage(self) -> bool:
-        return self._next >= self.LONGEST
-
     def succeeded(self) -> None:
         self._next = self.SHORTEST
         self._worked_at = time.monotonic()
@@ -151,8 +148,9 @@ class Recovery:
 
 
 def close_connection() -> None:
-    """Closes this thread's database connection, also one that is broken."""
-    try:
-        connection.close()
-    except Error:
-        connection.connection = None
+    """Closes this thread's connections to all databases, also those that are broken."""
+    for database in connections.all(initialized_only=True):
+        try:
+            database.close()
+        except Error:
+            database.connection = None

@@ -6,6 +6,7 @@ from django.core.management.base import BaseCommand, CommandError
 
 from jobs.lib.plurals import count_of
 from jobs.metrics.reporter import report_counts
+from jobs.processes.forks import exit_now
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.supervisor import Heartbeat, Program, Supervisor
 from jobs.subscriptions import load_routes
@@ -44,6 +45,7 @@ class Command(BaseCommand):
         if until_empty:
             self.stdout.write(f"{count_of(drain(subscriptions or None, seconds=24 * 3600), 'message')} processed.")
             report_counts()
+        elif unsupervised or heartbeat:
+            exit_now(work(heartbeat or Heartbeat(None)))  # effects that were given back must not run on
         else:
-            is_alone = unsupervised or heartbeat
-            sys.exit(work(heartbeat or Heartbeat(None)) if is_alone else Supervisor(Program("worker", work)).run())
+            sys.exit(Supervisor(Program("worker", work)).run())

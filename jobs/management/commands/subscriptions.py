@@ -2,6 +2,7 @@ from argparse import ArgumentParser, ArgumentTypeError
 from datetime import datetime, timedelta
 from typing import Any
 
+from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
@@ -47,6 +48,12 @@ class Command(BaseCommand):
         replay.add_argument(
             "--since", required=True, type=_time, help="the first message's time, for example 2026-03-14T00:00Z"
         )
+        replay.add_argument(
+            "--told",
+            default="",
+            help="who agreed that messages may be processed a second time; required if some of them are older than"
+            f" {settings.LEDGER_RETENTION.days} days",
+        )
 
     def handle(self, *, action: str | None, **options: Any) -> None:
         name = options.get("name")
@@ -75,10 +82,14 @@ class Command(BaseCommand):
                 removed = maintenance.remove(name=options["name"])
                 self.stdout.write(f"Removed {options['name']} with {count_of(removed, 'waiting message')}.")
             case "repartition":
-                moved = maintenance.repartition(name=options["name"], partitions=options["partitions"])
+                moved = maintenance.repartition(
+                    name=options["name"], partitions=options["partitions"], on_wait=self._waiting
+                )
                 self.stdout.write(f"Moved {count_of(moved, 'waiting message')}.")
             case "replay":
-                queued = maintenance.replay(name=options["name"], since=options["since"], progress=self._progress)
+                queued = maintenance.replay(
+                    name=options["name"], since=options["since"], told=options["told"], progress=self._progress
+                )
                 self.stdout.write(f"Queued {count_of(queued, 'message')}.")
 
     def _show(self) -> None:
@@ -101,6 +112,9 @@ class Command(BaseCommand):
             self.stdout.write(
                 f"No subscription received the {count:,} messages of type {type_} in the last day. They are in the log."
             )
+
+    def _waiting(self, running: int) -> None:
+        self.stderr.write(f"Waiting for {count_of(running, 'running effect')}. The subscription is paused meanwhile.")
 
     def _progress(self, queued: int) -> None:
         self.stderr.write(f"{queued:,} queued")

@@ -280,3 +280,11 @@ def test_stopped_error_is_not_swallowed_by_a_fence(begin: Any) -> None:
     run.stopping = True
     with pytest.raises(StoppedError), run.fenced():
         pass
+
+
+def test_a_handler_that_only_returns_a_coroutine_has_not_run(schedule: Any, begin: Any) -> None:
+    async def work(run: Run) -> None: ...
+
+    job = replace(schedule["yearly"], handler=lambda run: work(run))  # noqa: PLW0108  (as a plain decorator hides it)
+    assert execute_run(job, begin()) is RunResult.FAILED
+    assert "returned a coroutine" in run_of("yearly").reason

@@ -1,0 +1,56 @@
+"""Refuses the options of Django's databases with which the queue cannot work."""
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from django.conf import settings
+from django.core.checks import CheckMessage, Error, Tags, register
+from django.db import DEFAULT_DB_ALIAS, router
+from psycopg import IsolationLevel
+
+from jobs.lib.database import fetch_value
+from jobs.models import Subscription
+
+
+@register()
+def check_database_options(**_: Any) -> Iterable[CheckMessage]:
+    for alias, database in settings.DATABASES.items():
+        if database.get("OPTIONS", {}).get("pool"):
+            yield Error(
+                f"The database {alias!r} has the option pool, which workers and the scheduler cannot use.",
+                hint="Remove it, and use CONN_MAX_AGE or PgBouncer. To keep it for web servers, give them settings of"
+                " their own, with jobs.E024 in SILENCED_SYSTEM_CHECKS.",
+                id="jobs.E024",
+            )
+    default = settings.DATABASES[DEFAULT_DB_ALIAS]
+    if default.get("OPTIONS", {}).get("isolation_level") not in (None, IsolationLevel.READ_COMMITTED):
+        yield Error(
+            "The default database has an isolation_level, but the queue needs READ COMMITTED.",
+            hint="Remove the option. For code that needs another level, add a second alias for the same database.",
+            id="jobs.E025",
+        )
+    if not default.get("AUTOCOMMIT", True):
+        yield Error(
+            "The default database has AUTOCOMMIT turned off, so workers would commit nothing.",
+            hint="Remove the setting, and use transaction.atomic() or ATOMIC_REQUESTS.",
+            id="jobs.E026",
+        )
+    if router.db_for_write(Subscription) != DEFAULT_DB_ALIAS:
+        yield Error(
+            "A database router sends the app jobs to another database, but the queue works only in the default one.",
+            hint="Let the router return 'default' or None for the app jobs.",
+            id="jobs.E027",
+        )
+
+
+@register(Tags.database)
+def check_server_isolation(databases: Sequence[str] | None, **_: Any) -> Iterable[CheckMessage]:
+    """Runs with `migrate` and `check --database default`."""
+    if DEFAULT_DB_ALIAS in (databases or ()):
+        level = fetch_value("SHOW default_transaction_isolation")
+        if level != "read committed":
+            yield Error(
+                f"The server's default_transaction_isolation is {level}, but the queue needs read committed.",
+                hint="Run ALTER ROLE … SET default_transaction_isolation = 'read committed' for this project's role.",
+                id="jobs.E025",
+            )

@@ -1,0 +1,58 @@
+"""Defines an effect outside our Postgres, from its claim until it is settled.
+
+    CLAIMED ──prepare──▶ RUNNING ──perform──▶ FINISHED ──record──▶ acknowledged
+       └───────────────────┴──▶ FAILED ──▶ retried or dead-lettered
+
+An effect changes its stage only in memory, and is forgotten only after a commit. So after an error of the database, the
+consumer goes on where it was, and nothing that has finished is performed again.
+"""
+
+from __future__ import annotations
+
+from concurrent.futures import Future
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Any
+
+from jobs.messages import Message
+from jobs.queue.leases import Claim
+
+
+class Stage(Enum):
+    CLAIMED = auto()
+    RUNNING = auto()
+    FINISHED = auto()  # or no longer wanted, or in the ledger already
+    FAILED = auto()
+
+
+@dataclass(eq=False)
+class Effect:
+    claim: Claim
+    message: Message
+    is_probe: bool = False  # of a half-open circuit
+    stage: Stage = Stage.CLAIMED
+    future: Future[Any] | None = None  # once it has begun
+    began_at: float = 0.0
+    has_slot: bool = True  # it counts toward `at_once`
+    result: Any = None
+    error: BaseException | None = None
+    until_probe: float = 0.0  # seconds for which its failure has opened the circuit
+    alone: bool = False  # `prepare` or `record` has failed for it, and gets it without others from now on
+    has_lease: bool = True
+    hook_failures: int = 0  # of `on_failure`, which gets a second try after a lost connection
+    failed_records: int = 0
+    record_at: float = 0.0  # not before
+
+    def finish(self, result: Any = None) -> None:
+        self.stage, self.result, self.alone = Stage.FINISHED, result, False
+
+    def fail(self, error: BaseException) -> None:
+        self.stage, self.error = Stage.FAILED, error
+
+
+def in_groups(effects: list[Effect]) -> list[list[Effect]]:
+    """Returns the effects that go to a handler together: those of one claim, unless they go alone."""
+    groups: dict[object, list[Effect]] = {}
+    for effect in effects:
+        groups.setdefault(effect if effect.alone else effect.claim.token, []).append(effect)
+    return list(groups.values())
