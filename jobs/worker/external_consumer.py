@@ -11,6 +11,7 @@ from typing import Any, cast
 
 from django.conf import settings
 
+from jobs.lib import deprecation
 from jobs.models import Subscription
 from jobs.queue import Partition, leases
 from jobs.subscriptions import External, Route
@@ -156,3 +157,6 @@ class ExternalConsumer:
 
     def give_back(self) -> None:
         self.executor.give_back()
+
+
+deprecation.keep_old_names(__name__)
