@@ -20,10 +20,10 @@ from pricing.events import (
     PRICE_CHANGED,
     READ_PAGE,
     REFRESH_CATALOGUE,
-    TIME_PATTERN,
     WINE_CORRECTED,
     WINE_DESCRIBED,
 )
+from pricing.times import TIME_PATTERN
 
 Schema = dict[str, Any]
 CONTRACT, CONVENIENCE = "contract", "convenience"

@@ -7,10 +7,9 @@ field for dollars would be an error.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta, timezone
+from datetime import datetime
 from decimal import Decimal
 from types import MappingProxyType
 from typing import Any
@@ -18,6 +17,7 @@ from typing import Any
 from jobs.errors import PermanentError
 from jobs.messages import Message, NewMessage
 from pricing.constants import CURRENCIES, LARGEST_PRICE, PRICE_CURRENCY
+from pricing.times import format_time, parse_time
 
 PRICE_CHANGED = "wine.price_changed"
 LATE_PRICE_OBSERVED = "wine.late_price_observed"  # the same body, for a price that arrived after a newer one
@@ -223,39 +223,3 @@ def parse_number(value: Any) -> Decimal | None:
 def _quote(value: Any) -> str:
     """Shows a value in an error message, cut to 60 characters."""
     return (str(value) if isinstance(value, Decimal) else repr(value))[:60]
-
-
-# --- Times, in events and from merchants ------------------------------------------------------------------------
-
-# RFC 3339 with an offset, in a syntax that Python and Postgres read alike. Excludes leap seconds, 24:00 and offsets
-# that no time zone has, but not 30 February.
-TIME_PATTERN = (
-    r"^([0-9]{4})-([0-9]{2})-([0-9]{2})[Tt]([01][0-9]|2[0-3]):([0-5][0-9]):([0-5][0-9])(\.[0-9]{1,9})?"
-    r"([Zz]|[+-](0[0-9]|1[0-5]):[0-5][0-9])$"
-)
-_TIME = re.compile(TIME_PATTERN.removesuffix("$") + r"\Z")
-
-
-def parse_time(text: str) -> datetime:
-    """Reads an RFC 3339 time with its offset, truncated to microseconds. Raises ValueError.
-
-    Guarantee: it accepts exactly what TIME_PATTERN and the calendar accept.
-    """
-    match = _TIME.match(text)
-    if not match:
-        raise ValueError("not an RFC 3339 time with an offset, such as 2030-05-17T09:30:00Z")
-    year, month, day, hour, minute, second, fraction, offset, _ = match.groups()
-    micro = int((fraction or ".")[1:7].ljust(6, "0"))
-    naive = datetime(int(year), int(month), int(day), int(hour), int(minute), int(second), micro)  # noqa: DTZ001
-    return naive.replace(tzinfo=_zone(offset))
-
-
-def _zone(offset: str) -> timezone:
-    if offset in "Zz":
-        return UTC
-    difference = timedelta(hours=int(offset[1:3]), minutes=int(offset[4:6]))
-    return timezone(-difference if offset[0] == "-" else difference)
-
-
-def format_time(at: datetime) -> str:
-    return at.astimezone(UTC).isoformat().replace("+00:00", "Z")

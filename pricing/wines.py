@@ -5,8 +5,9 @@ from datetime import datetime
 
 from jobs import outbox
 from jobs.messages import NewMessage, new_event_id
-from pricing.events import WINE_DESCRIBED, format_time
+from pricing.events import WINE_DESCRIBED
 from pricing.models import Wine
+from pricing.times import format_time
 
 
 def describe(*, wines: Iterable[Wine], now: datetime) -> None:

@@ -12,7 +12,7 @@ from winecellar.cellars.services import move_to_wine
 from winecellar.event_schemas import MESSAGES
 from winecellar.purchases import incident_checks
 from winecellar.purchases.erasure import detach_buyer
-from winecellar.purchases.services import count_stock, move_stock
+from winecellar.purchases.stock_counts import count_stock, move_stock
 
 COUNT_STOCK = count_stock  # called with the stock counts in merchants' feeds
 # Called in the transaction that merges two wines, moves a listing, or undoes either.

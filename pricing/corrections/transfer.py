@@ -19,7 +19,7 @@ from jobs.hooks import load_hook
 from jobs.messages import NewMessage, new_event_id
 from pricing import wines
 from pricing.corrections.offers import ShopMove, ShopSide, find_senders
-from pricing.events import WINE_CORRECTED, format_time
+from pricing.events import WINE_CORRECTED
 from pricing.history import moved_prices
 from pricing.listings.matching import MatchedBy
 from pricing.models import (
@@ -34,6 +34,7 @@ from pricing.models import (
     WrongWineReport,
 )
 from pricing.sources import pages
+from pricing.times import format_time
 
 Moved = dict[str, Any]  # the IDs of moved rows, by their kind
 

@@ -18,10 +18,10 @@ from pricing.constants import (
     TAXES,
     read_link,
 )
-from pricing.events import parse_time
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
 from pricing.offers.rules import PriceObservation
+from pricing.times import parse_time
 
 LONGEST_DELIVERY_ID = 200
 # Plain digits: no sign, exponent, thousands separator or leading zeros. \d would match 600 other digits too.

@@ -7,8 +7,9 @@ from datetime import datetime
 from typing import Any
 
 from jobs.hooks import ReadaptError
-from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED, parse_time
+from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED
 from pricing.feeds import raw_requests
+from pricing.times import parse_time
 
 MAX_NUMBER_LENGTH = 18
 PRICES = (PRICE_CHANGED, LATE_PRICE_OBSERVED)

@@ -12,7 +12,7 @@ from django.utils import timezone
 from jobs.models import DeadLetter, Delivery
 from jobs.worker.worker import drain
 from pricing.corrections import services
-from pricing.history import daily_store, price_history
+from pricing.history import daily_store, rebuilding
 from pricing.listings.matching import ListedPrice, read_listing
 from pricing.listings.services import record_prices
 from pricing.models import DailyPrice, Listing, Offer, PriceHistory
@@ -91,7 +91,7 @@ def everything():
 
 
 def assert_rebuilds_the_same():
-    with price_history.compare_with_log(wines=None) as difference:
+    with rebuilding.compare_with_log(wines=None) as difference:
         assert not difference.any, difference
     columns = ("wine_id", "event_id", "price_usd")
     before = sorted(PriceHistory.objects.values_list(*columns))

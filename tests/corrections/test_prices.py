@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from jobs.worker.worker import drain
 from pricing.corrections.services import CorrectionError
-from pricing.history import price_drops, price_history
+from pricing.history import price_drops, removing
 from pricing.models import (
     Availability,
     BiggestDrop,
@@ -102,12 +102,12 @@ def test_a_removed_price_stays_removed_and_can_be_restored_at_its_new_wine():
     sell("x", A, 180)
     work()
     wrong = PriceHistory.objects.get(price_usd=90).event_id
-    price_history.remove_prices(wine_id=A, event_ids=[wrong], now=timezone.now())
+    removing.remove_prices(wine_id=A, event_ids=[wrong], now=timezone.now())
     merge()
     work()
     assert_rebuilds_the_same()
     assert (history(B), RemovedPrice.objects.get().wine_id) == ([180], B)
-    price_history.restore_prices(wine_id=B, event_ids=[wrong])
+    removing.restore_prices(wine_id=B, event_ids=[wrong])
     assert history(B) == [90, 180]
 
 

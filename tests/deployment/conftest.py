@@ -13,7 +13,8 @@ from django.db import ProgrammingError, connection
 
 from tests.processes.conftest import processes
 from tests.sources.conftest import open_shop
-from winecellar.deployment.database_roles import Role, make_roles, role_name
+from winecellar.deployment.database_roles import Role, role_name
+from winecellar.deployment.grants import make_roles
 
 __all__ = ["open_shop", "processes"]
 # Roles are the whole server's, so each test process has its own.

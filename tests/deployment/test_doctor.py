@@ -17,10 +17,11 @@ from jobs.apps import sync_after_migrate
 from jobs.models import Delivery, Incident, Process, Subscription
 from tests.deployment.conftest import CLOSED_PORT, PREFIX, As
 from winecellar.deployment import doctor
-from winecellar.deployment.database_roles import Role, make_roles, role_name
+from winecellar.deployment.database_roles import Role, role_name
 from winecellar.deployment.doctor import database, environment, queue, run_checks, schema, services
 from winecellar.deployment.doctor.finding import Finding, FindingLevel, exit_code
 from winecellar.deployment.doctor.roles import check_grants, check_own_role
+from winecellar.deployment.grants import make_roles
 
 pytestmark = pytest.mark.django_db
 COMMITS = pytest.mark.django_db(transaction=True)

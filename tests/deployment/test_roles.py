@@ -16,7 +16,7 @@ from jobs.scheduler.job import load_schedule
 from jobs.worker.worker import drain
 from pricing.catalogues import staging
 from pricing.feeds.credentials import create_key
-from pricing.history import price_history
+from pricing.history import rebuilding
 from pricing.models import Merchant, Offer, PriceHistory, PriceSource, WinePicture
 from pricing.sources import services as sources
 from pricing.sources.checks import check_source
@@ -30,17 +30,8 @@ from tests.purchases.cast import buy, buyer, stock
 from tests.sources.conftest import OpenShop
 from winecellar.config import payments_url
 from winecellar.demo.stubs.payments_api import PaymentServer
-from winecellar.deployment.database_roles import (
-    RULES,
-    SECRET_COLUMN,
-    TABLES,
-    Role,
-    find_rule,
-    grant_after_migrate,
-    make_roles,
-    remember_tables_before_migrate,
-    role_name,
-)
+from winecellar.deployment.database_roles import RULES, SECRET_COLUMN, Role, find_rule, role_name
+from winecellar.deployment.grants import TABLES, grant_after_migrate, make_roles, remember_tables_before_migrate
 
 pytestmark = pytest.mark.django_db
 COMMITS = pytest.mark.django_db(transaction=True)
@@ -163,7 +154,7 @@ def test_operators_pages_are_read_with_the_web_servers_role(acting: As, page: st
 
 @COMMITS
 def test_an_operator_rebuilds_a_projection_with_the_admin_role(acting: As) -> None:
-    with acting(Role.ADMIN), price_history.compare_with_log(wines=None) as found:
+    with acting(Role.ADMIN), rebuilding.compare_with_log(wines=None) as found:
         assert not found.any
 
 

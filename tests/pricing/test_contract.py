@@ -4,7 +4,7 @@ import pytest
 from django.db import connection
 
 from pricing.constants import CURRENCIES
-from pricing.events import TIME_PATTERN, parse_time
+from pricing.times import TIME_PATTERN, parse_time
 
 READABLE = {
     "2026-03-14T09:12:04Z": datetime(2026, 3, 14, 9, 12, 4, tzinfo=UTC),

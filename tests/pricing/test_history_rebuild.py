@@ -12,7 +12,7 @@ from django.db import connection, transaction
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.worker.worker import drain
-from pricing.history import price_history
+from pricing.history import rebuilding
 from pricing.models import Availability, PriceHistory
 from pricing.offers import services as offers_services
 from pricing.offers.services import record_observations
@@ -60,7 +60,7 @@ def test_missing_wrong_and_duplicate_rows_are_corrected() -> None:
 
 
 def test_only_the_selected_wines_are_rebuilt(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(price_history, "WINES_PER_TRANSACTION", 1)
+    monkeypatch.setattr(rebuilding, "WINES_PER_TRANSACTION", 1)
     before = three_prices()
     other = wine("9")
     price("50.00", of=other)
@@ -103,12 +103,12 @@ def test_events_that_are_applied_during_a_rebuild_are_appended_once() -> None:
     three_prices()
     price("149.00", minutes=5)
     PriceHistory.objects.filter(price_usd="154.00").delete()
-    with price_history.compare_with_log(wines=None) as found:
+    with rebuilding.compare_with_log(wines=None) as found:
         drain(["price-history"])  # a worker, between our reading of the log and our writing
         price("148.00", at=merchant("2", "Another"), minutes=6)
         drain(["price-history"])
         assert found.missing == 1
-        price_history.rebuild(progress=lambda done, wines: None)
+        rebuilding.rebuild(progress=lambda done, wines: None)
     assert sorted(p for _, p, _, _ in history()) == ["148.00", "149.00", "154.00", "161.00", "189.00"]
 
 
@@ -122,9 +122,9 @@ def temporary_tables() -> list[str]:
 def test_a_rebuild_drops_its_copy_of_the_log_even_if_it_fails(fails: bool) -> None:
     three_prices()
     before = temporary_tables()
-    with suppress(ZeroDivisionError), price_history.compare_with_log(wines=None):
+    with suppress(ZeroDivisionError), rebuilding.compare_with_log(wines=None):
         assert temporary_tables() != before
-        price_history.rebuild(progress=lambda done, wines: None)
+        rebuilding.rebuild(progress=lambda done, wines: None)
         if fails:
             raise ZeroDivisionError
     assert temporary_tables() == before

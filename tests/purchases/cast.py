@@ -18,7 +18,7 @@ from tests import cast
 from winecellar.accounts.models import User
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.payments_bank import Bank
-from winecellar.purchases import scheduled_jobs, services
+from winecellar.purchases import scheduled_jobs, services, stock_counts
 from winecellar.purchases.delivery import format_address, one_line
 from winecellar.purchases.models import Card, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
 from winecellar.purchases.state_machine import ENDED, NEEDS_OPERATOR, RESERVES, SOLD, Event, PurchaseState
@@ -29,7 +29,7 @@ SUBSCRIPTIONS = ("purchase-payment", "purchase-mail")
 def stock(on_hand: int = 12, price: str = "154.00", *, number: str = "4417", currency: str = "USD") -> StockItem:
     merchant = cast.merchant()
     Seller.objects.get_or_create(merchant=merchant, defaults={"orders_to": "orders@merchant.example"})
-    return services.set_stock(
+    return stock_counts.set_stock(
         merchant=merchant,
         wine=cast.wine(number),
         on_hand=on_hand,

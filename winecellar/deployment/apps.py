@@ -7,7 +7,7 @@ class DeploymentConfig(AppConfig):
     verbose_name = "Deployment"
 
     def ready(self) -> None:
-        from winecellar.deployment.database_roles import grant_after_migrate, remember_tables_before_migrate
+        from winecellar.deployment.grants import grant_after_migrate, remember_tables_before_migrate
 
         pre_migrate.connect(remember_tables_before_migrate, sender=self)
         post_migrate.connect(grant_after_migrate, sender=self)

@@ -1,24 +1,14 @@
-"""Declares the database's roles and their rights on each table, creates the roles and grants the rights.
+"""Declares the database's roles and their rights on each table. grants.py applies them.
 
 By default web and worker may read and write a table, and the read-only role may not see it. Exceptions are in RULES,
-with their reasons. Granting again is safe at any time.
+with their reasons.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
-from contextlib import suppress
 from dataclasses import dataclass
 from enum import StrEnum
-from typing import Any
-
-from django.conf import settings
-from django.db import transaction
-from django.db.utils import ProgrammingError
-from psycopg import sql
-
-from jobs.lib.database import execute, fetch_tuples, fetch_value
 
 
 class Role(StrEnum):
@@ -34,8 +24,6 @@ class Role(StrEnum):
     READ = "read"
 
 
-# Admin is a member of both.
-PROCESSES = (Role.WEB, Role.WORKER)
 EVERYTHING = "SELECT, INSERT, UPDATE, DELETE"
 APPEND = "SELECT, INSERT"
 READ_ONLY = "SELECT"
@@ -145,19 +133,6 @@ RULES = (
     TableRule("(pricing|jobs)_.*", "Wines, prices and the queue are not confidential.", read=READ_ONLY),
     TableRule("(accounts|alerts|cellars|purchases|auth|django)_.*", "These contain personal data."),
 )
-# Functions that run with the owner's rights, and who may call them. All roles may call the others.
-OWNERS_FUNCTIONS = {
-    "jobs_make_months(integer)": (Role.WEB, Role.WORKER),
-    "jobs_drop_months(timestamptz)": (Role.WORKER,),
-    "jobs_move_month()": (Role.WORKER,),
-    "jobs_analyze(regclass[])": (Role.WORKER,),
-    "accounts_hash_sessions(integer)": (Role.WORKER,),
-    "pricing_move_history(text[])": PROCESSES,
-    "pricing_stage_create(text)": PROCESSES,
-    "pricing_stage_create(text, text[])": PROCESSES,
-    "pricing_stage_finish(text)": PROCESSES,
-    "pricing_stage_drop(text)": PROCESSES,
-}
 # Names of columns with secrets. Tables with such columns must be hidden from the read-only role.
 SECRET_COLUMN = re.compile(r"(?:^|_)(?:password|secret|sha256|sealed|session_data|token|key)(?:_|$)")
 
@@ -175,149 +150,3 @@ def declared_rights(table: str, role: Role) -> str:
 
 def role_name(prefix: str, role: Role) -> str:
     return f"{prefix}_{role.value}"
-
-
-# --- Granting: by `manage.py make_roles`, after each migrate, by the demo and by the tests ----------------------
-
-TABLES = """
-SELECT relname FROM pg_class
-WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'm') AND NOT relispartition ORDER BY 1
-"""
-# Workers record their current messages there with setval.
-ATTEMPT_SEQUENCES = r"SELECT relname FROM pg_class WHERE relkind = 'S' AND relname LIKE 'jobs\_attempt\_%'"
-PARTITIONS = (
-    "SELECT relname FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relispartition"
-)
-# Sequences of a column change their owner with the table.
-NOT_YET_OWNED = """
-SELECT 'TABLE', relname, '' FROM pg_class c
-WHERE relnamespace = 'public'::regnamespace AND relowner <> %(owner)s::regrole
-  AND (relkind IN ('r', 'p') OR relkind = 'S' AND NOT EXISTS (
-    SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')))
-UNION ALL
-SELECT 'FUNCTION', proname, pg_get_function_identity_arguments(p.oid) FROM pg_proc p
-WHERE pronamespace = 'public'::regnamespace AND proowner <> %(owner)s::regrole
-  AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.objid = p.oid AND d.deptype = 'e')
-"""
-
-
-def make_roles(prefix: str) -> list[str]:
-    """Creates the missing roles, makes the owner role own everything, and grants rights. Returns the new roles.
-
-    Must run as a superuser, or as the database's owner with CREATEROLE. New roles can log in, but have no password.
-    """
-    created = []
-    with transaction.atomic():
-        for role in Role:
-            if not fetch_tuples("SELECT FROM pg_roles WHERE rolname = %s", [role_name(prefix, role)]):
-                _run("CREATE ROLE {} LOGIN", role_name(prefix, role))
-                created.append(role_name(prefix, role))
-        owner = role_name(prefix, Role.OWNER)
-        _run("GRANT {}, {} TO {}", *(role_name(prefix, each) for each in (*PROCESSES, Role.ADMIN)))
-        _run("GRANT {} TO CURRENT_USER", owner)
-        _run("GRANT USAGE, CREATE ON SCHEMA public TO {}", owner)
-        for kind, object_name, arguments in fetch_tuples(NOT_YET_OWNED, {"owner": owner}):
-            signature = sql.SQL(f"({arguments})") if kind == "FUNCTION" else sql.SQL("")
-            statement = sql.SQL("ALTER {} {}{} OWNER TO {}")
-            execute(statement.format(sql.SQL(kind), sql.Identifier(object_name), signature, sql.Identifier(owner)))
-        _restrict_access(prefix)
-        grant_rights(prefix)
-    _allow_statistics(prefix)
-    return created
-
-
-def grant_rights(prefix: str, *, only_add_to: Collection[str] = ()) -> None:
-    """Grants every role its rights on all tables, also on those that the owner will create. Must run as the owner.
-
-    Revokes no rights on the tables `only_add_to`.
-    """
-    with transaction.atomic():
-        owner = role_name(prefix, Role.OWNER)
-        process_roles = [role_name(prefix, role) for role in PROCESSES]
-        for objects, rights in (("TABLES", EVERYTHING), ("SEQUENCES", "USAGE, SELECT")):
-            default = (
-                f"ALTER DEFAULT PRIVILEGES FOR ROLE {{}} IN SCHEMA public GRANT {rights} ON {objects} TO {{}}, {{}}"
-            )
-            _run(default, owner, *process_roles)
-        _run("GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA public TO {}, {}", *process_roles)
-        for (sequence,) in fetch_tuples(ATTEMPT_SEQUENCES):
-            _run("GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
-        for (table,) in fetch_tuples(TABLES):
-            _grant_table(prefix, table, only_add=table in only_add_to)
-        for (partition,) in fetch_tuples(PARTITIONS):
-            for role in (*PROCESSES, Role.ADMIN, Role.READ):
-                _run("REVOKE ALL ON {} FROM {}", partition, role_name(prefix, role))
-        for function, roles in OWNERS_FUNCTIONS.items():
-            for role in roles:
-                _run(f"GRANT EXECUTE ON FUNCTION {function} TO {{}}", role_name(prefix, role))
-
-
-_tables_before_migrate: set[str] = set()
-
-
-def remember_tables_before_migrate(**_: Any) -> None:
-    _tables_before_migrate.update(table for (table,) in fetch_tuples(TABLES))
-
-
-def grant_after_migrate(**_: Any) -> None:
-    """Grants rights on new tables after each migrate, if the roles exist and we are the owner.
-
-    Revokes nothing on older tables, since the previous release may still need it. `make_roles` does that later.
-    """
-    older_tables = frozenset(_tables_before_migrate)
-    _tables_before_migrate.clear()
-    prefix = settings.DATABASE_ROLES
-    is_owner = fetch_value(
-        "SELECT count(*) = %s AND bool_or(rolname = %s AND pg_has_role(oid, 'MEMBER')"
-        "   AND (SELECT relowner FROM pg_class WHERE oid = to_regclass('jobs_audit')) = oid)"
-        " FROM pg_roles WHERE rolname = ANY(%s)",
-        [len(Role), role_name(prefix, Role.OWNER), [role_name(prefix, role) for role in Role]],
-    )
-    has_functions = fetch_value(
-        "SELECT bool_and(to_regprocedure(f) IS NOT NULL) FROM unnest(%s::text[]) f", [list(OWNERS_FUNCTIONS)]
-    )  # False after migrating backwards
-    if is_owner and has_functions:
-        grant_rights(prefix, only_add_to=older_tables)
-
-
-def _grant_table(prefix: str, table: str, *, only_add: bool) -> None:
-    for role in (*PROCESSES, Role.ADMIN, Role.READ):
-        rights = declared_rights(table, role)
-        if not only_add:
-            _run("REVOKE ALL ON {} FROM {}", table, role_name(prefix, role))
-        if rights:
-            _run(f"GRANT {rights} ON {{}} TO {{}}", table, role_name(prefix, role))
-
-
-def _restrict_access(prefix: str) -> None:
-    """Lets only our roles connect, only the owner create tables, and limits the web server's statements."""
-    database = fetch_value("SELECT current_database()")
-    _run("REVOKE ALL ON DATABASE {} FROM PUBLIC", database)
-    _run("REVOKE CREATE ON SCHEMA public FROM PUBLIC")
-    for role in Role:
-        _run("GRANT CONNECT ON DATABASE {} TO {}", database, role_name(prefix, role))
-        _run("GRANT USAGE ON SCHEMA public TO {}", role_name(prefix, role))
-    for role in (Role.WORKER, Role.OWNER):  # rebuilt projections are compared in temporary tables
-        _run("GRANT TEMPORARY ON DATABASE {} TO {}", database, role_name(prefix, role))
-    web_limit = int(settings.WEB_STATEMENT_LIMIT.total_seconds() * 1000)
-    _run(
-        f"ALTER ROLE {{}} IN DATABASE {{}} SET statement_timeout = {web_limit}",
-        role_name(prefix, Role.WEB),
-        database,
-    )
-    _run(
-        "ALTER ROLE {} IN DATABASE {} SET default_transaction_read_only = on",
-        role_name(prefix, Role.READ),
-        database,
-    )
-
-
-def _allow_statistics(prefix: str) -> None:
-    """Allows metrics to name the session that blocks vacuum. Skipped without the right to grant it."""
-    for role in (Role.WEB, Role.WORKER, Role.READ):
-        with suppress(ProgrammingError), transaction.atomic():
-            _run("GRANT pg_read_all_stats TO {}", role_name(prefix, role))
-
-
-def _run(statement: str, *names: str) -> None:
-    execute(sql.SQL(statement).format(*map(sql.Identifier, names)))

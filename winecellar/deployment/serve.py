@@ -20,7 +20,8 @@ from jobs.management.commands import run_scheduler, run_watchman, run_worker
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.supervisor import Heartbeat, Program, Supervisor
 from winecellar import embedded_postgres, gunicorn_conf
-from winecellar.deployment.database_roles import Role, make_roles, role_name
+from winecellar.deployment.database_roles import Role, role_name
+from winecellar.deployment.grants import make_roles
 
 
 def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifeline: int | None = None) -> int:

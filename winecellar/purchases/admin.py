@@ -21,7 +21,7 @@ from django.utils import timezone
 from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.time_format import span
 from pricing.listings.services import expect_changes
-from winecellar.purchases import labels, services
+from winecellar.purchases import labels, services, stock_counts
 from winecellar.purchases.models import HAS_ENDED, Dispute, Entry, Money, Purchase, PurchaseMail, Seller, StockItem
 from winecellar.purchases.selectors import get_item
 from winecellar.purchases.state_machine import NEEDS_OPERATOR, Event, PurchaseRefusedError, PurchaseState
@@ -215,7 +215,7 @@ class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
 
     def save_model(self, request: HttpRequest, obj: StockItem, form: Any, change: bool) -> None:
         """Saves under the item's lock, so that reservations made since the page was loaded are kept."""
-        saved = services.set_stock(
+        saved = stock_counts.set_stock(
             merchant=obj.merchant,
             wine=obj.wine,
             on_hand=obj.on_hand,

@@ -1,4 +1,4 @@
-"""Places, cancels and ships orders, sets the stock, and lets operators intervene.
+"""Places, cancels and ships orders, and lets operators intervene.
 
 Each function is one transaction, and none calls the payment provider. Bottles are never reserved twice, a form that is
 sent twice makes one purchase, and the buyer pays the total that they confirmed or nothing.
@@ -8,42 +8,33 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Collection, Mapping
-from dataclasses import asdict, dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
 from django.conf import settings
 from django.contrib.auth import get_user_model
-from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 
 from jobs.dead_letters.store import write_audit
 from jobs.lib.database import by_index, pipelined, run
-from jobs.messages import dumps
 from jobs.outbox import publish
-from pricing.constants import CURRENCIES, TAX_INCLUDED, TAX_UNKNOWN
 from pricing.display_names import with_producer
-from pricing.models import Merchant, Offer, Wine, full_name
-from pricing.offers.rules import PriceObservation
-from pricing.offers.services import StockCount, UnknownWineError, record_observations
+from pricing.models import full_name
 from winecellar.purchases import labels
 from winecellar.purchases.delivery import add_tax, format_address, one_line, shipping_cost
 from winecellar.purchases.events import CHARGE_PURCHASE, CHECK_PAYMENT
-from winecellar.purchases.models import Entry, Purchase, PurchaseMail, Seller, StockItem
+from winecellar.purchases.models import Entry, Purchase, PurchaseMail, StockItem
 from winecellar.purchases.payments.minor_units import AmountError, check_total
-from winecellar.purchases.selectors import get_item
-from winecellar.purchases.state_machine import RESERVES, SOLD, Event, PurchaseRefusedError, PurchaseState
-from winecellar.purchases.stock import count_bottles
+from winecellar.purchases.state_machine import RESERVES, Event, PurchaseRefusedError, PurchaseState
 from winecellar.purchases.transitions import (
     StepResult,
     apply,
     email_command,
     lock_purchases,
     purchase_command,
-    read_rows,
-    to_records,
 )
 
 TOKEN = re.compile(r"[0-9a-f]{32}")
@@ -65,8 +56,6 @@ class NotEnoughStockError(BuyRefusedError):
         text = {0: labels.SOLD_OUT, 1: labels.ONE_LEFT}.get(free, labels.FEW_LEFT)
         super().__init__(text.format(count=free))
 
-
-# --- Buying -----------------------------------------------------------------------------------------------------
 
 # The price is the merchant's offer of the wine: there is one price, wherever it is shown. Only stock without an offer
 # has a price of its own. Draws the next purchase's id too, so that the statements that write the purchase can be sent
@@ -301,9 +290,6 @@ def check_payment_now(*, purchase: Purchase) -> None:
             publish([purchase_command(purchase.pk, CHECK_PAYMENT)])
 
 
-# --- Merchants and operators ------------------------------------------------------------------------------------
-
-
 def confirm_shipping(*, reference: str, tracking: str, now: datetime) -> Purchase:
     """Records that the merchant has sent the bottles, or a corrected tracking number, and emails the buyer.
 
@@ -324,127 +310,6 @@ def confirm_shipping(*, reference: str, tracking: str, now: datetime) -> Purchas
             email = PurchaseMail.objects.create(purchase=purchase, kind=kind, created_at=now)
             publish([email_command(purchase.pk, email.pk, email.kind)])
     return purchase
-
-
-def set_stock(
-    *, merchant: Merchant, wine: Wine, on_hand: int, price: Decimal, currency: str, now: datetime
-) -> StockItem:
-    """Sets a merchant's stock of a wine, and the price of its offer, which includes tax.
-
-    Raises ValidationError, also for fewer bottles than are reserved.
-    """
-    with transaction.atomic():
-        _record_price(merchant, wine, price, currency, now)
-        existing = StockItem.objects.select_for_update(no_key=True).filter(merchant=merchant, wine=wine).first()
-        item = existing or StockItem(merchant=merchant, wine=wine)
-        item.on_hand, item.price, item.currency, item.changed_at = on_hand, price, currency, now
-        item.missing, item.counted, item.counted_at = 0, None, None
-        item.full_clean()
-        # Does not write `reserved`.
-        changed = ["on_hand", "price", "currency", "changed_at", "missing", "counted", "counted_at"]
-        item.save(update_fields=changed if existing else None)
-    return item
-
-
-def _record_price(merchant: Merchant, wine: Wine, price: Decimal, currency: str, now: datetime) -> None:
-    if price <= 0 or currency not in CURRENCIES:
-        return  # full_clean reports the error
-    adds_tax = Seller.objects.filter(merchant=merchant, tax_percent__gt=0).exists()
-    if adds_tax and _is_offered_at(merchant, wine, price, currency):
-        return  # its own price may be without tax
-    tax = TAX_INCLUDED if adds_tax else TAX_UNKNOWN
-    observation = PriceObservation.of(wine.pk, price, currency, now, tax=tax)
-    try:
-        record_observations(merchant=merchant, observations=[observation], attributes={}, now=now, trusted=True)
-    except UnknownWineError as error:
-        raise ValidationError({"wine": labels.WINE_NOT_LISTED}) from error
-
-
-def _is_offered_at(merchant: Merchant, wine: Wine, price: Decimal, currency: str) -> bool:
-    """Returns whether buyers pay this price already, with tax."""
-    item = StockItem.objects.filter(merchant=merchant, wine=wine).first()
-    if item is None or not Offer.objects.filter(merchant=merchant, wine=wine, withdrawn_at=None).exists():
-        return False
-    present = get_item(item.pk)
-    return (present.price, present.currency) == (price, currency)
-
-
-# A wine that comes with a number of bottles is for sale here from then on.
-ADD_COUNTED = """
-INSERT INTO purchases_stockitem (merchant_id, wine_id, on_hand, price, currency, changed_at)
-SELECT seller.merchant_id, new.wine_id, 0, new.price, new.currency, new.at
-FROM jsonb_to_recordset(%(counts)s::jsonb)
-    AS new (wine_id text, quantity bigint, price numeric, currency text, at timestamptz)
-JOIN purchases_seller seller ON seller.merchant_id = %(merchant)s AND seller.stock_from_feed
-WHERE new.quantity > 0 ORDER BY new.wine_id
-ON CONFLICT (merchant_id, wine_id) DO NOTHING
-"""
-LOCK_COUNTED = f"""
-SELECT {", ".join(str(field.column) for field in StockItem._meta.concrete_fields)} FROM purchases_stockitem item
-WHERE merchant_id = %(merchant)s AND wine_id = ANY(%(wines)s)
-    AND EXISTS (SELECT FROM purchases_seller seller WHERE seller.merchant_id = item.merchant_id AND stock_from_feed)
-ORDER BY id FOR NO KEY UPDATE
-"""  # noqa: S608  # the columns are the model's
-SAVE_COUNTED = """
-UPDATE purchases_stockitem item
-SET on_hand = new.on_hand, missing = new.missing, counted = new.counted, counted_at = new.counted_at
-FROM jsonb_to_recordset(%s::jsonb)
-    AS new (id bigint, on_hand bigint, missing bigint, counted bigint, counted_at timestamptz)
-WHERE item.id = new.id
-"""
-
-
-# Counts paid purchases only. The merchant is emailed at the time of a purchase's last change.
-SOLD_SINCE = f"""
-SELECT new.id, sum(purchase.quantity)
-FROM jsonb_to_recordset(%s::jsonb) AS new (id bigint, since timestamptz)
-JOIN purchases_purchase purchase ON purchase.item_id = new.id AND purchase.changed_at >= new.since
-WHERE purchase.state IN ({", ".join(f"'{state.value}'" for state in sorted(SOLD))}) GROUP BY new.id
-"""  # noqa: S608  # constants
-
-
-def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
-    """Applies a merchant's numbers of bottles, by wine, if the merchant sells here. This is the hook COUNT_STOCK.
-
-    Call it in the transaction that records the prices, which has locked the wines.
-    """
-    rows = [asdict(count) for count in counts.values()]
-    with pipelined():
-        run(ADD_COUNTED, {"merchant": merchant_id, "counts": dumps(rows)}, keep_plan=False)
-        locked = run(LOCK_COUNTED, {"merchant": merchant_id, "wines": list(counts)}, keep_plan=False)
-        items = read_rows(StockItem, locked)
-        if not items:
-            return
-        sold = _sold_since({item: since for item in items if (since := counts[item.wine_id].since)})
-        for item in items:
-            count_bottles(item, counts[item.wine_id], sold=sold.get(item.pk, 0))
-        saved = to_records(items, ("id", "on_hand", "missing", "counted", "counted_at"))
-        run(SAVE_COUNTED, [dumps(saved)], keep_plan=False)
-
-
-def _sold_since(times: Mapping[StockItem, datetime]) -> dict[int, int]:
-    """Returns the bottles sold since then, by stock item. The caller has locked the items. No query without sales."""
-    rows = [{"id": item.pk, "since": at} for item, at in times.items() if at < item.changed_at]
-    return dict(run(SOLD_SINCE, [dumps(rows)], keep_plan=False).fetchall()) if rows else {}
-
-
-def move_stock(
-    *, source_id: str, target_id: str, ids: Collection[int] | None, merchant_ids: Collection[str]
-) -> list[int]:
-    """Moves a wine's stock with these IDs or merchants, or all of it, to another wine. This is the hook MOVE_STOCK.
-
-    Returns the IDs of the moved items. A merchant who has stock of both wines keeps both items where they are.
-    """
-    rows = StockItem.objects.filter(wine__in=[source_id, target_id]).select_for_update(no_key=True)
-    items = list(rows.order_by("pk"))
-    has_both = {item.merchant_id for item in items if item.wine_id == target_id}
-    moved = [
-        item.pk
-        for item in items
-        if item.merchant_id not in has_both and (ids is None or item.pk in ids or item.merchant_id in merchant_ids)
-    ]
-    StockItem.objects.filter(pk__in=moved).update(wine=target_id)
-    return moved
 
 
 def intervene(*, purchase_id: int, event: Event, by: str, note: str, now: datetime) -> None:

@@ -12,11 +12,11 @@ from typing import Any
 from django.conf import settings
 
 from jobs.lib import webhook_signatures
-from pricing.events import TIME_PATTERN
 from pricing.feeds import cloudevents, fields, formats, observations
 from pricing.feeds.openapi.schemas import SCHEMAS, Schema, ref
 from pricing.feeds.shops import shopify, woocommerce
 from pricing.feeds.views import catalogues
+from pricing.times import TIME_PATTERN
 
 KEY, SIGNED, SHOPIFY, WOOCOMMERCE = "feedKey", "standardWebhooks", "shopify", "woocommerce"
 SECURITY: dict[str, Schema] = {

@@ -9,7 +9,6 @@ from django.conf import settings
 
 from pricing.catalogues import report
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY, TAXES
-from pricing.events import TIME_PATTERN
 from pricing.feeds import cloudevents, intake
 from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES
 from pricing.feeds.fields import LONGEST_DELIVERY_ID, PRICE_PATTERN, WINE_ID_PATTERN
@@ -18,6 +17,7 @@ from pricing.labels import ROW_COUNT_DESCRIPTIONS
 from pricing.listings.services import KeptReason
 from pricing.models import CatalogueFile
 from pricing.offers.rules import PriceVerdict
+from pricing.times import TIME_PATTERN
 
 Schema = dict[str, Any]
 

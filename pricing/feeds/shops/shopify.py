@@ -14,13 +14,13 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime
 from typing import Any
 
-from pricing.events import parse_time
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ShopUpdate
 from pricing.feeds.strict_json import Number
 from pricing.listings.matching import ListedPrice
+from pricing.times import parse_time
 
 SIGNATURE = "x-shopify-hmac-sha256"
 TOPIC = "x-shopify-topic"

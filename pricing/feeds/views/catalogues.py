@@ -12,12 +12,12 @@ from django.urls import reverse
 from django.utils import timezone
 
 from pricing.catalogues import files, report
-from pricing.events import parse_time
 from pricing.feeds.authentication import authenticate
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.views.base import check_length, check_media_type, feed_view
 from pricing.models import CatalogueFile
+from pricing.times import parse_time
 
 FILE_MEDIA_TYPES = (
     *("text/csv", "text/tab-separated-values", "text/plain", "application/xml", "text/xml", "application/rss+xml"),

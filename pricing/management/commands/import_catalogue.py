@@ -17,8 +17,8 @@ from pricing import labels
 from pricing.catalogues import diff, files, importer, report, row_source, staging
 from pricing.catalogues.importer import Prefetcher, Progress
 from pricing.catalogues.readers.options import Format
-from pricing.events import parse_time
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
+from pricing.times import parse_time
 
 Result = tuple[dict[str, Any], list[str], bool]  # the report as JSON and as lines, and whether the file was refused
 

@@ -3,7 +3,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
-from pricing.history import daily_store, price_history
+from pricing.history import daily_store, rebuilding
 from pricing.search import index as search_index
 
 HISTORY = "price-history"
@@ -30,7 +30,7 @@ class Command(BaseCommand):
         self.stdout.write(self.style.SUCCESS(f"Rebuilt {rows:,} rows."))
 
     def _history(self, wine: list[str] | None, *, dry_run: bool) -> None:
-        with price_history.compare_with_log(wines=wine) as found:
+        with rebuilding.compare_with_log(wines=wine) as found:
             self.stdout.write(
                 f"Prices in the message log: {found.derived:,}. Missing in the history: {found.missing:,}. "
                 f"Wrong: {found.wrong:,}. Extra: {found.surplus:,}. Older than the log, kept: {found.outside:,}."
@@ -40,7 +40,7 @@ class Command(BaseCommand):
             elif not found.any:
                 self.stdout.write("The history is correct. Nothing was changed.")
             else:
-                price_history.rebuild(progress=self._progress)
+                rebuilding.rebuild(progress=self._progress)
                 self.stdout.write(self.style.SUCCESS("The history was rebuilt."))
 
     def _progress(self, done: int, wines: int) -> None:

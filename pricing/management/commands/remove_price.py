@@ -4,7 +4,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
-from pricing.history import price_history
+from pricing.history import removing
 
 
 class Command(BaseCommand):
@@ -18,10 +18,10 @@ class Command(BaseCommand):
     def handle(self, *, wine: str, event: list[str], restore: bool, **_: Any) -> None:
         try:
             if restore:
-                prices = price_history.restore_prices(wine_id=wine, event_ids=event)
+                prices = removing.restore_prices(wine_id=wine, event_ids=event)
             else:
-                prices = price_history.remove_prices(wine_id=wine, event_ids=event, now=timezone.now())
-        except price_history.NotRemovedError as error:
+                prices = removing.remove_prices(wine_id=wine, event_ids=event, now=timezone.now())
+        except removing.NotRemovedError as error:
             raise CommandError(str(error)) from error
         text = (
             "Restored ${price} at {merchant}, {time} UTC" if restore else "Removed ${price} at {merchant}, {time} UTC"

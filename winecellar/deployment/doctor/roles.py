@@ -8,9 +8,10 @@ from collections.abc import Iterator
 from django.conf import settings
 
 from jobs.lib.database import fetch_tuples, fetch_value
-from winecellar.deployment.database_roles import PROCESSES, TABLES, Role, declared_rights, role_name
+from winecellar.deployment.database_roles import Role, declared_rights, role_name
 from winecellar.deployment.doctor.database import shorten
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok
+from winecellar.deployment.grants import PROCESSES, TABLES
 
 MAKE_ROLES = (
     "Run manage.py make_roles as a superuser, and use the right role in the DATABASE_URL of each process"

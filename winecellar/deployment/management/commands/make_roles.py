@@ -5,7 +5,8 @@ from django.core.management.base import BaseCommand, CommandError
 from django.db import ProgrammingError
 
 from jobs.lib.database import tables_are_missing
-from winecellar.deployment.database_roles import Role, make_roles, role_name
+from winecellar.deployment.database_roles import Role, role_name
+from winecellar.deployment.grants import make_roles
 
 
 class Command(BaseCommand):

@@ -7,7 +7,7 @@ from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
 from pricing.models import Merchant, Wine
-from winecellar.purchases.services import set_stock
+from winecellar.purchases.stock_counts import set_stock
 
 
 class Command(BaseCommand):
