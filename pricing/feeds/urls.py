@@ -1,6 +1,6 @@
 """Routes the URLs under /feeds/. A final slash is optional, since a redirect would lose the body.
 
-A merchant's id in the URL says whose signature or key to expect. openapi/document.py describes each endpoint.
+A merchant's id in the URL says whose signature or key to expect. openapi/endpoints.py describes each endpoint.
 """
 
 from django.urls import path, re_path

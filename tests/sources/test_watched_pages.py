@@ -12,7 +12,7 @@ from alerts.models import Alert, PageRequest
 from jobs.worker.worker import drain
 from pricing.feeds.credentials import create_key
 from pricing.feeds.shops.product_page import source_id
-from pricing.hooks import reparse
+from pricing.hooks.reparsing import reparse
 from pricing.models import FetchHost, Listing, Merchant, Offer, PriceSource, RawBody, Wine
 from pricing.offers.services import record_observations
 from pricing.sources import pages

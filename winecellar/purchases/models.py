@@ -153,7 +153,7 @@ class Removal(models.Model):
 class Purchase(models.Model):
     """A purchase, from the reservation to its end. It is kept without the buyer after they erase their account."""
 
-    # Read by accounts/personal_data.py, which exports purchases, and keeps them when it erases the buyer.
+    # Read by accounts/personal_data/, which exports purchases, and keeps them when it erases the buyer.
     KEPT_WHEN_ERASED = "the merchant's and our books; without the person"
 
     reference = models.CharField(max_length=24, unique=True, default=new_reference, editable=False)

@@ -13,7 +13,7 @@ from pricing.constants import CURRENCIES, TAX_UNKNOWN, TAXES
 DELIMITERS = (",", ";", "\t", "|")
 DECIMAL_SIGNS = (".", ",")
 UNITS = ("currency", "cents")  # of prices
-# All of them include ASCII, see text_stream.py.
+# All of them include ASCII, see decoding.py.
 ENCODINGS = (
     *("cp1252", "iso8859-1", "iso8859-15", "cp1250", "iso8859-2", "cp1251", "koi8-r", "cp1253", "iso8859-7"),
     *("cp1254", "iso8859-9", "cp1255", "cp1256", "cp1257", "cp437", "cp850", "cp852", "mac-roman"),
