@@ -13,7 +13,7 @@ from alerts.models import Alert
 from pricing import wines
 from pricing.feeds import intake
 from pricing.feeds.credentials import create_key
-from pricing.models import Wine
+from pricing.models import FeedKey, Wine
 from tests import cast
 from tests.cellars.test_pages import DETAILS
 from tests.corrections.shops import A, B, history, merge, move, offers, sell, shop, undo, work
@@ -22,6 +22,7 @@ from winecellar.purchases.models import Seller, StockItem
 
 
 def send(name, *prices, key=None):
+    FeedKey.objects.all().delete()
     token = create_key(merchant=shop(name), note="", now=timezone.now())[1]
     at = (timezone.now() - timedelta(minutes=1)).isoformat()
     rows = [{"wine_id": wine_id, "price": price, "currency": "USD", "occurred_at": at} for wine_id, price in prices]
