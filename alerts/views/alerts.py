@@ -12,15 +12,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 
 from alerts import labels, services
 from alerts.models import Alert
-from alerts.selectors import (
-    FILTERS,
-    SORTS,
-    AlertView,
-    describe_promise,
-    get_alert,
-    get_log,
-    list_alerts,
-)
+from alerts.selectors import FILTERS, SORTS, AlertView, describe_promise, get_alert, get_log, list_alerts
 from alerts.views.forms import AlertForm, alert_as_query
 from alerts.views.person import is_confirmed, user_id
 from pricing.pictures.selectors import find_pictures

@@ -18,9 +18,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 
 from alerts import labels, services
 from alerts.models import Alert
-from alerts.selectors import (
-    list_alerts_on_wine,
-)
+from alerts.selectors import list_alerts_on_wine
 from alerts.views.forms import AlertForm
 from alerts.views.person import is_confirmed
 from pricing.currencies import display_currency

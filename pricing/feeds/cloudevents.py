@@ -22,11 +22,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from pricing.feeds.errors import FeedError
-from pricing.feeds.fields import (
-    check_count,
-    check_delivery_id,
-    read_timestamp,
-)
+from pricing.feeds.fields import check_count, check_delivery_id, read_timestamp
 from pricing.feeds.observations import JSON, ObservationBatch, adapt
 from pricing.feeds.strict_json import parse_json
 from pricing.offers.rules import PriceObservation

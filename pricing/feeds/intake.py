@@ -21,11 +21,7 @@ from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.offers import services as offers_services
 from pricing.offers.rules import PriceVerdict
-from pricing.offers.services import (
-    ObservationResult,
-    UnknownWineError,
-    record_observations,
-)
+from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
 from pricing.wines import follow_merges
 
 log = structlog.get_logger(__name__)

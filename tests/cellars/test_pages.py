@@ -213,7 +213,8 @@ def test_changing_the_currency_converts_every_amount(
     alice: Client, full: Cellar, today: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     rates = {"USD": Decimal(1), "EUR": Decimal("0.5")}
-    monkeypatch.setattr("winecellar.cellars.selectors.rates_on", lambda day: rates)
+    for module in ("winecellar.cellars.selectors", "winecellar.cellars.selectors.bottles"):
+        monkeypatch.setattr(f"{module}.rates_on", lambda day: rates)
     Night.objects.update(rates={currency: str(rate) for currency, rate in rates.items()})
     assert "Saved" in post(alice, "/cellar/settings", currency="EUR").words
     full.refresh_from_db()

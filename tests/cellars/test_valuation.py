@@ -32,7 +32,7 @@ pytestmark = pytest.mark.django_db
 def rated(monkeypatch: pytest.MonkeyPatch) -> dict[str, Decimal]:
     """The night's rates, which a test may change."""
     kept = dict(RATES)
-    for module in (selectors, nightly):
+    for module in (selectors.bottles, nightly):
         monkeypatch.setattr(module, "rates_on", lambda day: dict(kept))
     return kept
 

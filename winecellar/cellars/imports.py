@@ -28,13 +28,7 @@ from winecellar.cellars.compare_file import Changes, DiaryRow, HeldRow, check_ro
 from winecellar.cellars.files import own_format
 from winecellar.cellars.files.csv_table import UnreadableCellarFileError
 from winecellar.cellars.files.detect_format import read_file
-from winecellar.cellars.files.parsed_rows import (
-    MAX_NOTE_LENGTH,
-    BottleDetails,
-    Lot,
-    ParsedFile,
-    TooManyBottlesError,
-)
+from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH, BottleDetails, Lot, ParsedFile, TooManyBottlesError
 from winecellar.cellars.match_wines import BottleIdentity, find_wines, find_wines_by_id, identify
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
 

@@ -29,13 +29,7 @@ from winecellar.purchases.events import CHARGE_PURCHASE, CHECK_PAYMENT
 from winecellar.purchases.models import Entry, Purchase, PurchaseMail, StockItem
 from winecellar.purchases.payments.minor_units import AmountError, check_total
 from winecellar.purchases.state_machine import RESERVES, Event, PurchaseRefusedError, PurchaseState
-from winecellar.purchases.transitions import (
-    StepResult,
-    apply,
-    email_command,
-    lock_purchases,
-    purchase_command,
-)
+from winecellar.purchases.transitions import StepResult, apply, email_command, lock_purchases, purchase_command
 
 TOKEN = re.compile(r"[0-9a-f]{32}")
 

@@ -21,10 +21,7 @@ from winecellar.purchases.models import Seller, StockItem
 from winecellar.purchases.selectors import get_item
 from winecellar.purchases.state_machine import SOLD
 from winecellar.purchases.stock import count_bottles
-from winecellar.purchases.transitions import (
-    read_rows,
-    to_records,
-)
+from winecellar.purchases.transitions import read_rows, to_records
 
 
 def set_stock(

@@ -5,12 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeVar
 
-from jobs.incidents.alarms import (
-    DATABASE_UNAVAILABLE,
-    Alarm,
-    Condition,
-    Severity,
-)
+from jobs.incidents.alarms import DATABASE_UNAVAILABLE, Alarm, Condition, Severity
 
 if TYPE_CHECKING:
     from jobs.models import Incident

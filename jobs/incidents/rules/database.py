@@ -6,12 +6,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import (
-    DATABASE,
-    DATABASE_UNAVAILABLE,
-    Condition,
-    condition,
-)
+from jobs.incidents.alarms import DATABASE, DATABASE_UNAVAILABLE, Condition, condition
 from jobs.lib.time_format import span
 
 if TYPE_CHECKING:

@@ -6,12 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import (
-    SCHEDULER,
-    WORKER,
-    Condition,
-    condition,
-)
+from jobs.incidents.alarms import SCHEDULER, WORKER, Condition, condition
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import utc
 from jobs.metrics.calculations import SubscriptionMetrics

@@ -7,11 +7,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import (
-    WORKER,
-    Condition,
-    condition,
-)
+from jobs.incidents.alarms import WORKER, Condition, condition
 from jobs.lib.time_format import span, utc
 from jobs.metrics.calculations import GROWING, ArrivalHistory, PartitionMetrics, SubscriptionMetrics
 

@@ -7,11 +7,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import (
-    SCHEDULER,
-    Condition,
-    condition,
-)
+from jobs.incidents.alarms import SCHEDULER, Condition, condition
 from jobs.lib.time_format import span, utc
 
 if TYPE_CHECKING:

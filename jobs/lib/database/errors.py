@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-from django.db import (
-    Error,
-    InterfaceError,
-    OperationalError,
-)
+from django.db import Error, InterfaceError, OperationalError
 
 # SQLSTATE classes of temporary errors: connection, resources, operator intervention, system.
 UNAVAILABLE_CLASSES = ("08", "53", "57", "58")

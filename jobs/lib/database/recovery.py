@@ -13,11 +13,7 @@ from typing import Any
 import psycopg
 import structlog
 from django.conf import settings
-from django.db import (
-    Error,
-    connection,
-    connections,
-)
+from django.db import Error, connection, connections
 
 from jobs.lib.database.errors import (
     BUSY_CODES,

@@ -14,10 +14,7 @@ from django.db.models import Q
 from jobs.hooks import load_hook
 from winecellar.accounts import labels
 from winecellar.accounts.models import User
-from winecellar.accounts.personal_data.tables import (
-    owned_relations,
-    retained_relations,
-)
+from winecellar.accounts.personal_data.tables import owned_relations, retained_relations
 
 log = structlog.get_logger(__name__)
 

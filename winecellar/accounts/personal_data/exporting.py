@@ -12,10 +12,7 @@ from django.core.serializers.json import DjangoJSONEncoder
 from django.db.models import ForeignKey, Model
 
 from winecellar.accounts.models import User
-from winecellar.accounts.personal_data.tables import (
-    PersonalRelation,
-    exported_relations,
-)
+from winecellar.accounts.personal_data.tables import PersonalRelation, exported_relations
 
 # Columns with credentials, by model. The export leaves them out.
 SECRETS = {

@@ -16,24 +16,11 @@ from jobs.messages import dumps
 from pricing.display_names import with_producer
 from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.models import Wine
-from winecellar.cellars.bottle_list import (
-    HeldBottles,
-    list_ready_bottles,
-    name_with_vintage,
-    suggest_drink_window,
-)
+from winecellar.cellars.bottle_list import HeldBottles, list_ready_bottles, name_with_vintage, suggest_drink_window
 from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetails, Lot
 from winecellar.cellars.imports import STORED_DETAILS
 from winecellar.cellars.labels import format_drink_window
-from winecellar.cellars.models import (
-    EXACT_DECIMALS,
-    Bottle,
-    Cellar,
-    Consumption,
-    Import,
-    Valuation,
-    ValuationLines,
-)
+from winecellar.cellars.models import EXACT_DECIMALS, Bottle, Cellar, Consumption, Import, Valuation, ValuationLines
 from winecellar.cellars.selectors.cellars import rates_on
 from winecellar.cellars.selectors.valuations import convert_valuations, make_line
 from winecellar.cellars.valuation_rules import Amount, OfferPrice, ValuationBasis, value_bottle

@@ -6,12 +6,8 @@ from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
 
 from jobs.lib.database import fetch_tuples
-from winecellar.cellars.models import (
-    Cellar,
-)
-from winecellar.cellars.valuation_rules import (
-    USD,
-)
+from winecellar.cellars.models import Cellar
+from winecellar.cellars.valuation_rules import USD
 
 TEN_PLACES = Decimal("0.0000000001")
 # Rates are published against the euro. Of each currency the last day counts, however old: a cellar whose currency is no

@@ -10,13 +10,7 @@ from typing import NamedTuple
 
 from pricing.history.chart_drawing import PriceChart, draw
 from pricing.history.price_steps import PriceStep
-from winecellar.cellars.models import (
-    Bottle,
-    Cellar,
-    Night,
-    Valuation,
-    ValuationLines,
-)
+from winecellar.cellars.models import Bottle, Cellar, Night, Valuation, ValuationLines
 from winecellar.cellars.valuation_rules import CENT, Source
 from winecellar.cellars.value_changes import ValuationLine, ValueChange, explain_change
 
