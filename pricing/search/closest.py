@@ -9,15 +9,15 @@ from itertools import combinations
 from typing import Any, NamedTuple
 
 from jobs.lib.database import fetch_tuples
-from pricing.search.terms import Role, SearchTerm, required
+from pricing.search.terms import SearchTerm, TermRole, required
 
 MAX_FREQUENCY = 1_000  # words that more wines have count as equally common
-NAMING = {Role.OWN, Role.ORIGIN, Role.CODE}
+NAMING = {TermRole.OWN, TermRole.ORIGIN, TermRole.CODE}
 RAREST_TERMS = 3  # of those that name a wine; a result has at least one of them
 MAX_CANDIDATES = 400  # for each combination of those
 MIN_SHARE = 0.5  # of the best result's score
 # A vintage counts as much as a word that about 70 wines have, however many wines are from that year.
-FIXED_WEIGHTS = {Role.VINTAGE: 4.0, Role.SIZE: 2.0, Role.TYPE: 2.0, Role.DETAIL: 2.0}
+FIXED_WEIGHTS = {TermRole.VINTAGE: 4.0, TermRole.SIZE: 2.0, TermRole.TYPE: 2.0, TermRole.DETAIL: 2.0}
 
 COUNT_WINES = """
 SELECT (SELECT count(*) FROM (SELECT FROM pricing_winedocument WHERE words @@ term::tsquery LIMIT %s) AS found)
@@ -66,7 +66,7 @@ def find_closest(
     weights = {term: round(math.log(4 * MAX_FREQUENCY / count), 2) for term, count in counts.items()}
     weights |= {term: FIXED_WEIGHTS[term.role] for term in terms if term.role in FIXED_WEIGHTS}
     values = values | {
-        "seeds": _seeds(rarest, counts, [term for term in terms if term.role is Role.VINTAGE]),
+        "seeds": _seeds(rarest, counts, [term for term in terms if term.role is TermRole.VINTAGE]),
         "terms": [term.query() for term in weights],
         "weights": list(weights.values()),
         "candidates": MAX_CANDIDATES,

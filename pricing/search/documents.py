@@ -10,7 +10,17 @@ from typing import NamedTuple
 from pricing.listings import vocabulary
 from pricing.listings.vocabulary import COLOURS, PLACES, Kind, Place
 from pricing.search import text
-from pricing.search.terms import NAME_MARK, TAG_MARK, Role, SearchTerm, code_tag, read_terms, size_tag, tag, title_tag
+from pricing.search.terms import (
+    NAME_MARK,
+    TAG_MARK,
+    SearchTerm,
+    TermRole,
+    code_tag,
+    read_terms,
+    size_tag,
+    tag,
+    title_tag,
+)
 
 # Every document has this tag. Raise the number when documents change, and the old ones are rebuilt.
 VERSION_TAG = f"{TAG_MARK * 3}2"
@@ -75,7 +85,7 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts]) -> tuple[str, frozense
         *by_weight["C"],
         *(NAME_MARK + word for word in marked),
         *map(tag, (*grapes, *_find_types(wine, terms, named_places))),
-        *(each for term in terms if term.role in {Role.DETAIL, Role.ESTATE} for each in term.lexemes),
+        *(each for term in terms if term.role in {TermRole.DETAIL, TermRole.ESTATE} for each in term.lexemes),
         *(title_tag(_read(title) + by) for title, producer in titles for by in {(), _read(producer)}),
         *map(code_tag, _find_codes(wine, aliases)),
     }

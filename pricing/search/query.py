@@ -16,7 +16,7 @@ from pricing.search import terms as search_terms
 from pricing.search.closest import CloseWine, find_closest
 from pricing.search.price_limits import PriceLimit, find_price_limit
 from pricing.search.spelling import find_corrections
-from pricing.search.terms import MAX_SEARCH_LENGTH, Role, SearchTerm, read_search
+from pricing.search.terms import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 
 PAGE_SIZE = 24
 FEW_RESULTS = 10  # fewer are followed by similar wines, up to this number
@@ -109,7 +109,7 @@ def find(query: Query, *, after: str = "") -> SearchResults:
         only_punctuation = query.text and not terms
         return SearchResults([], "", 0) if only_punctuation else _find_best(query, terms, after)
     limit = replace(limit, currency=limit.currency or display_currency.shown_currency())
-    if all(term.role is Role.FILLER for term in terms):
+    if all(term.role is TermRole.FILLER for term in terms):
         terms = []  # “wine under $20”
     limited = _apply_limit(query, limit)
     return replace(_find_best(limited or query, terms, after), price_limit=limit, lacks_rate=limited is None)
@@ -141,7 +141,7 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
     if results.count or not terms:
         return _add_similar(results, query, terms)
     corrected = ""
-    if corrections := find_corrections(term.words[0] for term in terms if term.role is Role.OWN):
+    if corrections := find_corrections(term.words[0] for term in terms if term.role is TermRole.OWN):
         corrected = " ".join(corrections.get(term.typed, term.typed) for term in terms)
         terms = read_search(corrected)
         if (results := _find(query, terms, after)).count:
@@ -149,7 +149,7 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
     closest = _find_closest(query, terms)
     if not closest:
         return results
-    years = [term for term in terms if term.role is Role.VINTAGE and term.typed.isdigit()]
+    years = [term for term in terms if term.role is TermRole.VINTAGE and term.typed.isdigit()]
     # A filter may hide the vintage, and a close wine of that vintage may be the same one under a shorter name.
     is_filtered = not replace(query, text="").is_empty
     if len(years) == 1 and not is_filtered and all(wine.vintage != int(years[0].typed) for wine in closest):
@@ -160,7 +160,7 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
 
 
 def _add_similar(results: SearchResults, query: Query, terms: list[SearchTerm]) -> SearchResults:
-    if results.count >= FEW_RESULTS or not any(term.role is Role.OWN for term in terms):
+    if results.count >= FEW_RESULTS or not any(term.role is TermRole.OWN for term in terms):
         return results
     others = [wine for wine in _find_closest(query, terms) if wine.wine_id not in results.wine_ids]
     return replace(results, similar_ids=tuple(_sort_closest(others[: FEW_RESULTS - results.count], query.order)))

@@ -35,7 +35,7 @@ _SPACED_BARCODE = re.compile(r"[0-9](?: ?[0-9]){7,13}")
 _POSSESSIVE = re.compile(r"['`´]s$")
 
 
-class Role(Enum):
+class TermRole(Enum):
     OWN = auto()  # not in the vocabulary, so probably part of a name
     ORIGIN = auto()  # a place or a grape
     TYPE = auto()  # a colour or a style
@@ -48,10 +48,10 @@ class Role(Enum):
 
 
 ROLES = {
-    **dict.fromkeys((Kind.PLACE, Kind.RED_GRAPE, Kind.WHITE_GRAPE), Role.ORIGIN),
-    **dict.fromkeys((Kind.COLOUR, Kind.STYLE), Role.TYPE),
-    **dict.fromkeys((Kind.PARTICLE, Kind.FILLER, Kind.WINE, Kind.PACKAGING, Kind.PROMOTION), Role.FILLER),
-    Kind.ESTATE: Role.ESTATE,
+    **dict.fromkeys((Kind.PLACE, Kind.RED_GRAPE, Kind.WHITE_GRAPE), TermRole.ORIGIN),
+    **dict.fromkeys((Kind.COLOUR, Kind.STYLE), TermRole.TYPE),
+    **dict.fromkeys((Kind.PARTICLE, Kind.FILLER, Kind.WINE, Kind.PACKAGING, Kind.PROMOTION), TermRole.FILLER),
+    Kind.ESTATE: TermRole.ESTATE,
 }
 
 
@@ -60,7 +60,7 @@ class SearchTerm:
     """A word or phrase. A wine matches if it has all `words`, or all `lexemes`."""
 
     words: tuple[str, ...]
-    role: Role
+    role: TermRole
     lexemes: tuple[str, ...] = ()
     may_be_prefix: bool = False
     meaning: vocabulary.Term | None = None
@@ -76,7 +76,7 @@ class SearchTerm:
 
     def name_query(self, *, whole: bool) -> str:
         """Returns a tsquery for the words of a name. Sizes are not part of names."""
-        if self.role is Role.SIZE:
+        if self.role is TermRole.SIZE:
             return self.query()
         is_prefix = self.may_be_prefix and (not whole or len(self.typed) == 1)
         return _all((NAME_MARK + word for word in self.words), "*" if is_prefix else "")
@@ -88,10 +88,10 @@ def read_search(search: str) -> list[SearchTerm]:
     if _SPACED_BARCODE.fullmatch(spaced := text.fold(search).strip()) and not all(map(_is_vintage, spaced.split())):
         search = spaced.replace(" ", "")
     terms = list(dict.fromkeys(read_terms(search)))[:MAX_TERMS]
-    if any(term.role is Role.CODE for term in terms):
+    if any(term.role is TermRole.CODE for term in terms):
         return [term for term in terms if term.words not in {("lwin",), ("ean",), ("gtin",), ("upc",)}]
     if len(terms) > 1 and len(letter := terms[-1].typed) == 1 and letter.isalpha():
-        terms[-1] = SearchTerm((letter,), Role.DETAIL, may_be_prefix=True)
+        terms[-1] = SearchTerm((letter,), TermRole.DETAIL, may_be_prefix=True)
     return terms
 
 
@@ -101,11 +101,11 @@ def read_terms(title: str) -> Iterator[SearchTerm]:
         yield from _read_words(vocabulary.WORD.findall(folded, done, found.start()))
         done = found.end()
         if found["age"]:
-            yield SearchTerm((found["age"], "years"), Role.DETAIL, (tag(f"{found['age']} years"),))
+            yield SearchTerm((found["age"], "years"), TermRole.DETAIL, (tag(f"{found['age']} years"),))
         elif size := _read_size(found["size"]):
-            yield SearchTerm((f"{size}ml",), Role.SIZE, (size_tag(size),))
+            yield SearchTerm((f"{size}ml",), TermRole.SIZE, (size_tag(size),))
         else:
-            yield SearchTerm(tuple(text.words(found["size"])), Role.SIZE)
+            yield SearchTerm(tuple(text.words(found["size"])), TermRole.SIZE)
     yield from _read_words(vocabulary.WORD.findall(folded, done))
 
 
@@ -118,7 +118,7 @@ def _read_words(written: list[str]) -> Iterator[SearchTerm]:
         pair = words[start : start + 2]
         if not meaning and len(pair) == 2 and _names_size(pair[1]) and (size := _names_size(" ".join(pair))):
             done = start + 2  # “double magnum”, “half bottle”
-            yield SearchTerm(tuple(pair), Role.SIZE, (size_tag(size),))
+            yield SearchTerm(tuple(pair), TermRole.SIZE, (size_tag(size),))
         else:
             yield _read_phrase(tuple(words[start:end]), meaning)
 
@@ -127,21 +127,21 @@ def _read_words(written: list[str]) -> Iterator[SearchTerm]:
 def _read_phrase(words: tuple[str, ...], meaning: vocabulary.Term | None) -> SearchTerm:
     word, spelled = words[0], vocabulary.spell(words[0])
     if len(words) == 1 and spelled in NICKNAMES:
-        return SearchTerm(words, Role.TYPE, tuple(map(tag, NICKNAMES[spelled])))
+        return SearchTerm(words, TermRole.TYPE, tuple(map(tag, NICKNAMES[spelled])))
     if meaning:
-        role = ROLES.get(meaning.kind, Role.DETAIL)
+        role = ROLES.get(meaning.kind, TermRole.DETAIL)
         # “Port” does not begin Portugal, but “mont” may begin Montrose.
-        may_be_prefix = role not in {Role.ORIGIN, Role.TYPE} and len(words) == 1 and len(word) > 2
-        return SearchTerm(words, role, () if role is Role.FILLER else (tag(meaning.value),), may_be_prefix, meaning)
+        may_be_prefix = role not in {TermRole.ORIGIN, TermRole.TYPE} and len(words) == 1 and len(word) > 2
+        return SearchTerm(words, role, () if role is TermRole.FILLER else (tag(meaning.value),), may_be_prefix, meaning)
     if spelled in SHOPPING_WORDS:
-        return SearchTerm(words, Role.FILLER, may_be_prefix=True)
+        return SearchTerm(words, TermRole.FILLER, may_be_prefix=True)
     if _is_vintage(word):
-        return SearchTerm(words, Role.VINTAGE)
+        return SearchTerm(words, TermRole.VINTAGE)
     if _CODE.fullmatch(word):
-        return SearchTerm(words, Role.CODE, (code_tag(word),))
+        return SearchTerm(words, TermRole.CODE, (code_tag(word),))
     if size := _names_size(word):
-        return SearchTerm(words, Role.SIZE, (size_tag(size),))
-    role = Role.OWN if len(word) > 2 and not word.isdigit() else Role.DETAIL
+        return SearchTerm(words, TermRole.SIZE, (size_tag(size),))
+    role = TermRole.OWN if len(word) > 2 and not word.isdigit() else TermRole.DETAIL
     # A single letter, or 16 for 2016, is complete.
     return SearchTerm(words, role, (spelled,) if spelled != word else (), len(word) > (2 if word.isdigit() else 1))
 
@@ -179,8 +179,8 @@ def code_tag(code: str) -> str:
 
 def title_tag(terms: Sequence[SearchTerm]) -> str:
     """Returns a tag that titles share if they differ only in order, spelling, vintage, size and minor words."""
-    named = [term for term in terms if term.role not in {Role.VINTAGE, Role.SIZE}]
-    if any(term.role is Role.OWN for term in named):
+    named = [term for term in terms if term.role not in {TermRole.VINTAGE, TermRole.SIZE}]
+    if any(term.role is TermRole.OWN for term in named):
         named = required(named)
     meanings = sorted({" ".join(term.lexemes or term.words) for term in named})
     return TAG_MARK * 2 + hashlib.blake2s(" ".join(meanings).encode(), digest_size=5).hexdigest()
@@ -189,10 +189,10 @@ def title_tag(terms: Sequence[SearchTerm]) -> str:
 def required(terms: Sequence[SearchTerm]) -> list[SearchTerm]:
     """Leaves out the words that shops leave out. “Château” stays if the rest is only a place, such as Margaux."""
     roles = {term.role for term in terms}
-    if Role.OWN in roles:
-        minor = {Role.FILLER, Role.ESTATE}
+    if TermRole.OWN in roles:
+        minor = {TermRole.FILLER, TermRole.ESTATE}
     else:
-        minor = {Role.FILLER} if roles - {Role.FILLER, Role.ESTATE, Role.DETAIL} else set()
+        minor = {TermRole.FILLER} if roles - {TermRole.FILLER, TermRole.ESTATE, TermRole.DETAIL} else set()
     return [term for term in terms if term.role not in minor]
 
 

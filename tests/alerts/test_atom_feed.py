@@ -129,7 +129,7 @@ def test_too_many_requests_get_429_with_retry_after(settings: Any, rates: str) -
 def test_names_with_markup_and_control_characters_keep_the_feed_valid() -> None:
     create_notifications(1, name="Evil\x0b\x1b ]]> <b>Cru</b> & \ud7ff\ufffe")
     (entry,) = ET.fromstring(Client().get(create_feed()).content).findall(f"{ATOM}entry")
-    assert (entry.findtext(f"{ATOM}title") or "").startswith("Evil ]]> <b>Cru</b> &")
+    assert (entry.findtext(f"{ATOM}title") or "").startswith("Château Montrose Evil ]]> <b>Cru</b> &")
 
 
 def test_the_token_is_not_in_the_log(caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]) -> None:

@@ -179,7 +179,7 @@ def test_only_a_lower_best_price_counts_as_a_drop(change: str, expected: int) ->
 def test_names_with_markup_and_newlines_stay_text() -> None:
     fell("666")
     bottle = wine("666")
-    type(bottle).objects.filter(pk=bottle.pk).update(name="Evil\r\nBcc: all@example.org <b>Cru</b>")
+    type(bottle).objects.filter(pk=bottle.pk).update(name="Evil\r\nBcc: all@example.org <b>Cru</b>", producer="")
     watcher(number="666")
     make()
     drain()
