@@ -114,7 +114,7 @@ def sweep_purchase(
     bottles: int = 3,
     again: Callable[[], object] = lambda: None,
     email: tuple[str, PurchaseState] = ("sold", PurchaseState.COMPLETED),
-) -> int:
+) -> None:
     """Dies at the points of `act`. Then the workers continue, and both ledgers must agree.
 
     `again`: what a person repeats without an answer. `email`: an email, and the end of which it tells.
