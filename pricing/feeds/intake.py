@@ -19,9 +19,9 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.offers import services as offers_services
 from pricing.offers.rules import PriceVerdict
 from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
+from pricing.offers.store import LockedOffers, lock_wines
 from pricing.wines import follow_merges
 
 log = structlog.get_logger(__name__)
@@ -60,7 +60,7 @@ def _accept(request: FeedRequest, batches: Sequence[ObservationBatch], merged: M
 
     def prepare() -> Any:
         current_ids = (merged.get(wine_id, wine_id) for wine_id in wine_ids)
-        return raw_requests.save_body(request), offers_services.lock_wines(request.merchant, current_ids)
+        return raw_requests.save_body(request), lock_wines(request.merchant, current_ids)
 
     def record(new: Sequence[int], prepared: Any) -> list[Answer]:
         raw_body, locked = prepared
@@ -77,7 +77,7 @@ def _record_batches(
     request: FeedRequest,
     batches: Sequence[ObservationBatch],
     raw_body: dict[str, str],
-    locked: offers_services.LockedOffers,
+    locked: LockedOffers,
     merged: Mapping[str, str],
 ) -> list[Answer]:
     """Records all observations in one call, and answers each batch by itself, with the wine IDs that it has."""

@@ -26,7 +26,7 @@ from jobs.queue.batches import ScanResult
 from jobs.worker.batch_executor import BatchExecutor
 from jobs.worker.partitions import PartitionTracker
 from pricing.offers import rules
-from pricing.offers import services as offers_services
+from pricing.offers import store as offers_store
 from tests.model import redriving
 from tests.model import scenarios_batches as taking
 from tests.model import scenarios_leases as leasing
@@ -422,7 +422,7 @@ MUTATIONS = [
         "sequence drawn before the lock",
         "I5",
         pipeline.prices_of_one_wine_draw_their_ids_one_after_another,
-        replace_attribute(offers_services, "LOCK_WINES", offers_services.LOCK_WINES.replace("FOR NO KEY UPDATE", "")),
+        replace_attribute(offers_store, "LOCK_WINES", offers_store.LOCK_WINES.replace("FOR NO KEY UPDATE", "")),
     ),
     # Redrive
     Mutation(
