@@ -57,8 +57,6 @@ ABSENT_UNCERTAIN = (
 # The field and the reason of an unmatched row, by the codes that the SQL in catalogues/diff.py returns.
 UNMATCHED_REASONS = {
     "pack": ("size", "This is a pack of several bottles. We only compare prices of single bottles."),
-    "vintage": ("vintage", "The vintage is missing. Add the year, or NV for wines without a vintage."),
-    "size": ("size", "The bottle size is missing. Add it, for example 75cl."),
     "name": ("title", "We are not sure which wine this is. Our team will check it."),
 }
 FORMULA_ERROR = "{cell} is a spreadsheet error. Correct the formula."
@@ -76,14 +74,9 @@ FILE_SIZE_NOT_ACCEPTED = "{name} was not imported completely, so its size cannot
 ONLY_SINGLE_BOTTLES = "We only list single bottles."
 NOT_A_WINE = "This is not a wine."
 WINE_RETIRED = "We no longer list this wine."
-# Why a listing needs a review.
-MAYBE_NOT_A_WINE = "This may not be a wine."
-MAYBE_KNOWN_WINE = "This may be {wine}."
-EXTRA_WORDS = "The name has extra words."
-PRODUCER_MISSING = "The producer is missing."
-COLOUR_MISSING = "The color is missing."
-VINTAGE_MISSING = "The vintage is missing."
-SIZE_MISSING = "The bottle size is missing."
+MAYBE_NOT_A_WINE = "This does not look like a wine."
+# Why a listing has no wine.
+NAME_MISSING = "The name is missing."
 ADDING_WINES_OFF = "Not matched, because adding this merchant’s wines is turned off."
 # Why a listing cannot be the chosen wine.
 UNKNOWN_WINE_ID = "There is no listed wine with this ID."
@@ -145,7 +138,7 @@ PREVIEW_COUNTS = {
     "sold_out": "out of stock",
     "known": "already in your catalogue",
     "new": "to be added to your catalogue",
-    "unclear": "unclear, for you to review later",
+    "unclear": "not matched to a wine",
     "rejected": "unreadable: {reason}",
 }
 RATES_MISSING = (

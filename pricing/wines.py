@@ -1,28 +1,37 @@
-"""Publishes `wine.described`. Call `describe()` after creating or changing a wine in code, or search misses it."""
+"""Announces new and changed wines. Call `describe()` after creating or changing a wine in code, or search misses it."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 
 from jobs import outbox
 from jobs.messages import NewMessage, new_event_id
 from pricing.events import WINE_DESCRIBED
+from pricing.listings.known_wines import refresh_keys
 from pricing.models import Wine
 from pricing.times import format_time
 
 
 def describe(*, wines: Iterable[Wine], now: datetime) -> None:
-    """Publishes that these wines were created or changed. Call it in the transaction that changes them."""
+    """Lets the matcher and search find these wines as they are now. Call it in the transaction that changes them."""
+    if names := {wine.pk: wine.full_name for wine in wines}:
+        refresh_keys(list(names))
+        publish_described(names, now=now)
+
+
+def publish_described(names: Mapping[str, str], *, now: datetime) -> None:
+    """Publishes `wine.described` for wines, whose full names are given by their IDs."""
     messages = []
-    for wine in sorted(wines, key=lambda wine: wine.pk):
+    occurred_at = format_time(now)
+    for wine_id, name in sorted(names.items()):
         event_id = new_event_id()
         body = {
             "event_id": event_id,
             "type": WINE_DESCRIBED,
-            "occurred_at": format_time(now),
-            "wine_id": wine.pk,
-            "wine_name": wine.full_name,
+            "occurred_at": occurred_at,
+            "wine_id": wine_id,
+            "wine_name": name,
         }
-        messages.append(NewMessage(type=WINE_DESCRIBED, key=wine.pk, body=body, event_id=event_id))
+        messages.append(NewMessage(type=WINE_DESCRIBED, key=wine_id, body=body, event_id=event_id))
     outbox.publish(messages)
 
 

@@ -43,7 +43,7 @@ def with_app(user: User) -> User:
 
 def merchant(number: str = "082", name: str = "Merchant X") -> Merchant:
     there = Merchant.objects.filter(pk=f"mch_{number}").first()
-    return there or Merchant.objects.create(id=f"mch_{number}", name=name)
+    return there or Merchant.objects.create(id=f"mch_{number}", name=name, adds_wines=False)
 
 
 def wine(number: str = "4417", **fields: Any) -> Wine:

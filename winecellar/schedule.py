@@ -15,6 +15,7 @@ from jobs.scheduler.job import CatchUp, Job, Overlap
 from pricing.catalogues import files
 from pricing.feeds import idempotency, raw_requests
 from pricing.history import price_drops
+from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
 from pricing.sources import handler as sources_handler
@@ -93,13 +94,16 @@ SCHEDULE = [
     # Queues downloads of merchants' new and changed pictures.
     Job("due-pictures", "*/5 * * * *", pictures_scheduled_jobs.queue_due_pictures, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=HOUR, time_limit=4 * MINUTE),
+    # After an upgrade, lets the matcher find the existing wines, and gives waiting listings their wine.
+    Job("match-listings", "*/5 * * * *", listings_scheduled_jobs.match_listings, lock_ttl=MINUTE, overlap=SKIP,
+        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # Queues checks of the shops that we follow, each on its own schedule.
     Job("due-sources", "*/5 * * * *", sources_handler.queue_due_sources, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=HOUR, time_limit=4 * MINUTE),
     # Deletes pictures that no wine uses any more.
     Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Deletes old catalogue files and, much later, their reports. Also incomplete uploads and old unclear listings.
+    # Deletes old catalogue files and, much later, their reports. Also incomplete uploads and old unmatched listings.
     Job("catalogue-files", "55 3 * * *", files.purge, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes old runs, closed incidents, and the records of processes that ended long ago.

@@ -17,8 +17,6 @@ from alerts.models import PageRequest
 from alerts.views.person import is_confirmed, user_id
 from pricing.currencies.amounts import PriceField
 from pricing.currencies.display_currency import shown_currency
-from pricing.models import Wine
-from pricing.sources import pages
 from pricing.sources.services import SourceRefusedError
 
 REFRESH_SECONDS = 2
@@ -58,7 +56,7 @@ def add_bottle(request: HttpRequest) -> HttpResponse:
 @login_required
 @require_http_methods(["GET", "HEAD", "POST"])
 def adding_bottle(request: HttpRequest, pk: int) -> HttpResponse:
-    """Shows that a page is being read, why that failed, or which wines it may be. POST chooses one of these."""
+    """Shows that a page is being read, or why that failed. Accepts the form of an older release too."""
     rows = PageRequest.objects.select_related("source", "alert")
     page_request = get_object_or_404(rows, pk=pk, user=user_id(request))
     if page_request.alert:
@@ -68,19 +66,9 @@ def adding_bottle(request: HttpRequest, pk: int) -> HttpResponse:
             messages.success(request, labels.created(confirmed=is_confirmed(request)))
         return redirect("alert", pk=page_request.alert.pk)
     source = page_request.source
-    if request.method == "POST":
-        try:
-            pages.choose_wine(source, request.POST.get("wine", ""), by=str(user_id(request)), now=timezone.now())
-        except SourceRefusedError as error:
-            messages.error(request, str(error))
-        page_requests.create_alerts([source.pk])
-        return redirect("alert-adding", pk=pk)
-    choice = pages.find_choice(source) if source.checked_at and not source.error else None
-    if problem := page_request.error or source.error or (choice.unlisted if choice else ""):
+    if problem := page_request.error or source.error:
         form = PageForm(initial={"url": source.address, "target": page_request.target})
         return render(request, "alerts/add.html", {"form": form, "error": problem})
-    if choice:
-        return render(request, "alerts/add.html", {"choice": choice, "colours": Wine.Colour.choices})
     response = render(request, "alerts/add.html", {"host": urlsplit(source.address).netloc.removeprefix("www.")})
     response["Refresh"] = str(REFRESH_SECONDS)
     return response

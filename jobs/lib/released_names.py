@@ -96,6 +96,8 @@ RENAMED = {
     "pricing.catalogues.xml_rows.products": "pricing.catalogues.readers.xml_rows.read_products",
     "pricing.feeds.canonical.Delivery": "pricing.feeds.observations.ObservationBatch",
     "pricing.feeds.shops.Brought": "pricing.feeds.shops.common.ShopUpdate",
+    "pricing.listings.matching.ListedPrice": "pricing.listings.listed.ListedPrice",
+    "pricing.listings.matching.read_listing": "pricing.listings.listed.read_listing",
     "pricing.pictures.views.register": "pricing.templatetags.pictures.register",
     "pricing.rules.Observation": "pricing.offers.rules.PriceObservation",
     "pricing.rules.Verdict": "pricing.offers.rules.PriceVerdict",

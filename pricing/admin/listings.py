@@ -6,17 +6,16 @@ from typing import Any
 
 from django import forms
 from django.contrib import admin, messages
-from django.core.exceptions import PermissionDenied
 from django.db import transaction
 from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
-from django.template.response import TemplateResponse
 from django.urls import path
 from django.utils import timezone
+from django.views.generic import RedirectView
 
 from pricing import labels
-from pricing.listings import matching, services, state, unclear
+from pricing.listings import matching, services, state, suggestions
 from pricing.models import Listing, Wine
 
 
@@ -54,7 +53,7 @@ class ListingForm(forms.ModelForm):  # type: ignore[type-arg]
         super().__init__(*args, **kwargs)
         self.fields["suggestion"].choices = [  # type: ignore[attr-defined]
             (wine.pk, f"{wine.full_name}, {wine.producer}, {wine.size_ml} ml ({wine.pk})")
-            for wine in state.suggest_wines(self.instance)
+            for wine in suggestions.suggest_wines(self.instance)
         ]
 
     def clean(self) -> dict[str, Any]:
@@ -84,42 +83,8 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     fields = (*readonly_fields, "suggestion", "other")
 
     def get_urls(self) -> list[Any]:
-        view = self.admin_site.admin_view(self.unclear_view)
-        return [path("unclear/", view, name="pricing_listing_unclear"), *super().get_urls()]
-
-    def unclear_view(self, request: HttpRequest) -> HttpResponse:
-        """Shows unclear listings in groups. One click on a wine matches the whole group."""
-        if not self.has_review_permission(request):
-            raise PermissionDenied
-        if request.method == "POST":
-            self._decide(request)
-            return redirect(request.path)
-        context = {
-            **self.admin_site.each_context(request),
-            "title": "Unclear listings",
-            "opts": self.opts,
-            "groups": unclear.find_groups(),
-            "colours": Wine.Colour.choices,
-            "may_add": request.user.has_perm("pricing.add_wine"),
-        }
-        return TemplateResponse(request, "admin/pricing/listing/unclear.html", context)
-
-    def _decide(self, request: HttpRequest) -> None:
-        listing_id, _, choice = request.POST.get("choice", "").partition(" ")
-        found = Listing.objects.select_related("merchant").filter(pk=listing_id) if listing_id.isdigit() else None
-        listing = found.first() if found else None
-        if listing is None:
-            return
-        if choice in Wine.Colour.values and not request.user.has_perm("pricing.add_wine"):
-            raise PermissionDenied
-        try:
-            wine = unclear.decide(listing=listing, choice=choice, by=str(request.user.pk), now=timezone.now())
-        except services.MismatchError as error:
-            self.message_user(request, f"{listing}: {error}", messages.ERROR)
-            return
-        text = (labels.MATCHED if wine else labels.SET_ASIDE).format(listing=listing.title, wine=wine)
-        self.log_change(request, listing, text)
-        self.message_user(request, text)
+        duplicates = RedirectView.as_view(pattern_name="admin:pricing_likelyduplicate_changelist")
+        return [path("unclear/", duplicates, name="pricing_listing_unclear"), *super().get_urls()]
 
     def has_add_permission(self, request: HttpRequest) -> bool:
         return False

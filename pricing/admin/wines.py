@@ -21,7 +21,7 @@ from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.plurals import count_of
 from pricing import labels, wines
 from pricing.catalogues import wine_tables
-from pricing.listings import details
+from pricing.listings import codes
 from pricing.models import Availability, ExchangeRate, HeldPrice, LikelyDuplicate, Merchant, Offer, PriceHistory, Wine
 from pricing.offers import release_held_prices
 from pricing.offers.rules import PriceVerdict
@@ -46,16 +46,16 @@ class WineForm(forms.ModelForm):  # type: ignore[type-arg]
 
     def clean_gtin(self) -> str:
         text: str = self.cleaned_data["gtin"]
-        return self._read(details.read_gtin, text) if text else ""
+        return self._read(codes.read_gtin, text) if text else ""
 
     def clean_lwin(self) -> str:
         text: str = self.cleaned_data["lwin"]
-        return self._read(lambda text: details.read_lwin(text).wine, text) if text else ""
+        return self._read(lambda text: codes.read_lwin(text).wine, text) if text else ""
 
     def _read(self, read: Callable[[str], str], text: str) -> str:
         try:
             return read(text)
-        except details.InvalidCodeError as error:
+        except codes.InvalidCodeError as error:
             raise forms.ValidationError(str(error)) from None
 
 

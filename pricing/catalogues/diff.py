@@ -67,14 +67,10 @@ o.withdrawn_at IS NULL AND o.seen_at < %(as_of)s AND NOT EXISTS (
     SELECT FROM pricing_listing other
     WHERE other.wine_id = l.wine_id AND other.merchant_id = l.merchant_id AND other.price IS NOT NULL)
 """
-UNMATCHED_REASON = """
-CASE WHEN l.unclear <> '' THEN l.unclear WHEN l.pack > 1 THEN 'pack' WHEN l.vintage IS NULL AND NOT l.non_vintage
-     THEN 'vintage' WHEN l.size_ml IS NULL THEN 'size' ELSE 'name' END
-"""
-# An unmatched listing is matched again when a wine was added that it may be. If the merchant's listings add wines, any
-# other may have made this one clear.
+UNMATCHED_REASON = "CASE WHEN l.unclear <> '' THEN l.unclear WHEN l.pack > 1 THEN 'pack' ELSE 'name' END"
+# An unmatched listing is identified again if its merchant now adds wines, or a wine with its name or code was added.
 MAY_BE_MATCHED = """
-(SELECT adds_wines FROM pricing_merchant WHERE id = %(merchant)s)
+l.unclear = '' AND l.said_wine_id = '' AND (SELECT adds_wines FROM pricing_merchant WHERE id = %(merchant)s)
 OR l.unclear = '' AND coalesce(l.pack, 1) = 1 AND EXISTS (
     SELECT FROM pricing_wine w
     WHERE w.retired_at IS NULL AND (l.size_ml IS NULL OR w.size_ml = l.size_ml)

@@ -29,7 +29,7 @@ from jobs.scheduler.job import Run
 from pricing import labels
 from pricing.catalogues import staging
 from pricing.events import REFRESH_CATALOGUE
-from pricing.listings import unclear
+from pricing.listings import scheduled_jobs as listings_jobs
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
 
 log = structlog.get_logger(__name__)
@@ -244,7 +244,7 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
 
 
 def purge(run: Run) -> None:
-    """Deletes the bytes of old files, later their reports; incomplete uploads; old unclear listings. A scheduled job.
+    """Deletes the bytes of old files, later their reports; incomplete uploads; old unmatched listings. A scheduled job.
 
     Files that are not imported yet keep their bytes, however old they are.
     """
@@ -252,7 +252,9 @@ def purge(run: Run) -> None:
     pieces = delete_in_chunks(run, lambda: _delete_pieces(now), of="pieces removed")
     reports = delete_in_chunks(run, lambda: _delete_files(now), of="files removed", before=pieces)
     done = pieces + reports
-    listings = delete_in_chunks(run, lambda: unclear.delete_old(now), of="listings removed", before=done)
+    listings = delete_in_chunks(
+        run, lambda: listings_jobs.delete_old_unmatched(now), of="listings removed", before=done
+    )
     with run.fenced():
         staging.drop_unused()
     counts = {"pieces removed": pieces, "files removed": reports, "listings removed": listings}

@@ -35,7 +35,7 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.report import COUNTS, Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
 from pricing.catalogues.row_source import RowInterpreter, interpret
 from pricing.listings import services as listings_services
-from pricing.listings.matching import ListedPrice, ListingDetails
+from pricing.listings.listed import ListedPrice, ListingDetails
 from pricing.listings.services import KeptReason, ListingResult
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
@@ -312,6 +312,7 @@ def _record(
         attributes={"catalogue_file": str(file.pk)},
         digests=digests,
         remaining=[each.source_id for each in rejected],
+        in_file=partial(staging.find_listed, file.stage),
         now=now,
     )
     report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)

@@ -13,7 +13,7 @@ from django.conf import settings
 
 from pricing import labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.listings.matching import ListingDetails
+from pricing.listings.listed import ListingDetails
 from pricing.models import CatalogueFile, CatalogueRemark
 
 COUNTS = ("changed", "unchanged", "stale", "held", "unmatched", "kept", "rejected")
@@ -178,8 +178,4 @@ def unmatched_reason(listed: ListingDetails) -> str:
     """Returns why a listing has no certain match. The SQL of diff.py has the same rules."""
     if listed.unclear:
         return listed.unclear
-    if listed.packing and listed.packing.pack > 1:
-        return "pack"
-    if listed.vintage is None:
-        return "vintage"
-    return "size" if listed.packing is None else "name"
+    return "pack" if listed.packing and listed.packing.pack > 1 else "name"

@@ -36,11 +36,11 @@ from pricing.catalogues.readers.text_stream import open_text
 from pricing.catalogues.report import Problem, Problems
 from pricing.catalogues.staging import NumberedRow
 from pricing.listings.bottle_sizes import Packing
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueSettings
 
 # Raise it when the readers or `interpret` give other results for the same text: then every row is recorded again.
-READER_VERSION = 3
+READER_VERSION = 4
 TEXT_SETTINGS = ("encoding", "open_end")  # do not change how a row is interpreted
 MAX_NAME_LENGTH = 500  # of a listing's normalized name
 

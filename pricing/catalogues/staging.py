@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from django.db import connection
 from psycopg import sql
@@ -100,6 +100,12 @@ def read_absent(table: str, *, after: int, limit: int) -> list[str]:
 def read_rows(table: str, numbers: Sequence[int]) -> dict[int, RawRow]:
     rows = fetch_tuples(_sql("SELECT * FROM {table} WHERE n = ANY(%s) ORDER BY n", table), [list(numbers)])
     return {n: RawRow(*values) for n, *values in rows}
+
+
+def find_listed(table: str, source_ids: Collection[str]) -> list[str]:
+    """Returns those of the listings that the file has."""
+    statement = "SELECT source_id FROM {table} WHERE source_id = ANY(%s) AND (n > 0 OR n IS NULL)"
+    return [source_id for (source_id,) in fetch_tuples(_sql(statement, table), [list(source_ids)])]
 
 
 def drop(table: str) -> None:

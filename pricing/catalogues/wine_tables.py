@@ -23,10 +23,13 @@ from pricing.catalogues.readers.csv_header import find_header_line
 from pricing.catalogues.readers.options import DELIMITERS, ColumnKind, FileLimits
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text
-from pricing.listings import similar_wines
+from pricing.listings import identify, wine_store
 from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.matching import ListingDetails, read_listing
-from pricing.listings.new_wines import NewWine
+from pricing.listings.details import UnclearVintageError, Vintage, read_vintage
+from pricing.listings.listed import ListingDetails, read_listing
+from pricing.listings.matching import FoundWine, SoughtWine, describe_listing, find_wine
+from pricing.listings.new_wines import WineProfile
+from pricing.listings.products import is_wine
 from pricing.models import Merchant
 
 STARTER_FILE = Path(__file__).with_name("starter_wines.csv")
@@ -37,6 +40,7 @@ COLUMNS = (
     *(ColumnKind.TITLE, ColumnKind.PRODUCER, ColumnKind.VINTAGE, ColumnKind.SIZE),
     *(ColumnKind.CATEGORY, ColumnKind.COUNTRY, ColumnKind.REGION),
 )
+NON_VINTAGE = Vintage(None)  # of a row without a vintage
 _SEVERAL = re.compile(r"[\s,;/]+")
 TableRow = Mapping[ColumnKind, str]
 
@@ -67,32 +71,58 @@ def add_table(stream: BinaryIO, *, now: datetime) -> TableResult:
 
 
 def _add_rows(rows: list[tuple[int, TableRow]], result: TableResult, now: datetime) -> None:
-    listed = [(line, row, _read(row, year)) for line, row in rows for year in _split_years(row)]
-    similar_wines.lock()
-    placeholder = Merchant(default_size_ml=BOTTLE_ML)
-    found = similar_wines.identify_listings([(details, placeholder) for _, _, details in listed])
-    new: dict[str, NewWine] = {}
-    for (line, row, details), finding in zip(listed, found, strict=True):
-        if finding.wine_id:
-            result.known += 1
-            result.wine_ids.append(finding.wine_id)
-        elif finding.wine is None:
-            result.problems.append(f"Line {line}: {finding.unlisted}")
-        elif not finding.wine.producer:
-            result.problems.append(f"Line {line}: {labels.PRODUCER_MISSING}")
-        elif not finding.wine.colour:
-            result.problems.append(f"Line {line}: {labels.COLOUR_MISSING}")
-        elif details.unclear:
-            result.problems.append(f"Line {line}: {details.unclear}")
-        else:
-            country = row.get(ColumnKind.COUNTRY, "")[:MAX_COUNTRY] or finding.wine.country
-            region = row.get(ColumnKind.REGION, "")[:MAX_REGION] or finding.wine.region
-            wine = replace(finding.wine, country=country, region=region)
-            new[wine.id] = wine
-    added = similar_wines.add_wines(new.values(), now)
-    result.added += len(added)
-    result.known += len(new) - len(added)
-    result.wine_ids += new
+    """Adds the wines of some rows. Like one shop's products, rows with different names are different wines."""
+    products = []
+    for line, row in rows:
+        for year in _split_years(row):
+            listed = _read(row, year)
+            if problem := _find_problem(listed, year):
+                result.problems.append(f"Line {line}: {problem}")
+            else:
+                described = describe_listing(listed, shop="", default_size_ml=BOTTLE_ML)
+                products.append(
+                    (line, row, SoughtWine(replace(described, vintage=listed.vintage or NON_VINTAGE), str(line)))
+                )
+    identify.lock()
+    identifier = identify.Identifier(Merchant(), now=now)
+    descriptions = [product.description for *_, product in products]
+    # A name that tells too little for a match is still known by its ID.
+    identifier.known.load_near(descriptions, wine_ids=[wine_store.make_id(each, "") for each in descriptions])
+    wines = []
+    for line, row, product in products:
+        wine = identifier.known.by_id.get(wine_store.make_id(product.description, ""))
+        finding = FoundWine(wine) if wine else find_wine(product, identifier.known.near(product.description))
+        if finding.wine and finding.wine.is_retired:
+            result.problems.append(f"Line {line}: {labels.WINE_RETIRED}")
+            continue
+        wine = finding.wine or identifier.add_wine(product, finding, _facts(row, product, finding))
+        identifier.known.by_id[wine.id] = wine
+        wine.shop_names[product.source_id] = product.description.name
+        wines.append(wine)
+    wine_store.save_wines(identifier.changes)
+    wine_store.remember(identifier.changes, now=now)
+    result.added += len(identifier.changes.new_wines)
+    result.known += len(wines) - len(identifier.changes.new_wines)
+    result.wine_ids += [wine.id for wine in wines]
+
+
+def _find_problem(listed: ListingDetails, year: str) -> str:
+    try:
+        read_vintage(year)
+    except UnclearVintageError as error:
+        return f"vintage: {error}"
+    if listed.packing and listed.packing.pack > 1:
+        return labels.ONLY_SINGLE_BOTTLES
+    return listed.unclear or (
+        labels.NOT_A_WINE if is_wine(listed) is False else "" if listed.name else labels.NAME_MISSING
+    )
+
+
+def _facts(row: TableRow, product: SoughtWine, finding: FoundWine) -> WineProfile:
+    """Returns the facts of a new wine, with the origin as the table has it."""
+    facts = finding.family.facts if finding.family else product.description.facts
+    country = row.get(ColumnKind.COUNTRY, "")[:MAX_COUNTRY] or facts.country
+    return replace(facts, country=country, region=row.get(ColumnKind.REGION, "")[:MAX_REGION] or facts.region)
 
 
 def _split_years(row: TableRow) -> list[str]:

@@ -4,20 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from decimal import Decimal
-from typing import Protocol
 
 from pricing.corrections import labels
-
-
-class Bottling(Protocol):
-    """What must agree between two wines that are merged."""
-
-    @property
-    def size_ml(self) -> int: ...
-    @property
-    def vintage(self) -> int | None: ...
-    @property
-    def vintage_unknown(self) -> bool: ...
+from pricing.listings.matching import Bottling
 
 
 def find_obstacle(wine: Bottling, into: Bottling) -> str | None:

@@ -13,9 +13,9 @@ from django.db.models import Q
 
 from jobs.lib.database import is_locked
 from pricing.corrections import labels, rules
-from pricing.corrections.new_wine import add_wine_for
 from pricing.corrections.selectors import standing_corrections
 from pricing.corrections.transfer import Transfer
+from pricing.listings.identify import add_wine_for
 from pricing.listings.matching import find_mismatch
 from pricing.listings.state import listing_details
 from pricing.models import Correction, Listing, Offer, PriceSource, Wine, WineAlias

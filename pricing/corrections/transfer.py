@@ -21,7 +21,7 @@ from pricing import wines
 from pricing.corrections.offers import ShopMove, ShopSide, find_senders
 from pricing.events import WINE_CORRECTED
 from pricing.history import moved_prices
-from pricing.listings.matching import MatchedBy
+from pricing.listings.listed import MatchedBy
 from pricing.models import (
     Correction,
     Listing,

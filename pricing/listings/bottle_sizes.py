@@ -45,6 +45,7 @@ NAMED_ML: dict[str, tuple[int, ...]] = {
 NAMED_ALONE_ML: dict[str, tuple[int, ...]] = {"imperiale?s?": (6000,), "(?:melchiors?|solomons?)": (18_000, 20_000)}
 UNITS_ML = {"ml": 1, "cl": 10, "dl": 100, "l": 1000}
 UNCLEAR_BARE = frozenset({100, 300, 600, 2000})  # without a unit these may be millilitres, centilitres or a vintage
+ROUNDED_ML = {190: 187, 370: 375, 380: 375}  # lists with two decimals: 0.38 l
 OUNCE_ML = Decimal("29.5735")  # US fluid ounce. Labels round it, so the nearest size within 1% counts.
 
 
@@ -82,9 +83,13 @@ def find_packing(title: str) -> tuple[Packing | None, str]:
     return facts.packing(), " ".join(facts.rest.split())
 
 
-# --- The grammar, for normalized text ---------------------------------------------------------------------------
+def find_packing_words(folded: str) -> list[tuple[int, int]]:
+    """Returns where the words about packs and sizes begin and end in a normalized title."""
+    return [found.span() for found in _IN_TITLE.finditer(folded) if not found["other"]]
 
-_NUMBER = r"[0-9]{1,5}(?:[.,][0-9]{1,3})?"
+
+# The grammar, for normalized text.
+_NUMBER = r"[0-9]{1,5}(?:[.,][0-9]{1,4})?"
 _LITRES = r"l|lt|ltrs?|lit(?:re|er)s?|litros?|litri"
 _OUNCES = r"(?:fl\.?\s*)?oz\.?|fluid\s+ounces?|ounces?"
 _UNIT = (
@@ -97,9 +102,16 @@ _CASE = rf"(?:cases?|box(?:es)?|packs?|pk|cartons?|caisses?|cass[ae]|cajas?|kist
 _OF = r"(?:\s*(?:of|de|da|di|von|with|a))?"
 _HALF = rf"(?:(?:1/2|half|halbe)\s*{_BOTTLE}|halves|demie?s?(?!\s+sec\b)(?:\s+{_BOTTLE})?)"
 _HALF_ALONE = rf"(?:{_HALF}|half|1/2)"
+# In a title, “Half” is a size at the end, or before the vintage or a separator: not in “Half Moon Bay”.
+_HALF_IN_TITLE = rf"(?:{_HALF}|(?<=.)half(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
 _COUNT = r"[0-9]{1,3}"
 # Names of wines and producers that contain a word for a case or a size.
-_WINES = r"las\s+cases|case\s+basse|(?:baker's|bakers)\s+dozen|balthasar\s+ress|franck\s+balthazar"
+_WINES = r"las\s+cases|case\s+basse|(?:baker's|bakers)\s+dozen|balthasar\s+ress|franck\s+balthazar|d['`´ ]\s*oc"
+# Boxes that hold one bottle or bag.
+_SINGLE_BOX = (
+    r"(?:(?:gift|presentation)\s*(?:box|pack|carton)|box(?=\s+[a-z]{4})|bag\s+in\s+(?:a\s+)?box|coffret(?:\s+cadeau)?)"
+    rf"(?!{_OF}\s*{_COUNT}(?![0-9.,]|\s*{_ANY_UNIT}\b))"
+)
 # `12 x 75cl`, `12/750ml`, and `2 x 6 x 75cl`.
 _TIMES = rf"(?P<times>(?:{_COUNT}\s*[x/]\s*)*)"
 _TIMES_AFTER = rf"(?:\s*x\s*(?P<after>{_COUNT})(?![.,]?[0-9]|\s*x|\s*{_ANY_UNIT}\b))?"
@@ -109,11 +121,11 @@ def _grammar(half: str, named: dict[str, tuple[int, ...]]) -> re.Pattern[str]:
     names = "|".join(named).replace(" ", r"\s+")  # verbose patterns ignore a plain space
     return re.compile(
         rf"""(?<![\w.,/])(?:
-            (?P<wine>{_WINES})
+            (?P<other>{_WINES}|{_SINGLE_BOX})
           | (?:(?P<half_dozen>half\s+)?(?P<dozen>dozen))
           | (?:(?P<half_times>{_COUNT})\s*x?\s*)?(?P<half>{half})
           | {_TIMES}(?P<number>{_NUMBER})\s*{_UNIT}{_TIMES_AFTER}
-          | {_TIMES.replace("times", "times_named")}(?:(?P<count>{_COUNT})\s*)?
+          | {_TIMES.replace("times", "times_named")}(?:(?P<count>{_COUNT}(?=\s*{_BOTTLE})|[0-9]{{1,2}})\s*)?
             (?:(?P<name>{names})|(?P<bottle>{_BOTTLE})){_TIMES_AFTER.replace("after", "after_named")}
           | {_CASE}{_OF}\s*(?P<case_of>{_COUNT})(?![.,]?[0-9]|\s*[x/]|\s*{_ANY_UNIT}\b)
           | (?P<case_times>{_COUNT})\s*(?:{_CASE}|(?<!\b1)er)  # “6er” is a pack, “1er” the French for first
@@ -125,7 +137,7 @@ def _grammar(half: str, named: dict[str, tuple[int, ...]]) -> re.Pattern[str]:
     )
 
 
-_IN_TITLE = _grammar(_HALF, NAMED_ML)
+_IN_TITLE = _grammar(_HALF_IN_TITLE, NAMED_ML)
 _ALONE = _grammar(_HALF_ALONE, {**NAMED_ML, **NAMED_ALONE_ML})
 _ALL_NAMED = {re.compile(name.replace(" ", r"\s+")): sizes for name, sizes in {**NAMED_ML, **NAMED_ALONE_ML}.items()}
 _GLUED = re.compile(rf"\b({_CASE})(?=[0-9])")
@@ -147,7 +159,7 @@ class _SizeParser:
 
     def _collect(self, found: re.Match[str]) -> str:
         group = found.groupdict()
-        if group["wine"]:
+        if group["other"]:
             return found[0]
         self.found_any = True
         if group["dozen"]:
@@ -202,7 +214,8 @@ def _possible_sizes(number: str, unit_ml: int) -> frozenset[int]:
     if re.fullmatch(r"[0-9]{1,2}[.,][0-9]{3}", number):
         readings.add(re.sub(r"[.,]", "", number))
     volumes = {Decimal(reading) * unit_ml for reading in readings}
-    return frozenset(int(volume) for volume in volumes if volume == int(volume) or volume == QUARTER_ML) & KNOWN_ML
+    whole = {int(volume) for volume in volumes if volume == int(volume) or volume == QUARTER_ML}
+    return frozenset(ROUNDED_ML.get(volume, volume) for volume in whole) & KNOWN_ML
 
 
 def _sizes_from_ounces(number: str) -> frozenset[int]:

@@ -1,4 +1,4 @@
-"""Reads the title, vintage and codes of a listing: GTIN (bar code) and LWIN (Liv-ex code). Pure.
+"""Reads the vintage of a listing, and splits its title into name, vintage and size. Pure.
 
 The name keeps every word that was not understood, so two names are equal only if the titles have no other difference.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from pricing.listings.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 from pricing.search.text import fold
@@ -35,7 +35,7 @@ ABBREVIATED = {
 # Texts that shops add to a name: critics' scores (`95 pts`, `WA 96-98+`, `17.5/20`), and footnote marks.
 _CRITIC = r"(?:rp|wa|js|jr|ws|we|jd|nm|ag|parker|suckling|vinous|decanter|galloni|falstaff|jancis robinson)"
 _POINTS = r"(?:[89][0-9]|100)\+?(?:\s*[/ ]\s*(?:[89][0-9]|100)\+?)?"
-_SCORE = re.compile(
+SCORE = re.compile(
     rf"""[(\[]?(?<![\w.,/'])(?:
         (?:{_CRITIC}\s*:?\s*)?(?:{_POINTS}\s*(?:/\s*100|pts?|points?|punkte?|puntos|punti)|1[0-9](?:[.,]5)?\+?\s*/\s*20)
         (?:\s*{_CRITIC})?
@@ -44,9 +44,12 @@ _SCORE = re.compile(
     )(?![\w,]|\.[0-9])[)\]]?""",
     re.VERBOSE,
 )
-_FOOTNOTE = str.maketrans("", "", "¹²³⁴⁵⁶⁷⁸⁹⁰†‡®™©")
-_YEAR = re.compile(r"(?<![\w.,/'])(1[89][0-9]{2}|20[0-9]{2})(?![\w/]|[.,][0-9])")
-_NON_VINTAGE = re.compile(r"(?<!\w)(?:n\.v\.?|n/v|nv|non vintage|non millesime|sans annee)(?!\w)")
+FOOTNOTE = str.maketrans("", "", "¹²³⁴⁵⁶⁷⁸⁹⁰†‡®™©")
+YEAR = re.compile(r"(?<![\w.,/'])(1[89][0-9]{2}|20[0-9]{2})(?:er)?(?![\w/]|[.,][0-9])")
+SEVERAL_YEARS = re.compile(r"(?<![\w.,/])(?:19|20)?[0-9]{2}(?:/(?:19|20)?[0-9]{2})+(?![\w/])")  # 09/10
+_BEFORE_BRAND_YEAR = re.compile(r"\b(?:solera|since|est|founded|depuis|desde|dal|seit|anno|no|bin|lot)\.?\s+$")
+OLDEST_USUAL_VINTAGE = 1950  # beside another year, an older one is part of the name
+NON_VINTAGE = re.compile(r"(?<!\w)(?:n\.v\.?|n/v|nv|non vintage|non millesime|sans annee)(?!\w)")
 _WORD = re.compile(r"[^\W_]+(?:'[^\W_]+)?")
 
 
@@ -67,7 +70,7 @@ class Title:
 
 
 class UnclearVintageError(Exception):
-    """The text has several years, or something else than a vintage."""
+    """The text has several years, or something other than a vintage."""
 
 
 def read_vintage(text: str) -> Vintage | None:
@@ -89,15 +92,31 @@ def read_vintage(text: str) -> Vintage | None:
 
 
 def read_title(text: str) -> Title:
-    """Splits a title. Raises UnclearVintageError or UnclearSizeError."""
-    packing, rest = find_packing(text.translate(_FOOTNOTE))
-    rest = _SCORE.sub(" ", rest)
-    years = {int(year) for year in _YEAR.findall(rest)}
-    is_non_vintage = bool(_NON_VINTAGE.search(rest))
-    if len(years) + is_non_vintage > 1:
-        raise UnclearVintageError("There is more than one vintage.")
-    vintage = Vintage(years.pop()) if years else Vintage(None) if is_non_vintage else None
-    return Title(comparable(_NON_VINTAGE.sub(" ", _YEAR.sub(" ", rest))), vintage, packing)
+    """Splits a title. One with several vintages has none. Raises UnclearSizeError."""
+    packing, rest = find_packing(text.translate(FOOTNOTE))
+    return replace(read_name_and_vintage(rest), packing=packing)
+
+
+def read_name_and_vintage(folded: str) -> Title:
+    """Splits a normalized title without looking for a size."""
+    rest = SCORE.sub(" ", folded)
+    years = find_years(rest)
+    vintages = {Vintage(int(year[1])) for year in years} | ({Vintage(None)} if NON_VINTAGE.search(rest) else set())
+    if len(vintages) != 1:
+        return Title(comparable(rest), None, None)
+    for year in reversed(years):
+        rest = rest[: year.start()] + rest[year.end() :]
+    return Title(comparable(NON_VINTAGE.sub(" ", rest)), vintages.pop(), None)
+
+
+def find_years(folded: str) -> list[re.Match[str]]:
+    """Returns the years of a normalized title that are vintages: not those of “Solera 1847” or “1865 Syrah 2019”."""
+    years = [year for year in YEAR.finditer(folded) if not _BEFORE_BRAND_YEAR.search(folded, 0, year.start())]
+    if usual := [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]:
+        return usual
+    if NON_VINTAGE.search(folded):
+        return []
+    return [year for year in years if int(year[1]) >= 1900 or not re.search("[a-z]", folded[year.end() :])]
 
 
 def comparable(name: str) -> str:
@@ -124,53 +143,3 @@ def _can_read(read: Callable[[str], object], text: str) -> bool:
         return read(text) is not None
     except (UnclearSizeError, UnclearVintageError):
         return False
-
-
-# --- Codes ------------------------------------------------------------------------------------------------------
-
-LWIN_NON_VINTAGE = 1000
-
-
-class InvalidCodeError(Exception):
-    """The text is not a valid code. The message gives the reason."""
-
-
-@dataclass(frozen=True, slots=True)
-class Lwin:
-    """The seven digits of the wine, and what longer forms add."""
-
-    wine: str
-    vintage: Vintage | None = None
-    packing: Packing | None = None
-
-
-def read_gtin(text: str) -> str:
-    """Returns a GTIN-8, -12, -13 or -14 as 14 digits. Raises InvalidCodeError."""
-    digits = re.sub(r"[ -]", "", text)
-    if not re.fullmatch(r"[0-9]{8}|[0-9]{12,14}", digits):
-        raise InvalidCodeError("A GTIN must have 8, 12, 13 or 14 digits.")
-    padded = digits.zfill(14)
-    total = sum(int(digit) * (3 if place % 2 == 0 else 1) for place, digit in enumerate(padded[:-1]))
-    if (total + int(padded[-1])) % 10:
-        raise InvalidCodeError("The GTIN's check digit is wrong.")
-    if not int(padded):
-        raise InvalidCodeError("A GTIN cannot be all zeros.")
-    return padded
-
-
-def read_lwin(text: str) -> Lwin:
-    """Reads an LWIN of 7 digits, 11 (with vintage), 16 (with bottle) or 18 (with pack). Raises InvalidCodeError."""
-    digits = re.sub(r"(?i)^lwin|[ -]", "", text.strip())
-    if not re.fullmatch(r"[0-9]{7}|[0-9]{11}|[0-9]{16}|[0-9]{18}", digits):
-        raise InvalidCodeError("An LWIN must have 7, 11, 16 or 18 digits.")
-    wine, year, rest = digits[:7], digits[7:11], digits[11:]
-    vintage = None
-    if year:
-        vintage = Vintage(None if int(year) == LWIN_NON_VINTAGE else int(year))
-    packing = None
-    if rest:
-        pack, size_ml = int(rest[:-5] or "1"), int(rest[-5:])
-        if not pack or not size_ml:
-            raise InvalidCodeError("The LWIN has no bottle size.")
-        packing = Packing(pack, size_ml)
-    return Lwin(wine, vintage, packing)

@@ -1,110 +1,47 @@
-"""Decides which wine a merchant's listing is. Pure.
+"""Decides which wine a listing or a bottle is: for price lists, webhooks, product pages and cellars. Pure.
 
-A listing is matched only if exactly one wine fits its wine ID, LWIN, GTIN or name, and nothing in the listing
-contradicts that wine: a case, another size or another vintage never matches. Uncertain listings wait for a person.
+A wrong match emails a false price, so evidence against a match always wins, and a doubtful one is none. Wines are found
+by keys, which are hashes of their words and codes: the work for a listing does not grow with the catalogue.
 """
 
 from __future__ import annotations
 
-import html
-import re
+import math
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
-from datetime import datetime
-from decimal import Decimal
-from enum import StrEnum
-from functools import lru_cache
-from typing import Protocol, TypeVar
+from dataclasses import dataclass, field
+from functools import cached_property, lru_cache
+from operator import attrgetter
+from typing import Literal, NamedTuple, Protocol
 
-from rapidfuzz import fuzz
-
+from jobs.lib import deprecation
 from pricing import labels
-from pricing.listings.bottle_sizes import Packing, UnclearSizeError, read_packing
-from pricing.listings.details import (
-    InvalidCodeError,
-    Lwin,
-    Title,
-    UnclearVintageError,
-    Vintage,
-    comparable,
-    read_gtin,
-    read_lwin,
-    read_title,
-    read_vintage,
-)
+from pricing.listings.bottle_sizes import BOTTLE_ML, find_packing_words
+from pricing.listings.details import Vintage
+from pricing.listings.keys import Keys, make_keys
+from pricing.listings.likeness import Likeness, compare, contradict
+from pricing.listings.listed import ListingDetails, MatchedBy
+from pricing.listings.new_wines import WineProfile, describe_wine
+from pricing.listings.titles import clean_title
+from pricing.listings.vocabulary import Kind, find_terms, spell_words
+from pricing.listings.wine_names import WineName, read_wine, split_name
+from pricing.search.text import fold
 
-Value = TypeVar("Value")
-# Words that many names share, and words that tell the wines of one estate apart.
-COMMON_WORDS = frozenset(
-    {"chateau", "domaine", "bodega", "et", "de", "du", "des", "le", "la", "les", "saint", "sainte"}
-)
-OTHER_WINE_WORDS = frozenset(
-    {
-        *("rose", "rosado", "rosato", "blanc", "blanco", "bianco", "white", "sec", "doux", "sweet", "demi"),
-        *("petit", "petite", "dame", "pavillon", "echo", "reserva", "reserve", "riserva", "gran"),
-    }
-)
-MIN_WORD_SIMILARITY = 85  # percent of letters: Montroze is Montrose
-# Texts in `unclear` are stored and compared: with another wording, a listing's details count as changed.
-DIFFERENT_VINTAGES = "The listing names different vintages."
-DIFFERENT_SIZES = "The listing names different sizes."
-_TAG = re.compile(r"<[^<>]{1,200}>")
+# How far apart prices may be, as a factor. Taxes alone make up to 2 between countries.
+MAX_PRICE_FACTOR = 2.0  # of a likely match
+MAX_PRICE_FACTOR_OF_ONE_WORD = 4.0  # of equal names with one word: there are dozens of Château Bellevue
+MAX_PRICE_FACTOR_OF_REWORDED = 1.2  # of a listing whose title has gained or lost unknown words
+MAX_PRICE_FACTOR_OF_RELATED = 1.3  # of wines that an operator is asked about, although one name has more words
 
 
-class MatchedBy(StrEnum):
-    WINE_ID = "wine_id"
-    LWIN = "lwin"
-    GTIN = "gtin"
-    NAME = "name"
-    PERSON = "person"
+class Bottling(Protocol):
+    """A `Wine`, or something else with its vintage and size."""
 
-
-@dataclass(frozen=True, slots=True)
-class ListingDetails:
-    """The merchant's description of a listing. Unknown values are None or "".
-
-    `unclear` describes what could not be read with certainty. Such a listing is never matched automatically.
-    """
-
-    title: str
-    name: str
-    vintage: Vintage | None
-    packing: Packing | None
-    gtin: str = ""
-    lwin: str = ""
-    wine_id: str = ""
-    unclear: str = ""
-    producer: str = ""
-    category: str = ""  # its kind and origin in the merchant's words: “Red wine, France”
-
-
-@dataclass(frozen=True, slots=True)
-class ListedPrice:
-    """A listing with the merchant's own ID, and its price, which counts only while it is `in_stock`."""
-
-    source_id: str
-    listed: ListingDetails
-    price: Decimal | None
-    currency: str
-    occurred_at: datetime
-    in_stock: bool = True
-    tax: str = ""  # see constants.TAXES
-    url: str = ""  # of the product's page, as the merchant writes it: possibly relative to the website
-    image_url: str = ""
-    quantity: int | None = None  # bottles in stock, if known
-
-
-class WineCandidate(Protocol):
-    """A wine that a listing may be: a `Wine`, or a row with these columns. A vintage of None means NV."""
-
-    id: str
-    name: str
-    producer: str
-    region: str
-    vintage: int | None
-    size_ml: int
-    gtin: str
-    lwin: str
+    @property
+    def vintage(self) -> int | None: ...
+    @property
+    def vintage_unknown(self) -> bool: ...
+    @property
+    def size_ml(self) -> int: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,187 +50,250 @@ class Match:
     by: MatchedBy
 
 
-# --- Reading listings -------------------------------------------------------------------------------------------
+@dataclass(frozen=True)
+class Description:
+    """How a shop, a collector or our own catalogue describes a wine. A `vintage` of None is not stated."""
+
+    title: str
+    vintage: Vintage | None
+    size_ml: int
+    producer: str = ""
+    category: str = ""
+    gtin: str = ""
+    lwin: str = ""
+
+    @cached_property
+    def clean_title(self) -> str:
+        return clean_title(self.title, has_vintage=self.vintage is not None, size_ml=self.size_ml)
+
+    @cached_property
+    def name(self) -> WineName:
+        return read_wine(self.clean_title, producer=self.producer, category=self.category)
+
+    @cached_property
+    def keys(self) -> Keys:
+        year = self.vintage.year if self.vintage else None
+        return make_keys(self.name, year=year, size_ml=self.size_ml, gtin=self.gtin, lwin=self.lwin)
+
+    @property
+    def facts(self) -> WineProfile:
+        return describe_wine(self.clean_title, self.producer, self.name)
 
 
-def read_listing(
-    title: str,
-    *,
-    size: str = "",
-    vintage: str = "",
-    gtin: str = "",
-    lwin: str = "",
-    wine_id: str = "",
-    producer: str = "",
-    category: str = "",
-) -> ListingDetails:
-    """Combines a listing's title and fields. Never raises: contradictions and unreadable parts become `unclear`.
+@dataclass(eq=False)
+class KnownWine:
+    """A wine with everything that speaks for or against a match.
 
-    `size` is a text about the size only, such as the name of a variant.
+    `prices` are those of its offers, by currency. `shop_names` are the names of the products that the listing's own
+    shop sells as this wine, by source ID.
     """
-    title = strip_html(title)
-    unclear: list[str] = []
-    from_title = Title(comparable(title), None, None)
-    try:
-        from_title = read_title(title)
-    except (UnclearSizeError, UnclearVintageError) as error:
-        unclear.append(f"title: {error}")
-    from_size, from_vintage = None, None
-    try:
-        from_size = read_packing(size) if size.strip() else None
-    except UnclearSizeError as error:
-        unclear.append(f"size: {error}")
-    try:
-        from_vintage = read_vintage(vintage)
-    except UnclearVintageError as error:
-        unclear.append(f"vintage: {error}")
-    from_lwin, valid_gtin = Lwin(""), ""
-    try:
-        from_lwin = read_lwin(lwin) if lwin.strip() else from_lwin
-        valid_gtin = read_gtin(gtin) if gtin.strip() else ""
-    except InvalidCodeError:
-        pass  # the other fields may still be enough
-    packings = _drop_pack_bottles((from_title.packing, from_size, from_lwin.packing))
-    return ListingDetails(
-        title=title,
-        name=from_title.name,
-        vintage=_single_value((from_title.vintage, from_vintage, from_lwin.vintage), DIFFERENT_VINTAGES, unclear),
-        packing=_single_value(packings, DIFFERENT_SIZES, unclear),
-        gtin=valid_gtin,
-        lwin=from_lwin.wine,
-        wine_id=wine_id,
-        unclear=" ".join(unclear),
-        producer=producer,
-        category=category,
+
+    id: str
+    facts: WineProfile
+    vintage: int | None
+    vintage_unknown: bool
+    size_ml: int
+    is_retired: bool = False
+    descriptions: list[Description] = field(default_factory=list)
+    prices: dict[str, list[float]] = field(default_factory=dict)
+    shop_names: dict[str, WineName] = field(default_factory=dict)
+
+    @property
+    def full_name(self) -> str:
+        return self.facts.name if self.vintage_unknown else f"{self.facts.name} {self.vintage or 'NV'}"
+
+
+@dataclass(frozen=True)
+class SoughtWine:
+    """A listing or bottle whose wine is looked for. `prices` has its one price in each currency that we know it in."""
+
+    description: Description
+    source_id: str = ""
+    has_size: bool = True
+    prices: dict[str, float] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True)
+class FoundWine:
+    """The wine of a product, if it is certain. Otherwise the wines that it may be, the most likely first.
+
+    `family` is the same wine in another vintage or size.
+    """
+
+    wine: KnownWine | None = None
+    by: MatchedBy = MatchedBy.NAME
+    doubtful: tuple[KnownWine, ...] = ()
+    family: KnownWine | None = None
+
+
+def describe_listing(listed: ListingDetails, *, shop: str, default_size_ml: int | None) -> Description:
+    """`shop` is the merchant's name, which shop systems often put into the field for the producer."""
+    return Description(
+        title=listed.title,
+        vintage=listed.vintage,
+        size_ml=listed.packing.size_ml if listed.packing else default_size_ml or BOTTLE_ML,
+        producer=listed.producer if is_producer(listed.producer, shop=shop) else "",
+        category=listed.category,
+        gtin=listed.gtin,
+        lwin=listed.lwin,
     )
 
 
-def strip_html(text: str) -> str:
-    """Converts HTML, which shop systems put into names, to text: `Ch&acirc;teau <b>Montrose</b>`."""
-    if "&" in text:
-        text = html.unescape(html.unescape(text))  # some feeds escape twice
-    return " ".join(_TAG.sub(" ", text).split()) if "<" in text else text
+def describe_facts(facts: WineProfile, wine: Bottling, *, gtin: str = "", lwin: str = "") -> Description:
+    """Describes a wine by its own columns. A producer that is part of the name may be a guess, and adds nothing."""
+    producer = "" if facts.producer in facts.name else facts.producer
+    vintage = None if wine.vintage is None and wine.vintage_unknown else Vintage(wine.vintage)
+    category = f"{facts.colour}, {facts.region}, {facts.country}"
+    return Description(facts.name, vintage, wine.size_ml, producer, category, gtin, lwin)
 
 
-def _drop_pack_bottles(found: Iterable[Packing | None]) -> list[Packing | None]:
-    """Drops `75cl` next to `6 x 75cl`, since it is the size of the pack's bottles."""
-    packings = list(found)
-    pack_sizes = {each.size_ml for each in packings if each and each.pack > 1}
-    return [None if each and each.pack == 1 and each.size_ml in pack_sizes else each for each in packings]
+@lru_cache(maxsize=1_000)
+def is_producer(producer: str, *, shop: str) -> bool:
+    """Returns False for the shop's own name and for an importer's."""
+    if not producer or any(term and term.kind is Kind.TRADER for *_, term in find_terms(spell_words(producer))):
+        return False
+    words = {part.value for part in split_name(producer) if part.is_word}
+    return not words or words != {part.value for part in split_name(shop) if part.is_word}
 
 
-def _single_value(found: Iterable[Value | None], conflict: str, unclear: list[str]) -> Value | None:
-    different = {each for each in found if each is not None}
-    if len(different) > 1:
-        unclear.append(conflict)
-        return None
-    return different.pop() if different else None
-
-
-# --- Matching ---------------------------------------------------------------------------------------------------
-
-
-def find_mismatch(listed: ListingDetails, wine: WineCandidate) -> str | None:
+def find_mismatch(listed: ListingDetails, wine: Bottling) -> str | None:
     """Returns why the listing cannot be the wine, or None. The rules also apply to matches by people."""
     if listed.packing and listed.packing.pack != 1:
         return labels.PACK_MISMATCH.format(pack=listed.packing.pack)
     if listed.packing and listed.packing.size_ml != wine.size_ml:
         return labels.SIZE_MISMATCH.format(listing=listed.packing.size_ml, wine=wine.size_ml)
     if listed.vintage and listed.vintage.year != wine.vintage:
-        return labels.VINTAGE_MISMATCH.format(listing=listed.vintage.year or "NV", wine=wine.vintage or "NV")
+        other = wine.vintage or ("not stated" if wine.vintage_unknown else "NV")
+        return labels.VINTAGE_MISMATCH.format(listing=listed.vintage.year or "NV", wine=other)
     return None
 
 
-def is_still_same_wine(listed: ListingDetails, before: ListingDetails, wine: WineCandidate) -> bool:
-    """Returns whether a matched listing can still be its wine after its details have changed.
-
-    Nothing may contradict the wine, and the title must still have the wine's name, or no new words.
-    """
-    if listed.unclear or find_mismatch(listed, wine):
-        return False
-    words, old_words = set(listed.name.split()), set(before.name.split())
-    wine_words = set(comparable(f"{wine.producer} {wine.name} {wine.region}").split())
-    if (words - old_words) & OTHER_WINE_WORDS - wine_words:
-        return False
-    name_words = set(comparable(wine.name).split()) - COMMON_WORDS
-    return words <= old_words or (bool(name_words) and all(_has_similar_word(words, word) for word in name_words))
-
-
-def _has_similar_word(words: set[str], word: str) -> bool:
-    return word in words or (len(word) > 4 and any(fuzz.ratio(word, other) >= MIN_WORD_SIMILARITY for other in words))
-
-
-Candidate = TypeVar("Candidate", bound=WineCandidate)
-# Many wines share a producer or region.
-_cached_comparable = lru_cache(maxsize=10_000)(comparable)
-
-
-def possible_names(wine: WineCandidate) -> set[str]:
-    """Returns all names that merchants may use: with the producer before or after, with or without the region."""
-    name, producer, region = comparable(wine.name), _cached_comparable(wine.producer), _cached_comparable(wine.region)
-    names = {name, f"{producer} {name}".strip(), f"{name} {producer}".strip()}
-    return names | {f"{each} {region}".strip() for each in names}
-
-
-class Candidates:
-    """Indexes the wines that listings may be."""
-
-    def __init__(self, wines: Iterable[WineCandidate]) -> None:
-        self.by_id: dict[str, list[WineCandidate]] = {}
-        self.by_lwin: dict[str, list[WineCandidate]] = {}
-        self.by_gtin: dict[str, list[WineCandidate]] = {}
-        self.by_name: dict[str, list[WineCandidate]] = {}
-        for wine in wines:
-            self.by_id[wine.id] = [wine]
-            self.by_lwin.setdefault(wine.lwin, []).append(wine)
-            self.by_gtin.setdefault(wine.gtin, []).append(wine)
-            for name in possible_names(wine):
-                self.by_name.setdefault(name, []).append(wine)
-
-
-def match(listed: ListingDetails, candidates: Candidates, *, default_size_ml: int | None) -> Match | None:
-    """Returns the wine that the listing is, if that is certain.
-
-    `candidates` must have every wine that the listing's ID, codes or name could mean. `default_size_ml` is the
-    merchant's default size for listings without one.
-    """
-    if listed.unclear:
-        return None
-    if listed.packing is None and default_size_ml:
-        listed = replace(listed, packing=Packing(1, default_size_ml))
-    if listed.wine_id:
-        return _single_match(candidates.by_id.get(listed.wine_id, ()), listed, MatchedBy.WINE_ID)
-    found = None
-    # The first seven digits of an LWIN are the same for all bottle sizes, so a size is needed.
-    if listed.lwin and listed.packing:
-        wines = _with_known_vintage(candidates.by_lwin.get(listed.lwin, ()), listed)
-        found = _single_match(wines, listed, MatchedBy.LWIN)
-    if listed.gtin and not found:
-        wines = _with_known_vintage(candidates.by_gtin.get(listed.gtin, ()), listed)
-        found = _single_match(wines, listed, MatchedBy.GTIN)
-    if listed.name and listed.vintage and listed.packing and not found:
-        found = _single_match(candidates.by_name.get(listed.name, ()), listed, MatchedBy.NAME)
-    return found
-
-
-def _with_known_vintage(wines: Iterable[WineCandidate], listed: ListingDetails) -> Iterable[WineCandidate]:
-    """Keeps only non-vintage wines if the listing has no vintage, since merchants reuse codes across vintages."""
-    return [wine for wine in wines if listed.vintage or wine.vintage is None]
-
-
-def _single_match(wines: Iterable[WineCandidate], listed: ListingDetails, by: MatchedBy) -> Match | None:
-    fitting = {wine.id for wine in wines if find_mismatch(listed, wine) is None}
-    return Match(fitting.pop(), by) if len(fitting) == 1 else None
-
-
-def rank_candidates(listed: ListingDetails, candidates: Iterable[Candidate], *, limit: int) -> list[Candidate]:
-    """Returns the wines that a person may mean, most likely first: they share words and contradict nothing."""
-    words = set(listed.name.split())
-    ranked = []
+def find_wine(product: SoughtWine, candidates: Iterable[KnownWine]) -> FoundWine:
+    """Chooses among the wines that share a key with the product. If two fit equally well, neither is certain."""
+    rated: list[tuple[_Rating, KnownWine]] = []
+    family = None
     for wine in candidates:
-        wine_words = set(comparable(f"{wine.producer} {wine.name} {wine.region}").split())
-        shared = len(words & wine_words)
-        if shared and find_mismatch(listed, wine) is None:
-            shared_with_name = len(words & set(comparable(wine.name).split()))
-            ranked.append(((-shared_with_name, -shared, len(wine_words), wine.id), wine))
-    return [wine for _, wine in sorted(ranked, key=lambda pair: pair[0])[:limit]]
+        if _is_same_bottling(product.description, wine):
+            rated.append((_rate(product, wine), wine))
+        elif family is None and not wine.is_retired and _is_same_family(product, wine):
+            family = wine
+    rated.sort(key=lambda each: each[0], reverse=True)
+    if rated and rated[0][0].likeness >= Likeness.LIKELY and (len(rated) == 1 or rated[0][0] > rated[1][0]):
+        return FoundWine(rated[0][1], rated[0][0].code or MatchedBy.NAME)
+    doubtful = (wine for rating, wine in rated if rating.likeness >= Likeness.DOUBTFUL and rating.is_listed)
+    return FoundWine(doubtful=tuple(doubtful), family=family)
+
+
+def is_still_same_wine(product: SoughtWine, before: SoughtWine, wine: KnownWine, *, by_person: bool = False) -> bool:
+    """Returns whether a listing keeps its wine after its shop has changed the title or other details.
+
+    The caller has compared vintage and size. Unknown new words may be a promotion or another wine: the price tells.
+    """
+    new, old = product.description, before.description
+    if contradict(new.name, old.name) or _have_other_lwins(new, old):
+        return False
+    if not by_person and contradict(new.name, wine.descriptions[0].name):
+        return False
+    if new.name.spellings <= old.name.spellings and not new.name.words | new.name.places:
+        return True
+    likeness = max(compare(new.name, each.name) for each in (old, *wine.descriptions))
+    if likeness >= (Likeness.RELATED if by_person else Likeness.LIKELY) or new.clean_title == old.clean_title:
+        return True
+    is_other_wine = (
+        new.name.tiers != old.name.tiers
+        or new.name.title_colours - {old.name.colour, wine.facts.colour}
+        or new.name.is_second_wine != old.name.is_second_wine
+        or any(not word.isalpha() for word in new.name.words - old.name.spellings)  # such as several vintages
+        or find_packing_words(fold(new.clean_title))  # a size that contradicts the field
+    )
+    factor = _price_factor(product, {currency: [price] for currency, price in before.prices.items()})
+    return likeness >= Likeness.RELATED and not is_other_wine and (factor or 1) <= MAX_PRICE_FACTOR_OF_REWORDED
+
+
+def _is_same_bottling(description: Description, wine: KnownWine) -> bool:
+    """Compares size and vintage. Shops leave out “NV” for sparkling and fortified wines, and the year for others."""
+    if description.size_ml != wine.size_ml or (description.vintage and description.vintage.year) != wine.vintage:
+        return False
+    if wine.vintage or (description.vintage is None) == wine.vintage_unknown:
+        return True
+    return bool({description.name.style, wine.facts.colour} & {"sparkling", "fortified"})
+
+
+class _Rating(NamedTuple):
+    """How well a wine fits: from LIKELY on it is the product's, and if it is DOUBTFUL, a person should look."""
+
+    likeness: Likeness
+    is_listed: bool = True
+    code: MatchedBy | Literal[""] = ""
+    has_near_price: bool = False
+
+
+def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
+    described = product.description
+    found = [compare(described.name, each.name) for each in wine.descriptions]
+    likeness, code = max(found), _shared_code(described, wine)
+    # A wine that an operator has merged may have names that contradict each other.
+    if (likeness < Likeness.RELATED and not code) or (Likeness.CONTRADICTORY in found and likeness < Likeness.SAME):
+        return _Rating(Likeness.DIFFERENT)
+    others_of_shop = (name for source_id, name in wine.shop_names.items() if source_id != product.source_id)
+    if any(_have_other_lwins(described, each) for each in wine.descriptions) or not all(
+        _are_named_alike(described.name, name) for name in others_of_shop
+    ):
+        return _Rating(Likeness.DIFFERENT)
+    if code and (likeness >= Likeness.RELATED or not _have_other_words(described.name, wine)):
+        likeness = max(likeness, Likeness.LIKELY)
+    factor = _price_factor(product, wine.prices)
+    if likeness is Likeness.RELATED and factor and factor <= MAX_PRICE_FACTOR_OF_RELATED:
+        likeness = Likeness.DOUBTFUL
+    elif factor and factor > _max_price_factor(product, likeness, has_code=bool(code)):
+        likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
+    return _Rating(likeness, not wine.is_retired, code, factor is not None and factor <= MAX_PRICE_FACTOR)
+
+
+def _max_price_factor(product: SoughtWine, likeness: Likeness, *, has_code: bool) -> float:
+    if likeness is not Likeness.SAME or not product.has_size:
+        return MAX_PRICE_FACTOR
+    name = product.description.name
+    has_one_word = len((name.words | name.producer) - name.common) < 2
+    return MAX_PRICE_FACTOR_OF_ONE_WORD if has_one_word and not has_code else math.inf
+
+
+def _is_same_family(product: SoughtWine, wine: KnownWine) -> bool:
+    found = [compare(product.description.name, each.name) for each in wine.descriptions]
+    return Likeness.SAME in found and Likeness.CONTRADICTORY not in found
+
+
+def _shared_code(described: Description, wine: KnownWine) -> MatchedBy | Literal[""]:
+    if described.lwin and any(each.lwin == described.lwin for each in wine.descriptions):
+        return MatchedBy.LWIN
+    if described.gtin and any(each.gtin == described.gtin for each in wine.descriptions):
+        return MatchedBy.GTIN
+    return ""
+
+
+def _have_other_lwins(one: Description, other: Description) -> bool:
+    """Barcodes say nothing against a match: a wine has another one in each market."""
+    return bool(one.lwin and other.lwin) and one.lwin != other.lwin
+
+
+def _have_other_words(name: WineName, wine: KnownWine) -> bool:
+    return all(name.words - each.name.spellings and each.name.words - name.spellings for each in wine.descriptions)
+
+
+def _are_named_alike(one: WineName, other: WineName) -> bool:
+    """Returns whether two products of one shop differ only in packaging, punctuation and the order of words."""
+    details = attrgetter("words", "given_names", "places", "grapes", "tiers", "classes", "sweetness", "optional")
+    return details(one) == details(other) and not contradict(one, other)
+
+
+def _price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float | None:
+    """Returns how many times higher or lower the nearest of the prices is, or None if none can be compared."""
+    factors = (
+        max(price / other, other / price)
+        for currency, price in product.prices.items()
+        for other in prices.get(currency, ())
+    )
+    return min(factors, default=None)
+
+
+deprecation.keep_old_names(__name__)

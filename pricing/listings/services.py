@@ -1,8 +1,7 @@
 """Records the prices of merchants' listings for the wines that the listings are matched to.
 
-A price is recorded only while nothing in the listing contradicts its wine. The price of an unmatched listing is
-kept and recorded when a person matches it. That match lasts until the listing's details contradict it. When the last
-listing of a wine loses its price, the merchant's offer is withdrawn.
+A price is recorded only while nothing in the listing contradicts its wine. The price of an unmatched listing is kept
+and recorded when it gets a wine. When the last listing of a wine loses its price, the merchant's offer is withdrawn.
 """
 
 from __future__ import annotations
@@ -19,8 +18,8 @@ from django.db.models import F, Q
 from jobs.lib.database import fetch_tuples
 from pricing import labels
 from pricing.constants import CURRENCIES
-from pricing.listings import matching, similar_wines, state, wine_offers
-from pricing.listings.matching import ListedPrice, ListingDetails, MatchedBy
+from pricing.listings import identify, matching, state, wine_offers, wine_store
+from pricing.listings.listed import ListedPrice, ListingDetails, MatchedBy
 from pricing.listings.state import (
     DETAIL_COLUMNS,
     LINK_COLUMNS,
@@ -29,7 +28,6 @@ from pricing.listings.state import (
     RowDigests,
     column_values,
     listing_details,
-    match_listings,
 )
 from pricing.listings.wine_offers import EndedListing
 from pricing.models import Listing, Merchant, Wine
@@ -72,6 +70,7 @@ def record_prices(
     removed_at: datetime | None = None,
     digests: Mapping[str, RowDigests] | None = None,
     remaining: Collection[str] = (),
+    in_file: identify.FindInFile | None = None,
 ) -> list[ListingResult]:
     """Updates a merchant's listings and records their prices. Returns the results in the same order.
 
@@ -80,6 +79,7 @@ def record_prices(
     since `removed_at`, except for those in `prices`. Their results follow at the end.
     `digests` has those of a catalogue file's rows, by source ID.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
+    `in_file` tells which other listings the same catalogue file has.
     """
     with transaction.atomic():
         listings = _lock_listings(merchant, prices, removed, remaining)
@@ -91,15 +91,11 @@ def record_prices(
             listings[source_id].price_digest = None
         missing = sorted(listings.keys() - {new.source_id for new in prices} - set(remaining))
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
-        match_listings(merchant, listings.values())
-        _keep_renamed_matches(listings.values(), before)
-        if merchant.adds_wines and (unmatched := similar_wines.find_unmatched(listings.values())):
-            similar_wines.lock()
-            match_listings(merchant, unmatched)  # another import may have added their wines while we waited
-            similar_wines.match_or_add(merchant, unmatched, now)
+        found = _identify(merchant, listings.values(), before, in_file, now)
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
         wines = _lock_listed_wines(listings.values(), before)
+        wine_store.remember(found, now=now)
 
         kept = {new.source_id: reason for new in prices if (reason := _kept_reason(listings[new.source_id], new))}
         to_record = [new for new in prices if new.source_id not in kept]
@@ -184,6 +180,7 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
             raise MismatchError(mismatch)
         listing.wine, listing.matched_by, listing.set_aside_at = wine, MatchedBy.PERSON.value, None
         listing.save(update_fields=["wine", "matched_by", "set_aside_at"])
+        wine_store.remember(identify.find_new_aliases([listing], now=now), now=now)
         if listing.occurred_at is None:
             return ListingResult(listing.source_id, None, KeptReason.NO_PRICE)
         attributes = {"matched_by": by, "listing": listing.source_id}
@@ -238,9 +235,6 @@ def find_unchanged(merchant_id: str, digests: Mapping[str, int]) -> dict[str, Li
     return {row.source_id: listing_details(row) for row in stored if row.details_digest == digests[row.source_id]}
 
 
-# --- Locks ------------------------------------------------------------------------------------------------------
-
-
 def _lock_listings(
     merchant: Merchant, prices: Sequence[ListedPrice], removed: str | None, remaining: Collection[str]
 ) -> dict[str, Listing]:
@@ -285,20 +279,37 @@ def _lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
     return {wine.pk: wine for wine in rows.order_by("id").defer("names", "words")}
 
 
-# --- Decisions --------------------------------------------------------------------------------------------------
-
-
-def _keep_renamed_matches(listings: Iterable[Listing], before: Mapping[str, ColumnValues]) -> None:
-    """Keeps the wine of a listing that has a new title, if it has no new match and can still be that wine."""
-    unmatched = [each for each in listings if each.wine_id is None and before[each.source_id]["wine_id"]]
-    old_wine_ids = {before[each.source_id]["wine_id"] for each in unmatched}
-    wines = Wine.objects.defer("names", "words").in_bulk(old_wine_ids)
+def _identify(
+    merchant: Merchant,
+    listings: Iterable[Listing],
+    before: Mapping[str, ColumnValues],
+    in_file: identify.FindInFile | None,
+    now: datetime,
+) -> wine_store.WineChanges:
+    """Gives the listings without a wine theirs, or sets them aside, in memory. Inserts the new wines."""
+    unmatched = [each for each in listings if not (each.wine_id or each.set_aside_at)]
+    identifier = identify.Identifier(merchant, now=now, in_file=in_file)
+    if not unmatched:
+        return identifier.changes
+    if merchant.adds_wines:
+        identify.lock()
+    items = []
     for listing in unmatched:
-        old = before[listing.source_id]
-        wine = wines[old["wine_id"]]
-        old_details = listing_details(SimpleNamespace(**old))
-        if not listing.set_aside_at and matching.is_still_same_wine(listing_details(listing), old_details, wine):
-            listing.wine, listing.matched_by = wine, old["matched_by"]
+        item, old = identify.item_of(listing), before[listing.source_id]
+        if old["wine_id"]:
+            old_item = identify.Item(
+                item.source_id, listing_details(SimpleNamespace(**old)), old["price"], old["currency"]
+            )
+            item = item._replace(before=old_item, wine_id=old["wine_id"], matched_by=old["matched_by"])
+        items.append(item)
+    results = identifier.identify(items)
+    wine_store.save_wines(identifier.changes)
+    for listing, found in zip(unmatched, results, strict=True):
+        if found.wine:
+            listing.wine_id, listing.matched_by = found.wine.id, found.by
+        elif found.unlisted:
+            listing.set_aside_at = now
+    return identifier.changes
 
 
 def _row_numbers(

@@ -6,21 +6,17 @@ that the next file does not take the listing for unchanged. The caller holds the
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
-
-from django.db.models import Q
 
 from jobs.lib.database import execute
 from jobs.messages import dumps
 from pricing.constants import read_link
-from pricing.listings import matching
 from pricing.listings.bottle_sizes import Packing
 from pricing.listings.details import Vintage
-from pricing.listings.matching import ListedPrice, ListingDetails, MatchedBy
-from pricing.models import Listing, Merchant, Wine
-from pricing.models.fields import Shared
+from pricing.listings.listed import ListedPrice, ListingDetails
+from pricing.models import Listing, Merchant
 
 DETAIL_COLUMNS = (
     *("title", "name", "vintage", "non_vintage", "pack", "size_ml"),
@@ -42,9 +38,6 @@ class RowDigests(NamedTuple):
     details: int
     price: int
     n: int
-
-
-# --- Conversion -------------------------------------------------------------------------------------------------
 
 
 def listing_details(listing: Any) -> ListingDetails:
@@ -87,57 +80,6 @@ def column_values(listing: Listing, names: Sequence[str] = COLUMNS) -> ColumnVal
     return {name: getattr(listing, name) for name in names}
 
 
-# --- Matching: finds the wines by index, and matching.py decides which one a listing is -------------------------
-
-MAX_RANKED = 50  # wines that share the most words with a listing, from which the best are chosen
-
-
-def suggest_wines(listing: Listing, *, limit: int = 5) -> list[Wine]:
-    """Returns the wines that a listing may be, most likely first: 1 query."""
-    listed = listing_details(listing)
-    words = sorted(set(listed.name.split()))
-    wines = Wine.objects.filter(retired_at__isnull=True, words__overlap=words).annotate(shared=Shared("words", words))
-    if listed.vintage:
-        wines = wines.filter(vintage=listed.vintage.year)
-    if listed.packing:
-        wines = wines.filter(size_ml=listed.packing.size_ml)
-    nearest = wines.defer("names", "words").order_by("-shared", "pk")[:MAX_RANKED]
-    return matching.rank_candidates(listed, nearest, limit=limit)
-
-
-def match_listings(merchant: Merchant, listings: Iterable[Listing]) -> None:
-    """Sets the wine of the unmatched listings for which there is a certain match. Saves nothing."""
-    unmatched = [
-        (listing, listing_details(listing))
-        for listing in listings
-        if listing.wine_id is None and not listing.set_aside_at
-    ]
-    if not unmatched:
-        return
-    wines = find_wines([listed for _, listed in unmatched])
-    candidates = matching.Candidates(wines.values())
-    for listing, listed in unmatched:
-        found = matching.match(listed, candidates, default_size_ml=merchant.default_size_ml)
-        if found:
-            listing.wine, listing.matched_by = wines[found.wine_id], found.by.value
-
-
-def find_wines(listed: Sequence[ListingDetails]) -> dict[str, Wine]:
-    """Returns all wines that an ID, code or name of the listings could mean."""
-    conditions = [
-        Q(pk__in={each.wine_id for each in listed if each.wine_id}),
-        Q(gtin__in={each.gtin for each in listed if each.gtin}),
-        Q(lwin__in={each.lwin for each in listed if each.lwin}),
-        Q(names__overlap=sorted({each.name for each in listed if each.name and each.vintage})),
-    ]
-    # One query per index: an OR of all conditions would scan all wines.
-    wines = Wine.objects.filter(retired_at__isnull=True).defer("names", "words")
-    return {wine.pk: wine for condition in conditions for wine in wines.filter(condition)}
-
-
-# --- Changes ----------------------------------------------------------------------------------------------------
-
-
 def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | None, *, website: str) -> None:
     """Updates a listing in memory, unless `new` is older.
 
@@ -148,8 +90,7 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     last_update = _last_update(listing)
     if last_update is not None and new.occurred_at < last_update:
         return
-    details = detail_values(new.listed)
-    has_new_details = column_values(listing, DETAIL_COLUMNS) != details
+    has_new_details = column_values(listing, DETAIL_COLUMNS) != detail_values(new.listed)
     if has_new_details and new.listed.unclear and listing.wine_id:
         # Unclear details do not end a match. The new price is not used, but an offer that ended did end.
         listing.details_digest = listing.price_digest = None
@@ -160,11 +101,8 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         if link := read_link(getattr(new, name), website=website):
             setattr(listing, name, link)
     if has_new_details:
-        for name, value in details.items():
-            setattr(listing, name, value)
-        if listing.matched_by != MatchedBy.PERSON or _contradicts_wine(listing):
-            listing.wine, listing.matched_by, listing.set_aside_at = None, "", None
-        listing.details_digest = None
+        set_details(listing, new.listed)
+        listing.wine, listing.matched_by, listing.set_aside_at = None, "", None  # it is identified again
     price = new.price if new.in_stock else None
     if (listing.price, listing.currency) != (price, new.currency):
         listing.price_digest = None
@@ -174,6 +112,12 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     quantity = None if price is None else new.quantity
     if listing.quantity != quantity:
         listing.quantity, listing.counted_at = quantity, new.occurred_at
+
+
+def set_details(listing: Listing, listed: ListingDetails) -> None:
+    for name, value in detail_values(listed).items():
+        setattr(listing, name, value)
+    listing.details_digest = None
 
 
 def remove_price(listing: Listing, at: datetime) -> bool:
@@ -198,13 +142,6 @@ def _last_update(listing: Listing) -> datetime | None:
         return listing.occurred_at
     return max(listing.occurred_at, confirmed_at)
 
-
-def _contradicts_wine(listing: Listing) -> bool:
-    assert listing.wine is not None  # a match by a person has a wine
-    return bool(listing.unclear or matching.find_mismatch(listing_details(listing), listing.wine))
-
-
-# --- Database ---------------------------------------------------------------------------------------------------
 
 _STORED_AS = {field.attname: field.column for field in Listing._meta.concrete_fields if field.attname in COLUMNS}
 # One JSON parameter, since bulk_update writes a CASE with a branch per row for each column.

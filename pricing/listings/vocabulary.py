@@ -20,6 +20,7 @@ DATA = Path(__file__).with_name("data")
 COLOURS = frozenset({"red", "white", "rose"})
 # A word, with the ending of “Taylor’s”. The apostrophe of “d’Yquem” separates two words.
 WORD = re.compile(r"[^\W_]+(?:['’‘`´][sS]\b)?")
+_ABBREVIATED = {"st": "saint", "ste": "saint", "sainte": "saint", "mt": "mount"}
 _UMLAUT = re.compile("([aou])e")
 _APOSTROPHE = re.compile("['’‘`´]")
 
@@ -37,6 +38,7 @@ class Kind(StrEnum):
     CLASS = "class"
     OPTIONAL = "optional"
     COMMON = "common"
+    NAME = "name"
     ESTATE = "estate"
     PARTICLE = "particle"
     FILLER = "filler"
@@ -87,6 +89,7 @@ class Place:
 def spell(word: str) -> str:
     """Spells Prüm and Pruem, or Taylor’s and Taylors, alike."""
     word = _UMLAUT.sub(r"\1", fold(_APOSTROPHE.sub("", word)))
+    word = _ABBREVIATED.get(word, word)
     return word[:-1] if len(word) > 3 and word.endswith("s") else word
 
 

@@ -20,8 +20,6 @@ from pricing.models import Listing, Merchant, Offer, Wine
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations, withdraw_offers
 
-# --- Rows of a catalogue file: they share one time, and are recorded one after the other ------------------------
-
 
 class _LowestPrice(NamedTuple):
     observation: PriceObservation
@@ -29,7 +27,7 @@ class _LowestPrice(NamedTuple):
 
 
 def row_time(as_of: datetime, n: int) -> datetime:
-    """Returns a time for row `n` that is later than that of the rows before it."""
+    """Returns a time for row `n` that is later than that of the rows before it: a file's rows share one time."""
     return as_of + timedelta(microseconds=n)
 
 
@@ -77,9 +75,6 @@ def _lowest_in_file(merchant: Merchant, wine_ids: Collection[str]) -> dict[str, 
     counts = Counter(observed.wine_id for observed in observations)
     cheapest = exchange_rates.cheapest_by_wine(observations)
     return {wine_id: _LowestPrice(observed, counts[wine_id]) for wine_id, observed in cheapest.items()}
-
-
-# --- Listings that end ------------------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True, slots=True)

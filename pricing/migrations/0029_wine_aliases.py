@@ -144,6 +144,9 @@ class Migration(migrations.Migration):
             name="producer",
             field=models.CharField(blank=True, max_length=200),
         ),
+        migrations.AlterField(
+            model_name="merchant", name="adds_wines", field=models.BooleanField(db_default=False, default=True)
+        ),
         migrations.AddConstraint(
             model_name="likelyduplicate",
             constraint=models.UniqueConstraint(fields=("wine", "other"), name="pricing_likelyduplicate_identity"),

@@ -129,13 +129,14 @@ class Merchant(models.Model):
         validators=[MinValueValidator(1)],
         null=True,
         blank=True,
-        help_text="Usually 750. If empty, an operator has to match listings without a size.",
+        help_text="Usually 750. If empty, 750 is assumed, and a wine is matched only if its price is near.",
     )
     tax = tax_field("For prices that the merchant sends without this information. Shown with the offers.")
     adds_wines = models.BooleanField(
         "add the merchant's wines to the catalogue",
+        default=True,
         db_default=False,
-        help_text="Adds wines whose producer, name, vintage and size are clear. Non-wine products are set aside.",
+        help_text="If this is off, only wines that we know get the merchant's prices. An operator matches the rest.",
     )
     created_at = models.DateTimeField(db_default=Now())
 
@@ -199,7 +200,7 @@ class Wine(models.Model):
     created_at = models.DateTimeField(db_default=Now())
     # The version of the matcher that wrote the wine's keys. 0: it has none yet.
     keys_version = models.IntegerField(db_default=0, editable=False)
-    # Computes matching.possible_names in SQL. Listings are matched by them.
+    # The name with and without producer and region, normalized. They link the vintages of a wine.
     names = models.GeneratedField(
         expression=Func(F("name"), F("producer"), F("region"), function="pricing_wine_names"),
         output_field=ArrayField(models.TextField()),

@@ -8,7 +8,7 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing.constants import CURRENCIES
-from pricing.listings.matching import MatchedBy
+from pricing.listings.listed import MatchedBy
 from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS
 from pricing.models.offer_details import OfferDetails
 
@@ -220,7 +220,7 @@ class CatalogueRemark(models.Model):
 class Listing(OfferDetails):
     """A product that a merchant sells under its own ID, and the wine that it is matched to.
 
-    An unmatched listing keeps its last price until a person has matched it.
+    An unmatched listing keeps its last price until it has a wine.
     """
 
     merchant = models.ForeignKey("pricing.Merchant", on_delete=models.PROTECT, related_name="listings", db_index=False)

@@ -8,10 +8,9 @@ from __future__ import annotations
 import gzip
 import json
 import re
-from collections.abc import Mapping
 from dataclasses import asdict
 from datetime import datetime, timedelta
-from typing import Any, NamedTuple
+from typing import Any
 from urllib.parse import urlsplit
 
 import structlog
@@ -28,13 +27,10 @@ from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.shops import intake, product_page
 from pricing.fetching.client import Download, FetchError, fetch
 from pricing.fetching.hosts import HostBusyError
+from pricing.listings import identify
 from pricing.listings import services as listings_services
-from pricing.listings import similar_wines, unclear
 from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.matching import ListedPrice
-from pricing.listings.new_wines import NewWine
-from pricing.listings.services import MismatchError
-from pricing.listings.state import listing_details
+from pricing.listings.listed import ListedPrice
 from pricing.models import Listing, Merchant, PriceSource, Wine
 from pricing.offers.rules import PriceObservation
 from pricing.selectors import cheapest_offers
@@ -147,7 +143,7 @@ def read_page(source_id: int) -> timedelta | None:
         return busy.wait
     except FetchError as error:
         services.save_failure(source, str(error), error)
-    except (UnreadablePageError, SourceRefusedError, MismatchError) as error:
+    except (UnreadablePageError, SourceRefusedError) as error:
         services.save_failure(source, str(error))
     except FeedError as error:
         services.save_failure(source, error.message)
@@ -176,22 +172,26 @@ def _record(source: PriceSource, url: str, product: PageProduct, now: datetime) 
         request = FeedRequest(merchant, product_page.SYSTEM, headers, body, now)
         update = intake.read(request)
         [price] = update.prices
-        [found] = similar_wines.identify_listings([(price.listed, merchant)])
-        if found.unlisted or not found.is_wine:
-            raise SourceRefusedError(found.unlisted or "This does not look like a wine.")
-        if source.succeeded_at is None and found.wine_id:
-            _reject_outlier(found.wine_id, price)
+        # A user asked for this bottle, so its wine is added whatever the merchant's setting is.
+        merchant.adds_wines = True
+        _check_product(source, merchant, price, now)
         intake.record_update(merchant, update, raw_requests.save_body(request)(), now)
         changes: dict[str, Any] = {"merchant": merchant, "checked_at": now, "failures": 0, "error": ""}
         changes |= {"forbidden_since": None, "etag": source.etag}
         changes["cached_pages"] = source.cached_pages if source.etag else b""
         listing = Listing.objects.get(merchant=merchant, source_id=price.source_id)
-        if listing.wine is None and found.wine and found.wine.colour and not found.similar:
-            # A user asked for this bottle, so it is added even if its producer or vintage is unknown.
-            unclear.decide(listing=listing, choice=found.wine.colour, by="page", now=now, for_all=False)
-            listing.refresh_from_db()
         PriceSource.objects.filter(pk=source.pk).update(**changes, **_follow_columns(source, listing.wine, now))
     log.info("page.read", source=source.pk, wine=listing.wine_id)
+
+
+def _check_product(source: PriceSource, merchant: Merchant, price: ListedPrice, now: datetime) -> None:
+    """Refuses what is not a bottle of wine, and a first price that is far from all others: SourceRefusedError."""
+    identifier = identify.Identifier(merchant, now=now)
+    [found] = identifier.identify([identify.Item(price.source_id, price.listed)])  # whatever its price
+    if found.wine is None:
+        raise SourceRefusedError(found.unlisted or found.unmatched.removeprefix("size: "))
+    if source.succeeded_at is None and found.wine not in identifier.changes.new_wines:
+        _reject_outlier(found.wine.id, price)
 
 
 def _lock(source: PriceSource) -> None:
@@ -255,47 +255,3 @@ def _end_offer(source: PriceSource, now: datetime) -> None:
         attributes={},
         now=now,
     )
-
-
-# --- Unclear wines ----------------------------------------------------------------------------------------------
-
-
-class WineChoice(NamedTuple):
-    """The wines that a page may show: known ones by ID, or a `new` one, whose colour may be missing.
-
-    `unlisted` says why it can be none.
-    """
-
-    title: str
-    known: Mapping[str, NewWine]
-    new: NewWine | None
-    unlisted: str
-
-
-def find_choice(source: PriceSource) -> WineChoice | None:
-    """Returns the wines that a user can choose from, if the page leaves it open."""
-    listing = find_listing(source)
-    if listing is None or listing.wine_id:
-        return None
-    found = similar_wines.identify_listing(listing)
-    return WineChoice(listing.title, found.choices, None if found.wine_id else found.wine, found.unlisted)
-
-
-@transaction.atomic
-def choose_wine(source: PriceSource, choice: str, *, by: str, now: datetime) -> None:
-    """Matches a page to the wine that a person chose. Raises SourceRefusedError."""
-    _lock(source)
-    listing = find_listing(source)
-    if listing is None or listing.wine_id:
-        return
-    found = similar_wines.identify_listing(listing)
-    if choice not in {*found.choices, *Wine.Colour.values}:
-        raise SourceRefusedError("Choose one of these wines.")
-    if choice in found.choices:
-        price = ListedPrice(listing.source_id, listing_details(listing), listing.price, listing.currency, now)
-        _reject_outlier(choice, price)
-    try:
-        wine = unclear.decide(listing=listing, choice=choice, by=by, now=now, for_all=False)
-    except MismatchError as error:
-        raise SourceRefusedError(str(error)) from error
-    PriceSource.objects.filter(pk=source.pk).update(**_follow_columns(source, wine, now))

@@ -15,11 +15,12 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_source import CatalogueReader, RowInterpreter, interpret
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
-from pricing.listings import matching, similar_wines, state
+from pricing.display_names import with_producer
+from pricing.listings import identify
 from pricing.listings.bottle_sizes import BOTTLE_ML, format_size
-from pricing.listings.matching import ListedPrice
-from pricing.listings.new_wines import NewWine
-from pricing.models import CatalogueFile, Wine
+from pricing.listings.listed import ListedPrice
+from pricing.listings.matching import KnownWine
+from pricing.models import CatalogueFile
 
 ROWS_AT_ONCE = 1_000
 ECB_RATES = "https://www.ecb.europa.eu/stats/eurofxref/eurofxref.zip"
@@ -35,7 +36,6 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
     prices = [each for each in read if not isinstance(each, RejectedRow)]
     rejected = Counter(each.reason for each in read if isinstance(each, RejectedRow))
     found = _identify(file, prices)
-    # Products that need a review come first.
     shown = sorted(prices, key=lambda price: found[price.source_id].rank)
     return {
         "products": reader.rows + reader.unread,
@@ -45,7 +45,7 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
         "sold_out": sum(not each.in_stock for each in prices),
         "known": sum(each.is_known for each in found.values()),
         "new": len({each.wine_id for each in found.values() if not each.is_known} - {""}),
-        "unclear": sum(bool(each.review_reason) for each in found.values()),
+        "unclear": sum(each.is_unmatched for each in found.values()),
         "rejected": dict(rejected.most_common(3)),
         "examples": [
             {
@@ -70,52 +70,46 @@ def _interpret(row: RawRow, interpreter: RowInterpreter, now: datetime) -> Liste
 
 
 class _PreviewProduct(NamedTuple):
-    """A product in a preview. It has no `wine_id` if it needs a review or if we do not list it."""
+    """A product in a preview. It has no `wine_id` if it is unmatched or if we do not list it."""
 
     wine_id: str = ""
     name: str = ""
     is_known: bool = False
     is_wine: bool = True
-    review_reason: str = ""
+    is_unmatched: bool = False
     note: str = ""
 
     @property
     def rank(self) -> tuple[bool, ...]:
-        """Sorts unclear wines before new ones, then known ones and other things."""
-        return not self.is_wine, self.is_known, not self.review_reason
+        """Sorts unmatched wines before new ones, then known ones and other things."""
+        return not self.is_wine, self.is_known, not self.is_unmatched
 
 
 def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _PreviewProduct]:
     """Identifies the products, by source ID."""
     found: dict[str, _PreviewProduct] = {}
+    source_ids = {each.source_id for each in prices}
+    identifier = identify.Identifier(file.merchant, now=file.as_of, in_file=source_ids.intersection)
     for start in range(0, len(prices), ROWS_AT_ONCE):
-        chunk = prices[start : start + ROWS_AT_ONCE]
-        wines = state.find_wines([each.listed for each in chunk])
-        candidates = matching.Candidates(wines.values())
-        for each in chunk:
-            if match := matching.match(each.listed, candidates, default_size_ml=file.merchant.default_size_ml):
-                found[each.source_id] = _PreviewProduct(match.wine_id, _name(wines[match.wine_id]), is_known=True)
-        others = [each for each in chunk if each.source_id not in found]
-        new = set()
-        findings = similar_wines.identify_listings([(each.listed, file.merchant) for each in others])
-        for each, finding in zip(others, findings, strict=True):
-            review_reason, packing = finding.review_reason, each.listed.packing
-            if not (file.merchant.adds_wines or (packing and packing.pack > 1)):  # then a person decides
-                review_reason = review_reason or finding.unlisted or labels.ADDING_WINES_OFF
-            if finding.wine and not review_reason:
-                wine_id = finding.wine_id or finding.wine.id
-                new |= {wine_id} if not finding.wine_id else set()
-                is_known = wine_id not in new
-                name = _name(finding.wine) if is_known else f"New: {_name(finding.wine)}"
-                found[each.source_id] = _PreviewProduct(wine_id, name, is_known=is_known)
+        items = [
+            identify.Item(each.source_id, each.listed, each.price, each.currency)
+            for each in prices[start : start + ROWS_AT_ONCE]
+        ]
+        for item, result in zip(items, identifier.identify(items), strict=True):
+            if wine := result.wine:
+                is_known = wine not in identifier.changes.new_wines
+                name = _name(wine) if is_known else f"New: {_name(wine)}"
+                found[item.source_id] = _PreviewProduct(wine.id, name, is_known=is_known)
             else:
-                note = review_reason or finding.unlisted
-                found[each.source_id] = _PreviewProduct(is_wine=finding.is_wine, review_reason=review_reason, note=note)
+                note = result.unlisted or result.unmatched.removeprefix("size: ")
+                is_wine = note not in (labels.NOT_A_WINE, labels.MAYBE_NOT_A_WINE)
+                found[item.source_id] = _PreviewProduct(is_wine=is_wine, is_unmatched=bool(result.unmatched), note=note)
     return found
 
 
-def _name(wine: Wine | NewWine) -> str:
-    return wine.full_name if wine.size_ml == BOTTLE_ML else f"{wine.full_name}, {format_size(wine.size_ml)}"
+def _name(wine: KnownWine) -> str:
+    name = with_producer(wine.full_name, wine.facts.producer)
+    return name if wine.size_ml == BOTTLE_ML else f"{name}, {format_size(wine.size_ml)}"
 
 
 def describe(preview: Mapping[str, Any], *, currency: str = "") -> Iterator[tuple[int, str]]:

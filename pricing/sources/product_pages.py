@@ -15,7 +15,7 @@ from typing import Any
 from urllib.parse import parse_qsl, urljoin, urlsplit
 
 from pricing import labels
-from pricing.listings.matching import strip_html
+from pricing.listings.listed import strip_html
 
 MAX_PAGE_LENGTH = 2_000_000  # characters
 MAX_TEXT_LENGTH = 500

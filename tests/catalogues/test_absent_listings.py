@@ -6,7 +6,7 @@ import pytest
 
 from pricing.catalogues import files, importer, report
 from pricing.listings import services as listings_services
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing, Offer
 from tests.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken
 from tests.pricing.observed import published

@@ -160,9 +160,12 @@ def test_an_ambiguous_delimiter_is_refused():
     assert [row.price for row in whole(text, delimiter="|")] == ["20"]
 
 
-def test_a_missing_producer_is_added_to_the_title():
+def test_the_producer_is_a_field_of_its_own_and_part_of_a_derived_id():
     text = "id,producer,wine,price\n1,Krug,Clos du Mesnil,900\n2,Château Margaux,Château Margaux,500\n3,,Yquem,300\n"
-    assert [row.title for row in whole(text)] == ["Krug Clos du Mesnil", "Château Margaux", "Yquem"]
+    assert [(row.title, row.producer) for row in whole(text)][::2] == [("Clos du Mesnil", "Krug"), ("Yquem", "")]
+    [in_column] = whole("producer,wine,price\nKrug,Clos du Mesnil,900\n")
+    [in_title] = whole("wine,price\nKrug Clos du Mesnil,900\n")
+    assert in_column.source_id == in_title.source_id
 
 
 def test_the_pack_column_is_added_to_the_size():

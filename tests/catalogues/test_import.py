@@ -6,7 +6,7 @@ import pytest
 
 from pricing.catalogues import importer, report
 from pricing.listings import services as listings_services
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing, Offer, Wine
 from pricing.offers.services import record_observations
 from tests import cast
@@ -123,11 +123,11 @@ def test_an_unmatched_listing_is_matched_when_its_wine_is_added(merchant):
 
 def test_a_match_by_a_person_stays_while_the_details_are_the_same(merchant):
     cast.wine()
-    data = csv("sku-1,Montrose rouge,75cl,2016,189.00,USD")
+    data = csv("sku-1,Montroze,75cl,2016,189.00,USD")
     taken(merchant, data)
     listings_services.match(listing_id=Listing.objects.get().pk, wine_id="wn_4417", by="7", now=at(1))
     assert counts(taken(merchant, data, hours=24)) == {"unchanged": 1}
-    later = csv("sku-1,Montrose rouge,75cl,2016,154.00,USD")
+    later = csv("sku-1,Montroze,75cl,2016,154.00,USD")
     assert counts(taken(merchant, later, hours=48)) == {"changed": 1}
     assert (Listing.objects.get().matched_by, prices()) == ("person", {"wn_4417": "154.00"})
 
@@ -252,7 +252,7 @@ def test_problems_are_counted_by_reason_with_an_example(merchant, settings):
     data = csv(
         row(1),
         row(2, "#DIV/0!"),
-        *(row(n, vintage="MMXIX") for n in range(3, 8)),
+        *(row(n, size="big") for n in range(3, 8)),
         *(row(n, size="6 x 75cl") for n in range(8, 10)),
         "sku-10,Corkscrew,75cl,2019,9.00,USD",
         "sku-11,Short",
@@ -260,7 +260,7 @@ def test_problems_are_counted_by_reason_with_an_example(merchant, settings):
     for night in range(2):
         file = taken(merchant, data, hours=24 * night)
         assert problems(file) == [
-            ("vintage", "This is not a vintage.", 5, 4, "sku-3", "MMXIX"),
+            ("size", "The text contains more than a size.", 5, 4, "sku-3", "big"),
             (
                 "size",
                 "This is a pack of several bottles. We only compare prices of single bottles.",
@@ -276,7 +276,7 @@ def test_problems_are_counted_by_reason_with_an_example(merchant, settings):
             ),
             ("", "This row has 2 cells, but the first line has 6.", 1, 12, "sku-11", ""),
         ]
-    assert "        5 × vintage: This is not a vintage. (line 4, “MMXIX”)" in report.as_lines(file)
+    assert "        5 × size: The text contains more than a size. (line 4, “big”)" in report.as_lines(file)
 
 
 def test_a_file_without_readable_rows_is_refused_with_the_first_reasons(merchant):

@@ -7,7 +7,7 @@ import pytest
 
 from pricing.catalogues.report import Problems
 from pricing.listings import services as listings_services
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import Listing, Offer
 from pricing.offers.services import record_observations
 from tests.catalogues import importing
@@ -166,8 +166,17 @@ def test_shortened_ids_withdraw_no_offer(merchant):
     assert sorted(prices()) == ["wn_1", "wn_2", "wn_3"]
 
 
-@pytest.mark.parametrize("overrides", [{"vintage": "2O19"}, {"size": "case"}, {"title": "Cuvée 1 Magnum"}])
-def test_a_row_with_unclear_details_keeps_the_offer(merchant, overrides):
+@pytest.mark.parametrize("overrides", [{"vintage": "2O19"}, {"vintage": "2019/20"}, {"title": "Cuvée 1 Magnum"}])
+def test_a_row_whose_vintage_or_size_becomes_doubtful_gives_its_wine_no_price(merchant, overrides):
+    shelf(1)
+    taken(merchant, stock(row(1)))
+    assert counts(taken(merchant, stock(row(1, 18, **overrides)), hours=24)) == {"unmatched": 1}
+    assert prices() == {}
+    assert counts(taken(merchant, stock(row(1, 18)), hours=48)) == {"changed": 1}
+
+
+@pytest.mark.parametrize("overrides", [{"size": "case"}, {"title": "OWC Cuvée 1"}])
+def test_a_row_with_an_unclear_size_keeps_the_offer(merchant, overrides):
     shelf(1)
     taken(merchant, stock(row(1)))
     for night in (1, 2):

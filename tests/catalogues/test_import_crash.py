@@ -14,7 +14,7 @@ from jobs.models import Delivery
 from pricing.catalogues import files, importer, staging
 from pricing.catalogues.importer import Prefetcher
 from pricing.listings import services as listings_services
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, Offer
 from tests import cast
 from tests.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken

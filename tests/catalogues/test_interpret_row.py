@@ -11,7 +11,7 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_source import interpret
 from pricing.listings.bottle_sizes import Packing
 from pricing.listings.details import Vintage
-from pricing.listings.matching import ListedPrice
+from pricing.listings.listed import ListedPrice
 from tests.catalogues.reading import NOW
 
 COMMA = NumberStyle(",", ".")
@@ -87,7 +87,7 @@ def test_a_price_without_any_currency_is_rejected():
 
 
 def test_an_unclear_title_is_not_an_error():
-    listed = interpret(ROW._replace(title="6 bottles or a case 2015 2016", size="", vintage=""), EUR, COMMA, NOW)
+    listed = interpret(ROW._replace(title="Montrose OWC 2015 2016", size="", vintage=""), EUR, COMMA, NOW)
     assert listed.listed.unclear
 
 

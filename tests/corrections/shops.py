@@ -13,7 +13,7 @@ from jobs.models import DeadLetter, Delivery
 from jobs.worker.worker import drain
 from pricing.corrections import services
 from pricing.history import daily_store, rebuilding
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import record_prices
 from pricing.models import DailyPrice, Listing, Offer, PriceHistory
 from tests import cast

@@ -23,7 +23,7 @@ from django.utils import timezone
 from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.subscriptions import External, load_routes
 from jobs.worker.worker import drain
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import record_prices
 from pricing.models import Offer
 from tests import cast

@@ -199,7 +199,7 @@ def test_a_net_price_is_rounded_to_the_cent(system, net, cents):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_names_with_html_entities_match(system):
-    cast.wine("4418", name="Château d'Yquem & Fils", vintage=2015)
+    cast.wine("4418", name="Château d'Yquem & Fils", producer="Château d'Yquem", vintage=2015)
     name = "Ch&acirc;teau d&#8217;Yquem &amp; Fils 2015 75cl"
     product = {"shopify": shopify_product(title=name), "woocommerce": woo_product(name=name)}[system]
     send(system, product, {})

@@ -21,16 +21,13 @@ from pricing.feeds.shops import shopify, woocommerce
 from pricing.feeds.shops.common import UnknownTopicError
 from pricing.feeds.strict_json import parse_json
 from pricing.listings.bottle_sizes import UnclearSizeError, read_packing
-from pricing.listings.details import (
-    InvalidCodeError,
-    UnclearVintageError,
-    read_gtin,
-    read_lwin,
-    read_title,
-    read_vintage,
-)
-from pricing.listings.matching import ListedPrice, read_listing
-from pricing.listings.wine_names import compare, read_wine
+from pricing.listings.codes import InvalidCodeError, read_gtin, read_lwin
+from pricing.listings.details import UnclearVintageError, read_title, read_vintage
+from pricing.listings.likeness import compare
+from pricing.listings.listed import ListedPrice, read_listing
+from pricing.listings.matching import describe_listing
+from pricing.listings.products import is_wine
+from pricing.listings.wine_names import read_wine
 from pricing.pictures.convert import FORMATS, UnusablePictureError, convert
 from tests.catalogues.reading import take, workbook
 from tests.cellars.exports import BOTTLES, CONSUMED, INVENTORY, LIST, PURCHASE, browser, tabs
@@ -162,11 +159,13 @@ def _words(content: bytes) -> object:
             RawRow(line=1, source_id="7", title=text, price=text[:40]), FileSettings(), NumberColumn().style(), NOW
         ),
         compare(read_wine(text), MONTROSE),
-        read_listing(text),
+        is_wine(listed := read_listing(text, producer=text[:20], category=text[20:60])),
+        (described := describe_listing(listed, shop="Shop", default_size_ml=None)).facts,
+        described.keys,
     )
 
 
-MONTROSE = read_wine("Ch. Montrose 2016", producer="Château Montrose")
+MONTROSE = read_wine("Ch. Montrose", producer="Château Montrose")
 STORE_PRODUCT = {
     "id": 7,
     "name": "Ch. Montrose &#8211; 2016",

@@ -49,7 +49,7 @@ def received(body: Any, *, type_: str = "wine.price_changed") -> Message:
 
 
 def published() -> list[dict[str, Any]]:
-    """The message log in publication order; numbers of the body as Decimal."""
+    """The message log in publication order; numbers of the body as Decimal. Without `wine.described`."""
     with connection.cursor() as cursor:
         cursor.execute("SELECT id, event_id, type, key, body::text, attributes::text FROM jobs_message ORDER BY id")
         rows = cursor.fetchall()
@@ -63,4 +63,5 @@ def published() -> list[dict[str, Any]]:
             "attributes": json.loads(attributes),
         }
         for id_, event_id, type_, key, body, attributes in rows
+        if type_ != "wine.described"
     ]

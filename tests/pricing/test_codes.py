@@ -3,7 +3,8 @@
 import pytest
 
 from pricing.listings.bottle_sizes import Packing
-from pricing.listings.details import InvalidCodeError, Lwin, Vintage, read_gtin, read_lwin
+from pricing.listings.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
+from pricing.listings.details import Vintage
 
 
 @pytest.mark.parametrize(

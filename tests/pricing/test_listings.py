@@ -9,8 +9,8 @@ from django.forms import modelform_factory
 from django.test.utils import CaptureQueriesContext
 
 from pricing.listings import services as listings_services
-from pricing.listings import state as listings_state
-from pricing.listings.matching import ListedPrice, read_listing
+from pricing.listings import suggestions
+from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import KeptReason, MismatchError
 from pricing.models import HeldPrice, Listing, Merchant, Offer, Wine
 from pricing.offers.rules import PriceVerdict
@@ -19,7 +19,7 @@ from tests.cast import NOW
 from tests.pricing.observed import published
 
 pytestmark = pytest.mark.django_db(transaction=True)
-GOOD, VAGUE = "Ch. Montrose 2016 75cl", "Montrose rouge 2016 75cl"
+GOOD, VAGUE = "Ch. Montrose 2016 75cl", "Montrose Selection 2016 75cl"
 
 
 def ask(title=GOOD, price="189.00", *, id_="v1", currency="USD", minutes=0, in_stock=True, **fields):
@@ -236,7 +236,7 @@ def test_suggestions_have_the_same_vintage_and_are_not_retired(merchant, wine):
     cast.wine("4418", vintage=2015)
     cast.wine("4419", name="La Dame de Montrose", retired_at=NOW)
     take(merchant, ask(VAGUE))
-    assert [each.pk for each in listings_state.suggest_wines(Listing.objects.get())] == [wine.pk]
+    assert [each.pk for each in suggestions.suggest_wines(Listing.objects.get())] == [wine.pk]
 
 
 def test_suggestions_share_a_word_with_the_listing(merchant, wine):
@@ -245,9 +245,9 @@ def test_suggestions_share_a_word_with_the_listing(merchant, wine):
     cast.wine("far", name="Rioja Alta", producer="Bodega", region="Rioja", vintage=2016)
     take(merchant, ask(VAGUE))
     Listing.objects.update(name="saint estephe montrose", vintage=2016)
-    found = [each.pk for each in listings_state.suggest_wines(Listing.objects.get(), limit=100)]
+    found = [each.pk for each in suggestions.suggest_wines(Listing.objects.get(), limit=100)]
     assert found[0] == wine.pk
-    assert len(found) == listings_state.MAX_RANKED
+    assert len(found) == suggestions.MAX_RANKED
     assert "wn_far" not in found
 
 
@@ -260,7 +260,7 @@ def test_suggestions_are_found_by_an_index(merchant, wine):
     ]
     Wine.objects.bulk_create(others)
     with CaptureQueriesContext(connection) as queries:
-        listings_state.suggest_wines(Listing.objects.get())
+        suggestions.suggest_wines(Listing.objects.get())
     with connection.cursor() as cursor:
         cursor.execute("SELECT gin_clean_pending_list('pricing_wine_by_words')")  # as a vacuum would
         cursor.execute("ANALYZE pricing_wine")

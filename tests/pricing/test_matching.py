@@ -1,177 +1,258 @@
-"""Which wine a listing is: what matches, and what never does."""
+"""Which wine a listing is: what matches, and what never does. The pairs are model-labelled."""
 
 import pytest
 
 from pricing.listings.bottle_sizes import Packing
-from pricing.listings.matching import (
-    Candidates,
-    Match,
-    MatchedBy,
-    is_still_same_wine,
-    match,
-    rank_candidates,
-    read_listing,
-)
-from pricing.models import Wine
+from pricing.listings.details import Vintage
+from pricing.listings.listed import MatchedBy, read_listing
+from pricing.listings.matching import KnownWine, SoughtWine, describe_listing, find_wine, is_still_same_wine
 
-GTIN = "4006381333931"
-LWIN = "1012361"
+GTIN, LWIN = "4006381333931", "1012361"
 
 
-def wine(wine_id="wn_4417", **facts):
-    montrose = {
-        "name": "Ch. Montrose",
-        "producer": "Château Montrose",
-        "region": "Saint-Estèphe",
-        "vintage": 2016,
-        "size_ml": 750,
-        "gtin": "04006381333931",
-        "lwin": LWIN,
-    }
-    return Wine(id=wine_id, **{**montrose, **facts})
+def product(line, *, source_id="new", size_ml=750, **fields):
+    """Reads `title | producer | category | price`."""
+    title, producer, category, price = [*(part.strip() for part in line.split("|")), "", "", ""][:4]
+    listed = read_listing(title, producer=producer, category=category, **fields)
+    described = describe_listing(listed, shop="Corner Cellars", default_size_ml=size_ml)
+    prices = {"USD": float(price)} if price else {}
+    return SoughtWine(described, source_id, has_size=bool(listed.packing or size_ml), prices=prices)
 
 
-def found(title, *wines, default_size=None, **fields):
-    return match(read_listing(title, **fields), Candidates(wines or [wine()]), default_size_ml=default_size)
+def wine(line, *more, wine_id="wn_1", **fields):
+    """Returns the wine that a listing has created, and that `more` listings have joined."""
+    first = product(line, **fields)
+    described = first.description
+    year = described.vintage.year if described.vintage else None
+    return KnownWine(
+        wine_id,
+        described.facts,
+        year,
+        described.vintage is None,
+        described.size_ml,
+        descriptions=[described, *(product(each).description for each in more)],
+        prices={currency: [price] for currency, price in first.prices.items()},
+    )
+
+
+def find(listing, *wines):
+    """Compares only the wines that share a key with the listing, as the database does."""
+    sought = listing.description.keys.sought.keys()
+    return find_wine(listing, [each for each in wines if any(sought & one.keys.stored for one in each.descriptions)])
+
+
+def pairs(text):
+    return [line.split(" ~ ") for line in text.strip().splitlines()]
+
+
+SAME = """
+Ch. Lestage 2016 ~ CHATEAU LESTAGE 2016 (750ml)
+Château Lestage 2016 ~ 2016 Lestage, St. Estèphe, 2ème Grand Cru Classé, 75cl
+Château Lestage 2016 ~ Ch&amp;acirc;teau <b>Lestage</b>* 2016 (95 pts) in gift box
+Château Lestage Half 2016 ~ Château Lestage 2016 0.38 l
+Barolo 2019 | Cascina Rivetto ~ Rivetto Barolo DOCG 2019
+Barolo Ravera 2019 | Luigi Bertolino ~ BAROLO - BERTOLINO RAVERA 2019
+Bertolino Barolo 2019 ~ Barolo 2019 | L. Bertolino
+Hollin Ridge Shiraz 2020 | | Red wine ~ SYRAH - HOLLIN RIDGE 2020 | | Rotwein
+Hollin Ridge Shiraz | | Red wine ~ Hollin Ridge Shiraz | | Vin rouge
+Hollin Black Swan 2020 | | Red | 30 ~ Hollin Black Swan Shiraz Barossa 2020 | | Red | 36
+Meursault Charmes 2020 | Domaine Ballot ~ Ballot Meursault 1er Cru Les Charmes 2020
+Ballot Bâtard-Montrachet 2020 ~ Ballot Bâtard-Montrachet Grand Cru 2020
+Duval-Aubert Brut Réserve NV ~ Duval Aubert Réserve | | Champagne
+Duval-Aubert Rosé | | White, Champagne ~ Duval-Aubert | | Champagne rosé
+Duval-Aubert Ruban Rouge Brut ~ Duval-Aubert Ruban Rouge | | Sparkling wine, white
+Pinto's 20 Year Old Tawny | | Port ~ PINTO - TAWNY 20 ANS | | Porto
+Pinto's Vintage Port 2011 | Douro Family Estates ~ Vintage 2011 | Pinto | Port
+Weingut Müller Kröver Steffensberg Riesling Spätlese 2021 ~ Mueller Kroever Steffensberg Spaetlese Riesling 2021
+Château Beauregardin Ducasse 2015 ~ Château Beauregadin Ducasse 2015
+Château Lestage 2016 | Corner Cellars ~ Château Lestage 2016 | Northern Wine Imports
+"""
+DIFFERENT = """
+Barolo 2019 | Cascina Rivetto ~ Barolo 2019 | Bertolino
+Barolo 2019 | Cascina Rivetto ~ Barolo 2019
+Barolo Riserva 2019 ~ Barolo Riserva 2019
+Hauswein 2022 ~ Hauswein 2022
+10 Year Old Tawny | | Port ~ 10 Year Old Tawny | | Port
+Barolo Ravera 2019 | Rivetto ~ Barolo Ravera 2019 | Bertolino
+Barolo Ravera 2019 | Rivetto ~ Barolo Ravera 2019
+Barolo 2019 | Luigi Bertolino ~ Barolo 2019 | Carlo Bertolino
+Luigi Bertolino Barolo 2019 ~ Bertolino Barolo 2019
+Château Lestage 2016 ~ Château Lestage Half 2016
+Château Lestage 2016 ~ Château Lestage Magnum 2016
+Château Lestage 2016 ~ Château Lestage 2015
+Château Lestage 2016 ~ Château Lestage
+Château Lestage 2015/16 ~ Château Lestage 2017/18
+Hollin Ridge Shiraz NV ~ Hollin Ridge Shiraz
+Château Lestage 2016 | | Pomerol ~ Château Lestage 2016 | | Pauillac
+Château Lestage 2016 ~ Domaine de Lestage 2016
+Château Lestage 2016 ~ S de Lestage 2016
+Château Lestage 2016 ~ L de Lestage 2016
+Château Lestage 2016 ~ Lestage R 2016
+Château Lestage 2016 ~ Pauillac de Lestage 2016
+Château Lestage 2016 ~ Château Lestage à Pomerol 2016
+Château Lestage 2016 ~ Château Lestage Blanc 2016
+Château Lestage 2016 ~ Petit Lestage 2016
+Château Lestage 2016 ~ Château Lestage 2016 (damaged label)
+Château Lestage 2016 | | | 20 ~ Château Lestage 2016 | | | 120
+Duval-Aubert Vintage 2012 | | Champagne ~ Duval-Aubert R.D. 2012 | | Champagne
+Duval-Aubert Brut NV ~ Duval-Aubert Demi-Sec NV
+Duval-Aubert Brut NV ~ Duval-Aubert Brut Rosé NV
+Duval-Aubert Brut NV ~ Duval-Aubert Blanc de Blancs Brut NV
+Duval-Aubert Organic Brut NV ~ Duval-Aubert Brut Réserve NV
+Ferrand Hermitage 2018 | | Red ~ Ferrand Hermitage 2018 | | White
+Ferrand Hermitage 2018 ~ Ferrand Crozes-Hermitage 2018
+Ferrand Fleurie 2021 | | Beaujolais ~ Ferrand Moulin-à-Vent 2021 | | Beaujolais
+Ballot Chablis 2020 ~ Ballot Chablis 1er Cru 2020
+Ballot Chablis 2020 ~ Ballot Chardonnay 2020
+Ballot Chablis 2020 ~ Ballot Bourgogne Blanc 2020
+Rivetto Chianti 2020 ~ Rivetto Chianti Classico 2020
+Rivetto Chianti | | Red ~ Rivetto Prosecco
+Hollin Ridge Shiraz 2020 ~ Hollin Ridge Shiraz Mourvèdre 2020
+Hollin Ridge Shiraz 2020 ~ Hollin Ridge Organic Shiraz 2020
+Hollin Red Label Shiraz 2020 | | Red ~ Hollin White Label Shiraz 2020 | | Red
+Hollin Black Swan 2020 | | Red | 30 ~ Hollin Black Swan Shiraz 2020 | | Red | 90
+Arriaga Rioja 2018 ~ Arriaga Rioja Reserva 2018
+Arriaga Reserva 2018 ~ Arriaga Gran Reserva 2018
+Müller Steffensberg Riesling Spätlese 2021 ~ Müller Steffensberg Riesling Spätlese trocken 2021
+Pinto's 20 Year Old Tawny ~ Pinto's 30 Year Old Tawny
+Château Lafon 2015 ~ Château Laffon 2015
+"""
+
+
+@pytest.mark.parametrize(("one", "other"), pairs(SAME))
+def test_one_wine_is_found_by_either_name(one, other):
+    assert find(product(one), wine(other)).wine
+    assert find(product(other), wine(one)).wine
+
+
+@pytest.mark.parametrize(("one", "other"), pairs(DIFFERENT))
+def test_evidence_against_a_match_or_too_little_for_it_keeps_two_wines_apart(one, other):
+    assert find_wine(product(one), [wine(other)]).wine is None
+    assert find_wine(product(other), [wine(one)]).wine is None
+
+
+def test_a_doubtful_wine_is_named_but_not_matched():
+    known = wine("Château Lestage 2016")
+    finding = find(product("Château Lestagge 2016"), known)
+    assert (finding.wine, finding.doubtful) == (None, (known,))
+
+
+def test_a_name_with_one_more_word_is_a_likely_duplicate_only_at_a_near_price():
+    known = wine("Solenne 2019 | | | 100")
+    assert find(product("Rivetto Solenne 2019 | | | 110"), known).doubtful == (known,)
+    assert find(product("Rivetto Solenne 2019 | | | 40"), known).doubtful == ()
+
+
+def test_a_name_that_fits_two_wines_is_neither():
+    shiraz, merlot = (wine(f"Hollin Black Swan {grape} 2020", wine_id=grape) for grape in ("Shiraz", "Merlot"))
+    assert find(product("Hollin Black Swan 2020"), shiraz).wine is shiraz
+    assert find(product("Hollin Black Swan 2020"), shiraz, merlot).wine is None
+
+
+def test_a_vague_name_does_not_join_two_wines():
+    known = wine("Hollin Black Swan 2020", "Hollin Black Swan Shiraz 2020")
+    assert find(product("Hollin Black Swan Merlot 2020"), known).wine is None
 
 
 @pytest.mark.parametrize(
-    ("title", "fields"),
-    [
-        ("Ch. Montrose 2016 75cl", {}),
-        ("CHATEAU MONTROSE 2016 (750ml)", {}),
-        ("2016 Château Montrose, Saint-Estèphe, 75cl", {}),
-        ("Château Montrose Ch. Montrose 2016 75cl", {}),
-        ("Château Montrose", {"vintage": "2016", "size": "75cl"}),
-        ("Château Montrose 2016 75cl", {"vintage": "2016", "size": "Bottle"}),
-        ("Château Montrose 2016 1 x 75cl", {"gtin": "not one"}),
-        ("Ch&acirc;teau Montrose", {"vintage": "2016.0", "size": "750"}),
-        ("Ch&amp;acirc;teau <b>Montrose</b> 2016", {"size": "75"}),
-        ("Ch. Montrose * 2016 (95 pts)", {"size": "0,75"}),
-    ],
+    ("title", "is_same"),
+    [("Hollin Black Swan Shiraz 2020", False), ("Black Swan, Hollin 2020 in gift box", True)],
 )
-def test_a_listing_is_matched_by_name_vintage_and_size(title, fields):
-    assert found(title, **fields) == Match("wn_4417", MatchedBy.NAME)
+def test_two_differently_named_products_of_one_shop_are_two_wines(title, is_same):
+    known = wine("Hollin Black Swan 2020")
+    assert find(product(title), known).wine
+    known.shop_names["first"] = known.descriptions[0].name
+    assert bool(find(product(title), known).wine) is is_same
 
 
-@pytest.mark.parametrize(
-    ("title", "fields"),
-    [
-        ("Ch. Montrose 2016 6x75cl", {}),
-        ("Ch. Montrose 2016 OWC6", {}),
-        ("Ch. Montrose 2016 OWC", {}),
-        ("Ch. Montrose 2016 Magnum", {}),
-        ("Ch. Montrose 2016", {"size": "37.5cl"}),
-        ("Ch. Montrose 2016 75cl", {"size": "6 x 75cl"}),
-        ("Ch. Montrose 2016", {"size": "Red"}),
-        ("Ch. Montrose 2015 75cl", {}),
-        ("Ch. Montrose 2016 75cl", {"vintage": "2015"}),
-        ("Ch. Montrose NV 75cl", {}),
-        ("Ch. Montrose 75cl", {}),
-        ("Ch. Montrose 2016", {}),
-        ("Ch. Montrose Rosé 2016 75cl", {}),
-        ("La Dame de Montrose 2016 75cl", {}),
-        ("2016 75cl", {}),
-        ("", {}),
-    ],
-)
-@pytest.mark.parametrize("marks", [{}, {"wine_id": "wn_9999"}], ids=["by name", "with another wine's id"])
-def test_contradictory_and_incomplete_listings_are_not_matched(title, fields, marks):
-    assert found(title, **fields, **marks) is None
+@pytest.mark.parametrize(("code", "by"), [({"gtin": GTIN}, MatchedBy.GTIN), ({"lwin": LWIN}, MatchedBy.LWIN)], ids=str)
+def test_a_code_matches_a_name_that_says_too_little_or_too_much(code, by):
+    known = wine("Hollin Black Swan Shiraz 2020", **code)
+    for title in ("Shiraz 2020", "Hollin Winemaker's Black Swan 2020"):
+        assert find(product(title), known).wine is None
+        finding = find(product(title, **code), known)
+        assert (finding.wine, finding.by) == (known, by)
 
 
-@pytest.mark.parametrize("marks", [{"wine_id": "wn_4417"}, {"gtin": GTIN}, {"lwin": LWIN}], ids=str)
+@pytest.mark.parametrize("code", [{"gtin": GTIN}, {"lwin": LWIN}], ids=str)
 @pytest.mark.parametrize(
     "title",
-    ["Montrose 2016 6x75cl", "Montrose 2016 Magnum", "Montrose 2016 OWC", "Montrose 2015 75cl", "Montrose NV 75cl"],
+    [
+        "Hollin Black Swan Shiraz 2019",
+        "Hollin Black Swan Shiraz",
+        "Hollin Black Swan Shiraz 2020 Magnum",
+        "Hollin Black Swan Merlot 2020",
+        "Hollin Black Swan Shiraz 2020 | | Rosé",
+        "Hollin Grey Heron Shiraz 2020",
+    ],
 )
-def test_no_code_overrides_another_pack_size_or_vintage(title, marks):
-    assert found(title, **marks) is None
+def test_no_code_overrides_evidence_against_a_match(title, code):
+    assert find(product(title, **code), wine("Hollin Black Swan Shiraz 2020", **code)).wine is None
 
 
-def test_a_wine_id_is_enough():
-    assert found("whatever", wine_id="wn_4417") == Match("wn_4417", MatchedBy.WINE_ID)
+def test_another_lwin_speaks_against_a_match_and_another_barcode_does_not():
+    known = wine("Château Lestage 2016", gtin=GTIN, lwin=LWIN)
+    assert find(product("Château Lestage 2016", gtin="14006381333938"), known).wine
+    assert find(product("Château Lestage 2016", lwin="1012362"), known).wine is None
 
 
-def test_a_gtin_needs_a_vintage():
-    assert found("Montrose rouge 2016", gtin=GTIN) == Match("wn_4417", MatchedBy.GTIN)
-    assert found("Montrose rouge", gtin=GTIN) is None
-    assert found("Krug", wine(vintage=None), gtin=GTIN) == Match("wn_4417", MatchedBy.GTIN)
-    years = [wine(f"wn_{year}", vintage=year) for year in (2015, 2016)]
-    assert found("Montrose rouge 2015", *years, gtin=GTIN) == Match("wn_2015", MatchedBy.GTIN)
+def test_a_listing_without_a_size_is_a_standard_bottle_only_at_a_near_price():
+    known = wine("Château Lestage Darquier 2016 | | | 100")
+    assert find(product("Château Lestage Darquier 2016 | | | 90", size_ml=None), known).wine
+    assert find(product("Château Lestage Darquier 2016 | | | 45", size_ml=None), known).wine is None
+    assert find(product("Château Lestage Darquier 2016 | | | 45"), known).wine
 
 
-def test_the_gtin_of_a_case_does_not_match():
-    assert found("Montrose rouge 2016", gtin="14006381333938") is None
+def test_another_vintage_or_size_is_of_the_same_family():
+    known = wine("Château Lestage 2016")
+    assert find(product("CHATEAU LESTAGE 2018 Magnum"), known).family is known
+    assert find(product("Petit Lestage 2018"), known).family is None
 
 
-def test_an_lwin_needs_a_vintage_and_a_size():
-    assert found("rouge", lwin="1012361201600750") == Match("wn_4417", MatchedBy.LWIN)
-    assert found("rouge 2016 75cl", lwin=LWIN) == Match("wn_4417", MatchedBy.LWIN)
-    assert found("rouge 2016", lwin=LWIN) is None
-    assert found("rouge", lwin="101236120160600750") is None
-    assert found("rouge 2015", lwin="1012361201600750") is None
-    bottles = [wine("wn_1", size_ml=750), wine("wn_2", size_ml=1500)]
-    assert found("rouge 2016 Magnum", *bottles, lwin=LWIN) == Match("wn_2", MatchedBy.LWIN)
+def test_a_field_beats_the_title():
+    listed = read_listing("Lestage 2014 75cl", vintage="2015", size="Magnum")
+    assert (listed.vintage, listed.packing, listed.unclear) == (Vintage(2015), Packing(1, 1500), "")
+    assert product("Red Hill Chardonnay | | White wine").description.facts.colour == "white"
+    assert read_listing("Lestage Jeroboam 2015", size="5 l").packing == Packing(1, 5000)
 
 
-def test_the_merchants_default_size_is_used():
-    assert found("Ch. Montrose 2016", default_size=750) == Match("wn_4417", MatchedBy.NAME)
-    assert found("Ch. Montrose 2016", default_size=1500) is None
-    assert found("Ch. Montrose 2016 Magnum", default_size=750) is None
+def test_a_size_in_the_title_that_the_field_contradicts_keeps_the_listing_apart():
+    assert find(product("Château Lestage Half 2016", size="75cl"), wine("Château Lestage 2016")).wine is None
 
 
-def test_two_possible_wines_are_no_match():
-    assert found("Ch. Montrose 2016 75cl", wine("wn_1"), wine("wn_2")) is None
-    assert found("rouge 2016 75cl", wine("wn_1"), wine("wn_2"), gtin=GTIN) is None
+def test_a_pack_never_loses_against_a_single_bottle():
+    assert read_listing("Ch. Montrose 2016 75cl", size="6 x 75cl").packing == Packing(6, 750)
+    assert read_listing("Ch. Montrose 2016 6x75cl", size="75cl").packing == Packing(6, 750)
+    assert read_listing("Ch. Montrose 2016 OWC", size="6 x 75cl").packing == Packing(6, 750)
+    assert read_listing("Ch. Montrose 2016 Magnum", size="6 x 75cl").unclear
+    assert read_listing("Ch. Montrose 2016 OWC", size="75cl").unclear
 
 
-def test_non_vintage_listings_match_only_non_vintage_wines():
-    krug = wine(name="Grande Cuvée", producer="Krug", vintage=None, region="")
-    assert found("Krug Grande Cuvée NV 75cl", krug) == Match("wn_4417", MatchedBy.NAME)
-    assert found("Krug Grande Cuvée 2004 75cl", krug) is None
-
-
-def test_empty_codes_do_not_match():
-    assert found("something 2016 75cl", wine(gtin="", lwin=""), gtin="", lwin="") is None
+@pytest.mark.parametrize(
+    "title", ["Ferrand Syrah Pays d'Oc", "Ferrand Syrah Bag in Box", "Ferrand Syrah in gift box", "Pillar Box Syrah"]
+)
+def test_ordinary_words_are_no_case_of_bottles(title):
+    listed = read_listing(title)
+    assert (listed.unclear, listed.packing) == ("", None)
 
 
 @pytest.mark.parametrize(
     ("title", "still"),
     [
-        ("Ch. Montrose Black Friday 2016 75cl", True),
-        ("SALE! Montrose, Saint-Estèphe 2016", True),
-        ("Montroze 2016", True),
-        ("Ch. Montrose", True),  # the vintage is missing: nothing speaks against it
-        ("Ch. Montrose 2ème Grand Cru Classé 2016", True),
-        ("2016 75cl", True),
-        ("La Dame de Montrose 2016", False),
-        ("Ch. Montrose Blanc 2016", False),
-        ("Ch. Montrose 2015", False),
-        ("Ch. Montrose 2016 6x75cl", False),
-        ("Ch. Montrose 2016 OWC", False),
-        ("Ch. Talbot 2016", False),
+        ("Ch. Montrose Black Friday 2016 75cl | | | 120", True),
+        ("SALE! Montrose, Saint-Estèphe 2016 | | | 120", True),
+        ("Ch. Montrose 2ème Grand Cru Classé 2016 | | | 120", True),
+        ("Ch. Montrose 2016 | Château Montrose | Red wine | 120", True),
+        ("Ch. Montrose | | | 120", True),
+        ("2016 75cl | | | 120", True),
+        ("Montroze 2016 | | | 189", True),
+        ("Ch. Montrose 2016, our Christmas pick | | | 179", True),
+        ("Ch. Montrose Tertio 2016 | | | 40", False),
+        ("La Dame de Montrose 2016 | | | 189", False),
+        ("Ch. Montrose Blanc 2016 | | | 189", False),
+        ("Ch. Talbot 2016 | | | 189", False),
     ],
 )
-def test_a_renamed_listing_stays_its_wine_unless_it_contradicts_it(title, still):
-    assert is_still_same_wine(read_listing(title), read_listing("Ch. Montrose 2016 75cl"), wine()) is still
-
-
-def test_a_bottle_size_next_to_a_pack_is_part_of_it():
-    assert read_listing("Ch. Montrose 2016 75cl", size="6 x 75cl").packing == Packing(6, 750)
-    assert read_listing("Ch. Montrose 2016 6x75cl", size="75cl").packing == Packing(6, 750)
-    assert read_listing("Ch. Montrose 2016 Magnum", size="6 x 75cl").unclear
-
-
-def test_candidates_share_words_and_contradict_nothing():
-    wines = [
-        wine("wn_1", name="Ch. Montrose"),
-        wine("wn_2", name="La Dame de Montrose"),
-        wine("wn_3", name="Ch. Montrose", size_ml=1500),
-        wine("wn_4", name="Ch. Montrose", vintage=2015),
-        wine("wn_5", name="Krug", producer="Krug", region=""),
-    ]
-    listed = read_listing("Montrose Dame 2016", size="75cl")
-    assert [each.id for each in rank_candidates(listed, wines, limit=5)] == ["wn_2", "wn_1"]
-    assert [each.id for each in rank_candidates(listed, wines, limit=1)] == ["wn_2"]
-    assert rank_candidates(read_listing("Montrose 2016 6x75cl"), wines, limit=5) == []
+def test_a_reworded_listing_stays_its_wine_unless_it_seems_to_be_another(title, still):
+    before = "Ch. Montrose 2016 75cl | | | 189"
+    assert is_still_same_wine(product(title), product(before), wine(before)) is still

@@ -98,10 +98,21 @@ def test_titles_are_split(text, name, vintage, packing):
     assert read_title(text) == Title(name, vintage, packing)
 
 
-@pytest.mark.parametrize("text", ["Cuvée 1865 2019", "Krug 2004 NV", "1757 1855 1900"])
-def test_a_title_with_two_vintages_is_refused(text):
-    with pytest.raises(UnclearVintageError):
-        read_title(text)
+@pytest.mark.parametrize(
+    ("text", "name", "year"),
+    [
+        ("Cuvée 1865 2019", "cuvee 1865", 2019),
+        ("Alvarez Solera 1847", "alvarez solera 1847", None),
+        ("Santa Inés 1865 Syrah", "santa ines 1865 syrah", None),
+        ("Château Lestage 1893", "chateau lestage", 1893),
+        ("2019er Kerner", "kerner", 2019),
+        ("Krug 2004 NV", "krug 2004 nv", None),
+        ("Lestage 2015 2016", "lestage 2015 2016", None),
+        ("Lestage 2015/2016", "lestage 2015 2016", None),
+    ],
+)
+def test_the_year_of_a_brand_is_no_vintage_and_several_vintages_are_none(text, name, year):
+    assert read_title(text) == Title(name, Vintage(year) if year else None, None)
 
 
 def test_a_title_with_an_unclear_size_is_refused():

@@ -1,4 +1,4 @@
-"""Wines are created from the lists of shops that we follow, merged with known ones, or decided about by a person."""
+"""Wines are created from the lists of shops that we follow, or merged with known ones."""
 
 import io
 from datetime import timedelta
@@ -13,7 +13,7 @@ from django.utils import timezone
 from jobs.models import LoggedMessage
 from pricing.catalogues import wine_tables
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
-from pricing.listings import similar_wines, unclear
+from pricing.listings import identify
 from pricing.models import Listing, Merchant, Wine
 from pricing.sources import pages
 from pricing.sources.services import discard
@@ -30,7 +30,8 @@ pytestmark = pytest.mark.django_db(transaction=True)
 CLEAR = ShopBottle("Barolo Monprivato 2016", "154.00", "Giuseppe Mascarello", tags=("Italy",))
 KNOWN = ShopBottle("Château Montrose Saint-Estèphe 2016", "189.00", "Château Montrose")
 GLASS = ShopBottle("Riedel Burgundy Glass", "25.00", "Riedel", category="Glassware")
-UNCLEAR = ShopBottle("Cristal 2015", "310.00", category="Champagne")  # Shopify then names the shop as the producer.
+UNCLEAR = ShopBottle("Barolo Cannubi 2016 OWC", "900.00", "Brezza")  # a case of how many bottles?
+CRISTAL = ShopBottle("Cristal 2015", "310.00", category="Champagne")  # Shopify then names the shop as the producer.
 
 
 def open_with(open_shop: OpenShop, *bottles: ShopBottle, **options: str) -> LocalShop:
@@ -43,16 +44,16 @@ def names() -> list[str]:
     return sorted(wine.full_name for wine in Wine.objects.all())
 
 
-def test_a_followed_shop_adds_the_wines_that_are_clear(open_shop: OpenShop) -> None:
+def test_a_followed_shop_adds_its_wines(open_shop: OpenShop) -> None:
     cast.wine()
-    shop = open_with(open_shop, CLEAR, KNOWN, GLASS, UNCLEAR)
+    shop = open_with(open_shop, CLEAR, KNOWN, GLASS, UNCLEAR, CRISTAL)
     found = preview(shop).preview
     assert found is not None
     counts = {name: found[name] for name in ("products", "wines", "known", "new", "unclear")}
-    assert counts == {"products": 4, "wines": 3, "known": 1, "new": 1, "unclear": 1}
+    assert counts == {"products": 5, "wines": 4, "known": 1, "new": 2, "unclear": 1}
     assert names() == ["Ch. Montrose 2016"], "a preview adds nothing"
     source = follow(shop)
-    assert names() == ["Barolo Monprivato 2016", "Ch. Montrose 2016"]
+    assert names() == ["Barolo Monprivato 2016", "Ch. Montrose 2016", "Cristal 2015"]
     new = Wine.objects.get(name="Barolo Monprivato")
     assert (new.producer, new.colour, new.country, new.region) == (
         "Giuseppe Mascarello",
@@ -60,11 +61,15 @@ def test_a_followed_shop_adds_the_wines_that_are_clear(open_shop: OpenShop) -> N
         "Italy",
         "Barolo, Piedmont",
     )
-    assert prices() == {new.pk: "154.00", "wn_4417": "189.00"}
+    assert prices() == {
+        new.pk: "154.00",
+        "wn_4417": "189.00",
+        Wine.objects.get(name="Cristal", producer="").pk: "310.00",
+    }
     assert LoggedMessage.objects.filter(type="wine.described", key=new.pk).exists(), "search finds it"
     assert Listing.objects.get(title=GLASS.title).set_aside_at
     check(source)
-    assert len(names()) == 2
+    assert len(names()) == 3
 
 
 def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> None:
@@ -80,7 +85,7 @@ def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> 
     assert Listing.objects.filter(wine__vintage=2016).count() == 2
 
 
-def test_a_merchant_that_pushes_its_prices_adds_no_wines(open_shop: OpenShop) -> None:
+def test_a_merchant_adds_no_wines_if_that_is_turned_off(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, CLEAR, GLASS)
     source = preview(shop)
     assert source.preview is not None
@@ -106,57 +111,6 @@ def test_a_renamed_listing_keeps_its_wine(open_shop: OpenShop) -> None:
     assert list(prices().values()) == ["150.00"]
 
 
-# --- Unclear listings -----------------------------------------------------------------------------------------------
-
-
-def choices(client: Client) -> str:
-    return client.get(reverse("admin:pricing_listing_unclear")).content.decode()
-
-
-def test_one_click_decides_about_the_same_product_of_all_shops(client: Client, open_shop: OpenShop) -> None:
-    follow(open_with(open_shop, UNCLEAR))
-    follow(open_with(open_shop, UNCLEAR, name="The Vault"))
-    staff(client, "view_listing", "change_listing", "add_wine")
-    [group] = unclear.find_groups()
-    assert (group.shops, group.found.review_reason) == (2, "The producer is missing.")
-    case = Listing.objects.get(pk=group.listing.pk)
-    case.pk, case.source_id, case.pack = None, "case", 6
-    case.save()
-    button = f"{group.listing.pk} sparkling"
-    assert f'value="{button}">Add as new wine</button>' in choices(client)
-    answer = client.post(reverse("admin:pricing_listing_unclear"), {"choice": button}, follow=True)
-    assert "Cristal 2015 is now matched to Cristal 2015." in answer.content.decode()
-    assert "pack of 6" not in answer.content.decode()
-    assert names() == ["Cristal 2015"]
-    assert Listing.objects.filter(wine__name="Cristal").count() == 2
-    assert list(prices().values()) == ["310.00"]
-    assert "No unclear listings." in choices(client)
-
-
-def test_similar_wines_are_offered_and_products_set_aside(client: Client, open_shop: OpenShop) -> None:
-    cast.wine()
-    misspelt = ShopBottle("Château Montroze 2016 Saint-Estèphe", "180.00", "Corner Cellars")
-    follow(open_with(open_shop, misspelt, ShopBottle("Surprise", "10.00", "Corner Cellars", category="")))
-    staff(client, "view_listing", "change_listing")
-    groups = {group.listing.title: group.listing for group in unclear.find_groups()}
-    assert "Add as" not in choices(client), "adding wines needs its own permission"
-    url = reverse("admin:pricing_listing_unclear")
-    client.post(url, {"choice": f"{groups[misspelt.title].pk} wn_4417"})
-    client.post(url, {"choice": f"{groups['Surprise'].pk} none"})
-    assert prices() == {"wn_4417": "180.00"}
-    assert unclear.find_groups() == []
-    assert client.post(url, {"choice": f"{groups['Surprise'].pk} red"}).status_code == 403
-
-
-def test_a_wine_that_we_know_meanwhile_is_a_button(client: Client, open_shop: OpenShop) -> None:
-    follow(open_with(open_shop, UNCLEAR))
-    known = cast.wine("9", name="Cristal", producer="Louis Roederer", vintage=2015, region="Champagne")
-    Wine.objects.update(colour="sparkling")
-    staff(client, "view_listing", "change_listing")
-    assert f'value="{Listing.objects.get().pk} {known.pk}"' in choices(client)
-    assert "not in the catalogue yet" not in choices(client)
-
-
 def test_unclear_listings_are_deleted_when_the_shop_has_not_offered_them_for_long(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, UNCLEAR, CLEAR, *cuvees(5))
     source = follow(shop)
@@ -177,18 +131,15 @@ def test_unclear_listings_are_deleted_when_the_shop_has_not_offered_them_for_lon
     assert len(left) == 6, "what it offers stays, and what is decided"
 
 
-def test_the_unclear_bottle_of_a_page_that_nobody_asked_about_again_is_deleted(open_shop: OpenShop) -> None:
+def test_a_page_with_an_unclear_size_is_refused_and_leaves_nothing(open_shop: OpenShop) -> None:
     shop = open_shop("pages", count=0)
-    shop.bottles = [ShopBottle("Monprivato 2016", "178.00", "Giuseppe Mascarello", category="Wine")]
-    source = pages.add_page(address=shop.page_of(shop.bottles[0]), now=timezone.now())
+    shop.bottles = [UNCLEAR]
+    source = pages.add_page(address=shop.page_of(UNCLEAR), now=timezone.now())
     pages.read_page(source.pk)
     source.refresh_from_db()
-    assert Listing.objects.get().price
+    assert source.error == "The number of bottles in the case is missing."
     discard(source=source)
     assert not Merchant.objects.exists()
-
-
-# --- Tables of wines ------------------------------------------------------------------------------------------------
 
 
 def import_wines(*arguments: str) -> list[str]:
@@ -204,18 +155,23 @@ def test_a_table_of_wines_is_imported_once(tmp_path, db: None) -> None:  # type:
         "Our cellar list\n\nName;Producer;Vintage;Size;Colour;Country;Region\n"
         "Château Montrose;Château Montrose;2016;75cl;red;France;Saint-Estèphe\n"
         "Llano Estacado;Llano Estacado Winery;2019 2020;75cl;red;United States;Texas High Plains\n"
-        "Mystery;Somebody;2019;;;;\n"
+        "Mystery;Somebody;2019;;;;\nMystery;Somebody;soon;;;;\nChianti;;2019;;;;\n"
     )
     *wines, added, problem = import_wines(str(table))
     assert [line.split("  ")[1] for line in wines] == [
         "Ch. Montrose 2016",
+        "Chianti 2019",
         "Llano Estacado 2019",
         "Llano Estacado 2020",
+        "Mystery 2019",
     ]
     assert all(line.startswith("http://127.0.0.1:8000/wines/wn_") for line in wines)
-    assert (added, problem) == ("Added 2 wines. Already in the catalogue: 1.", "Line 6: The color is missing.")
+    assert (added, problem) == (
+        "Added 4 wines. Already in the catalogue: 1.",
+        "Line 7: vintage: This is not a vintage.",
+    )
     assert Wine.objects.get(name="Llano Estacado", vintage=2020).region == "Texas High Plains"
-    assert import_wines(str(table))[3] == "Added 0 wines. Already in the catalogue: 3."
+    assert import_wines(str(table))[5] == "Added 0 wines. Already in the catalogue: 5."
 
 
 def test_a_file_that_is_no_table_of_wines_is_refused(tmp_path, db: None) -> None:  # type: ignore[no-untyped-def]
@@ -265,8 +221,7 @@ def test_a_wine_that_another_import_adds_meanwhile_is_matched_at_once(
 ) -> None:
     shop = open_shop()
     shop.bottles = [ShopBottle("Cuvée 1 2019", "20.00", "")]
-    monkeypatch.setattr(similar_wines, "MAX_FAMILIES", 0)  # as if many other wines had similar names
-    monkeypatch.setattr(similar_wines, "lock", lambda: shelf(1))  # while this import waits for the lock
+    monkeypatch.setattr(identify, "lock", lambda: shelf(1))  # while this import waits for the lock
     follow(shop)
     assert prices() == {"wn_1": "20.00"}
 

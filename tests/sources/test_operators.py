@@ -83,7 +83,7 @@ def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, o
         "<td>3</td><td>products, of which 3 are wine</td>",
         "doesn’t name its currency. Enter it below.",
         "<td>450.00</td><td>New: Krug Grande Cuvée NV, Magnum, 1.5\u00a0l</td>",
-        "<td>20.00</td><td>Cuvée 1 2019</td>",
+        "<td>20.00</td><td>Domaine Essai Cuvée 1 2019</td>",
     ):
         assert expected in text
     assert "no exchange rates" not in text

@@ -13,7 +13,7 @@ from jobs.worker.worker import drain
 from pricing.feeds.credentials import create_key
 from pricing.feeds.shops.product_page import source_id
 from pricing.hooks.reparsing import reparse
-from pricing.models import FetchHost, Listing, Merchant, Offer, PriceSource, RawBody, Wine
+from pricing.models import FetchHost, LikelyDuplicate, Listing, Merchant, Offer, PriceSource, RawBody, Wine
 from pricing.offers.services import record_observations
 from pricing.sources import pages
 from pricing.sources import services as sources
@@ -112,30 +112,25 @@ def test_a_sold_out_bottle_is_watched_until_it_is_back(client: Client, open_shop
     assert prices() == {"wn_4417": "154.00"}
 
 
-def test_an_uncertain_wine_is_asked_about(client: Client, open_shop: OpenShop) -> None:
+def test_a_doubtful_page_gets_a_wine_of_its_own_and_changes_no_other(client: Client, open_shop: OpenShop) -> None:
     cast.wine()
     misspelt = ShopBottle("Château Montroze 2016 Saint-Estèphe", "154.00")
-    shop = open_with(open_shop, misspelt)
-    question = submit_page(client, shop.page_of(misspelt))
-    assert "Which wine is it?" in question
-    assert 'value="wn_4417"' in question
-    asked = PageRequest.objects.get()
-    for choice in ("none", "wn_1"):
-        page = client.post(f"/alerts/add/{asked.pk}", {"wine": choice}, follow=True).content.decode()
-        assert "Choose one of these wines." in page
-    assert "Ch. Montrose" in client.post(f"/alerts/add/{asked.pk}", {"wine": "wn_4417"}, follow=True).content.decode()
-    assert Alert.objects.get().wine_id == "wn_4417"
-    assert prices() == {"wn_4417": "154.00"}
+    assert "Montroze" in submit_page(client, open_with(open_shop, misspelt).page_of(misspelt))
+    wine = Alert.objects.get().wine
+    assert (wine.name, prices()) == ("Château Montroze Saint-Estèphe", {wine.pk: "154.00"})
+    assert LikelyDuplicate.objects.filter(wine=wine, other="wn_4417").exists()
 
 
-def test_a_wine_that_we_know_meanwhile_can_be_chosen(client: Client, open_shop: OpenShop) -> None:
-    untold = ShopBottle("Monprivato 2016", "178.00", "Giuseppe Mascarello", category="Wine")
-    assert "What color is it?" in submit_page(client, open_with(open_shop, untold).page_of(untold))
-    known = cast.wine("9", name="Monprivato", producer="Giuseppe Mascarello", vintage=2016, region="Barolo, Piedmont")
-    asked = f"/alerts/add/{PageRequest.objects.get().pk}"
-    assert f'value="{known.pk}">Monprivato 2016</button>' in client.get(asked).content.decode()
-    assert "Monprivato" in client.post(asked, {"wine": known.pk}, follow=True).content.decode()
-    assert Alert.objects.get().wine == known
+def test_a_page_needs_neither_a_colour_nor_a_vintage(client: Client, open_shop: OpenShop) -> None:
+    untold = ShopBottle("Monprivato", "178.00", "Giuseppe Mascarello", category="Wine")
+    submit_page(client, open_with(open_shop, untold).page_of(untold))
+    wine = Alert.objects.get().wine
+    assert (wine.name, wine.producer, wine.colour, wine.vintage_unknown) == (
+        "Monprivato",
+        "Giuseppe Mascarello",
+        "",
+        True,
+    )
 
 
 @pytest.mark.parametrize(

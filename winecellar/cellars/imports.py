@@ -21,7 +21,8 @@ from django.utils import timezone
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
-from pricing.listings.matching import Match, MatchedBy
+from pricing.listings.listed import MatchedBy
+from pricing.listings.matching import Match
 from pricing.wines import follow_merges
 from winecellar.cellars.bottle_list import name_with_vintage
 from winecellar.cellars.compare_file import Changes, DiaryRow, HeldRow, check_room, compare_file
@@ -177,9 +178,9 @@ def _make_plan(
         raise ImportRefusedError(str(error)) from error
     if wines is not None:
         return _Plan(parsed, changes, wines, {})
-    bottles = {identify(lot.details): lot.details for lot in changes.new}
+    bottles = [lot.details for lot in changes.new]
     if parsed.table == own_format.TABLE:
-        return _Plan(parsed, changes, find_wines_by_id(bottles), {})
+        return _Plan(parsed, changes, find_wines_by_id(set(map(identify, bottles))), {})
     found = find_wines(bottles)
     return _Plan(parsed, changes, found.matches, found.guesses)
 

@@ -6,25 +6,26 @@ wine's standard bottle; the cellar's settings decide whether its value is scaled
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections import Counter
+from collections.abc import Collection
 from dataclasses import dataclass, replace
-from functools import lru_cache
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from django.db.models import Q
-
-from pricing.listings.bottle_sizes import BOTTLE_ML, Packing
+from pricing.display_names import with_producer
+from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.listings.details import Vintage
-from pricing.listings.matching import Candidates, ListingDetails, Match, MatchedBy, match, read_listing
-from pricing.listings.wine_names import Likeness, WineIndex, read_wine
+from pricing.listings.known_wines import KnownWines
+from pricing.listings.listed import MatchedBy, read_listing
+from pricing.listings.matching import Description, Match, SoughtWine, find_wine
 from pricing.models import Wine
 from winecellar.cellars.files.parsed_rows import BottleDetails
 
-CANDIDATE_COLUMNS = ("id", "name", "producer", "region", "colour", "vintage", "size_ml", "gtin", "lwin")
-
 
 class BottleIdentity(NamedTuple):
-    """The details that decide which wine a bottle is. Only our own files have the `wine_id`."""
+    """The details that decide which wine a bottle is. Only our own files have the `wine_id`.
+
+    Previews store these fields in this order. The name includes the producer.
+    """
 
     name: str
     vintage: int | None
@@ -35,9 +36,8 @@ class BottleIdentity(NamedTuple):
 
 
 def identify(details: BottleDetails) -> BottleIdentity:
-    return BottleIdentity(
-        details.name, details.vintage, details.non_vintage, details.size_ml, details.gtin, details.wine_id
-    )
+    name = with_producer(details.name, details.producer)
+    return BottleIdentity(name, details.vintage, details.non_vintage, details.size_ml, details.gtin, details.wine_id)
 
 
 def find_wines_by_id(bottles: Collection[BottleIdentity]) -> dict[BottleIdentity, Match]:
@@ -55,70 +55,35 @@ class FoundWines:
     guesses: dict[BottleIdentity, str]
 
 
-def find_wines(bottles: Mapping[BottleIdentity, BottleDetails]) -> FoundWines:
-    """Finds the wines of bottles by barcode or name: 1 query."""
-    listings = {bottle: _make_listing(bottle) for bottle in bottles}
-    wines = _load_candidates(listings.values())
-    candidates = Candidates(wines)
+def find_wines(bottles: Collection[BottleDetails]) -> FoundWines:
+    """Finds the wines of bottles by barcode or name: at most 6 queries."""
+    by_colour = {(identify(details), details.colour): details for details in bottles}
+    # Nothing but the owner tells a red and a white wine of one name apart.
+    colours = Counter(bottle for bottle, colour in by_colour if colour)
+    described = {bottle: _describe(details) for (bottle, _), details in by_colour.items() if colours[bottle] < 2}
+    known = KnownWines()
+    known.load_near([each for sizes in described.values() for each in sizes])
     found = FoundWines({}, {})
-    others = {}
-    for bottle, listing in listings.items():
-        if exact := _match(listing, candidates):
-            found.matches[bottle] = exact
-        elif listing.vintage:
-            others[bottle] = listing.vintage
-    if others:
-        years = {vintage.year for vintage in others.values()}
-        index = WineIndex(wine for wine in wines if wine.vintage in years)
-        for bottle, vintage in others.items():
-            _match_name(bottles[bottle], vintage, index, bottle, found)
+    for bottle, sizes in described.items():
+        for description in sizes:
+            finding = find_wine(
+                SoughtWine(description), (wine for wine in known.near(description) if not wine.is_retired)
+            )
+            if finding.wine:
+                found.matches[bottle] = Match(finding.wine.id, finding.by)
+            elif len(finding.doubtful) == 1:
+                found.guesses[bottle] = finding.doubtful[0].id
+            if finding.wine or finding.doubtful:
+                break
     return found
 
 
-def _match_name(
-    details: BottleDetails, vintage: Vintage, index: WineIndex, bottle: BottleIdentity, found: FoundWines
-) -> None:
-    """Adds the wine with an equivalent name, in this size or else as a standard bottle."""
-    for size_ml in dict.fromkeys((details.size_ml, BOTTLE_ML)):
-        listed = read_wine(
-            details.name,
-            producer=details.producer,
-            region=details.region,
-            colour=details.colour,
-            vintage=vintage,
-            size_ml=size_ml,
-        )
-        if wine := index.find(listed):
-            wine_id, likeness = wine
-            if likeness is Likeness.SAME:
-                found.matches[bottle] = Match(wine_id, MatchedBy.NAME)
-            else:
-                found.guesses[bottle] = wine_id
-            return
-
-
-def _load_candidates(listings: Collection[ListingDetails]) -> list[Any]:
-    """Returns rows with the CANDIDATE_COLUMNS of all wines that the listings may be."""
-    years = {listing.vintage.year for listing in listings if listing.vintage}
-    condition = Q(gtin__in={listing.gtin for listing in listings if listing.gtin}) | Q(vintage__in=years - {None})
-    if None in years:
-        condition |= Q(vintage__isnull=True)
-    wines = Wine.objects.filter(condition, retired_at__isnull=True)
-    return list(wines.values_list(*CANDIDATE_COLUMNS, named=True))
-
-
-def _match(listing: ListingDetails, candidates: Candidates) -> Match | None:
-    exact = match(listing, candidates, default_size_ml=None)
-    if exact or not listing.packing or listing.packing.size_ml == BOTTLE_ML:
-        return exact
-    return match(replace(listing, packing=Packing(1, BOTTLE_ML), gtin=""), candidates, default_size_ml=None)
-
-
-def _make_listing(bottle: BottleIdentity) -> ListingDetails:
-    """Describes a bottle as a merchant's listing. Its vintage and size take precedence over those in its name."""
-    listing = _read_name(bottle.name, gtin=bottle.gtin)
-    vintage = Vintage(bottle.vintage) if bottle.vintage or bottle.non_vintage else listing.vintage
-    return replace(listing, vintage=vintage, packing=Packing(1, bottle.size_ml), unclear="")
-
-
-_read_name = lru_cache(maxsize=10_000)(read_listing)
+def _describe(details: BottleDetails) -> list[Description]:
+    """Describes a bottle in its own size, and then as a standard bottle."""
+    listed = read_listing(details.name, gtin=details.gtin)
+    vintage = Vintage(details.vintage) if details.vintage or details.non_vintage else listed.vintage
+    category = f"{details.colour}, {details.region}"
+    own = Description(listed.title, vintage, details.size_ml, details.producer, category, listed.gtin)
+    if details.size_ml == BOTTLE_ML:
+        return [own]
+    return [own, replace(own, title=own.clean_title, size_ml=BOTTLE_ML, gtin="")]

@@ -12,7 +12,7 @@ from django.db.models import F, Q
 from django.db.models.functions import Now
 
 from pricing.display_names import with_producer
-from pricing.listings.matching import MatchedBy
+from pricing.listings.listed import MatchedBy
 from pricing.models import PRICE_DECIMALS, PRICE_DIGITS, Wine
 from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH

@@ -17,7 +17,7 @@ from django.db import transaction
 from django.db.models import F, Sum
 
 from pricing.currencies.display_currency import shown_currency
-from pricing.listings.matching import MatchedBy
+from pricing.listings.listed import MatchedBy
 from pricing.models import Wine
 from winecellar.cellars import labels
 from winecellar.cellars.models import Bottle, Cellar, Consumption

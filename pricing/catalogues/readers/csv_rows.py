@@ -156,7 +156,7 @@ class RowBuilder:
 
 
 class _CombinedFields:
-    """Completes fields that depend on several columns: names with producers, packs, sales and missing IDs."""
+    """Completes fields that depend on several columns: categories, packs, sales and missing IDs."""
 
     COLUMNS = tuple(
         ColumnKind(name)
@@ -184,8 +184,6 @@ class _CombinedFields:
         producer, country, region, pack, measure, *sales, published = map(str.strip, self.pick(cells))
         sale, dates, begins, ends = sales
         line, source_id, title, size, vintage, gtin, lwin, wine_id, price, currency, availability, *rest = raw
-        if producer and title and producer.casefold() not in title.casefold():
-            title = f"{producer} {title}"
         if self.columns.size_unit and size.replace(".", "").replace(",", "").isdigit():
             size = f"{size} {self.columns.size_unit}"
         if self.columns.price_of is PriceUnit.BOTTLE:
@@ -195,7 +193,8 @@ class _CombinedFields:
             if self.columns.price_of is PriceUnit.CASE and not is_pack(size):
                 size = f"case, {size}"  # without the number of bottles, which makes the size unclear
         if self.derives_ids:
-            source_id = derive_id(title, size, vintage, gtin, lwin, wine_id)
+            has_producer = not title or producer.casefold() in title.casefold()
+            source_id = derive_id(title if has_producer else f"{producer} {title}", size, vintage, gtin, lwin, wine_id)
         if sale:
             try:
                 price = current_price(price, sale, dates or join_dates(begins, ends), self.now)

@@ -19,7 +19,7 @@ from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, Rows, UnreadableCatalogueError, validate
 from pricing.catalogues.readers.text_stream import Text
 from pricing.listings.details import sort_options
-from pricing.listings.matching import strip_html
+from pricing.listings.listed import strip_html
 
 ONLY_VARIANT = "Default Title"  # Shopify's name for the single variant of a product without variants
 IN_STOCK, SOLD_OUT = "in stock", "out of stock"

@@ -17,10 +17,11 @@ from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
 from pricing.listings.details import sort_options
-from pricing.listings.matching import ListedPrice, ListingDetails, read_listing
+from pricing.listings.listed import ListedPrice, ListingDetails, read_listing, strip_html
 
 LONGEST_TITLE = 400
 LONGEST_OPTION = 255  # as long as Shopify allows
+LONGEST_PRODUCER, LONGEST_CATEGORY = 200, 500  # as in the table of listings
 LONGEST_NAME = 500  # of a listing, with its options
 LONGEST_NUMBER = 20  # digits; both shops count in 64 bits
 # A net price that the shop calculated from a gross one, such as 16.528926.
@@ -53,10 +54,26 @@ class ShopUpdate:
     family: ProductFamily | None = None
 
 
-def describe(title: str, options: Iterable[str], *, gtin: str) -> ListingDetails:
+def describe(
+    title: str, options: Iterable[str], *, gtin: str, producer: str = "", category: str = ""
+) -> ListingDetails:
     """Reads a listing from a product's title and the options of its variant: size, vintage, or more of the name."""
     size, vintage, rest = sort_options(options)
-    return read_listing(" ".join([title, *rest])[:LONGEST_NAME], size=size, vintage=vintage, gtin=gtin)
+    return read_listing(
+        " ".join([title, *rest])[:LONGEST_NAME],
+        size=size,
+        vintage=vintage,
+        gtin=gtin,
+        producer=producer,
+        category=category,
+    )
+
+
+def names(*values: Any, longest: int) -> str:
+    """Joins texts, and the names of objects in lists. They only describe a wine, so anything else is left out."""
+    flat = [each for value in values for each in (value if isinstance(value, list) else [value])]
+    found = (each.get("name") if isinstance(each, dict) else each for each in flat)
+    return ", ".join(strip_html(each).strip() for each in found if isinstance(each, str) and each.strip())[:longest]
 
 
 def price(value: Any, field: str, currency: str) -> Decimal | None:

@@ -29,7 +29,7 @@ from pricing.feeds.shops import product_page, shopify, silence, woocommerce
 from pricing.feeds.shops.common import ProductFamily, ShopUpdate
 from pricing.feeds.strict_json import parse_json
 from pricing.listings import services as listings_services
-from pricing.listings.matching import ListedPrice
+from pricing.listings.listed import ListedPrice
 from pricing.listings.services import ListingResult
 from pricing.listings.state import listing_details
 from pricing.models import Listing, Merchant, SigningSecret, VariableProduct

@@ -19,7 +19,7 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ShopUpdate
 from pricing.feeds.strict_json import Number
-from pricing.listings.matching import ListedPrice
+from pricing.listings.listed import ListedPrice
 from pricing.times import parse_time
 
 SIGNATURE = "x-shopify-hmac-sha256"
@@ -86,6 +86,8 @@ def _read_variants(
 ) -> Iterator[ListedPrice]:
     title = common.text(product.get("title"), "title", longest=common.LONGEST_TITLE)
     handle, image_url = common.link(product.get("handle")), common.first_image(product.get("images"))
+    producer = common.names(product.get("vendor"), longest=common.LONGEST_PRODUCER)
+    category = common.names(product.get("product_type"), product.get("tags"), longest=common.LONGEST_CATEGORY)
     variants = product.get("variants")
     if not isinstance(variants, list) or not all(isinstance(variant, dict) for variant in variants):
         raise FeedError(422, "invalid_product", "`variants` must be a list.", field="variants")
@@ -99,7 +101,13 @@ def _read_variants(
         price = common.price(variant.get("price"), f"{at}.price", currency)
         yield ListedPrice(
             source_id=prefix + common.numeric_id(variant.get("id"), f"{at}.id"),
-            listed=common.describe(title, [each for each in options if each not in ("", ONLY_VARIANT)], gtin=barcode),
+            listed=common.describe(
+                title,
+                [each for each in options if each not in ("", ONLY_VARIANT)],
+                gtin=barcode,
+                producer=producer,
+                category=category,
+            ),
             price=price if for_sale else None,
             currency=currency,
             occurred_at=occurred_at,

@@ -17,7 +17,7 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ProductFamily, ShopUpdate
 from pricing.feeds.strict_json import Number
-from pricing.listings.matching import ListedPrice
+from pricing.listings.listed import ListedPrice
 
 SIGNATURE = "x-wc-webhook-signature"
 TOPIC = "x-wc-webhook-topic"
@@ -52,9 +52,11 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     title = common.text(product.get("name"), "name", longest=common.LONGEST_TITLE)
     price = common.price(product.get("price"), "price", currency)
     gtin = common.text(product.get("global_unique_id"), "global_unique_id", longest=common.LONGEST_OPTION)
+    producer = common.names(product.get("brands"), longest=common.LONGEST_PRODUCER)
+    category = common.names(product.get("categories"), product.get("tags"), longest=common.LONGEST_CATEGORY)
     listed_price = ListedPrice(
         source_id=source_id,
-        listed=common.describe(title, _options(product, title), gtin=gtin),
+        listed=common.describe(title, _options(product, title), gtin=gtin, producer=producer, category=category),
         price=price if is_published else None,
         currency=currency,
         occurred_at=occurred_at,

@@ -36,9 +36,10 @@ _SHOPIFY_COLUMNS = {
     "image": ("image src", "product image url"),
     "vendor": ("vendor",),
     "type": ("type",),
+    "tags": ("tags",),
     "variant_image": ("variant image", "variant image url"),
 }
-_PRODUCT_FIELDS = ("title", "published", "status", "image", "vendor", "type")
+_PRODUCT_FIELDS = ("title", "published", "status", "image", "vendor", "type", "tags")
 _OVERSELLING_POLICIES = frozenset({"continue", "true"})
 
 
@@ -89,7 +90,7 @@ class _VariantBuilder(csv_rows.RowBuilder):
                 url=f"/products/{row['handle']}",
                 image_url=row.get("variant_image") or row["image"],
                 producer=row["vendor"],
-                category=row["type"],
+                category=", ".join(filter(None, (row["type"], row["tags"]))),
             )
         )
 

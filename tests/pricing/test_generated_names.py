@@ -1,4 +1,4 @@
-"""Postgres generates the same names for a wine as Python, and finds wines by them."""
+"""Postgres normalizes the names of a wine as Python does."""
 
 import pytest
 from django.db import connection
@@ -6,8 +6,6 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from pricing.listings.details import ABBREVIATED, comparable
-from pricing.listings.matching import possible_names, read_listing
-from pricing.listings.state import find_wines
 from pricing.models import Wine
 from tests import cast
 
@@ -54,24 +52,7 @@ def test_sql_and_python_have_the_same_abbreviations(word):
 
 
 @pytest.mark.django_db
-@pytest.mark.parametrize("region", ["", "Saint-Estèphe"])
-@pytest.mark.parametrize("producer", ["", "Château Montrose", "Ch. Montrose"])
-def test_the_generated_names_are_those_of_the_candidate(producer, region):
-    wine = cast.wine(producer=producer, region=region)
-    wine.refresh_from_db()
-    assert set(wine.names) == possible_names(wine)
-    Wine.objects.update(name="La Dame de Montrose")
-    wine.refresh_from_db()
-    assert set(wine.names) == possible_names(wine)
-
-
-@pytest.mark.django_db
-def test_candidates_are_found_by_index():
-    for n in range(20):
-        cast.wine(str(n), name=f"Cuvée {n}")
-    listed = [read_listing("Cuvée 3 2016 75cl"), read_listing("Château Montrose Cuvée 4 2016 75cl")]
-    assert sorted(find_wines(listed)) == ["wn_3", "wn_4"]
-    with connection.cursor() as cursor:
-        cursor.execute("SET LOCAL enable_seqscan = off")
-        query = Wine.objects.filter(names__overlap=["cuvee 3"], retired_at__isnull=True)
-        assert "pricing_wine_by_names" in query.explain()
+def test_the_generated_names_have_the_producer_and_region_or_not():
+    cast.wine(name="La Dame", producer="Ch. Montrose", region="St-Estèphe")
+    names = {"la dame", "chateau montrose la dame", "la dame chateau montrose"}
+    assert set(Wine.objects.get().names) == names | {f"{name} saint estephe" for name in names}

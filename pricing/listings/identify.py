@@ -1,0 +1,238 @@
+"""Finds the wine of each product of one merchant, adds the wines that are missing, and lets wines remember listings.
+
+The rules are in matching.py. `Identifier.identify` only reads, so previews use it too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from decimal import Decimal
+from typing import NamedTuple
+
+from jobs.lib.database import fetch_by_index, fetch_tuples
+from pricing import labels
+from pricing.constants import PRICE_CURRENCY
+from pricing.currencies import exchange_rates
+from pricing.listings import matching, state, wine_store
+from pricing.listings.bottle_sizes import Packing
+from pricing.listings.known_wines import AliasSource, KnownWines
+from pricing.listings.listed import ListingDetails, MatchedBy
+from pricing.listings.matching import Description, KnownWine, SoughtWine
+from pricing.listings.new_wines import WineProfile
+from pricing.listings.products import is_wine
+from pricing.models import Listing, Merchant, Wine
+
+MAX_DUPLICATES = 2  # that are noted for one new wine
+MAX_ALIASES = 10  # of one listing: some shops change their titles every day
+# A merchant's files and its webhooks have different IDs for the same products, so they are not compared.
+FIND_SHOP_LISTINGS = """
+SELECT wine_id, source_id, title, producer, category FROM pricing_listing
+WHERE wine_id = ANY (%(ids)s) AND merchant_id || '' = %(merchant)s AND in_file = %(in_file)s
+"""
+# Returns those of some source IDs that the file that is being imported has.
+FindInFile = Callable[[Collection[str]], Collection[str]]
+
+
+class Item(NamedTuple):
+    """A product of the merchant. `before` is what it was when it was matched to the wine `wine_id`, if it was."""
+
+    source_id: str
+    listed: ListingDetails
+    price: Decimal | None = None
+    currency: str = ""
+    before: Item | None = None
+    wine_id: str = ""
+    matched_by: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Identified:
+    """The wine of a product. Without one, the product is either `unlisted` or `unmatched`, for that reason."""
+
+    wine: KnownWine | None = None
+    by: str = ""
+    unlisted: str = ""
+    unmatched: str = ""
+
+
+class Identifier:
+    """Identifies products in turn: a new wine is known to the following ones.
+
+    To store the results, call `lock` before `identify`, and pass `changes` to the functions of wine_store.py.
+    """
+
+    def __init__(self, merchant: Merchant, *, now: datetime, in_file: FindInFile | None = None) -> None:
+        self.merchant, self.now, self.in_file = merchant, now, in_file
+        self.known = KnownWines()
+        self.changes = wine_store.WineChanges()
+        self._has_shop_names: set[str] = set()
+
+    def identify(self, items: Sequence[Item]) -> list[Identified]:
+        products = self._make_products(items)
+        sought = [product.description for item, product in zip(items, products, strict=True) if _is_sought(item)]
+        self.known.load_near(sought, wine_ids={id_ for item in items for id_ in (item.wine_id, item.listed.wine_id)})
+        self._load_shop_names({item.source_id for item in items})
+        # Listings that keep their wine come first, so that a new product of the shop cannot take it.
+        kept = [self._keep(item, product) for item, product in zip(items, products, strict=True)]
+        return [found or self._find(item, product) for found, item, product in zip(kept, items, products, strict=True)]
+
+    def add_wine(self, product: SoughtWine, finding: matching.FoundWine, facts: WineProfile | None = None) -> KnownWine:
+        """Plans a new wine, with the name of its other vintages if we know them."""
+        described = product.description
+        facts = facts or (finding.family.facts if finding.family else described.facts)
+        year = described.vintage.year if described.vintage else None
+        wine_id = wine_store.make_id(described, self.merchant.pk or "")
+        wine = KnownWine(wine_id, facts, year, described.vintage is None, described.size_ml)
+        self.known.add(wine, matching.describe_facts(facts, wine))
+        self.changes.new_wines[wine] = described
+        self.changes.duplicates += [(wine, other) for other in finding.doubtful[:MAX_DUPLICATES]]
+        return wine
+
+    def note(self, wine: KnownWine, product: SoughtWine) -> None:
+        """Lets a wine remember a product that is this wine."""
+        described, source = product.description, AliasSource(self.merchant.pk or "", product.source_id)
+        own = wine.descriptions[0]
+        if (described.vintage, described.size_ml) != (own.vintage, own.size_ml):
+            described = replace(described, vintage=own.vintage, size_ml=own.size_ml)
+        wine.shop_names[product.source_id] = described.name
+        for currency, price in product.prices.items():
+            wine.prices.setdefault(currency, []).append(price)
+        aliases = self.known.aliases[wine, source]
+        if len(aliases) < MAX_ALIASES and all(_alias(each) != _alias(described) for each in aliases):
+            aliases.append(described)
+            self.known.add(wine, described)
+            self.changes.aliases.append((wine, source, described))
+
+    def make_product(self, item: Item) -> SoughtWine:
+        default_size_ml = self.merchant.default_size_ml
+        return SoughtWine(
+            matching.describe_listing(item.listed, shop=self.merchant.name, default_size_ml=default_size_ml),
+            item.source_id,
+            has_size=bool(item.listed.packing or default_size_ml),
+            prices={item.currency: float(item.price)} if item.price else {},
+        )
+
+    def _make_products(self, items: Sequence[Item]) -> list[SoughtWine]:
+        """Adds the prices in dollars, however old the rate is: they only tell cheap wines from dear ones."""
+        products = [self.make_product(item) for item in items]
+        day = self.now.astimezone(UTC).date()
+        if wanted := {(item.currency, day) for item in items if item.price and item.currency != PRICE_CURRENCY}:
+            rates = exchange_rates.find_rates(wanted, any_age=True)
+            for item, product in zip(items, products, strict=True):
+                if item.price and (rate := rates.get((item.currency, day))) and (usd := rate.to_usd(item.price)):
+                    product.prices[PRICE_CURRENCY] = float(usd)
+        return products
+
+    def _load_shop_names(self, changed: Collection[str]) -> None:
+        """Loads what else the shop sells as the known wines. Without IDs, a reworded row replaces an older listing."""
+        wine_ids = sorted(self.known.by_id.keys() - self._has_shop_names)
+        self._has_shop_names.update(wine_ids)
+        if not (wine_ids and self.merchant.pk):
+            return
+        values = {"ids": wine_ids, "merchant": self.merchant.pk, "in_file": self.in_file is not None}
+        rows = [row for row in fetch_by_index(FIND_SHOP_LISTINGS, values) if row[1] not in changed]
+        current = set(self.in_file([row[1] for row in rows])) if self.in_file and rows else None
+        for wine_id, source_id, title, producer, category in rows:
+            if current is None or source_id in current:
+                wine = self.known.by_id[wine_id]
+                producer_name = producer if matching.is_producer(producer, shop=self.merchant.name) else ""
+                described = replace(wine.descriptions[0], title=title, producer=producer_name, category=category)
+                wine.shop_names[source_id] = described.name
+
+    def _keep(self, item: Item, product: SoughtWine) -> Identified | None:
+        """Returns the wine that a changed listing had before, if it still is that wine."""
+        wine = self.known.by_id.get(item.wine_id)
+        if wine is None or item.before is None or item.listed.unclear or matching.find_mismatch(item.listed, wine):
+            return None
+        if item.listed.wine_id:
+            is_kept = item.listed.wine_id == item.before.listed.wine_id
+        else:
+            by_person = item.matched_by == MatchedBy.PERSON
+            is_kept = matching.is_still_same_wine(product, self.make_product(item.before), wine, by_person=by_person)
+        if not is_kept:
+            return None
+        self.note(wine, product)
+        return Identified(wine, item.matched_by)
+
+    def _find(self, item: Item, product: SoughtWine) -> Identified:
+        listed = item.listed
+        if listed.wine_id:
+            return self._find_by_id(item, product)
+        if (is_a_wine := is_wine(listed)) is False:
+            return self._refuse(labels.NOT_A_WINE)
+        if not _is_sought(item):
+            return Identified(unmatched=listed.unclear) if listed.unclear else self._refuse(labels.ONLY_SINGLE_BOTTLES)
+        finding = matching.find_wine(product, self.known.near(product.description))
+        if finding.wine and finding.wine.is_retired:
+            return self._refuse(labels.WINE_RETIRED)
+        if finding.wine is None:
+            if not self.merchant.adds_wines:
+                return Identified(unmatched=labels.ADDING_WINES_OFF)
+            if not product.description.clean_title:
+                return Identified(unmatched=labels.NAME_MISSING)
+            if not (is_a_wine or finding.doubtful or finding.family):
+                return Identified(unlisted=labels.MAYBE_NOT_A_WINE)
+        wine = finding.wine or self.add_wine(product, finding)
+        self.note(wine, product)
+        return Identified(wine, finding.by.value)
+
+    def _find_by_id(self, item: Item, product: SoughtWine) -> Identified:
+        """Takes the merchant's word for which of our wines it is, unless the size or vintage is another."""
+        wine = self.known.by_id.get(item.listed.wine_id)
+        if wine is None or wine.is_retired:
+            return Identified(unmatched=labels.UNKNOWN_WINE_ID)
+        if problem := self._find_problem(item.listed, wine):
+            return Identified(unmatched=problem)
+        self.note(wine, product)
+        return Identified(wine, MatchedBy.WINE_ID.value)
+
+    def _find_problem(self, listed: ListingDetails, wine: KnownWine) -> str | None:
+        if listed.packing is None and self.merchant.default_size_ml:
+            listed = replace(listed, packing=Packing(1, self.merchant.default_size_ml))
+        return listed.unclear or matching.find_mismatch(listed, wine)
+
+    def _refuse(self, reason: str) -> Identified:
+        """An operator decides about all other products of a merchant whose wines we do not add."""
+        return Identified(unlisted=reason) if self.merchant.adds_wines else Identified(unmatched=reason)
+
+
+def lock() -> None:
+    """Keeps others from adding wines until the transaction ends: two shops may list the same new wine."""
+    fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended('new wines', 0))")
+
+
+def item_of(listing: Listing) -> Item:
+    return Item(listing.source_id, state.listing_details(listing), listing.price, listing.currency)
+
+
+def add_wine_for(listing: Listing, *, now: datetime) -> Wine:
+    """Adds a wine with the listing's name, whichever wines exist. Changes nothing else. Call it in a transaction."""
+    identifier = Identifier(listing.merchant, now=now)
+    wine = identifier.add_wine(identifier.make_product(item_of(listing)), matching.FoundWine())
+    wine_store.save_wines(identifier.changes)
+    wine_store.remember(identifier.changes, now=now)
+    return Wine.objects.get(pk=wine.id)
+
+
+def find_new_aliases(listings: Iterable[Listing], *, now: datetime) -> wine_store.WineChanges:
+    """Returns the aliases that the wines of these matched listings lack, for `wine_store.remember`."""
+    matched = [each for each in listings if each.wine_id]
+    known, changes = KnownWines(), wine_store.WineChanges()
+    known.load({each.wine_id for each in matched if each.wine_id})
+    for listing in matched:
+        identifier = Identifier(listing.merchant, now=now)
+        identifier.known, identifier.changes = known, changes
+        if wine := known.by_id.get(listing.wine_id or ""):
+            identifier.note(wine, identifier.make_product(item_of(listing)))
+    return changes
+
+
+def _is_sought(item: Item) -> bool:
+    listed = item.listed
+    return not (listed.unclear or listed.wine_id or (listed.packing and listed.packing.pack > 1))
+
+
+def _alias(description: Description) -> tuple[str, ...]:
+    return description.title, description.producer, description.gtin, description.lwin

@@ -1,0 +1,143 @@
+"""Describes a merchant's listing and its price, as every source of prices passes them on. Pure."""
+
+from __future__ import annotations
+
+import html
+import re
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+from enum import StrEnum
+
+from pricing.listings.bottle_sizes import Packing, UnclearSizeError, read_packing
+from pricing.listings.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
+from pricing.listings.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage
+from pricing.search.text import fold
+
+# Texts in `unclear` are stored and compared: with another wording, a listing's details count as changed.
+DIFFERENT_SIZES = "The listing names different sizes."
+MAX_TITLE_LENGTH = 500  # as in the table of listings
+_DIGITS = re.compile("[0-9]{2}")
+_TAG = re.compile(r"<[^<>]{1,200}>")
+
+
+class MatchedBy(StrEnum):
+    WINE_ID = "wine_id"
+    LWIN = "lwin"
+    GTIN = "gtin"
+    NAME = "name"
+    PERSON = "person"
+
+
+@dataclass(frozen=True, slots=True)
+class ListingDetails:
+    """The merchant's description of a listing. Unknown values are None or "".
+
+    `unclear` says why the size or the number of bottles is not certain. Such a listing is never matched automatically.
+    """
+
+    title: str
+    name: str
+    vintage: Vintage | None
+    packing: Packing | None
+    gtin: str = ""
+    lwin: str = ""
+    wine_id: str = ""
+    unclear: str = ""
+    producer: str = ""
+    category: str = ""  # its kind and origin in the merchant's words: “Red wine, France”
+
+
+@dataclass(frozen=True, slots=True)
+class ListedPrice:
+    """A listing with the merchant's own ID, and its price, which counts only while it is `in_stock`."""
+
+    source_id: str
+    listed: ListingDetails
+    price: Decimal | None
+    currency: str
+    occurred_at: datetime
+    in_stock: bool = True
+    tax: str = ""  # see constants.TAXES
+    url: str = ""  # of the product's page, as the merchant writes it: possibly relative to the website
+    image_url: str = ""
+    quantity: int | None = None  # bottles in stock, if known
+
+
+def read_listing(
+    title: str,
+    *,
+    size: str = "",
+    vintage: str = "",
+    gtin: str = "",
+    lwin: str = "",
+    wine_id: str = "",
+    producer: str = "",
+    category: str = "",
+) -> ListingDetails:
+    """Combines a listing's title and fields. A field beats the title, and an invalid one is left out. Never raises.
+
+    `size` is a text about the size only, such as the name of a variant.
+    """
+    title, unclear, from_vintage = strip_html(title), "", None
+    try:
+        from_vintage = read_vintage(vintage) if vintage else None
+    except UnclearVintageError:
+        if _DIGITS.search(vintage) and vintage not in title:  # “2019/20” tells this wine from “2021/22”
+            title = f"{title[: MAX_TITLE_LENGTH - 21]} {vintage[:20]}"
+    try:
+        from_title = read_title(title)
+    except UnclearSizeError as error:
+        from_title = read_name_and_vintage(fold(title))
+        unclear = f"size: {error}"
+    from_size, from_lwin, valid_gtin = None, Lwin(""), ""
+    try:
+        from_size = read_packing(size) if size.strip() else None
+    except UnclearSizeError as error:
+        unclear = f"size: {error}"
+    if from_size and unclear and _is_explained(title, from_size):
+        unclear = ""
+    with suppress(InvalidCodeError):
+        from_lwin = read_lwin(lwin) if lwin else from_lwin
+    with suppress(InvalidCodeError):
+        valid_gtin = read_gtin(gtin) if gtin else ""
+    packing, is_certain = _choose_packing(from_size, from_lwin.packing, from_title.packing)
+    return ListingDetails(
+        title=title,
+        name=from_title.name,
+        vintage=from_vintage or from_lwin.vintage or from_title.vintage,
+        packing=packing,
+        gtin=valid_gtin,
+        lwin=from_lwin.wine,
+        wine_id=wine_id,
+        unclear=unclear or ("" if is_certain else DIFFERENT_SIZES),
+        producer=producer,
+        category=category,
+    )
+
+
+def strip_html(text: str) -> str:
+    """Converts HTML, which shop systems put into names, to text: `Ch&acirc;teau <b>Montrose</b>`."""
+    if "&" in text:
+        text = html.unescape(html.unescape(text))  # some feeds escape twice
+    return " ".join(_TAG.sub(" ", text).split()) if "<" in text else text
+
+
+def _is_explained(title: str, stated: Packing) -> bool:
+    """Returns whether a field settles the unclear size of a title: “Jeroboam” with 3 l, or “OWC” with 6 x 75cl."""
+    count = f"{stated.pack} x " if stated.pack > 1 else ""
+    try:
+        return read_title(f"{title}, {count}{stated.size_ml} ml").packing == stated
+    except UnclearSizeError:
+        return False
+
+
+def _choose_packing(*found: Packing | None) -> tuple[Packing | None, bool]:
+    """Returns the first packing, and whether it is certain. A pack never loses against a single bottle."""
+    packings = [each for each in found if each]
+    pack = next((each for each in packings if each.pack > 1), None)
+    if pack is None:
+        return next(iter(packings), None), True
+    is_certain = all(each in (pack, Packing(1, pack.size_ml)) for each in packings)
+    return pack if is_certain else None, is_certain

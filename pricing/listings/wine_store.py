@@ -1,0 +1,109 @@
+"""Stores what the matcher has decided: new wines, aliases, keys and likely duplicates."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from hashlib import blake2b
+
+from jobs.lib.database import execute, fetch_tuples
+from jobs.messages import dumps
+from pricing.listings import keys
+from pricing.listings.known_wines import AliasSource, save_keys
+from pricing.listings.matching import Description, KnownWine, describe_facts
+from pricing.models import Wine
+from pricing.wines import publish_described
+
+# One JSON parameter each: model instances would take longer than everything else.
+INSERT_WINES = """
+INSERT INTO pricing_wine (id, name, producer, vintage, vintage_unknown, size_ml, colour, country, region, gtin, lwin,
+                          keys_version)
+SELECT id, name, producer, vintage, vintage_unknown, size_ml, colour, country, region, gtin, lwin, %s
+FROM jsonb_populate_recordset(NULL::pricing_wine, %s::jsonb) ON CONFLICT (id) DO NOTHING RETURNING id
+"""
+INSERT_ALIASES = """
+INSERT INTO pricing_winealias (wine_id, merchant_id, source_id, title, producer, category, gtin, lwin)
+SELECT wine_id, merchant_id, source_id, title, producer, category, gtin, lwin
+FROM jsonb_populate_recordset(NULL::pricing_winealias, %s::jsonb)
+"""
+INSERT_DUPLICATES = """
+INSERT INTO pricing_likelyduplicate (wine_id, other_id) SELECT * FROM unnest(%s::text[], %s::text[])
+ON CONFLICT DO NOTHING
+"""
+MISSING_FACTS = ("colour", "country", "region")  # that a later listing may add
+
+
+@dataclass
+class WineChanges:
+    """What is to be stored. `new_wines` has the description that each one was made from."""
+
+    new_wines: dict[KnownWine, Description] = field(default_factory=dict)
+    aliases: list[tuple[KnownWine, AliasSource, Description]] = field(default_factory=list)
+    duplicates: list[tuple[KnownWine, KnownWine]] = field(default_factory=list)
+
+
+def make_id(described: Description, *more: str) -> str:
+    """Returns the same ID whenever a wine is described in the same way."""
+    words = (described.producer, described.clean_title, str(described.vintage), str(described.size_ml), *more)
+    return "wn_" + blake2b("\x1f".join(words).encode(), digest_size=6).hexdigest()
+
+
+def save_wines(changes: WineChanges) -> None:
+    """Inserts the new wines. One whose ID is taken gets another."""
+    waiting = dict(changes.new_wines)
+    while waiting:
+        by_id = {wine.id: wine for wine in waiting}
+        rows = [_columns(wine, waiting[wine]) for wine in by_id.values()]
+        for (wine_id,) in fetch_tuples(INSERT_WINES, [keys.VERSION, dumps(rows)]):
+            del waiting[by_id[wine_id]]
+        for wine, described in waiting.items():
+            wine.id = make_id(described, wine.id)
+
+
+def remember(changes: WineChanges, *, now: datetime) -> None:
+    """Stores the rest, after `save_wines`, and publishes `wine.described`. The caller has locked the wines."""
+    if not (changes.aliases or changes.new_wines):
+        return
+    described = [(wine, description) for wine, _, description in changes.aliases]
+    for wine, description in described:
+        if wine not in changes.new_wines:
+            _add_missing_facts(wine, description)
+    described += [(wine, wine.descriptions[0]) for wine in changes.new_wines]
+    save_keys((key, wine.id) for wine, description in described for key in description.keys.stored)
+    save_aliases(changes)
+    if changes.duplicates:
+        execute(INSERT_DUPLICATES, [[each.id for each in side] for side in zip(*changes.duplicates, strict=True)])
+    publish_described({wine.id: wine.full_name for wine, _ in described}, now=now)
+
+
+def save_aliases(changes: WineChanges) -> None:
+    if changes.aliases:
+        execute(INSERT_ALIASES, [dumps([_alias_columns(*alias) for alias in changes.aliases])])
+
+
+def _add_missing_facts(wine: KnownWine, description: Description) -> None:
+    """Fills in what the first shop has left out. Names stay, since they link the vintages of a wine."""
+    missing = [name for name in MISSING_FACTS if not getattr(wine.facts, name)]
+    if not missing:
+        return
+    facts = description.facts
+    if wine.facts.country not in ("", facts.country):
+        return
+    if found := {name: value for name in missing if (value := getattr(facts, name))}:
+        Wine.objects.filter(pk=wine.id, **dict.fromkeys(found, "")).update(**found)
+        wine.facts = replace(wine.facts, **found)
+        wine.descriptions[0] = describe_facts(wine.facts, wine)
+
+
+def _columns(wine: KnownWine, described: Description) -> dict[str, object]:
+    facts = wine.facts
+    return {
+        **{"id": wine.id, "name": facts.name, "producer": facts.producer, "colour": facts.colour},
+        **{"vintage": wine.vintage, "vintage_unknown": wine.vintage_unknown, "size_ml": wine.size_ml},
+        **{"country": facts.country, "region": facts.region, "gtin": described.gtin, "lwin": described.lwin},
+    }
+
+
+def _alias_columns(wine: KnownWine, source: AliasSource, described: Description) -> dict[str, str]:
+    texts = {name: getattr(described, name) for name in ("title", "producer", "category", "gtin", "lwin")}
+    return {"wine_id": wine.id, **source._asdict(), **texts}
