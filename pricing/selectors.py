@@ -17,7 +17,7 @@ from pricing.history.price_steps import ObservedPrice, PriceStep, best_price_ste
 from pricing.listings.details import comparable
 from pricing.models import Offer, PriceHistory, Wine
 from pricing.models.fields import TAX_LABELS
-from pricing.models.offer_details import DETAIL_FIELDS
+from pricing.models.offer_details import OFFER_DETAILS
 
 CHART_PERIOD = timedelta(days=90)
 WEEK = timedelta(days=7)
@@ -46,7 +46,7 @@ SELECT offer.wine_id, offer.merchant_id, merchant.name AS merchant_name, price_u
 FROM pricing_offer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 WHERE offer.wine_id = ANY(%(wine_ids)s) {condition} ORDER BY price_usd, merchant.name
 """
-_DETAILS = ", ".join(f"offer.{name}" for name in DETAIL_FIELDS)
+_DETAILS = ", ".join(f"offer.{name}" for name in OFFER_DETAILS)
 ALL_OFFERS = OFFERS.format(details=_DETAILS, condition="")
 OFFERS_IN_STOCK = OFFERS.format(details=_DETAILS, condition="AND withdrawn_at IS NULL")
 # Prices by time, with NULL where an offer was withdrawn. That comes after a price of the same time.
@@ -202,5 +202,5 @@ def _fetch_offers(sql: str, wine_ids: Iterable[str], *, earlier: datetime | None
 
 
 def _current_offer(*, tax: str, website: str, **columns: Any) -> CurrentOffer:
-    details = {name: columns.pop(name) for name in DETAIL_FIELDS}
+    details = {name: columns.pop(name) for name in OFFER_DETAILS}
     return CurrentOffer(**columns, tax=TAX_LABELS.get(tax, ""), url=details["url"] or website, details=details)

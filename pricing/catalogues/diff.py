@@ -14,6 +14,7 @@ from typing import NamedTuple
 from psycopg import sql
 
 from jobs.lib.database import fetch_tuples
+from pricing.catalogues.staging import DETAILS_IN_FILES
 from pricing.constants import PRICE_CURRENCY
 from pricing.listings.state import RowDigests
 
@@ -40,11 +41,11 @@ class ChangedRow(NamedTuple):
 
 
 # `reading` identifies how texts are interpreted, so that all digests change when that does.
-ROW_DIGESTS = """
-hashtextextended(concat_ws(E'\\x1f', s.title, s.size, s.vintage, s.gtin, s.lwin, s.wine_id,
+ROW_DIGESTS = rf"""
+hashtextextended(concat_ws(E'\x1f', s.title, s.size, s.vintage, s.gtin, s.lwin, s.wine_id,
                            nullif(s.producer, ''), nullif(s.category, '')), %(reading)s) AS details,
-hashtextextended(concat_ws(E'\\x1f', s.price, s.currency, s.availability, s.url, s.image_url), %(reading)s)
-    AS price_digest
+hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability,
+                           {", ".join(f"s.{name}" for name in DETAILS_IN_FILES)}), %(reading)s) AS price_digest
 """
 # Offers with their price in the merchant's own currency.
 OFFERS = f"""

@@ -34,7 +34,7 @@ from pricing.catalogues.readers.prices import (
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text
 from pricing.catalogues.report import Problem, Problems
-from pricing.catalogues.staging import NumberedRow
+from pricing.catalogues.staging import DETAILS_IN_FILES, NumberedRow
 from pricing.listings.bottle_sizes import Packing
 from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueSettings
@@ -257,7 +257,6 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         tax=settings.tax,
         occurred_at=now,
         in_stock=in_stock,
-        url=raw.url,
-        image_url=raw.image_url,
+        offer_details={name: getattr(raw, name) for name in DETAILS_IN_FILES},
         quantity=read_quantity(raw.availability),
     )

@@ -17,9 +17,11 @@ from psycopg import sql
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from pricing.catalogues.readers.rows import RawRow
 from pricing.models import CatalogueFile
+from pricing.models.offer_details import OFFER_DETAILS
 
 PREFIX = "pricing_stage_"
 # CSV is written and parsed in C on both sides. An empty cell is "", but NULL in the column `n`.
+DETAILS_IN_FILES = tuple(name for name in OFFER_DETAILS if name in RawRow._fields)
 COPY = f"COPY {{table}} FROM STDIN (FORMAT csv, FORCE_NOT_NULL ({', '.join(RawRow._fields)}))"
 # Prices whose cell has neither a currency sign nor a code.
 COUNT_WITHOUT_CURRENCY = """

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from datetime import datetime
 from decimal import Decimal
 from typing import Any
@@ -20,7 +21,7 @@ from pricing.constants import (
 )
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
-from pricing.offers.rules import PriceObservation
+from pricing.offers.rules import PriceObservation, known_details
 from pricing.times import parse_time
 
 LONGEST_DELIVERY_ID = 200
@@ -29,8 +30,9 @@ PRICE_PATTERN = r"(?:0|[1-9][0-9]{0,11})(?:\.[0-9]{1,2})?"
 WINE_ID_PATTERN = r"wn_[A-Za-z0-9_]{1,37}"
 _PRICE, _WINE_ID = re.compile(PRICE_PATTERN), re.compile(WINE_ID_PATTERN)
 _QUANTITY = re.compile(r"[0-9]{1,7}")
-_LINK_FIELDS = frozenset({"url", "image_url"})
-LENIENT_FIELDS = _LINK_FIELDS | {"quantity"}  # ignored if they cannot be used
+# The fields of the model OfferDetails that feeds carry. Each function checks a text, and returns "" if it is unusable.
+_DETAIL_READERS: dict[str, Callable[[str], Any]] = {"url": read_link, "image_url": read_link}
+LENIENT_FIELDS = frozenset({*_DETAIL_READERS, "quantity"})  # ignored if they cannot be used
 OBSERVATION_FIELDS = LENIENT_FIELDS | {
     "wine_id",
     "price",
@@ -77,7 +79,7 @@ def read_observation(item: dict[str, Any], path: str, now: datetime) -> PriceObs
     when = read_time(item.get("occurred_at"), f"{path}occurred_at", now)
     if price is None:
         return PriceObservation(wine_id, None, when, withdrawn=True)
-    return PriceObservation.of(wine_id, price, currency, when, tax=tax, quantity=_quantity(item), **_links(item))
+    return PriceObservation.of(wine_id, price, currency, when, tax=tax, quantity=_quantity(item), **_details(item))
 
 
 def _is_withdrawn(item: dict[str, Any], path: str) -> bool:
@@ -155,21 +157,21 @@ def read_timestamp(value: Any, field: str) -> datetime:
         raise FeedError(422, "invalid_time", message, field=field) from None
 
 
-def _links(item: dict[str, Any]) -> dict[str, Any]:
-    """Returns the usable links. An unusable one does not cost the merchant the price: it counts as an ignored field."""
-    texts = {name: item[name] for name in _LINK_FIELDS if isinstance(item.get(name), str)}
-    return {name: link for name, text in texts.items() if (link := read_link(text))}
+def _details(item: dict[str, Any]) -> dict[str, Any]:
+    """Returns the usable details. An unusable one does not cost the merchant the price: it counts as ignored."""
+    sent = {name: read(item[name]) for name, read in _DETAIL_READERS.items() if isinstance(item.get(name), str)}
+    return known_details(sent)
 
 
 def _quantity(item: dict[str, Any]) -> int | None:
-    """Returns the number of bottles. Like a link, an unusable one counts as an ignored field."""
+    """Returns the number of bottles. Like a detail, an unusable one counts as an ignored field."""
     value = item.get("quantity")
     text = value.text if isinstance(value, Number) else value
     return int(text) if isinstance(text, str) and _QUANTITY.fullmatch(text) else None
 
 
 def count_ignored(item: dict[str, Any], known: frozenset[str]) -> int:
-    unusable = (known & _LINK_FIELDS & item.keys()) - _links(item).keys()
+    unusable = (_DETAIL_READERS.keys() & known & item.keys()) - _details(item).keys()
     if "quantity" in known & item.keys() and _quantity(item) is None:
         unusable |= {"quantity"}
     return len(item.keys() - known) + len(unusable)

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import html
 import re
+from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
+from typing import Any
 
 from pricing.listings.bottle_sizes import Packing, UnclearSizeError, read_packing
 from pricing.listings.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
@@ -60,9 +62,9 @@ class ListedPrice:
     occurred_at: datetime
     in_stock: bool = True
     tax: str = ""  # see constants.TAXES
-    url: str = ""  # of the product's page, as the merchant writes it: possibly relative to the website
-    image_url: str = ""
     quantity: int | None = None  # bottles in stock, if known
+    # For fields of the model OfferDetails, as the merchant writes them: unchecked, links possibly relative.
+    offer_details: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
 
 def read_listing(

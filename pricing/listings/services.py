@@ -22,7 +22,6 @@ from pricing.listings import identify, matching, state, wine_offers, wine_store
 from pricing.listings.listed import ListedPrice, ListingDetails, MatchedBy
 from pricing.listings.state import (
     DETAIL_COLUMNS,
-    LINK_COLUMNS,
     PRICE_COLUMNS,
     ColumnValues,
     RowDigests,
@@ -361,7 +360,6 @@ def _kept_reason(listing: Listing, new: ListedPrice) -> KeptReason | None:
 def _observation(listing: Listing, new: ListedPrice) -> PriceObservation:
     assert listing.wine_id is not None  # _kept_reason has checked both
     assert new.price is not None
-    links = {name: getattr(listing, name) for name in LINK_COLUMNS}
     return PriceObservation.of(
         listing.wine_id,
         new.price,
@@ -370,5 +368,5 @@ def _observation(listing: Listing, new: ListedPrice) -> PriceObservation:
         tax=new.tax,
         quantity=new.quantity,
         counted_at=None if new.quantity is None else listing.counted_at,
-        **links,
+        **listing.offer_details,
     )

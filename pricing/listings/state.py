@@ -12,11 +12,11 @@ from typing import Any, NamedTuple
 
 from jobs.lib.database import execute
 from jobs.messages import dumps
-from pricing.constants import read_link
 from pricing.listings.bottle_sizes import Packing
 from pricing.listings.details import Vintage
 from pricing.listings.listed import ListedPrice, ListingDetails
 from pricing.models import Listing, Merchant
+from pricing.models.offer_details import OFFER_DETAILS, usable_details
 
 DETAIL_COLUMNS = (
     *("title", "name", "vintage", "non_vintage", "pack", "size_ml"),
@@ -24,9 +24,8 @@ DETAIL_COLUMNS = (
 )
 PRICE_COLUMNS = ("wine_id", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
-LINK_COLUMNS = ("url", "image_url")
 COLUMNS = (
-    *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *LINK_COLUMNS),
+    *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS),
     *("matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
 )
 ColumnValues = dict[str, Any]
@@ -97,9 +96,8 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         if not has_price(new):
             listing.price, listing.occurred_at = None, new.occurred_at
         return
-    for name in LINK_COLUMNS:
-        if link := read_link(getattr(new, name), website=website):
-            setattr(listing, name, link)
+    for name, value in usable_details(new.offer_details, website=website).items():
+        setattr(listing, name, value)
     if has_new_details:
         set_details(listing, new.listed)
         listing.wine, listing.matched_by, listing.set_aside_at = None, "", None  # it is identified again

@@ -7,16 +7,17 @@ the locks of the listings and of their wines.
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from django.db.models import QuerySet
 
 from pricing.constants import CURRENCIES
 from pricing.currencies import exchange_rates
 from pricing.models import Listing, Merchant, Offer, Wine
+from pricing.models.offer_details import OFFER_DETAILS
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations, withdraw_offers
 
@@ -136,18 +137,10 @@ def _with_price(merchant: Merchant, wine_ids: Collection[str]) -> QuerySet[Listi
 
 def _observations(listings: QuerySet[Listing], now: datetime | None = None) -> list[PriceObservation]:
     """Converts listings to price observations. `now` is the time of listings without one."""
-    columns = ("wine_id", "price", "currency", "occurred_at", "counted_at", "quantity", "url", "image_url")
-    rows = listings.order_by("source_id").values_list(*columns)
-    return [
-        PriceObservation.of(
-            wine_id,  # type: ignore[arg-type]
-            price,  # type: ignore[arg-type]
-            currency,
-            at or now,  # type: ignore[arg-type]
-            counted_at=counted_at or at or now,
-            quantity=quantity,
-            url=url,
-            image_url=image_url,
-        )
-        for wine_id, price, currency, at, counted_at, quantity, url, image_url in rows
-    ]
+    columns = ("wine_id", "price", "currency", "occurred_at", "counted_at", "quantity", *OFFER_DETAILS)
+    rows: Iterable[dict[str, Any]] = listings.order_by("source_id").values(*columns)
+    observations = []
+    for row in rows:
+        at = row["occurred_at"] or now
+        observations.append(PriceObservation.of(**{**row, "occurred_at": at, "counted_at": row["counted_at"] or at}))
+    return observations

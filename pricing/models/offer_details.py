@@ -28,11 +28,11 @@ class OfferDetails(models.Model):
     @property
     def offer_details(self) -> dict[str, Any]:
         """Returns the values that are known."""
-        return known_details({name: getattr(self, name) for name in DETAIL_FIELDS})
+        return known_details({name: getattr(self, name) for name in OFFER_DETAILS})
 
 
-DETAIL_FIELDS = {field.name: field for field in OfferDetails._meta.fields}
-UNKNOWN_DETAILS = {name: None if field.null else field.db_default for name, field in DETAIL_FIELDS.items()}
+OFFER_DETAILS = {field.name: field for field in OfferDetails._meta.fields}
+UNKNOWN_DETAILS = {name: None if field.null else field.db_default for name, field in OFFER_DETAILS.items()}
 
 
 def usable_details(sent: Mapping[str, Any], *, website: str) -> dict[str, Any]:
@@ -42,7 +42,7 @@ def usable_details(sent: Mapping[str, Any], *, website: str) -> dict[str, Any]:
 
 
 def _clean(name: str, value: Any, website: str) -> Any:
-    field = DETAIL_FIELDS[name]
+    field = OFFER_DETAILS[name]
     if name.endswith("url"):
         return read_link(value, website=website)
     try:

@@ -12,11 +12,11 @@ from django.db.backends.utils import CursorWrapper
 from jobs.lib.database import run
 from jobs.messages import dumps
 from pricing.models import HeldPrice, Merchant, full_name
-from pricing.models.offer_details import DETAIL_FIELDS, UNKNOWN_DETAILS
+from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS
 from pricing.offers.rules import OfferState
 
 STATE_COLUMNS = tuple(each.name for each in fields(OfferState) if each.name != "details")
-COLUMNS = (*STATE_COLUMNS, *DETAIL_FIELDS)
+COLUMNS = (*STATE_COLUMNS, *OFFER_DETAILS)
 LOCK_WINES = """
 SELECT id, name, vintage, vintage_unknown FROM pricing_wine WHERE id = ANY(%s) AND retired_at IS NULL
 ORDER BY id FOR NO KEY UPDATE
@@ -66,12 +66,12 @@ def _fetch_offers(cursor: CursorWrapper) -> dict[str, OfferState]:
 
 
 def _offer_state(row: dict[str, Any]) -> OfferState:
-    details = {name: row.pop(name) for name in DETAIL_FIELDS}
+    details = {name: row.pop(name) for name in OFFER_DETAILS}
     return OfferState(**row, details=details)
 
 
 def _offer_row(offer: OfferState) -> dict[str, Any]:
-    if unknown := offer.details.keys() - DETAIL_FIELDS.keys():
+    if unknown := offer.details.keys() - OFFER_DETAILS.keys():
         raise TypeError(f"OfferDetails has no field {', '.join(sorted(unknown))}")
     return {name: getattr(offer, name) for name in STATE_COLUMNS} | UNKNOWN_DETAILS | dict(offer.details)
 

@@ -83,7 +83,7 @@ def test_an_immediate_undo_restores_both_offers_of_a_merchant_without_listings()
 
 
 def test_the_old_addresses_lead_to_the_wine_that_stays(alice):
-    sell("x", A, 180, url="https://x.example/montrose")
+    sell("x", A, 180, offer_details={"url": "https://x.example/montrose"})
     work()
     correction = merge()
     page = alice.get(f"/wines/{A}?target=150")

@@ -309,7 +309,7 @@ def test_names_follow_a_correction():
 
 def test_a_picture_follows_the_shop_that_it_is_from():
     url = "https://x.example/bottle.jpg"
-    sell("x", A, 35, image_url=url)
+    sell("x", A, 35, offer_details={"image_url": url})
     sell("y", A, 300)
     WinePicture.objects.create(wine_id=A, url=url, due_at=timezone.now())
     for correct in (merge, lambda: move("x")):

@@ -54,7 +54,7 @@ def test_without_a_website_a_relative_link_is_none() -> None:
 
 def take(merchant, price, *, hours=0, id_="v1", **links):
     at = NOW + timedelta(hours=hours)
-    listed = ListedPrice(id_, read_listing("Ch. Montrose 2016 75cl"), Decimal(price), "USD", at, **links)
+    listed = ListedPrice(id_, read_listing("Ch. Montrose 2016 75cl"), Decimal(price), "USD", at, offer_details=links)
     listings_services.record_prices(merchant=merchant, prices=[listed], attributes={}, now=NOW)
     return Offer.objects.get()
 

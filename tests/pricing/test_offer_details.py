@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 
 from pricing.models import HeldPrice, Offer
-from pricing.models.offer_details import DETAIL_FIELDS, UNKNOWN_DETAILS, usable_details
+from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS, usable_details
 from pricing.offers.release_held_prices import release
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
@@ -14,7 +14,7 @@ from pricing.selectors import all_offers
 from tests.cast import NOW
 
 pytestmark = pytest.mark.django_db
-each_field = pytest.mark.parametrize("name", DETAIL_FIELDS)
+each_field = pytest.mark.parametrize("name", OFFER_DETAILS)
 
 
 def example(name, number):

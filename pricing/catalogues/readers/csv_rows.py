@@ -37,6 +37,7 @@ from pricing.catalogues.readers.sales import UnclearDatesError, current_price, j
 from pricing.catalogues.readers.text_stream import Text
 
 RAW_FIELDS = tuple(ColumnKind(name) for name in RawRow._fields[1:])
+CATEGORY_IN_REST = RawRow._fields.index("category") - len(RawRow._fields)  # counted from the end
 # Fields whose beginning looks complete, but means another product or price.
 AMBIGUOUS_IF_CUT = frozenset(
     map(ColumnKind, ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price"))
@@ -206,7 +207,7 @@ class _CombinedFields:
             availability = NOT_PUBLISHED
         currency = currency or self.columns.currency
         if country or region:
-            rest[-1] = ", ".join(filter(None, (rest[-1], region, country)))
+            rest[CATEGORY_IN_REST] = ", ".join(filter(None, (raw.category, region, country)))
         # Not _replace, which is noticeably slower for a million rows.
         return RawRow._make(
             (line, source_id, title, size, vintage, gtin, lwin, wine_id, price, currency, availability, *rest)

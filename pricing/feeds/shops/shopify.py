@@ -113,8 +113,7 @@ def _read_variants(
             occurred_at=occurred_at,
             in_stock=not _is_sold_out(variant),
             quantity=common.bottles(variant.get("inventory_quantity")) if _is_tracked(variant) else None,
-            url=f"/products/{handle}" if handle else "",
-            image_url=image_url,
+            offer_details={"url": f"/products/{handle}" if handle else "", "image_url": image_url},
         )
 
 

@@ -62,8 +62,10 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
         occurred_at=occurred_at,
         in_stock=product.get("stock_status", "instock") != "outofstock",
         quantity=common.bottles(product.get("stock_quantity")) if product.get("manage_stock") is True else None,
-        url=common.link(product.get("permalink")),
-        image_url=common.first_image(product.get("images")),
+        offer_details={
+            "url": common.link(product.get("permalink")),
+            "image_url": common.first_image(product.get("images")),
+        },
     )
     return ShopUpdate([listed_price], removed=None, occurred_at=occurred_at, family=family)
 
