@@ -8,13 +8,14 @@ database's.
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any, NamedTuple
 
 from django.conf import settings
 from django.db import IntegrityError
 
-from jobs.lib.database import DEFAULT_SETTINGS, INDEX_SETTINGS, execute, run, sqlstate
+from jobs.lib.database import DEFAULT_SETTINGS, INDEX_SETTINGS, execute, run_prepared, sqlstate
 from jobs.messages import Message
 from jobs.queue import SERVER, Partition, delays
 from jobs.queue.settle import HeldDeliveries
@@ -63,8 +64,8 @@ LOCK_SPACE = 0x77696E65  # the first half of the advisory lock's key, which keep
 # Finds the oldest deliveries of the partition (`head`) that are due. With an order, it leaves out those behind a
 # delivery of their key that is delayed (`behind`), or is not due for another reason (`waiting`). `skip_keys` filled the
 # whole head in that way.
-_BEHIND = f"""CASE WHEN %(ordered)s AND {delays.FIRST_DUE.format(number="%(number)s")} IS NOT NULL
-    THEN {delays.BEHIND} END"""
+_HAS_DELAYED = f"({delays.FIRST_DUE.format(number='%(number)s')} IS NOT NULL)"
+_BEHIND = f"CASE WHEN %(ordered)s AND {_HAS_DELAYED} THEN {delays.BEHIND} END"
 READY = f"""
 WITH head AS MATERIALIZED (
     SELECT ctid AS place, id, key, visible_at <= clock_timestamp() AS due, {_BEHIND} AS behind,
@@ -128,9 +129,10 @@ RESULT = f"""
 SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NULL::int,
        jsonb_build_object(
            'seen', scanned.count,
-           'first_id', (SELECT id FROM jobs_delivery
-                        WHERE subscription_id = %(subscription)s AND part = %(part)s AND id >= %(from_id)s
-                        ORDER BY id LIMIT 1),
+           'first_id', CASE WHEN %(ordered)s AND NOT {_HAS_DELAYED} THEN scanned.first ELSE (
+               SELECT id FROM jobs_delivery
+               WHERE subscription_id = %(subscription)s AND part = %(part)s AND id >= %(from_id)s ORDER BY id LIMIT 1
+           ) END,
            'put_aside', aside.count,
            'blocked_keys', CASE WHEN scanned.count = %(window)s AND first.ready IS NULL AND aside.count = 0
                                 THEN (SELECT array_agg(DISTINCT key) FROM head) END,
@@ -144,7 +146,8 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
            'attempt', CASE WHEN batch.count > 0 THEN setval(
                %(attempts)s::text::regclass, (batch.last & {ID_MASK}) << {WORKER_BITS} | %(worker_number)s) END
        )::text AS scan
-FROM first, (SELECT count(*) AS count FROM head) scanned, (SELECT count(*) AS count FROM put_aside) aside,
+FROM first, (SELECT count(*) AS count, min(id) AS first FROM head) scanned,
+     (SELECT count(*) AS count FROM put_aside) aside,
      (SELECT count(*) AS count, max(id) AS last FROM chosen) batch
 UNION ALL
 SELECT taken.id, m.id, m.event_id, m.type, m.key, m.body::text, nullif(m.attributes::text, '{{{{}}}}'),
@@ -268,7 +271,13 @@ def _lock_parameters(partition: Partition) -> dict[str, Any]:
 
 def lock(partition: Partition) -> bool:
     """Locks a partition until the transaction ends. Returns False if another worker has it."""
-    return bool(run(LOCK, _lock_parameters(partition)).fetchone()[0])
+    return bool(run_prepared(LOCK, _lock_parameters(partition)).fetchone()[0])
+
+
+def read_messages(rows: Sequence[tuple[Any, ...]]) -> list[Message]:
+    """Returns the messages of a claim's rows, whose last column is that of the row before them."""
+    make = tuple.__new__  # twice as fast as Message._make
+    return [make(Message, row[:-1]) for row in rows]
 
 
 class AlreadyAppliedError(Exception):
@@ -281,14 +290,14 @@ def take(scan: Scan, batch: int, *, check_ledger: bool = False) -> Batch:
     Raises AlreadyAppliedError if the ledger has one of them. Roll back and try again with `check_ledger`.
     """
     # The lock has a statement of its own, so that the next one sees everything that was committed before we got it.
-    is_ours, attempts, newest, server, *_ = run(LOCK_TO_TAKE, _lock_parameters(scan.partition)).fetchone()
+    is_ours, attempts, newest, server, *_ = run_prepared(LOCK_TO_TAKE, _lock_parameters(scan.partition)).fetchone()
     if not is_ours:
         return Batch(scan.partition, None, [], NOTHING_SCANNED)
     parameters = {**scan.parameters(batch), "attempts": attempts}
     if scan.server not in (None, server):
         parameters["from_id"] = 0
     try:
-        (*_, scanned), *rows = run(TAKE_CHECKED if check_ledger else TAKE, parameters).fetchall()
+        (*_, scanned), *rows = run_prepared(TAKE_CHECKED if check_ledger else TAKE, parameters).fetchall()
     except IntegrityError as error:
         if not check_ledger and sqlstate(error) == UNIQUE_VIOLATION:
             raise AlreadyAppliedError from error
@@ -298,7 +307,7 @@ def take(scan: Scan, batch: int, *, check_ledger: bool = False) -> Batch:
     return Batch(
         scan.partition,
         None,
-        [Message._make(row[:-1]) for row in rows],
+        read_messages(rows),
         ScanResult(**{each.name: found[each.name] for each in fields(ScanResult)}),
         None if found["fresh"] is None else set(found["fresh"]),
         found["crashed"] and BatchAttempt(*found["crashed"]),

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 
 from django.conf import settings
 
-from jobs.lib.database import execute, fetch_by_index, fetch_tuples
+from jobs.lib.database import DEFAULT_SETTINGS, INDEX_SETTINGS, execute, fetch_by_index, fetch_tuples, run_prepared
 from jobs.messages import Message, dumps
 from jobs.queue import Partition, delays
-from jobs.queue.batches import ScanResult
+from jobs.queue.batches import ScanResult, read_messages
 from jobs.queue.settle import HeldDeliveries
 
 WORKER_SHIFT = 40  # a token is its worker's number, followed by so many bits of a sequence
@@ -108,21 +108,18 @@ def claim(
     (*_, claimed), *rows = fetch_by_index(CLAIM, parameters)
     found = json.loads(claimed)
     scan = ScanResult(found["count"], found["first_id"], None, found["xmin"], found["xid"])
-    return Claim(partition, found["token"], [Message._make(row[:-1]) for row in rows], scan, found["suspect_crashes"])
+    return Claim(partition, found["token"], read_messages(rows), scan, found["suspect_crashes"])
 
 
 # Limits the waits of a handler's code in the open transaction. The leases of other effects are not renewed meanwhile.
-_LIMITS = """set_config('lock_timeout', %(lock_limit)s, true), set_config('statement_timeout', %(limit)s, true)"""
+LIMIT_WAITS = "SELECT set_config('lock_timeout', %(lock)s, true), set_config('statement_timeout', %(statement)s, true)"
 
 
-def _limits() -> dict[str, str]:
-    limit = settings.HANDLER_TIME_LIMIT.total_seconds() * 1000
-    return {"lock_limit": f"{limit / 10:.0f}ms", "limit": f"{limit * 0.8:.0f}ms"}
-
-
-def limit_waits() -> None:
+def limit_waits(*, for_ack: bool = False) -> None:
     """Lets the server end statements of the open transaction that wait or run for too long. `ack` does so too."""
-    fetch_tuples(f"SELECT {_LIMITS}", _limits())
+    limit = settings.HANDLER_TIME_LIMIT.total_seconds() * 1000
+    sql = f"{LIMIT_WAITS}, {INDEX_SETTINGS}" if for_ack else LIMIT_WAITS  # ACK restores the planner's defaults
+    run_prepared(sql, {"lock": f"{limit / 10:.0f}ms", "statement": f"{limit * 0.8:.0f}ms"})
 
 
 # Deletes the deliveries that are still ours, and writes the ledger.
@@ -140,7 +137,7 @@ fresh AS (
 SELECT (SELECT count(*) FROM deleted),
        CASE WHEN (SELECT count(*) FROM fresh) < %(expected)s
             THEN (SELECT coalesce(array_agg(event_id), '{{}}') FROM fresh) END,
-       {_LIMITS}
+       {DEFAULT_SETTINGS}
 """  # noqa: S608
 
 
@@ -154,10 +151,10 @@ def ack(claim: Claim, consumer: str, messages: Sequence[Message]) -> tuple[int, 
         "token": claim.token,
         "consumer": consumer,
         "expected": len(messages),
-        **_limits(),
         "ids": [message.id for message in messages],
     }
-    [(count, fresh, *_)] = fetch_by_index(ACK, parameters)
+    limit_waits(for_ack=True)
+    count, fresh, *_ = run_prepared(ACK, parameters).fetchone()
     return count, None if fresh is None else set(fresh)
 
 

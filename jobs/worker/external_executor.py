@@ -6,16 +6,20 @@ ledger, recorded) at once. If that fails, its result and its lease are kept, and
 
 from __future__ import annotations
 
+import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ALL_COMPLETED, FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import AbstractContextManager
+from functools import partial
 from itertools import repeat
 from typing import Any
 
 import structlog
 from django.conf import settings
 from django.db import transaction
+from django.db.backends.signals import connection_created
+from django.dispatch import receiver
 
 from jobs.errors import LeaseLostError, PermanentError, StoppedError, TransientError
 from jobs.lib import tracing
@@ -49,6 +53,13 @@ RENEWAL_SHARE = 1 / 15
 LAST_TRY_SECONDS = 1.0  # for recording results when the worker stops
 QUERY_CANCELED = "57014"
 NOT_RECORDED = "The effect was performed, and a redrive repeats it. Recording it failed: "
+_this_thread = threading.local()
+
+
+@receiver(connection_created)
+def _note_connection(**_: Any) -> None:
+    """Asking Django for a thread's connections would cost as much as all the rest of a quick effect."""
+    _this_thread.has_connected = True
 
 
 class ExternalExecutor:
@@ -160,25 +171,28 @@ class ExternalExecutor:
             effect.has_slot = False
             self._on_change()
 
-        time.sleep(max(effect.began_at - time.monotonic(), 0.0))
+        if (early := effect.began_at - time.monotonic()) > 0:
+            time.sleep(early)
         current_effect.on_release = release_slot
         try:
-            perform = tracing.wrap_perform(self.route.name, effect.message, lambda it: call(self.handler.perform, it))
-            return perform(task)
+            return tracing.wrap_perform(self.route.name, effect.message, partial(call, self.handler.perform))(task)
         finally:
             current_effect.on_release = None
-            close_connection()  # if it used the ORM: nobody would notice when an idle thread's connection breaks
+            if vars(_this_thread).pop("has_connected", False):  # nobody would notice if it broke while the thread idles
+                close_connection()
 
     def _collect(self) -> int:
         """Takes the results and errors of the effects that have ended, and returns their number."""
         ended = [
             (effect, effect.future) for effect in self._in(Stage.RUNNING) if effect.future and effect.future.done()
         ]
+        succeeded = []
         for effect, future in ended:
-            if (error := future.exception()) is not None:
+            if (error := future.exception()) is None:
+                succeeded.append((effect, future))
+            else:
                 effect.until_probe = self.breaker.report_failure(effect, error)
                 effect.fail(error)
-        succeeded = [(effect, future) for effect, future in ended if future.exception() is None]
         self.breaker.report_answers([effect for effect, _ in succeeded])
         for effect, future in succeeded:
             effect.finish(future.result())

@@ -20,6 +20,7 @@ from jobs.lib.database.pipeline import (
     fetch_by_index,
     pipelined,
     run,
+    run_prepared,
 )
 from jobs.lib.database.recovery import Recovery, close_connection, outage, set_session_timeouts
 from jobs.lib.database.statements import (
@@ -57,6 +58,7 @@ __all__ = [
     "pipelined",
     "ran_out_of_time",
     "run",
+    "run_prepared",
     "set_session_timeouts",
     "sqlstate",
     "tables_are_missing",

@@ -6,9 +6,11 @@ stay good while the tables grow.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Any
+from functools import lru_cache
+from typing import Any, Self
 
 import psycopg
 import structlog
@@ -30,11 +32,35 @@ def run(sql: str, params: Sequence[Any] | Mapping[str, Any], *, keep_plan: bool 
     `keep_plan=False` to have the statement planned each time. Parameters are sent separately, so one whose type does
     not follow from its place needs a cast.
     """
+    return _run(psycopg.Cursor if keep_plan and may_prepare() else None, sql, params)
+
+
+def run_prepared(sql: str, params: Mapping[str, Any]) -> CursorWrapper:
+    """Does what `run` does, from the first use on. It is for the queue's claims, which are long and slow to plan."""
+    return _run(_PreparingCursor if may_prepare() else None, sql, params)
+
+
+class _PreparingCursor(psycopg.RawCursor[Any]):
+    """Numbers the placeholders once. psycopg would search a long statement for them at each use."""
+
+    def execute(self, query: Any, params: Any = None, **_: Any) -> Self:
+        numbered, names = _number_placeholders(query)
+        return super().execute(numbered, [params[name] for name in names], prepare=True)
+
+
+@lru_cache(maxsize=32)
+def _number_placeholders(sql: str) -> tuple[bytes, list[str]]:
+    names = list(dict.fromkeys(re.findall(r"%\((\w+)\)s", sql)))
+    return (sql % {name: f"${number}" for number, name in enumerate(names, 1)}).encode(), names
+
+
+def _run(cursor_class: type[psycopg.Cursor[Any]] | None, sql: str, params: Any) -> CursorWrapper:
+    """Without a class it uses Django's own cursor, which puts the parameters into the text."""
     database: Any = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
     cursor: CursorWrapper = database.cursor()
-    if keep_plan and may_prepare():  # Django's own cursor puts the parameters into the text
+    if cursor_class:
         wrapper = CursorDebugWrapper if database.queries_logged else CursorWrapper
-        cursor = wrapper(psycopg.Cursor(database.connection), database)
+        cursor = wrapper(cursor_class(database.connection), database)
     try:
         cursor.execute(sql, params)
     except Exception as error:
@@ -112,7 +138,7 @@ def by_index() -> Iterator[None]:
 def fetch_by_index(sql: str, params: Mapping[str, Any]) -> list[tuple[Any, ...]]:
     """Returns the rows of a statement that is planned with index scans, whether it is prepared or not."""
     with pipelined(), _index_settings():
-        cursor = run(sql, params)
+        cursor = run_prepared(sql, params)
     return list(cursor.fetchall())
 
 
