@@ -19,7 +19,7 @@ from typing import Any
 import structlog
 from django.conf import settings
 
-from jobs.lib.database import close_connection
+from jobs.lib.database import Recovery, close_connection
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.metrics.reporter import KIND, MetricsReporter
 from jobs.processes import registry
@@ -190,13 +190,16 @@ class Worker:
 
 
 def _give_back(consumer: Consumer, done: list[Consumer]) -> None:
-    try:
-        consumer.give_back()
-        done.append(consumer)
-    except Exception:
-        log.exception("consumer.not_given_back")
-    finally:
-        close_connection()
+    recovery, deadline = Recovery("give_back"), time.monotonic() + GIVE_BACK_SECONDS
+    while time.monotonic() < deadline:
+        try:
+            consumer.give_back()
+        except Exception as error:
+            time.sleep(recovery.failed(error))
+        else:
+            done.append(consumer)
+            close_connection()
+            return
 
 
 def join(threads: Sequence[threading.Thread], seconds: float, meanwhile: Callable[[], object]) -> list[str]:

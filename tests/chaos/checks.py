@@ -11,8 +11,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from tests.chaos import sales
+from tests.chaos import sales, steady
 from tests.chaos.sales import SalesHistory, SalesState
+from tests.chaos.steady import SteadyHistory, SteadyState
 
 MAX_RECEIVES = 5
 # An email that was being sent while its user was deleted may still arrive within the timeout of the transport.
@@ -27,6 +28,11 @@ EXPECTED_FAILURES: dict[str, tuple[set[str], str]] = {
     "malformed": ({"PermanentError"}, "permanent"),
     "transient": ({"TransientError"}, "exhausted"),
     "unknown": ({"ValueError"}, "exhausted"),
+    "coroutine": ({"HandlerResultError"}, "permanent"),
+    "caught error": ({"BrokenTransactionError"}, "exhausted"),
+    "no task": ({"HandlerResultError"}, "permanent"),
+    "failing hook": ({"TransientError"}, "exhausted"),
+    "async record": ({"HandlerResultError"}, "permanent"),
     "recursion": ({"RecursionError"}, "worker_crash"),
     "memory": ({"MemoryError"}, "worker_crash"),
     "sys.exit": ({"SystemExit"}, "worker_crash"),
@@ -35,7 +41,11 @@ EXPECTED_FAILURES: dict[str, tuple[set[str], str]] = {
     "loop": (set(), "worker_crash"),
 }
 OWN = "chaos-strict"
-REFUSING = {"malformed": ("price-history", "alert-matching", "analytics-rollup")}  # the product's own subscriptions
+OUTSIDE_POISON = ("no task", "failing hook", "async record")
+REFUSING = {
+    "malformed": ("price-history", "alert-matching", "analytics-rollup"),  # the product's own subscriptions
+    **dict.fromkeys(OUTSIDE_POISON, ("chaos-outside",)),
+}
 
 
 @dataclass(frozen=True)
@@ -96,6 +106,7 @@ class FinalState:
     people: set[int] = field(default_factory=set)
     left: Mapping[str, int] = field(default_factory=dict)  # pending deliveries by subscription
     sales: SalesState = field(default_factory=SalesState)
+    steady: SteadyState = field(default_factory=SteadyState)
 
 
 @dataclass
@@ -113,6 +124,7 @@ class ClientHistory:
     perhaps_erased: set[str] = field(default_factory=set)
     alerts: dict[int, int] = field(default_factory=dict)  # alert → user
     sales: SalesHistory = field(default_factory=SalesHistory)
+    steady: SteadyHistory = field(default_factory=SteadyHistory)
 
     @classmethod
     def of(cls, history: Iterable[Mapping[str, Any]]) -> ClientHistory:
@@ -129,6 +141,8 @@ class ClientHistory:
                     story.acknowledged.update(line["event_ids"])
                 elif asked.get("event_ids"):
                     story.uncertain.append(asked["event_ids"])
+            elif what == "away":
+                story.steady.take(line)
             elif what == "prices":
                 story._price(line, how, by, id_)
             elif what == "redrive" and how == "ok":
@@ -391,6 +405,13 @@ CHECKS: dict[str, Callable[[ClientHistory, FinalState], list[str]]] = {
     "still waiting at the end": pending_deliveries,
     "effect without ledger, or ledger without effect": effects_without_ledger,
     "effects that happened twice": double_effects,
+    "finished effects repeated by living workers": lambda story, facts: steady.repeated_effects(
+        story.steady, facts.steady
+    ),
+    "receives charged for restarts or outages": lambda story, facts: steady.charged_restarts(
+        story.steady, facts.steady
+    ),
+    "healthy messages that waited for others": lambda story, facts: steady.held_up_messages(story.steady, facts.steady),
     "inversions within a wine or key": effects_out_of_order,
     "published out of order": published_out_of_order,
     "offers that are not what was acknowledged": wrong_prices,

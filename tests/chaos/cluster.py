@@ -23,7 +23,7 @@ BALLAST = bytes(1 << 20)
 # Added to the embedded server's settings. Deadlocks are found early, and each WAL segment is a new file, which a full
 # disk has no room for.
 CHANGED = {
-    "max_connections": "130",
+    "max_connections": "160",
     "deadlock_timeout": "'100ms'",
     "max_wal_size": "'512MB'",
     "min_wal_size": "'32MB'",

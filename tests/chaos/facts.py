@@ -13,6 +13,7 @@ from alerts.models import Notification
 from jobs.email.transport import stable_message_id
 from tests.chaos.checks import AcceptedMail, Effect, FinalDeadLetter, FinalState, LoggedRow
 from tests.chaos.sales import FinalPurchase, Movement, SalesState, Stock
+from tests.chaos.steady import Call, SteadyState, Wait
 from winecellar.purchases.payments.minor_units import from_minor_units
 
 Rows = Callable[[str], list[tuple]]
@@ -20,9 +21,15 @@ LEFT = "SELECT s.name, count(*) FROM jobs_delivery d JOIN jobs_subscription s ON
 # Without earlier prices, each price event adds a row to the history.
 EFFECTS = {
     "price-history": "SELECT event_id, wine_id, NULL FROM pricing_pricehistory ORDER BY id",
-    "chaos-strict": "SELECT event_id, key, seq FROM chaos_effect WHERE key <> 'nap' ORDER BY id",
+    "chaos-strict": "SELECT event_id, key, seq FROM chaos_effect WHERE key NOT IN ('nap', 'steady') ORDER BY id",
+    "chaos-outside": "SELECT event_id, event_id, seq FROM chaos_effect WHERE key = 'steady' ORDER BY id",
     "chaos-naps": "SELECT event_id, event_id, seq FROM chaos_effect WHERE key = 'nap' ORDER BY id",
 }
+WAITS = """
+SELECT replace(consumer_name, 'chaos-prompt', 'steady'), event_id, extract(epoch FROM published_at)::float8,
+       extract(epoch FROM processed_at)::float8
+FROM processed_messages JOIN jobs_message USING (event_id) WHERE consumer_name LIKE 'chaos-prompt-_'
+"""
 DEAD_LETTERS = """
 SELECT id, subscription_name, event_id, cause, error_class, receive_count, failures, outcome FROM jobs_deadletter
 """
@@ -79,6 +86,10 @@ def read_final_state(session: psycopg.Connection, mails: Path, money: Path, stoc
         people={id_ for (id_,) in rows("SELECT id FROM accounts_user")},
         left=dict(rows(LEFT)),
         sales=sold,
+        steady=SteadyState(
+            [Call(*json.loads(line)) for line in mails.with_name("calls.jsonl").read_text().splitlines()],
+            [Wait(*row) for row in rows(WAITS)],
+        ),
     )
 
 

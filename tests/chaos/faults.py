@@ -33,6 +33,7 @@ from tests.chaos.load import Site as Connection
 from tests.chaos.plan import Strike
 from tests.chaos.routes import POISONED
 from tests.chaos.site import Site, SupervisedProcess, descendants, send_signal
+from tests.chaos.steady import EVERYBODY
 from winecellar.accounts import personal_data
 from winecellar.accounts.models import User
 from winecellar.demo.stubs.scripts import EmailScript
@@ -62,6 +63,7 @@ class FaultContext:
     has_disk: bool = False
     lock: threading.Lock = field(default_factory=threading.Lock)
     rude: threading.Lock = field(default_factory=threading.Lock)  # requests of one merchant must keep their order
+    recording: threading.Lock = field(default_factory=threading.Lock)  # held while `record` is blocked, or must work
     always: threading.Event = field(default_factory=threading.Event)  # never set: these clients wait for their response
 
     def pause(self, seconds: float) -> None:
@@ -90,7 +92,11 @@ class FaultContext:
     def whole_server(self) -> Iterator[None]:
         """Lets one strike at a time change the whole server."""
         with self.site.alone:
-            yield
+            since = time.time()
+            try:
+                yield
+            finally:
+                self.history.note("nemesis", "away", DONE, EVERYBODY, since=since)
 
 
 # --- Processes --------------------------------------------------------------------------------------------------

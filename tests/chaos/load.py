@@ -24,11 +24,12 @@ import psycopg
 from jobs.messages import NewMessage, dumps
 from jobs.outbox import INSERT_MESSAGES
 from pricing.events import PRICE_CHANGED
+from tests.chaos.checks import OUTSIDE_POISON
 from tests.chaos.cluster import ChaosCluster
 from tests.chaos.fill import HIGHEST, KEYS, LOWEST, MERCHANTS, WINES, SiteData, wine_id
 from tests.chaos.history import History
 from tests.chaos.plan import PoisonDose
-from tests.chaos.routes import COUNTED, NAPPED, POISONED
+from tests.chaos.routes import COUNTED, MISHANDLE, NAPPED, POISONED
 
 PRICES = "/feeds/v1/price-changes"
 NOT_NOW = {429, 503}
@@ -281,7 +282,7 @@ def poison_message(kind: str, number: int) -> NewMessage:
     if kind == "malformed":  # a price event without a price, for the product's own handlers
         body = {"wine_id": f"wn_poison-{number}", "new_price_usd": "n/a", "occurred_at": "yesterday", "currency": "USD"}
         return NewMessage(PRICE_CHANGED, f"wn_poison-{number}", body)
-    return NewMessage(POISONED, f"poison-{number}", {"fault": kind})
+    return NewMessage(MISHANDLE if kind in OUTSIDE_POISON else POISONED, f"poison-{number}", {"fault": kind})
 
 
 def publish_nap(server: ChaosCluster, seconds: float) -> str:

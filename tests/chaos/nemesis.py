@@ -8,13 +8,13 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Sequence
 
-from tests.chaos import faults, payment_faults
+from tests.chaos import faults, payment_faults, steady_faults
 from tests.chaos.faults import DONE, NOTHING, FaultContext, NoTargetError
 from tests.chaos.plan import FAULT_INTERVALS, Strike
 from winecellar.demo.stubs.scripts import EmailScript
 
 HEALING_SECONDS = 180.0
-FAULTS = faults.FAULTS | payment_faults.FAULTS
+FAULTS = faults.FAULTS | payment_faults.FAULTS | steady_faults.FAULTS
 assert set(FAULTS) == set(FAULT_INTERVALS)
 
 

@@ -10,7 +10,7 @@ import random
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
-# Average seconds between two strikes of a fault, and the longest duration. The F numbers are those of docs/chaos.md. In
+# Average seconds between two strikes of a fault, and the longest duration. In
 # half an hour the first three kill 360 workers, stop the server 72 times and end well over 300 sessions.
 FAULT_INTERVALS: dict[str, tuple[float, float]] = {
     "kill_worker": (5.0, 0.0),
@@ -40,6 +40,10 @@ FAULT_INTERVALS: dict[str, tuple[float, float]] = {
     "freeze_payments": (120.0, 8.0),
     "repeat_reports": (30.0, 0.0),
     "operator": (15.0, 0.0),
+    "long_outage": (300.0, 0.0),  # this and those below: steady_faults.py
+    "restart_steady": (120.0, 0.0),
+    "kill_steady": (240.0, 0.0),
+    "block_record": (200.0, 0.0),
 }
 
 MODES: dict[str, tuple[str, ...]] = {
@@ -77,11 +81,16 @@ MODES: dict[str, tuple[str, ...]] = {
 # Percentage of each kind of poison message. Those that kill their worker cost five workers and five leases, and `loop`
 # blocks a CPU for as long, so they are rare.
 POISON: dict[str, float] = {
-    "permanent": 25,
+    "permanent": 15,
     "transient": 20,
     "unknown": 15,
     "malformed": 10,
     "mendable": 19,
+    "coroutine": 2,
+    "caught error": 2,
+    "no task": 2,
+    "failing hook": 2,
+    "async record": 2,
     "recursion": 4,
     "memory": 4,
     "sys.exit": 1,
@@ -100,8 +109,10 @@ QUICK_FAULTS = (
     "redrive",
     "rude_client",
     "payments",
+    "long_outage",
+    "restart_steady",
 )
-QUICK_POISON = ("permanent", "transient", "unknown", "malformed", "mendable")
+QUICK_POISON = ("permanent", "transient", "unknown", "malformed", "mendable", "caught error", "no task")
 
 
 @dataclass(frozen=True)

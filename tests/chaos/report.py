@@ -41,6 +41,10 @@ NAMES = {
     "freeze_payments": "payment provider frozen",
     "repeat_reports": "payment reports again, twice each, in any order",
     "operator": "purchase undone or resumed, by two clicks at once",
+    "long_outage": "Postgres stopped for one to two leases",
+    "restart_steady": "steady worker restarted during long effects",
+    "kill_steady": "steady worker killed",
+    "block_record": "`record` blocked by a lock",
 }
 
 
@@ -53,6 +57,11 @@ def rows(result: Result) -> list[tuple[str, str]]:
         ("deliveries applied", f"{c['deliveries applied']:,}"),
         ("dead letters", f"{c['dead letters']:,}"),
         ("dead letters redriven", f"{c['redriven']:,}"),
+        (
+            "effects of steady workers",
+            f"{c['outside effects']:,}, and {c['begun again']:,} interrupted and begun again",
+        ),
+        ("healthy messages beside them", f"{c['healthy messages']:,}, which waited {c['longest wait']} s at most"),
         ("emails accepted", f"{c['mails']:,}"),
         (
             "purchases, and how they ended",

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import psycopg
 
-from tests.chaos import checks, facts, history, plan, sales
+from tests.chaos import checks, facts, history, plan, sales, steady
 from tests.chaos.buying import buyers, end_reservations
 from tests.chaos.cluster import ChaosCluster
 from tests.chaos.faults import FaultContext, redrive_once
@@ -26,6 +26,7 @@ from tests.chaos.load import Load, Poisoner, Target, publish_nap, stop
 from tests.chaos.nemesis import Nemesis
 from tests.chaos.payment_faults import resume_all, undo_until_refunded
 from tests.chaos.site import Site, send_signal
+from tests.chaos.steady_faults import SteadyPublisher
 
 TARGET_RATIO = 0.95
 # Another worker takes over after the lease and its next poll. This includes a margin for two busy cores.
@@ -160,7 +161,7 @@ class Run:
             o = self.options
             target = Target(self.server, self.history, filled, site.web_ports, o.rate, purchases=o.purchases)
             load = Load(target, o.seed)
-            load.clients += buyers(target, o.seed)
+            load.clients += [*buyers(target, o.seed), SteadyPublisher(target, o.seed, o.lease)]
             load.start()
             self._through(site, context, load, target)
             self._settle(site, context)
@@ -270,6 +271,13 @@ class Run:
                 "deliveries applied": sum(map(len, found.ledger.values())),
                 "dead letters": len(found.dead_letters),
                 "mails": len(found.mails),
+                "outside effects": sum(call.what == "finished" for call in found.steady.calls),
+                "begun again": len(began := [each.event_id for each in found.steady.calls if each.what == "began"])
+                - len(set(began)),
+                "healthy messages": len(found.steady.waits),
+                "longest wait": round(
+                    max(steady.unexplained_seconds(story.steady, each) for each in found.steady.waits)
+                ),
                 "redriven": sum(len(ids) for _, ids in story.redriven),
                 **sales.count_sales(found.sales),
             }

@@ -1,4 +1,4 @@
-"""Settings for the processes of chaos runs: the product's own with two more subscriptions. CHAOS_LEASE sets the lease
+"""Settings for the processes of chaos runs: the product's own with more subscriptions. CHAOS_LEASE sets the lease
 in seconds; timeouts that depend on the lease are shortened with it.
 """
 
@@ -13,6 +13,7 @@ if CHAOS_LEASE < PROMISED_LEASE:
     _shorter = CHAOS_LEASE / PROMISED_LEASE
     VISIBILITY_TIMEOUT = timedelta(seconds=CHAOS_LEASE)
     HANDLER_TIME_LIMIT = timedelta(seconds=25 * _shorter)
+    WORKER_GRACE = timedelta(seconds=20 * _shorter)
     WORKER_WATCHDOG = timedelta(seconds=2 * CHAOS_LEASE)
     RETRY_BACKOFF_BASE = timedelta(seconds=_shorter)
     BREAKER_FIRST_WAIT = timedelta(seconds=5 * _shorter)

@@ -25,6 +25,8 @@ from tests.chaos import bank
 from tests.chaos.cluster import DATABASE, ChaosCluster
 from tests.chaos.fill import PEOPLE
 from tests.chaos.network import Network
+from tests.chaos.routes import COMMON, steady_subscriptions
+from tests.chaos.steady import STEADY_WORKERS
 from winecellar.demo.runner import startup
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
@@ -84,7 +86,12 @@ class Site:
             self._add(f"web-{number}", web, DATABASE_URL=url, BIND=f"127.0.0.1:{port}", **WEB)
         for number in range(workers):
             url = through if whole and number == workers - 1 else direct
-            self._add(f"worker-{number}", ["manage.py", "run_worker"], DATABASE_URL=url)
+            self._add(
+                f"worker-{number}", ["manage.py", "run_worker", *(route.name for route in COMMON)], DATABASE_URL=url
+            )
+        for number in range(STEADY_WORKERS if whole else 0):
+            command = ["manage.py", "run_worker", *steady_subscriptions(number)]
+            self._add(f"steady-{number}", command, DATABASE_URL=direct)
         if whole and schedulers:
             for number in range(schedulers):
                 self._add(f"scheduler-{number}", ["manage.py", "run_scheduler"], DATABASE_URL=direct)

@@ -23,6 +23,8 @@ HAPPENED = (
     "acknowledged",
     "redriven",
     "mails",
+    "outside effects",
+    "healthy messages",
     "purchases completed",
     "purchases released",
     "money refund",

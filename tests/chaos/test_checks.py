@@ -22,6 +22,7 @@ from tests.chaos.checks import (
     describe_error,
 )
 from tests.chaos.sales import FinalPurchase, Movement, SalesState, Stock
+from tests.chaos.steady import Call, Wait
 
 TEN = Decimal("10.00")
 MONEY = [
@@ -126,6 +127,27 @@ def drop_from_log(story: ClientHistory, facts: FinalState) -> None:
     facts.log = {event_id: logged for event_id, logged in facts.log.items() if event_id != "e2"}
     facts.ledger = {**facts.ledger, "chaos-strict": {"e1", "e-poison"}}
     facts.effects = {**facts.effects, "chaos-strict": [Effect("e1", "k", 1), Effect("e-poison", "poison-1")]}
+
+
+def repeat_a_finished_effect(story: ClientHistory, facts: FinalState) -> None:
+    facts.steady.calls = [Call("began", "s1", 7, 1), Call("finished", "s1", 7, 1), Call("began", "s1", 8, 1)]
+
+
+def charge_a_restart(story: ClientHistory, facts: FinalState) -> None:
+    facts.steady.calls = [Call("began", "s1", 7, 1), Call("began", "s1", 8, 2)]
+
+
+def hold_up_a_healthy_message(story: ClientHistory, facts: FinalState) -> None:
+    story.steady.away = [("steady-1", 100.0, 200.0), ("server", 110.0, 130.0)]
+    facts.steady.waits = [Wait("steady-0", "p1", 100.0, 135.0)]
+
+
+def test_a_killed_worker_may_repeat_its_effects_and_nobody_is_served_during_an_outage() -> None:
+    away = {"what": "away", "is": "ok", "by": "nemesis", "id": "steady-0", "since": 99.0, "at": 130.0, "killed": [7]}
+    story, facts = ClientHistory.of([*HISTORY, away]), clean()[1]
+    facts.steady.calls = [Call("began", "s1", 7, 1), Call("finished", "s1", 7, 1), Call("began", "s1", 8, 2)]
+    facts.steady.waits = [Wait("steady-0", "p1", 100.0, 140.0)]
+    assert not any(check(story, facts).values())
 
 
 def keep_half(story: ClientHistory, facts: FinalState) -> None:
@@ -352,6 +374,9 @@ def decide_by_nobody(story: ClientHistory, facts: FinalState) -> None:
         (send_a_false_email, "wrong or missing purchase emails"),
         (omit_an_email, "wrong or missing purchase emails"),
         (decide_unseen, "decisions about purchases that differ from the audit log"),
+        (repeat_a_finished_effect, "finished effects repeated by living workers"),
+        (charge_a_restart, "receives charged for restarts or outages"),
+        (hold_up_a_healthy_message, "healthy messages that waited for others"),
         (decide_by_nobody, "decisions about purchases that differ from the audit log"),
     ],
 )

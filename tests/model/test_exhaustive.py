@@ -9,6 +9,7 @@ from functools import cache
 import pytest
 
 from tests.model.batch_protocol import Batches
+from tests.model.effect_protocol import Effects
 from tests.model.lease_protocol import Leases
 from tests.model.publishing import Publishing
 from tests.model.statespace import Result, TooLargeError, search
@@ -32,6 +33,8 @@ SMALL = {
     ),
     "leases: two messages, deaths, failures": Leases("ab", crash=True, transient=True),
     "leases: the second of three kills its workers": Leases("abc", poison=1),
+    "effects: one message, all faults": Effects(kills=True, restarts=True, outages=True, mistakes=True),
+    "effects: one that never ends, beside another": Effects(2, workers=1, kills=True, restarts=True, endless=True),
 }
 LARGE = {
     "three messages, two keys, late commits, low-water marks": Batches("aab", late=True, marks=True),
@@ -45,10 +48,13 @@ LARGE = {
         "a", subs=2, crash=True, transient=True, permanent=True, redrives=1
     ),
     "leases: three messages, deaths, failures": Leases("aab", crash=True, transient=True),
+    "effects: two messages, one of them endless, all faults": Effects(
+        2, kills=True, restarts=True, outages=True, mistakes=True, endless=True
+    ),
 }
 
 # The smallest configuration in which each bug does harm, and the invariant that it breaks ("stuck": work never ends).
-CAUGHT: dict[PlantedBug, tuple[Publishing, str]] = {
+CAUGHT: dict[PlantedBug, tuple[Publishing | Effects, str]] = {
     PlantedBug.HEAD_IGNORES_BACKOFF: (Batches("aa", transient=True), "I5"),
     PlantedBug.DEATH_UNCHARGED: (Batches("a", poison=0), "stuck"),
     PlantedBug.FAILURE_IS_A_DEATH: (Batches("a", transient=True, max_receives=3), "I7"),
@@ -66,6 +72,12 @@ CAUGHT: dict[PlantedBug, tuple[Publishing, str]] = {
     PlantedBug.ACK_WITHOUT_TOKEN: (Leases("a"), "I6"),
     PlantedBug.PUT_BACK_WITHOUT_TOKEN: (Leases("a", transient=True), "I6"),
     PlantedBug.DEAD_LETTER_WITHOUT_TOKEN: (Leases("a", permanent=True), "I6"),
+    PlantedBug.STOP_LEAVES_LEASES: (Effects(restarts=True), "I7"),
+    PlantedBug.STOP_GIVES_BACK_RESULTS: (Effects(restarts=True), "I9"),
+    PlantedBug.LEASE_TAKEN_AFTER_OUTAGE: (Effects(outages=True), "I7"),
+    PlantedBug.FAILED_RECORD_PUTS_BACK: (Effects(mistakes=True), "I9"),
+    PlantedBug.SETTLING_DEPENDS_ON_HOOK: (Effects(mistakes=True), "stuck"),
+    PlantedBug.SUSPECT_STOPS_ITS_WORKER: (Effects(2, workers=1, kills=True, endless=True), "stuck"),
     PlantedBug.OUTBOX_ON_COMMIT: (Batches("a", late=True), "I1"),
     PlantedBug.ACCEPTED_BEFORE_COMMIT: (Batches("a", late=True, aborts=True), "I1"),
     PlantedBug.MARK_UNGATED: (Batches("ab", workers=1, late=True, marks=True), "stuck"),
@@ -79,7 +91,7 @@ CAUGHT: dict[PlantedBug, tuple[Publishing, str]] = {
 
 
 @cache
-def unbroken(setup: Publishing) -> Result:
+def unbroken(setup: Publishing | Effects) -> Result:
     return search(setup)
 
 

@@ -25,6 +25,13 @@ class PlantedBug(StrEnum):
     ACK_WITHOUT_TOKEN = "ack without token"
     PUT_BACK_WITHOUT_TOKEN = "put back without token"
     DEAD_LETTER_WITHOUT_TOKEN = "dead-lettering without token"
+    # Effects
+    STOP_LEAVES_LEASES = "orderly stop that leaves its leases"
+    STOP_GIVES_BACK_RESULTS = "orderly stop that gives back a finished effect"
+    LEASE_TAKEN_AFTER_OUTAGE = "expired lease taken right after an outage"
+    FAILED_RECORD_PUTS_BACK = "failed record that puts the message back"
+    SETTLING_DEPENDS_ON_HOOK = "failure that is settled only if its hook works"
+    SUSPECT_STOPS_ITS_WORKER = "suspect that has its worker to itself"
     # Publishing
     OUTBOX_ON_COMMIT = "outbox insert via on_commit"
     ACCEPTED_BEFORE_COMMIT = "202 sent before COMMIT"

@@ -1,0 +1,98 @@
+"""Checks what workers promise while they live: no finished effect repeats, and no subscription waits for another.
+
+The other workers are killed too often to show that. So two steady ones serve subscriptions of their own, with long
+effects, slow handlers and suspects (routes.py). They are restarted in an orderly way, and killed only seldom. Uses no
+database.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+STEADY_WORKERS = 2
+# How long a healthy message may wait outside the times in which its worker or the database was away. A spare consumer
+# starts within two seconds; the rest is for two busy cores.
+LONGEST_WAIT = 10.0
+RECONNECT_SECONDS = 6.0
+EVERYBODY = "server"
+
+
+class Call(NamedTuple):
+    """A call of `perform`, as it wrote down itself. `what` is "began" or "finished"."""
+
+    what: str
+    event_id: str
+    pid: int
+    receive: int
+
+
+class Wait(NamedTuple):
+    """A message of the healthy subscription that only this worker serves."""
+
+    worker: str
+    event_id: str
+    published_at: float
+    handled_at: float
+
+
+@dataclass
+class SteadyState:
+    calls: Sequence[Call] = ()
+    waits: Sequence[Wait] = ()
+
+
+@dataclass
+class SteadyHistory:
+    killed: set[int] = field(default_factory=set)  # process ids
+    away: list[tuple[str, float, float]] = field(default_factory=list)  # a worker or EVERYBODY, from, until
+
+    def take(self, line: Mapping[str, Any]) -> None:
+        self.killed.update(line.get("killed", ()))
+        self.away.append((line["id"], line["since"], line["at"] + RECONNECT_SECONDS))
+
+
+def repeated_effects(story: SteadyHistory, facts: SteadyState) -> list[str]:
+    """I9: an effect that has finished does not begin again, unless its worker was killed."""
+    finished: dict[str, int] = {}
+    found = []
+    for call in facts.calls:
+        if call.what == "finished" and call.pid not in story.killed:
+            finished[call.event_id] = call.pid
+        elif call.what == "began" and call.event_id in finished:
+            found.append(f"{call.event_id} began in {call.pid} after it had finished in {finished[call.event_id]}")
+    return found
+
+
+def charged_restarts(story: SteadyHistory, facts: SteadyState) -> list[str]:
+    """I7: an effect that did not fail is charged a receive only if its worker was killed."""
+    begun = defaultdict(list)
+    for call in facts.calls:
+        if call.what == "began":
+            begun[call.event_id].append(call)
+    return [
+        f"{first.event_id} was charged receive {first.receive}, although {first.pid} was not killed"
+        for calls in begun.values()
+        for first, second in pairwise(calls)
+        if second.receive > first.receive and first.pid not in story.killed
+    ]
+
+
+def held_up_messages(story: SteadyHistory, facts: SteadyState) -> list[str]:
+    """I10: a healthy subscription waits for no other."""
+    return [
+        f"{wait.event_id} waited for {seconds:.0f} s, although {wait.worker} and the database were there"
+        for wait in facts.waits
+        if (seconds := unexplained_seconds(story, wait)) > LONGEST_WAIT
+    ]
+
+
+def unexplained_seconds(story: SteadyHistory, wait: Wait) -> float:
+    seconds, at = 0.0, wait.published_at
+    for since, until in sorted((since, until) for who, since, until in story.away if who in (wait.worker, EVERYBODY)):
+        seconds += max(min(since, wait.handled_at) - at, 0.0)
+        at = max(at, until)
+    return seconds + max(wait.handled_at - at, 0.0)
