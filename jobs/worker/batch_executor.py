@@ -131,6 +131,7 @@ class BatchExecutor:
             with self.activity.in_handler(messages[0].event_id), connection.execute_wrapper(timed.before_statement):
                 call_in_transaction(self.handler, timed, self.activity)
         finally:
+            timed.end()
             self.size.record(len(messages), time.monotonic() - began)
             if timed.was_stopped:  # whatever the handler made of that error
                 raise SlowBatchError

@@ -84,6 +84,10 @@ class TimedBatch(list[Message]):
             self._stop()
         return execute(*statement)
 
+    def end(self) -> None:
+        """Lifts the deadline, for callbacks that run after the commit."""
+        self._deadline = math.inf
+
     def _stop(self) -> None:
         self.was_stopped = True
         raise SlowBatchError

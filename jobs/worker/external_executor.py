@@ -96,6 +96,7 @@ class ExternalExecutor:
 
     def begin_claimed(self) -> None:
         """Starts the claimed effects. Settles what has failed, what the ledger has, and what is no longer wanted."""
+        self._forget([effect for effect in self._in(Stage.CLAIMED) if not effect.has_lease])  # taken during an outage
         for group in in_groups(self._in(Stage.CLAIMED)):
             self._prepare(self._screen(group))
             self._record_finished(among=group)
