@@ -84,7 +84,8 @@ def repartition(*, name: str, partitions: int, on_wait: Callable[[int], None] = 
     moved = _move_unless_leased(subscription.pk, partitions)
     if moved is None:
         with _paused(subscription):
-            on_wait(fetch_value(LEASED, [subscription.pk]))
+            if running := fetch_value(LEASED, [subscription.pk]):
+                on_wait(running)
             while moved is None:
                 time.sleep(WAIT_SECONDS)
                 if not fetch_value(LEASED, [subscription.pk]):
