@@ -130,11 +130,11 @@ def _read_phrase(words: tuple[str, ...], meaning: vocabulary.Term | None) -> Sea
         return SearchTerm(words, TermRole.TYPE, tuple(map(tag, NICKNAMES[spelled])))
     if meaning:
         role = ROLES.get(meaning.kind, TermRole.DETAIL)
-        # “Port” does not begin Portugal, but “mont” may begin Montrose.
-        may_be_prefix = role not in {TermRole.ORIGIN, TermRole.TYPE} and len(words) == 1 and len(word) > 2
+        # “Mont” may begin Montrose, but “Port” does not begin Portugal. Whole words are also found faster.
+        may_be_prefix = role in {TermRole.DETAIL, TermRole.ESTATE} and len(words) == 1 and 2 < len(word) < 6
         return SearchTerm(words, role, () if role is TermRole.FILLER else (tag(meaning.value),), may_be_prefix, meaning)
     if spelled in SHOPPING_WORDS:
-        return SearchTerm(words, TermRole.FILLER, may_be_prefix=True)
+        return SearchTerm(words, TermRole.FILLER)
     if _is_vintage(word):
         return SearchTerm(words, TermRole.VINTAGE)
     if _CODE.fullmatch(word):
