@@ -1,10 +1,10 @@
 """A handler's mistake costs only its own message, and the dead letter names the real error."""
 
 import asyncio
-import time
 from contextlib import suppress
 from datetime import timedelta
 from functools import partial
+from types import SimpleNamespace
 
 import pytest
 from django.db import IntegrityError, connection, connections, transaction
@@ -335,14 +335,16 @@ def test_an_effect_that_uses_the_orm_gets_a_working_connection_each_time(send, d
 
 
 @pytest.mark.parametrize("way", ["in its loop", "between statements", "and hides the error"])
-def test_a_batch_that_is_too_slow_is_given_up_uncharged_and_comes_in_smaller_ones(send, declare, settings, way):
-    settings.HANDLER_TIME_LIMIT = timedelta(seconds=1.5)
+def test_a_batch_that_is_too_slow_is_given_up_uncharged_and_comes_in_smaller_ones(send, declare, monkeypatch, way):
+    clock = SimpleNamespace(now=0.0, monotonic=lambda: clock.now)
+    for module in ("batch_sizes", "batch_executor"):
+        monkeypatch.setattr(f"jobs.worker.{module}.time", clock)
     sizes = []
 
     def handle(messages):
         sizes.append(len(messages))
         for _ in messages if way == "in its loop" else range(len(messages)):
-            time.sleep(0.1)
+            clock.now += 2
             if way != "in its loop":
                 with suppress(Exception if way == "and hides the error" else ()):
                     rows("SELECT 1")

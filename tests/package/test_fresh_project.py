@@ -13,6 +13,10 @@ from tests import databases
 
 ROOT = Path(__file__).resolve().parents[2]
 BLOCK = re.compile(r"```(python|sh)\n(.*?)```", re.DOTALL)
+HUNDRED_ORDERS = """
+    for n in range(2, 101):
+        publish([NewMessage("order.paid", "k", {"order_id": None if n == 50 else n, "email": f"{n}@example.com"})])
+"""
 
 
 def run(folder: Path, *command: str, text: str | None = None) -> str:
@@ -65,5 +69,10 @@ def test_the_documented_lines_make_a_queue_in_a_fresh_project(project: Path) -> 
     ]
     run(project, "manage.py", "migrate")
     run(project, "manage.py", "shell", text=(project / "pay.py").read_text())
-    assert "Receipt for order 1\n" in run(project, "manage.py", "run_worker", "--until-empty")
+    assert "Subject: Receipt for order 1\n" in run(project, "manage.py", "run_worker", "--until-empty")
     assert "Receipt" not in run(project, "manage.py", "run_worker", "--until-empty"), "it takes effect once"
+    run(project, "manage.py", "shell", text=(project / "pay.py").read_text() + HUNDRED_ORDERS)
+    sent = re.findall(r"Subject: Receipt for order (\d+)", run(project, "manage.py", "run_worker", "--until-empty"))
+    assert sorted(map(int, sent)) == [number for number in range(1, 101) if number != 50], "one each, beside a bad one"
+    count = "from django.contrib.auth.models import User; print('customers', User.objects.count())"
+    assert "customers 100\n" in run(project, "manage.py", "shell", text=count)

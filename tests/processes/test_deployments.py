@@ -105,10 +105,11 @@ def test_a_result_that_cannot_be_recorded_before_the_stop_is_shown_to_an_operato
     assert (DeadLetter.objects.get().error_class, Delivery.objects.exists()) == ("IntegrityError", False)
 
 
+@pytest.mark.soak
 def test_a_slow_handler_gets_smaller_batches_and_its_worker_stays(send, processes):
     rows("UPDATE jobs_subscription SET batch = 500 RETURNING id")
-    ids = send(*"a" * 40, type_="do_loosely", fault="80 ms")
-    worker = processes.worker("loose", **UNDER_TEST)
+    ids = send(*"a" * 150, type_="do_loosely", fault="80 ms")
+    worker = processes.worker("loose", **UNDER_TEST, TEST_LEASE="8")
     wait_until(lambda: effects() == ids, what="all effects")
     assert rows("SELECT DISTINCT receive_count FROM test_effect") == [(1,)]
     assert "worker.died" not in processes.log(worker)
