@@ -101,9 +101,15 @@ def test_wine_searchers_xml_is_read_with_the_names_of_its_page_and_those_of_plug
     assert taken.format == "wine-searcher-xml"
     first, second = taken.raw
     assert first.source_id.startswith(DERIVED_ID_PREFIX)
-    assert first[2:] == (
-        *("Château Montrose, St-Estèphe", "6 x 75cl", "2016", "", "1012361", "", "924.00", "", ""),
-        *("https://shop.example/7?a=1&b=2", "", "", ""),
+    assert first == RawRow(
+        first.line,
+        first.source_id,
+        "Château Montrose, St-Estèphe",
+        size="6 x 75cl",
+        vintage="2016",
+        lwin="1012361",
+        price="924.00",
+        url="https://shop.example/7?a=1&b=2",
     )
     assert second == RawRow(4, "B2", "Yquem", size="75cl", vintage="nv", price="230.00", url="https://shop.example/8")
 
