@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -30,6 +31,7 @@ from pricing.models import Correction, LikelyDuplicate, Wine
 CORRECT = "pricing.add_correction"  # the permission for everything here
 MERGES_AT_ONCE = 100  # a request must end within seconds
 LONGEST_TEXT = 500
+ROW_ID = re.compile(r"[0-9]{1,18}")
 
 
 def _read(values: QueryDict, name: str) -> str:
@@ -97,18 +99,16 @@ class CorrectionAdmin(CorrectingAdmin):
         return self._render(request, "merge", "Merge wines", wine, text=text, rows=possible)
 
     def move_view(self, request: HttpRequest, wine_id: str) -> HttpResponse:
-        """Finds the right wine for one of a wine's listings. `shop` limits the choice to a merchant's."""
+        """Finds the right wine for some of a wine's listings. `shop` limits the choice to a merchant's."""
         _check_permission(request)
         wine = get_object_or_404(Wine, pk=wine_id)
         shop = _read(request.GET, "shop")
         listings = wine.listings.select_related("merchant").order_by("merchant__name", "price", "pk")
         choices = list(listings.filter(merchant=shop) if shop else listings)
         if request.method == "POST":
-            chosen = next((each.pk for each in choices if str(each.pk) == request.POST.get("listing")), None)
+            ids = [int(id_) if ROW_ID.fullmatch(id_) else 0 for id_ in request.POST.getlist("listing")]
             to_id = None if "new" in request.POST else _read(request.POST, "to")
-            if chosen is None:
-                self.message_user(request, labels.CHOOSE_LISTING, messages.ERROR)
-            elif self._try(request, partial(services.move_listing, listing_id=chosen, wine_id=wine.pk, to_id=to_id)):
+            if self._try(request, partial(services.move_listings, listing_ids=ids, wine_id=wine.pk, to_id=to_id)):
                 return redirect("wine", wine.pk)
         only = choices[0] if len(choices) == 1 else None
         text = _read(request.GET, "q") or (only and only.producer) or wine.producer or wine.name

@@ -22,6 +22,11 @@ class ShopLine:
     offer: Offer
     listings: list[Listing]
 
+    @property
+    def titles(self) -> list[Listing]:
+        """Returns one listing for each different title."""
+        return list({(listing.title, listing.producer): listing for listing in self.listings}.values())
+
 
 @dataclass(frozen=True)
 class WineCard:

@@ -1,4 +1,4 @@
-"""Merges two wines, moves a listing to another wine, and undoes either. Each function is one transaction.
+"""Merges two wines, moves listings to another wine, and undoes either. Each function is one transaction.
 
 A CorrectionError means that nothing was changed. Locks in the order of imports: pages, listings, wines.
 """
@@ -56,21 +56,24 @@ def choose_direction(*, newer_id: str, older_id: str) -> tuple[str, str] | None:
     return None if kept == other else (other.pk, kept.pk)
 
 
-def move_listing(*, listing_id: int, wine_id: str, to_id: str | None, now: datetime) -> Correction:
-    """Moves a listing out of the wine `wine_id`, to another wine or, without `to_id`, to a new one."""
+def move_listings(*, listing_ids: Collection[int], wine_id: str, to_id: str | None, now: datetime) -> Correction:
+    """Moves listings out of the wine `wine_id`, to another wine or, without `to_id`, to one new wine."""
     with transaction.atomic():
         _lock_listings([wine_id, to_id or wine_id])
-        listing = Listing.objects.select_related("merchant").filter(pk=listing_id, wine=wine_id).first()
-        if listing is None:
-            raise CorrectionError(labels.LISTING_CHANGED)
-        source, target = _lock_wines(wine_id, add_wine_for(listing, now=now).pk if to_id is None else to_id)
+        rows = Listing.objects.select_related("merchant").filter(pk__in=listing_ids, wine=wine_id)
+        listings = list(rows.order_by("pk"))
+        if not listings or len(listings) != len(set(listing_ids)):
+            raise CorrectionError(labels.CHOOSE_LISTING)
+        first = listings[0]
+        source, target = _lock_wines(wine_id, add_wine_for(first, now=now).pk if to_id is None else to_id)
         _check_listed(source, target)
-        if mismatch := find_mismatch(listing_details(listing), target):
-            raise CorrectionError(mismatch)
+        for listing in listings:
+            if mismatch := find_mismatch(listing_details(listing), target):
+                raise CorrectionError(mismatch)
         kind, text = (Correction.Kind.MOVE, labels.MOVED) if to_id else (Correction.Kind.SPLIT, labels.SPLIT)
-        summary = text.format(title=listing.title, shop=listing.merchant, source=source, target=target)
-        correction = _begin(kind, source, target, summary, now)
-        correction.moved = Transfer(correction, source, target, [listing], now).run()
+        what = f"“{first.title}” at {first.merchant}" if len(listings) == 1 else f"{len(listings)} listings"
+        correction = _begin(kind, source, target, text.format(listings=what, source=source, target=target), now)
+        correction.moved = Transfer(correction, source, target, listings, now).run()
         correction.save(update_fields=["moved"])
     return correction
 

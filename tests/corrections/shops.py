@@ -47,7 +47,7 @@ def merge(wine_id=A, into_id=B):
 
 def move(name, to_id=B, *, listing=A):
     row = Listing.objects.get(merchant=shop(name), source_id=listing)
-    return services.move_listing(listing_id=row.pk, wine_id=row.wine_id, to_id=to_id, now=timezone.now())
+    return services.move_listings(listing_ids=[row.pk], wine_id=row.wine_id, to_id=to_id, now=timezone.now())
 
 
 def undo(correction):

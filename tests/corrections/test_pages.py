@@ -14,7 +14,7 @@ from django.utils import timezone
 from pricing import wines
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from tests import cast
-from tests.corrections.shops import A, B, merge, move, offers, sell, work
+from tests.corrections.shops import A, B, history, merge, move, offers, sell, work
 from tests.pages.html import Page
 from winecellar.accounts.personal_data import erase_account, export
 
@@ -78,8 +78,21 @@ def test_an_operator_moves_a_listing_out(operator, choice):
     listing = Listing.objects.get()
     assert "Moved “" in text(operator.post(MOVE, {"listing": listing.pk, **choice}, follow=True))
     assert (offers(A), offers(Correction.objects.get().target_id)) == ({}, {"x": 35})
-    assert "Choose one of this wine’s listings." in text(operator.post(MOVE, {"listing": listing.pk, **choice}))
+    assert "Select at least one" in text(operator.post(MOVE, {"listing": listing.pk, **choice}))
     assert Correction.objects.count() == 1
+
+
+def test_several_listings_move_to_one_new_wine_in_one_correction(operator):
+    sell("y", A, 300)
+    for name, listing in (("x", "1"), ("x", "2"), ("z", "1")):
+        sell(name, A, 35, listing=listing)
+    ids = list(Listing.objects.filter(price=35).values_list("pk", flat=True))
+    for wrong in ([], ["x"], [*ids, 10**30]):
+        assert "Select at least one" in text(operator.post(MOVE, {"listing": wrong, "new": "1"}))
+    assert "Moved 3 listings from" in text(operator.post(MOVE, {"listing": ids, "new": "1"}, follow=True))
+    work()
+    assert (offers(A), history(A)) == ({"y": 300}, [300])
+    assert offers(Correction.objects.get().target_id) == {"x": 35, "z": 35}
 
 
 @pytest.mark.parametrize("form", [{}, {"into": "wn_none"}, {"into": A}, {"into": "wn_c"}])
