@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 from django.contrib import admin, messages
 from django.contrib.admin.views.main import ChangeList
 from django.core.exceptions import BadRequest, PermissionDenied
 from django.db import transaction
-from django.db.models import QuerySet
+from django.db.models import Model, QuerySet
 from django.http import HttpRequest, HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
 from django.template.loader import render_to_string
@@ -29,8 +29,9 @@ from pricing.listings.state import listing_details
 from pricing.models import Correction, LikelyDuplicate, Wine
 
 CORRECT = "pricing.add_correction"  # the permission for everything here
-MERGES_AT_ONCE = 100  # a request must end within seconds
+AT_ONCE = 50  # corrections in one request, which must end within seconds
 LONGEST_TEXT = 500
+Row = TypeVar("Row", bound=Model)
 ROW_ID = re.compile(r"[0-9]{1,18}")
 
 
@@ -47,6 +48,8 @@ def _check_permission(request: HttpRequest) -> None:
 
 
 class CorrectingAdmin(ReadOnlyAdmin):
+    list_per_page = AT_ONCE
+
     class Media:
         css = {"all": ("pricing/corrections.css",)}
 
@@ -55,6 +58,14 @@ class CorrectingAdmin(ReadOnlyAdmin):
 
     def has_view_permission(self, request: HttpRequest, obj: Any = None) -> bool:
         return self.has_correct_permission(request) or super().has_view_permission(request, obj)
+
+    def selected(self, request: HttpRequest, queryset: QuerySet[Row]) -> list[Row]:
+        """Returns the rows of an action, or none if they are too many."""
+        rows = list(queryset[: AT_ONCE + 1])
+        if len(rows) > AT_ONCE:
+            self.message_user(request, labels.TOO_MANY_ROWS.format(limit=AT_ONCE), messages.ERROR)
+            return []
+        return rows
 
     def correct(self, request: HttpRequest, action: Callable[..., Correction]) -> Correction:
         """Makes or undoes a correction, together with its entry in the admin's log. Raises CorrectionError."""
@@ -126,8 +137,8 @@ class CorrectionAdmin(CorrectingAdmin):
 
     @admin.action(description="Undo", permissions=["correct"])
     def undo(self, request: HttpRequest, queryset: QuerySet[Correction]) -> None:
-        for pk in queryset.order_by("-pk").values_list("pk", flat=True)[:MERGES_AT_ONCE]:
-            self._try(request, partial(services.undo, correction_id=pk))
+        for correction in self.selected(request, queryset.order_by("-pk")):
+            self._try(request, partial(services.undo, correction_id=correction.pk))
 
     def _try(self, request: HttpRequest, action: Callable[..., Correction]) -> Correction | None:
         """Shows the result of an action. Returns None if it was refused."""
@@ -159,7 +170,6 @@ class DuplicateList(ChangeList):
 class LikelyDuplicateAdmin(CorrectingAdmin):
     list_display = ("newer_wine", "older_wine")
     list_display_links = None
-    list_per_page = 50
     list_select_related = ("wine", "other")
     search_fields = ("wine__name", "wine__producer", "other__name", "other__producer")
     ordering = ("other__name", "other__vintage", "pk")
@@ -189,12 +199,8 @@ class LikelyDuplicateAdmin(CorrectingAdmin):
 
     @admin.action(description="Merge (they are the same wine)", permissions=["correct"])
     def merge(self, request: HttpRequest, queryset: QuerySet[LikelyDuplicate]) -> None:
-        pairs = list(queryset[: MERGES_AT_ONCE + 1])
-        if len(pairs) > MERGES_AT_ONCE:
-            self.message_user(request, labels.TOO_MANY_PAIRS.format(limit=MERGES_AT_ONCE), messages.ERROR)
-            return
         merged = 0
-        for pair in pairs:
+        for pair in self.selected(request, queryset):
             if ids := services.choose_direction(newer_id=pair.wine_id, older_id=pair.other_id):
                 try:
                     self.correct(request, partial(services.merge, wine_id=ids[0], into_id=ids[1]))

@@ -16,6 +16,7 @@ from pricing.corrections import labels, rules
 from pricing.corrections.selectors import standing_corrections
 from pricing.corrections.transfer import Transfer
 from pricing.listings.identify import add_wine_for
+from pricing.listings.listed import MatchedBy
 from pricing.listings.matching import find_mismatch
 from pricing.listings.state import listing_details
 from pricing.models import Correction, Listing, Offer, PriceSource, Wine, WineAlias
@@ -99,7 +100,8 @@ def undo(*, correction_id: int, now: datetime) -> Correction:
             Wine.objects.filter(pk__in=moved["wines"]).update(merged_into=source)
             WineAlias.objects.filter(pk=moved["name"]).delete()
         _check_listed(source, target)
-        listings = list(target.listings.filter(pk__in=moved["listings"]))
+        sent_for_source = Q(sent_wine_id=source.pk, matched_by=MatchedBy.WINE_ID.value)  # since the merge
+        listings = list(target.listings.filter(Q(pk__in=moved["listings"]) | sent_for_source))
         is_left_empty = correction.kind == Correction.Kind.SPLIT and not _has_more(target, correction)
         if is_left_empty:
             _retire(target, source, now)

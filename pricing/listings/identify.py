@@ -23,6 +23,7 @@ from pricing.listings.matching import Description, KnownWine, SoughtWine
 from pricing.listings.new_wines import WineProfile
 from pricing.listings.products import is_wine
 from pricing.models import Listing, Merchant, Wine
+from pricing.wines import follow_merges
 
 MAX_DUPLICATES = 2  # that are noted for one new wine
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day
@@ -68,11 +69,14 @@ class Identifier:
         self.known = KnownWines()
         self.changes = wine_store.WineChanges()
         self._has_shop_names: set[str] = set()
+        self._merged: dict[str, str] = {}  # the wines that replace merged ones whose IDs the merchant sent
 
     def identify(self, items: Sequence[Item]) -> list[Identified]:
         products = self._make_products(items)
         sought = [product.description for item, product in zip(items, products, strict=True) if _is_sought(item)]
-        self.known.load_near(sought, wine_ids={id_ for item in items for id_ in (item.wine_id, item.listed.wine_id)})
+        sent_ids = {item.listed.wine_id for item in items if item.listed.wine_id}
+        self._merged = follow_merges(sent_ids) if sent_ids else {}
+        self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *(item.wine_id for item in items)})
         self._load_shop_names({item.source_id for item in items})
         # Listings that keep their wine come first, so that a new product of the shop cannot take it.
         kept = [self._keep(item, product) for item, product in zip(items, products, strict=True)]
@@ -180,7 +184,7 @@ class Identifier:
 
     def _find_by_id(self, item: Item, product: SoughtWine) -> Identified:
         """Takes the merchant's word for which of our wines it is, unless the size or vintage is another."""
-        wine = self.known.by_id.get(item.listed.wine_id)
+        wine = self.known.by_id.get(self._merged.get(item.listed.wine_id, item.listed.wine_id))
         if wine is None or wine.is_retired:
             return Identified(unmatched=labels.UNKNOWN_WINE_ID)
         if problem := self._find_problem(item.listed, wine):

@@ -6,11 +6,14 @@ and recorded when it gets a wine. When the last listing of a wine loses its pric
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
+from functools import wraps
 from types import SimpleNamespace
+from typing import ParamSpec
 
 from django.db import transaction
 from django.db.models import F, Q
@@ -32,6 +35,8 @@ from pricing.listings.wine_offers import EndedListing
 from pricing.models import Listing, Merchant, Wine
 from pricing.offers.rules import PriceObservation
 from pricing.offers.services import ObservationResult, record_observations
+
+P = ParamSpec("P")
 
 
 class KeptReason(StrEnum):
@@ -59,6 +64,23 @@ class MismatchError(Exception):
     """The listing cannot be that wine. The message gives the reason."""
 
 
+class _MergedMeanwhileError(Exception):
+    """A wine was merged into another after a listing was matched to it, and before it was locked."""
+
+
+def _again_after_a_merge(record: Callable[P, list[ListingResult]]) -> Callable[P, list[ListingResult]]:
+    """Begins again, so that the wine that stays is found, and locked in the order of IDs."""
+
+    @wraps(record)
+    def repeat(*args: P.args, **kwargs: P.kwargs) -> list[ListingResult]:
+        while True:
+            with suppress(_MergedMeanwhileError):
+                return record(*args, **kwargs)
+
+    return repeat
+
+
+@_again_after_a_merge
 def record_prices(
     *,
     merchant: Merchant,
@@ -94,6 +116,9 @@ def record_prices(
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
         wines = _lock_listed_wines(listings.values(), before)
+        matched = (each.wine for each in changed if each.wine_id != before[each.source_id]["wine_id"])
+        if any(wine and wine.merged_into_id for wine in matched):
+            raise _MergedMeanwhileError
         wine_store.remember(found, now=now)
 
         kept = {new.source_id: reason for new in prices if (reason := _kept_reason(listings[new.source_id], new))}

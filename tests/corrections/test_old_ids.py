@@ -1,19 +1,22 @@
 """The ID of a merged wine keeps working, and bottles and stock follow their wine."""
 
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from datetime import timedelta
 from decimal import Decimal
 
 import pytest
 from django.core import mail
 from django.core.files.uploadedfile import SimpleUploadedFile
+from django.db import connection
 from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Alert
-from pricing import wines
 from pricing.feeds import intake
 from pricing.feeds.credentials import create_key
-from pricing.models import FeedKey, Wine
+from pricing.listings import state
+from pricing.models import FeedKey, Listing
 from tests import cast
 from tests.cellars.test_pages import DETAILS
 from tests.corrections.shops import A, B, history, merge, move, offers, sell, shop, undo, work
@@ -56,11 +59,16 @@ def test_an_unknown_id_beside_a_merged_one_is_the_only_error():
 
 
 def test_a_price_that_arrives_during_an_undo_goes_to_its_own_wine(monkeypatch):
-    answers = iter([{A: B}])  # read before the undo was committed
-    monkeypatch.setattr(intake, "follow_merges", lambda ids: next(answers, None) or wines.follow_merges(ids))
-    Wine.objects.filter(pk=A).update(retired_at=timezone.now())
-    assert send("x", (A, "35")).status_code == 422
-    assert offers(B) == {}
+    correction, accept = merge(), intake._accept
+
+    def accept_after_the_undo(request, batches, merged):
+        if merged:
+            undo(correction)
+        return accept(request, batches, merged)
+
+    monkeypatch.setattr(intake, "_accept", accept_after_the_undo)
+    assert send("x", (A, "35")).status_code == 202
+    assert (offers(A), offers(B)) == ({"x": 35}, {})
 
 
 def test_an_undo_takes_back_what_was_sent_under_the_old_id_since():
@@ -80,6 +88,32 @@ def test_an_immediate_undo_restores_both_offers_of_a_merchant_without_listings()
     send("x", (A, "35"), (B, "300"))
     undo(merge())
     assert (offers(A), offers(B)) == ({"x": 35}, {"x": 300})
+
+
+def test_a_new_listing_with_the_old_id_joins_the_wine_that_stays_until_the_undo():
+    correction = merge()
+    sell("x", A, 35)
+    assert offers(B) == {"x": 35}
+    undo(correction)
+    assert (offers(A), offers(B), Listing.objects.get().wine_id) == ({"x": 35}, {}, A)
+
+
+def test_a_listing_that_is_matched_during_a_merge_joins_the_wine_that_stays(monkeypatch):
+    save = state.save
+
+    def merge_and_disconnect():
+        with closing(connection):
+            merge()
+
+    def save_after_a_merge(listings):
+        monkeypatch.setattr(state, "save", save)
+        with ThreadPoolExecutor() as pool:
+            pool.submit(merge_and_disconnect).result()
+        save(listings)
+
+    monkeypatch.setattr(state, "save", save_after_a_merge)
+    sell("x", A, 35)
+    assert (offers(B), Listing.objects.get().wine_id) == ({"x": 35}, B)
 
 
 def test_the_old_addresses_lead_to_the_wine_that_stays(alice):

@@ -146,6 +146,13 @@ def test_a_bulk_merge_follows_its_own_merges_and_keeps_the_stated_vintage(operat
     assert wines.follow_merges([A, B, "wn_c"]) == {}
 
 
+def test_too_many_pairs_are_refused_as_a_whole(operator):
+    pairs = [LikelyDuplicate.objects.create(wine=cast.wine(str(number)), other_id=B) for number in range(51)]
+    form = {"action": "merge", "_selected_action": [pair.pk for pair in pairs]}
+    assert "Select at most 50 rows." in text(operator.post(DUPLICATES, form, follow=True))
+    assert not Correction.objects.exists()
+
+
 def test_wines_that_are_marked_as_different_leave_the_list(operator):
     pair = LikelyDuplicate.objects.create(wine_id=A, other_id=B)
     page = text(operator.post(DUPLICATES, {"action": "dismiss", "_selected_action": [pair.pk]}, follow=True))
