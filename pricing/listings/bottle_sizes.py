@@ -10,6 +10,7 @@ import math
 import re
 from dataclasses import dataclass
 from decimal import Decimal
+from functools import lru_cache
 
 from pricing.search.text import fold
 
@@ -61,6 +62,7 @@ class UnclearSizeError(Exception):
     """The size is missing or ambiguous. The message gives the reason."""
 
 
+@lru_cache(maxsize=500)  # a column has few different sizes
 def read_packing(text: str) -> Packing:
     """Reads a text about the size alone, such as a cell or the name of a variant. Raises UnclearSizeError.
 

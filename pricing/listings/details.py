@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from functools import lru_cache
 
 from pricing.listings.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 from pricing.search.text import fold
@@ -73,6 +74,7 @@ class UnclearVintageError(Exception):
     """The text has several years, or something other than a vintage."""
 
 
+@lru_cache(maxsize=500)
 def read_vintage(text: str) -> Vintage | None:
     """Reads a vintage field. Returns None if the vintage is unknown. Raises UnclearVintageError."""
     folded = " ".join(fold(text).split())

@@ -89,7 +89,8 @@ class Identifier:
         year = described.vintage.year if described.vintage else None
         wine_id = wine_store.make_id(described, self.merchant.pk or "")
         wine = KnownWine(wine_id, facts, year, described.vintage is None, described.size_ml)
-        self.known.add(wine, matching.describe_facts(facts, wine))
+        wine.descriptions.append(matching.describe_facts(facts, wine))
+        self.known.index(wine, described.keys.stored)
         self.changes.new_wines[wine] = described
         self.changes.duplicates += [(wine, other) for other in finding.doubtful[:MAX_DUPLICATES]]
         return wine
@@ -106,7 +107,8 @@ class Identifier:
         aliases = self.known.aliases[wine, source]
         if len(aliases) < MAX_ALIASES and all(_alias(each) != _alias(described) for each in aliases):
             aliases.append(described)
-            self.known.add(wine, described)
+            wine.descriptions.append(described)
+            self.known.index(wine, described.keys.stored)
             self.changes.aliases.append((wine, source, described))
 
     def make_product(self, item: Item) -> SoughtWine:

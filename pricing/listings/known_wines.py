@@ -71,9 +71,9 @@ class KnownWines:
         self.load({*wine_ids, *without_keys, *(wine_id for _, wine_id in found)})
         for key, wine_id in found:
             if wine := self.by_id.get(wine_id):
-                self._index(wine, [key])
+                self.index(wine, [key])
         for wine in filter(None, map(self.by_id.get, without_keys)):
-            self._index(wine, stored_keys(wine))
+            self.index(wine, stored_keys(wine))
 
     def load(self, wine_ids: Collection[str]) -> None:
         """Loads wines by their IDs, except merged ones: at most 3 queries."""
@@ -99,12 +99,8 @@ class KnownWines:
         sought = description.keys.sought.items()
         return iter({wine: None for key, limit in sought if key in by_key for wine in by_key[key][:limit]})
 
-    def add(self, wine: KnownWine, description: Description) -> None:
-        """Lets later descriptions find a wine by this one. Stores nothing."""
-        wine.descriptions.append(description)
-        self._index(wine, description.keys.stored)
-
-    def _index(self, wine: KnownWine, found_keys: Iterable[int]) -> None:
+    def index(self, wine: KnownWine, found_keys: Iterable[int]) -> None:
+        """Lets later descriptions find a wine by these keys. Stores nothing."""
         for key in found_keys:
             wines = self._by_key[key]
             if len(wines) < keys.MAX_SAME and wine not in wines:

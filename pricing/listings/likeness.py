@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from enum import IntEnum
+from functools import lru_cache
 
 from rapidfuzz.distance import OSA
 
@@ -67,7 +68,7 @@ def contradict(one: WineName, other: WineName) -> bool:
         or _differ(one.tiers, other.tiers)
         or _differ(one.classes, other.classes)
         or _differ(one.sweetness, other.sweetness)
-        or (_is_elsewhere(one, other) and _is_elsewhere(other, one))
+        or _are_far_apart(one.origins, one.producer_places, other.origins, other.producer_places)
         or _have_other_producers(one, other)
     )
 
@@ -82,10 +83,12 @@ def _have_other_colours(one: WineName, other: WineName) -> bool:
     return bool(one.colour and other.colour) and one.colour != other.colour
 
 
-def _is_elsewhere(one: WineName, other: WineName) -> bool:
-    return any(
-        not any(PLACES[place].overlaps(PLACES[each]) for each in other.origins)
-        for place in one.origins - other.producer_places
+@lru_cache(maxsize=10_000)
+def _are_far_apart(one: Words, of_producer: Words, other: Words, of_other_producer: Words) -> bool:
+    """Returns whether each side has a place that is outside all places of the other, and not in its producer's name."""
+    return all(
+        any(not any(PLACES[place].overlaps(PLACES[each]) for each in others) for place in places)
+        for places, others in ((one - of_other_producer, other), (other - of_producer, one))
     )
 
 

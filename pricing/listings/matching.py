@@ -259,8 +259,9 @@ def _max_price_factor(product: SoughtWine, likeness: Likeness, *, has_code: bool
 
 
 def _is_same_family(product: SoughtWine, wine: KnownWine) -> bool:
-    found = [compare(product.description.name, each.name) for each in wine.descriptions]
-    return Likeness.SAME in found and Likeness.CONTRADICTORY not in found
+    name = product.description.name
+    is_same = any(compare(name, each.name) is Likeness.SAME for each in reversed(wine.descriptions))
+    return is_same and not any(contradict(name, each.name) for each in wine.descriptions)
 
 
 def _shared_code(described: Description, wine: KnownWine) -> MatchedBy | Literal[""]:

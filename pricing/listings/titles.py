@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Iterator
+from functools import lru_cache
 
 from pricing.listings.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing, find_packing_words
 from pricing.listings.details import FOOTNOTE, NON_VINTAGE, OLDEST_USUAL_VINTAGE, SCORE, SEVERAL_YEARS, find_years
@@ -51,6 +52,7 @@ class _Letters(dict[int, str]):
 _LETTERS = _Letters()
 
 
+@lru_cache(maxsize=30_000)
 def clean_title(title: str, *, has_vintage: bool, size_ml: int) -> str:
     """Returns the name in a title, as it is written.
 

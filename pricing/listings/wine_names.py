@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass
 from functools import lru_cache
 from itertools import pairwise
 from typing import NamedTuple
@@ -42,8 +41,7 @@ class Part(NamedTuple):
         return self.kind is None or self.kind is Kind.COMMON
 
 
-@dataclass(frozen=True, slots=True)
-class WineName:
+class WineName(NamedTuple):
     """What a name, its producer and its category say about a wine. Words are spelled alike; unknown facts are empty."""
 
     words: Words  # of the title, that tell wines apart

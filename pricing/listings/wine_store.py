@@ -68,7 +68,7 @@ def remember(changes: WineChanges, *, now: datetime) -> None:
     for wine, description in described:
         if wine not in changes.new_wines:
             _add_missing_facts(wine, description)
-    described += [(wine, wine.descriptions[0]) for wine in changes.new_wines]
+    described += changes.new_wines.items()
     save_keys((key, wine.id) for wine, description in described for key in description.keys.stored)
     save_aliases(changes)
     if changes.duplicates:

@@ -34,7 +34,9 @@ from winecellar.embedded_postgres import ROOT
 
 DATABASE, TEMPLATE = "bench-listings", "bench-listings-empty"
 SYLLABLES = [
-    first + second for first in "b c d f g l m n p r s t v ch br gr".split() for second in "a e i o ou an er".split()
+    first + second
+    for first in ["b", "c", "d", "f", "g", "l", "m", "n", "p", "r", "s", "t", "v", "ch", "br", "gr"]
+    for second in ["a", "e", "i", "o", "ou", "an", "er"]
 ]
 MAX_TABLE_ROWS = 100_000  # of import_wines
 
