@@ -25,7 +25,7 @@ from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.catalogues.readers.text_stream import open_text
 from pricing.listings import identify, wine_store
 from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.details import UnclearVintageError, Vintage, read_vintage
+from pricing.listings.details import NON_VINTAGE, UnclearVintageError, read_vintage
 from pricing.listings.listed import ListingDetails, read_listing
 from pricing.listings.matching import FoundWine, SoughtWine, describe_listing, find_wine
 from pricing.listings.new_wines import WineProfile
@@ -40,7 +40,6 @@ COLUMNS = (
     *(ColumnKind.TITLE, ColumnKind.PRODUCER, ColumnKind.VINTAGE, ColumnKind.SIZE),
     *(ColumnKind.CATEGORY, ColumnKind.COUNTRY, ColumnKind.REGION),
 )
-NON_VINTAGE = Vintage(None)  # of a row without a vintage
 _SEVERAL = re.compile(r"[\s,;/]+")
 TableRow = Mapping[ColumnKind, str]
 

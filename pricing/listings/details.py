@@ -50,7 +50,7 @@ YEAR = re.compile(r"(?<![\w.,/'])(1[89][0-9]{2}|20[0-9]{2})(?:er)?(?![\w/]|[.,][
 SEVERAL_YEARS = re.compile(r"(?<![\w.,/])(?:19|20)?[0-9]{2}(?:/(?:19|20)?[0-9]{2})+(?![\w/])")  # 09/10
 _BEFORE_BRAND_YEAR = re.compile(r"\b(?:solera|since|est|founded|depuis|desde|dal|seit|anno|no|bin|lot)\.?\s+$")
 OLDEST_USUAL_VINTAGE = 1950  # beside another year, an older one is part of the name
-NON_VINTAGE = re.compile(r"(?<!\w)(?:n\.v\.?|n/v|nv|non vintage|non millesime|sans annee)(?!\w)")
+NV_WORDS = re.compile(r"(?<!\w)(?:n\.v\.?|n/v|nv|non vintage|non millesime|sans annee)(?!\w)")
 _WORD = re.compile(r"[^\W_]+(?:'[^\W_]+)?")
 
 
@@ -59,6 +59,9 @@ class Vintage:
     """A year, or None for a non-vintage wine (NV)."""
 
     year: int | None
+
+
+NON_VINTAGE = Vintage(None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,12 +106,12 @@ def read_name_and_vintage(folded: str) -> Title:
     """Splits a normalized title without looking for a size."""
     rest = SCORE.sub(" ", folded)
     years = find_years(rest)
-    vintages = {Vintage(int(year[1])) for year in years} | ({Vintage(None)} if NON_VINTAGE.search(rest) else set())
+    vintages = {Vintage(int(year[1])) for year in years} | ({Vintage(None)} if NV_WORDS.search(rest) else set())
     if len(vintages) != 1:
         return Title(comparable(rest), None, None)
     for year in reversed(years):
         rest = rest[: year.start()] + rest[year.end() :]
-    return Title(comparable(NON_VINTAGE.sub(" ", rest)), vintages.pop(), None)
+    return Title(comparable(NV_WORDS.sub(" ", rest)), vintages.pop(), None)
 
 
 def find_years(folded: str) -> list[re.Match[str]]:
@@ -116,7 +119,7 @@ def find_years(folded: str) -> list[re.Match[str]]:
     years = [year for year in YEAR.finditer(folded) if not _BEFORE_BRAND_YEAR.search(folded, 0, year.start())]
     if usual := [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]:
         return usual
-    if NON_VINTAGE.search(folded):
+    if NV_WORDS.search(folded):
         return []
     return [year for year in years if int(year[1]) >= 1900 or not re.search("[a-z]", folded[year.end() :])]
 

@@ -17,6 +17,7 @@ from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.listings import matching, state, wine_store
 from pricing.listings.bottle_sizes import Packing
+from pricing.listings.details import NON_VINTAGE
 from pricing.listings.known_wines import AliasSource, KnownWines
 from pricing.listings.listed import ListingDetails, MatchedBy
 from pricing.listings.matching import Description, KnownWine, SoughtWine
@@ -98,6 +99,8 @@ class Identifier:
     def note(self, wine: KnownWine, product: SoughtWine) -> None:
         """Lets a wine remember a product that is this wine."""
         described, source = product.description, AliasSource(self.merchant.pk or "", product.source_id)
+        if wine.vintage_unknown and described.vintage == NON_VINTAGE:
+            self.changes.non_vintage.add(wine)
         own = wine.descriptions[0]
         if (described.vintage, described.size_ml) != (own.vintage, own.size_ml):
             described = replace(described, vintage=own.vintage, size_ml=own.size_ml)

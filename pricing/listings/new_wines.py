@@ -25,6 +25,7 @@ _ACCENTED = {
 _ARTICLES = frozenset({"la", "le", "les", "l", "il", "the"})  # begin the name of a wine after its producer
 _NO_NAME = frozenset({Kind.FILLER, Kind.PARTICLE, Kind.ESTATE})
 _LEGAL_FORM = re.compile(r",? (?:s\.?r\.?l|s\.?p\.?a|s\.?a\.?r\.?l|s\.a|s\.l|gmbh|ltd|inc|llc)\.?$", re.IGNORECASE)
+_TRAILING_YEARS = re.compile(r" [0-9]{2,4}(?:/[0-9]{2,4})*$")  # that we could not read as one vintage
 _REPEATED = re.compile(r"\b(\w+ \w+(?: \w+)?) \1\b")
 _APOSTROPHES = str.maketrans("`´", "''")
 
@@ -44,7 +45,9 @@ def describe_wine(title: str, producer: str, name: WineName) -> WineProfile:
     """Returns the facts of a wine. `title` is clean, and `name` is what `read_wine` made of it."""
     title, producer = (_in_mixed_case(text.translate(_APOSTROPHES)) for text in (title, producer))
     title, producer = _REPEATED.sub(r"\1", title), _LEGAL_FORM.sub("", producer)
+    title, years = _TRAILING_YEARS.sub("", title), "".join(_TRAILING_YEARS.findall(title))
     title, named_producer = _put_producer_first(title)
+    title += years
     if producer:
         title = _name_producer_once(title, producer, name)
     place = _find_origin(name)

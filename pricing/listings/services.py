@@ -112,7 +112,7 @@ def record_prices(
             listings[source_id].price_digest = None
         missing = sorted(listings.keys() - {new.source_id for new in prices} - set(remaining))
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
-        found = _identify(merchant, listings.values(), before, in_file, now)
+        found = _identify(merchant, listings.values(), prices, before, in_file, now)
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
         wines = _lock_listed_wines(listings.values(), before)
@@ -306,6 +306,7 @@ def _lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
 def _identify(
     merchant: Merchant,
     listings: Iterable[Listing],
+    prices: Iterable[ListedPrice],
     before: Mapping[str, ColumnValues],
     in_file: identify.FindInFile | None,
     now: datetime,
@@ -317,9 +318,11 @@ def _identify(
         return identifier.changes
     if merchant.adds_wines:
         identify.lock()
+    sent = {new.source_id: new.price for new in prices}  # also of sold-out listings, which store none
     items = []
     for listing in unmatched:
         item, old = identify.item_of(listing), before[listing.source_id]
+        item = item._replace(price=item.price or sent.get(item.source_id))
         if old["wine_id"]:
             old_item = identify.Item(
                 item.source_id, listing_details(SimpleNamespace(**old)), old["price"], old["currency"]

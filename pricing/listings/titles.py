@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 
 from pricing.listings.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing, find_packing_words
-from pricing.listings.details import FOOTNOTE, NON_VINTAGE, OLDEST_USUAL_VINTAGE, SCORE, SEVERAL_YEARS, find_years
+from pricing.listings.details import FOOTNOTE, NV_WORDS, OLDEST_USUAL_VINTAGE, SCORE, SEVERAL_YEARS, find_years
 from pricing.listings.vocabulary import WORD, Kind, find_terms, spell
 from pricing.search.text import fold
 
@@ -96,7 +96,7 @@ def _find_vintages(folded: str) -> list[Span]:
     years = find_years(folded)
     if len(years) > 1:
         years = [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]
-    return [found.span() for found in (*years, *SEVERAL_YEARS.finditer(folded), *NON_VINTAGE.finditer(folded))]
+    return [found.span() for found in (*years, *SEVERAL_YEARS.finditer(folded), *NV_WORDS.finditer(folded))]
 
 
 def _blank(text: str, spans: list[Span]) -> str:

@@ -40,6 +40,7 @@ class WineChanges:
     new_wines: dict[KnownWine, Description] = field(default_factory=dict)
     aliases: list[tuple[KnownWine, AliasSource, Description]] = field(default_factory=list)
     duplicates: list[tuple[KnownWine, KnownWine]] = field(default_factory=list)
+    non_vintage: set[KnownWine] = field(default_factory=set)  # whose vintage was not stated until now
 
 
 def make_id(described: Description, *more: str) -> str:
@@ -68,6 +69,9 @@ def remember(changes: WineChanges, *, now: datetime) -> None:
     for wine, description in described:
         if wine not in changes.new_wines:
             _add_missing_facts(wine, description)
+    for wine in changes.non_vintage:
+        wine.vintage_unknown = False
+        Wine.objects.filter(pk=wine.id).update(vintage_unknown=False)
     described += changes.new_wines.items()
     save_keys((key, wine.id) for wine, description in described for key in description.keys.stored)
     save_aliases(changes)

@@ -33,11 +33,8 @@ from tests.benchmarks.process import server_cpu_seconds
 from winecellar.embedded_postgres import ROOT
 
 DATABASE, TEMPLATE = "bench-listings", "bench-listings-empty"
-SYLLABLES = [
-    first + second
-    for first in ["b", "c", "d", "f", "g", "l", "m", "n", "p", "r", "s", "t", "v", "ch", "br", "gr"]
-    for second in ["a", "e", "i", "o", "ou", "an", "er"]
-]
+STARTS, ENDS = "b c d f g l m n p r s t v ch br gr", "a e i o ou an er"
+SYLLABLES = [start + end for start in STARTS.split() for end in ENDS.split()]
 MAX_TABLE_ROWS = 100_000  # of import_wines
 
 

@@ -98,6 +98,19 @@ def test_a_wine_is_found_by_what_a_later_listing_has_told_it():
     assert Wine.objects.values_list("colour", "country").get() == ("red", "Australia")
 
 
+def test_a_sparkling_wine_without_a_year_is_non_vintage_once_a_shop_says_so():
+    send("a", "1,Duval-Aubert Brut,,,,40")
+    assert pages() == {"Duval-Aubert Brut": [40]}
+    send("b", "1,Duval-Aubert Brut NV,,,,42")
+    assert pages() == {"Duval-Aubert Brut NV": [40, 42]}
+
+
+def test_the_price_of_a_sold_out_listing_is_evidence_too():
+    send("a", "1,Hollin Swan Shiraz 2020,,,,100")
+    send("b", "Hollin Swan 2020,20,sold out", head="title,price,availability")
+    assert Wine.objects.count() == 2
+
+
 def test_a_retired_wine_is_not_added_again():
     cast.wine(retired_at=NOW)
     assert send("a", "1,Château Montrose 2016,,,,150") == {"kept": 1}
