@@ -10,7 +10,11 @@ TABLE = "CREATE TABLE IF NOT EXISTS bench_bare (id bigint GENERATED ALWAYS AS ID
 ANSWER = b'{"accepted": 1}'
 
 
-def take(request: HttpRequest) -> HttpResponse:
+def insert(body: bytes) -> None:
     with connection.cursor() as cursor:  # autocommit: the statement is the transaction
-        cursor.execute("INSERT INTO bench_bare (body) VALUES (%s)", [request.body.decode()])
+        cursor.execute("INSERT INTO bench_bare (body) VALUES (%s)", [body.decode()])
+
+
+def take(request: HttpRequest) -> HttpResponse:
+    insert(request.body)
     return HttpResponse(ANSWER, status=202, content_type="application/json", headers={"Content-Length": len(ANSWER)})

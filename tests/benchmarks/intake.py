@@ -115,7 +115,7 @@ def single(runs: int, seconds: float) -> float:
                 print(f"{line}{shown['longest']:>9.1f}", flush=True)
     for name in (BARE, BARER):
         ratio = median(run[OURS]["rate"] / run[name]["rate"] for run in found)
-        print(f"single intake: {ratio:.2f} × {name}" + (" (bar: 1.0)" if name == BARE else ""))
+        print(f"single intake: {ratio:.2f} × {name}")
     print()
     return median(run[OURS]["rate"] / run[BARE]["rate"] for run in found)
 

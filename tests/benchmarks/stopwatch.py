@@ -28,7 +28,7 @@ WEB = {
     "pricing.feeds.intake.accept": "locking, reading the offer",
     "pricing.feeds.intake.record_observations": "deciding",
     "pricing.offers.services.write_offers": "writing",
-    "django.db.backends.base.base.BaseDatabaseWrapper.cursor": "writing",  # the bare view
+    "tests.benchmarks.bare_view.insert": "writing",
     "django.http.response.HttpResponse.__init__": DJANGO,
     "gunicorn.http.wsgi.Response.start_response": "web server",
 }
