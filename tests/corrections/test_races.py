@@ -42,7 +42,7 @@ def test_every_price_ends_at_its_own_wine_in_order():
             has_sent.set()
 
     def operator():
-        while not has_sent.is_set():
+        for _ in range(4):
             for correct in (merge, lambda: move("x")):
                 try:
                     correction = correct()

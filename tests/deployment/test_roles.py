@@ -77,7 +77,7 @@ def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_tabl
 @COMMITS
 def test_wines_are_corrected_with_the_web_servers_role(acting: As) -> None:
     wine("a"), wine("b")
-    shops.sell("x", shops.A, 35, image_url="https://x.example/bottle.jpg")
+    shops.sell("x", shops.A, 35, offer_details={"image_url": "https://x.example/bottle.jpg"})
     WinePicture.objects.create(wine_id=shops.A, url="https://x.example/bottle.jpg", due_at=timezone.now())
     for correct in (shops.merge, lambda: shops.move("x"), lambda: shops.move("x", None)):
         with acting(Role.WEB):
