@@ -10,8 +10,9 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
-from django.urls import path
+from django.urls import path, reverse
 from django.utils import timezone
+from django.utils.html import format_html
 from django.views.generic import RedirectView
 
 from pricing import labels
@@ -79,7 +80,7 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     show_full_result_count = False
     actions = ("set_aside",)
     details = ("merchant", "source_id", "title", "vintage", "non_vintage", "pack", "size_ml", "gtin", "lwin", "unclear")
-    readonly_fields = (*details, "price", "currency", "occurred_at", "wine", "matched_by", "set_aside_at")
+    readonly_fields = (*details, "price", "currency", "occurred_at", "wine", "correction", "matched_by", "set_aside_at")
     fields = (*readonly_fields, "suggestion", "other")
 
     def get_urls(self) -> list[Any]:
@@ -97,6 +98,17 @@ class ListingAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
 
     def get_fields(self, request: HttpRequest, obj: Any = None) -> tuple[str, ...]:
         return self.fields if self.has_change_permission(request, obj) else self.readonly_fields
+
+    def has_change_permission(self, request: HttpRequest, obj: Any = None) -> bool:
+        """A matched listing is moved by a correction, which takes its history along and can be undone."""
+        return super().has_change_permission(request, obj) and not (obj and obj.wine_id)
+
+    @admin.display(description="wrong wine?")
+    def correction(self, listing: Listing) -> str:
+        if listing.wine_id is None:
+            return self.get_empty_value_display()
+        url = reverse("admin:pricing_correction_move", args=[listing.wine_id])
+        return format_html('<a href="{}?shop={}">Move to another wine</a>', url, listing.merchant_id)
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         wine = form.cleaned_data["wine"]

@@ -145,6 +145,9 @@ def _compare_extra_words(words: Words, longer: WineName, shorter: WineName) -> L
     is_german = "Riesling" in longer.grapes and bool(shorter.own_words - shorter.common)
     are_minor = all(word in longer.common or word.isdigit() or (is_german and word.endswith("er")) for word in words)
     is_lesser_wine = "petit" in words or longer.is_second_wine != shorter.is_second_wine
+    appellations = {place for place in shorter.places - longer.origins if PLACES[place].kind in ("appellation", "cru")}
+    if appellations or (longer.tiers ^ shorter.tiers) - {"reserva"} or shorter.classes - longer.classes:
+        return Likeness.DIFFERENT  # each name has something that the other lacks
     return Likeness.DOUBTFUL if are_minor and not is_lesser_wine else Likeness.RELATED
 
 
@@ -178,6 +181,9 @@ def _compare_producers(one: WineName, other: WineName, *, has_cuvee: bool) -> It
             yield Likeness.LIKELY
         else:
             yield Likeness.DOUBTFUL if _shares_vineyards(one) or _shares_vineyards(other) else Likeness.LIKELY
+    is_one_word = len(one.words) == 1 and not (one.places or one.grapes or one.tiers)
+    if is_one_word and one.words < one.producer <= other.words:
+        yield Likeness.DOUBTFUL  # a second wine may be called by a part of its estate's name
     if not other.given_names and (names := one.given_names - other.spellings):
         is_initial = all(len(name) <= 2 for name in names)
         yield Likeness.LIKELY if is_initial or has_cuvee else Likeness.DOUBTFUL
@@ -213,7 +219,7 @@ def _compare_details(one: WineName, other: WineName, *, has_cuvee: bool) -> Iter
     if one.colour not in ("", "red") and not other.colour and other.style != "sweet":
         yield Likeness.RELATED if one.title_colours else _likely_if(one.colour == "white")
     if one.style == "sparkling" and not other.style:
-        yield _likely_if(not (other.stated_colour and other.grapes))
+        yield Likeness.DIFFERENT if other.stated_colour and other.grapes else Likeness.LIKELY
 
 
 def _weigh_place(place: Place, other: WineName, *, has_cuvee: bool, is_named: bool) -> Likeness:

@@ -84,8 +84,8 @@ class Description:
 class KnownWine:
     """A wine with everything that speaks for or against a match.
 
-    `prices` are those of its offers, by currency. `shop_names` are the names of the products that the listing's own
-    shop sells as this wine, by source ID.
+    The first description is that of its own columns, and the others are its aliases. `prices` are those of its offers,
+    by currency. `shop_names` are the names of what the listing's own shop sells as this wine, by source ID.
     """
 
     id: str
@@ -232,8 +232,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
     described = product.description
     found = [compare(described.name, each.name) for each in wine.descriptions]
     likeness, code = max(found), _shared_code(described, wine)
-    # A wine that an operator has merged may have names that contradict each other.
-    if (likeness < Likeness.RELATED and not code) or (Likeness.CONTRADICTORY in found and likeness < Likeness.SAME):
+    if (likeness < Likeness.RELATED and not code) or _is_contradicted(wine, found):
         return _Rating(Likeness.DIFFERENT)
     others_of_shop = (name for source_id, name in wine.shop_names.items() if source_id != product.source_id)
     if any(_have_other_lwins(described, each) for each in wine.descriptions) or not all(
@@ -248,6 +247,19 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
     elif factor and factor > _max_price_factor(product, likeness, has_code=bool(code)):
         likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
     return _Rating(likeness, not wine.is_retired, code, factor is not None and factor <= MAX_PRICE_FACTOR)
+
+
+def _is_contradicted(wine: KnownWine, found: list[Likeness]) -> bool:
+    """Returns whether any description of the wine speaks against the product. `found` is the likeness to each.
+
+    An operator may have merged aliases that contradict each other. Then it is enough to be the same as one of them.
+    """
+    pairs = list(zip(wine.descriptions, found, strict=True))
+    same = [alias.name for alias, likeness in pairs[1:] if likeness is Likeness.SAME]
+    return any(
+        likeness is Likeness.CONTRADICTORY and not any(contradict(each.name, name) for name in same)
+        for each, likeness in pairs
+    )
 
 
 def _max_price_factor(product: SoughtWine, likeness: Likeness, *, has_code: bool) -> float:

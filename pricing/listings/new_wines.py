@@ -50,6 +50,8 @@ def describe_wine(title: str, producer: str, name: WineName) -> WineProfile:
     title += years
     if producer:
         title = _name_producer_once(title, producer, name)
+    if name.style and name.colour == "rose" and "rose" not in name.title_colours:
+        title += " Rosé"  # a wine has either a style or a colour
     place = _find_origin(name)
     return WineProfile(
         name=(title or producer)[:MAX_NAME_LENGTH],

@@ -132,6 +132,17 @@ def test_an_alert_email_has_the_producer_and_says_that_the_vintage_is_not_stated
 
 
 @pytest.mark.django_db(transaction=True)
+def test_an_alert_and_its_email_name_an_unusual_size(as_alice: Client) -> None:
+    wine(size_ml=375)
+    created = alert("160.00")
+    price("154.00")
+    drain()
+    (sent,) = mail.outbox
+    pages = (html(as_alice, path) for path in ("/alerts", f"/alerts/{created.pk}"))
+    assert all("Half bottle, 37.5\u00a0cl" in text for text in (sent.body, sent.alternatives[0].content, *pages))
+
+
+@pytest.mark.django_db(transaction=True)
 def test_events_name_such_a_wine_without_a_suffix() -> None:
     wine(name="Les Clos", **NOTHING)
     with transaction.atomic():

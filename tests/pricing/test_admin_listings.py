@@ -132,3 +132,13 @@ def test_codes_of_wines_may_be_written_with_spaces(client, wine):
 def test_every_result_of_a_price_has_a_sentence():
     assert set(labels.PRICE_VERDICTS) == set(PriceVerdict)
     assert set(labels.KEPT_REASONS) == set(KeptReason)
+
+
+def test_a_matched_listing_is_moved_by_a_correction(client, merchant, wine):
+    take(merchant, ask())
+    other = cast.wine("4418", name="La Dame de Montrose")
+    staff(client, "view_listing", "change_listing")
+    listing = Listing.objects.get()
+    assert "/admin/pricing/correction/move/wn_4417/?shop=mch_082" in client.get(page(listing)).content.decode()
+    assert client.post(page(listing), {"other": other.pk}).status_code == 403
+    assert Listing.objects.get().wine == wine

@@ -5,7 +5,14 @@ import pytest
 from pricing.listings.bottle_sizes import Packing
 from pricing.listings.details import Vintage
 from pricing.listings.listed import MatchedBy, read_listing
-from pricing.listings.matching import KnownWine, SoughtWine, describe_listing, find_wine, is_still_same_wine
+from pricing.listings.matching import (
+    KnownWine,
+    SoughtWine,
+    describe_facts,
+    describe_listing,
+    find_wine,
+    is_still_same_wine,
+)
 
 GTIN, LWIN = "4006381333931", "1012361"
 
@@ -24,7 +31,7 @@ def wine(line, *more, wine_id="wn_1", **fields):
     first = product(line, **fields)
     described = first.description
     year = described.vintage.year if described.vintage else None
-    return KnownWine(
+    known = KnownWine(
         wine_id,
         described.facts,
         year,
@@ -33,6 +40,8 @@ def wine(line, *more, wine_id="wn_1", **fields):
         descriptions=[described, *(product(each).description for each in more)],
         prices={currency: [price] for currency, price in first.prices.items()},
     )
+    known.descriptions.insert(0, describe_facts(known.facts, known))
+    return known
 
 
 def find(listing, *wines):
@@ -115,6 +124,8 @@ Arriaga Rioja 2018 ~ Arriaga Rioja Reserva 2018
 Arriaga Reserva 2018 ~ Arriaga Gran Reserva 2018
 Müller Steffensberg Riesling Spätlese 2021 ~ Müller Steffensberg Riesling Spätlese trocken 2021
 Pinto's 20 Year Old Tawny ~ Pinto's 30 Year Old Tawny
+Darquier 2016 | Château Lestage-Darquier ~ Château Lestage-Darquier 2016
+Duval-Aubert Brut | | Champagne rosé ~ Duval-Aubert Brut | | Champagne
 Château Lafon 2015 ~ Château Laffon 2015
 """
 
@@ -152,6 +163,14 @@ def test_a_name_that_fits_two_wines_is_neither():
 def test_a_vague_name_does_not_join_two_wines():
     known = wine("Hollin Black Swan 2020", "Hollin Black Swan Shiraz 2020")
     assert find(product("Hollin Black Swan Merlot 2020"), known).wine is None
+    known = wine("Château Lestage 2016", "Château Lestage 2016 | | Pauillac")
+    assert find(product("Château Lestage 2016 | | Pomerol"), known).wine is None
+
+
+def test_a_wine_that_an_operator_has_merged_is_found_by_either_name():
+    merged = ("Château Lestage 2016 | | Pauillac", "Château Lestage 2016 | | Margaux")
+    assert all(find(product(each), wine(*merged)).wine for each in merged)
+    assert find(product("Château Lestage 2016 | | Pomerol"), wine(*merged)).wine is None
 
 
 @pytest.mark.parametrize(
@@ -161,7 +180,7 @@ def test_a_vague_name_does_not_join_two_wines():
 def test_two_differently_named_products_of_one_shop_are_two_wines(title, is_same):
     known = wine("Hollin Black Swan 2020")
     assert find(product(title), known).wine
-    known.shop_names["first"] = known.descriptions[0].name
+    known.shop_names["first"] = known.descriptions[1].name
     assert bool(find(product(title), known).wine) is is_same
 
 

@@ -28,6 +28,7 @@ from tests.pricing.test_matching import product
         ("Rivetto Barolo Rivetto 2019 | Rivetto", "Barolo Rivetto", "Rivetto"),
         ("Pinto`s Solera 1847", "Pinto's Solera 1847", ""),
         ("SHIRAZ - HOLLIN 09/10", "Hollin Shiraz 09/10", "Hollin"),
+        ("Duval-Aubert Brut | | Champagne rosé", "Duval-Aubert Brut Rosé", ""),
         ("Hollin Shiraz 19/20", "Hollin Shiraz 19/20", "Hollin"),
     ],
 )

@@ -122,15 +122,10 @@ def test_a_doubtful_page_gets_a_wine_of_its_own_and_changes_no_other(client: Cli
 
 
 def test_a_page_needs_neither_a_colour_nor_a_vintage(client: Client, open_shop: OpenShop) -> None:
-    untold = ShopBottle("Monprivato", "178.00", "Giuseppe Mascarello", category="Wine")
+    untold = ShopBottle("Langhe Solenne", "178.00", "Rivetto", category="")
     submit_page(client, open_with(open_shop, untold).page_of(untold))
     wine = Alert.objects.get().wine
-    assert (wine.name, wine.producer, wine.colour, wine.vintage_unknown) == (
-        "Monprivato",
-        "Giuseppe Mascarello",
-        "",
-        True,
-    )
+    assert (wine.name, wine.producer, wine.colour, wine.vintage_unknown) == ("Langhe Solenne", "Rivetto", "", True)
 
 
 @pytest.mark.parametrize(
