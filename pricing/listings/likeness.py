@@ -146,7 +146,11 @@ def _compare_extra_words(words: Words, longer: WineName, shorter: WineName) -> L
     are_minor = all(word in longer.common or word.isdigit() or (is_german and word.endswith("er")) for word in words)
     is_lesser_wine = "petit" in words or longer.is_second_wine != shorter.is_second_wine
     appellations = {place for place in shorter.places - longer.origins if PLACES[place].kind in ("appellation", "cru")}
-    if appellations or (longer.tiers ^ shorter.tiers) - {"reserva"} or shorter.classes - longer.classes:
+    if (
+        (appellations and not are_minor)
+        or (longer.tiers ^ shorter.tiers) - {"reserva"}
+        or shorter.classes - longer.classes
+    ):
         return Likeness.DIFFERENT  # each name has something that the other lacks
     return Likeness.DOUBTFUL if are_minor and not is_lesser_wine else Likeness.RELATED
 

@@ -53,7 +53,7 @@ def test_the_page_begins_with_the_price_and_the_alert(stranger: Client) -> None:
     seen = words(stranger)
     order = [
         "Ch. Montrose 2016",
-        "Saint-Estèphe, France · 75 cl",
+        "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
         "down 5% this week",
         "Create alert",

@@ -9,15 +9,19 @@ import json
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import psycopg
 import pytest
 from django.core.management import call_command
-from django.db import connection
+from django.db import connection, transaction
+from django.db.models import F
 from django.test import Client
 from django.utils import timezone
 
+from jobs.scheduler.job import load_schedule
+from pricing.models import Listing, Wine
 from tests import databases
 from tests.feeds.server import database_url
 from tests.released import HERE, RELEASES
@@ -132,6 +136,19 @@ def test_its_people_find_their_pages(upgraded: Values, address: str) -> None:
     client = Client()
     client.force_login(User.objects.get(email=PERSON))
     assert client.get(address).status_code == 200
+
+
+def test_its_wines_stay_and_its_waiting_listings_get_theirs(upgraded: Values, request: pytest.FixtureRequest) -> None:
+    names = set(Wine.objects.values_list("pk", "name"))
+    matched = set(Listing.objects.exclude(wine=None).values_list("pk", "wine"))
+    waiting = list(Listing.objects.filter(wine=None, set_aside_at=None).values_list("pk", flat=True))
+    assert bool(waiting) == (request.node.callspec.params["upgraded"] == "beb14174")
+    run = SimpleNamespace(fenced=transaction.atomic, progress=lambda *_, **__: None)
+    load_schedule()["match-listings"].handler(run)
+    assert names <= set(Wine.objects.values_list("pk", "name"))
+    assert matched <= set(Listing.objects.values_list("pk", "wine"))
+    assert Listing.objects.filter(pk__in=waiting, wine__offers__merchant=F("merchant")).count() == len(waiting)
+    assert not Wine.objects.filter(keys_version=0).exists()
 
 
 def test_for_a_day_the_first_release_can_read_new_sessions(upgraded: Values, request: pytest.FixtureRequest) -> None:
