@@ -13,7 +13,7 @@ from jobs.dead_letters import redrive
 from jobs.dead_letters.redrive import RUN_REDRIVE
 from jobs.email.transport import BREAKER, deliver, send_email
 from jobs.subscriptions import External, OnFailure, Perform, Prepare, Record, Route
-from pricing.catalogues import importer
+from pricing.catalogues import handler as catalogues_handler
 from pricing.events import (
     CHECK_SOURCE,
     FETCH_PICTURE,
@@ -192,9 +192,9 @@ ROUTES = [
         "catalogue-refresh",
         (REFRESH_CATALOGUE,),
         External(
-            importer.prepare,
-            importer.perform,
-            importer.record,
+            catalogues_handler.prepare,
+            catalogues_handler.perform,
+            catalogues_handler.record,
             at_once=2,
             time_limit=settings.CATALOGUE_TIME_LIMIT,
         ),
@@ -202,7 +202,7 @@ ROUTES = [
         partitions=1,
         batch=2,
         promise=settings.CATALOGUE_ORDER_TIMEOUT,
-        check=importer.check,
+        check=catalogues_handler.check,
     ),
     # Fetches merchants' bottle pictures. Several run at once, because most of the time is spent waiting for hosts.
     Route(

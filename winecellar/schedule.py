@@ -12,7 +12,7 @@ from alerts import scheduled_jobs as alerts_scheduled_jobs
 from alerts.digest import generate
 from jobs import scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job, Overlap
-from pricing.catalogues import files
+from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.history import price_drops
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
@@ -104,7 +104,7 @@ SCHEDULE = [
     Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes old catalogue files and, much later, their reports. Also incomplete uploads and old unmatched listings.
-    Job("catalogue-files", "55 3 * * *", files.purge, lock_ttl=MINUTE, overlap=SKIP,
+    Job("catalogue-files", "55 3 * * *", catalogues_scheduled_jobs.purge, lock_ttl=MINUTE, overlap=SKIP,
         catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes old runs, closed incidents, and the records of processes that ended long ago.
     Job("schedule-history", "50 3 * * *", scheduled_jobs.purge_schedule_history, lock_ttl=MINUTE, overlap=SKIP,

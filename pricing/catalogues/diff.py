@@ -30,7 +30,7 @@ class RowState(StrEnum):
 class ChangedRow(NamedTuple):
     """A row that is not simply unchanged, with its number in the file.
 
-    `same_details`: only its price or availability may differ. `reason`: why it is unmatched, see report.py.
+    `same_details`: only its price or availability may differ. `reason`: why it is unmatched, see problems.py.
     """
 
     n: int

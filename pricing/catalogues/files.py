@@ -1,4 +1,4 @@
-"""Stores catalogue files, leases them to workers, and deletes old ones.
+"""Stores catalogue files, and opens them for reading.
 
 The bytes are in Postgres in pieces, so that any host can read them. An import sees a file only after all its bytes are
 committed; an interrupted upload leaves nothing. No transaction is open while we wait for a sender.
@@ -11,33 +11,21 @@ import io
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import BinaryIO
-from uuid import uuid4
 
 import structlog
 from django.conf import settings
 from django.db import transaction
-from django.db.models import F, Q
-from django.db.models.functions import Now
 
-from jobs.errors import LeaseLostError
-from jobs.lib import database
 from jobs.lib.database import run
 from jobs.messages import NewMessage
 from jobs.outbox import publish
-from jobs.scheduled_jobs import delete_in_chunks
-from jobs.scheduler.job import Run
-from pricing import labels
-from pricing.catalogues import staging
 from pricing.events import REFRESH_CATALOGUE
-from pricing.listings import scheduled_jobs as listings_jobs
-from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
+from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
 # Sends the bytes as a parameter. Django's own INSERT writes them into its text, at twice the length.
 INSERT_PIECE = "INSERT INTO pricing_cataloguepiece (file_id, number, data) VALUES (%(file)s, %(number)s, %(data)s)"
-PIECES_PER_CHUNK = 100
-FILES_PER_CHUNK = 20
 
 
 class FileTooLargeError(Exception):
@@ -146,136 +134,3 @@ class _PieceReader(io.RawIOBase):
         buffer[:count] = self._piece[:count]
         self._piece = self._piece[count:]
         return count
-
-
-# --- Leases -----------------------------------------------------------------------------------------------------
-
-# One file per merchant is imported at a time; queued files keep their order. A token in the file's row identifies the
-# worker. One that lost its lease gets an error inside the transaction that would have written. A newer file replaces an
-# interrupted one after its lease has expired.
-
-
-class ImportRunningError(Exception):
-    """This file, or another one of the merchant, is being imported or comes first. The message says which."""
-
-
-def claim(*, file_id: int, now: datetime) -> CatalogueFile | None:
-    """Leases a file to the caller. Returns None if it is finished. Raises ImportRunningError."""
-    with transaction.atomic():
-        merchant_id = CatalogueFile.objects.values_list("merchant_id", flat=True).get(pk=file_id)
-        # Serializes claims of one merchant's files.
-        CatalogueSettings.objects.select_for_update().get(merchant=merchant_id)
-        file = CatalogueFile.objects.select_for_update(of=("self",)).get(pk=file_id)
-        if file.status in CatalogueFile.FINISHED:
-            return None
-        if first := _first_queued(file, now):
-            raise ImportRunningError(f"File {first} of {merchant_id} is waiting and has to be imported first.")
-        for other in CatalogueFile.objects.filter(merchant=merchant_id, status__in=CatalogueFile.RUNNING):
-            is_leased = CatalogueFile.objects.filter(pk=other.pk, leased_until__gt=Now()).exists()
-            if is_leased and (other.pk != file.pk or other.lease_token):
-                raise ImportRunningError(f"File {other.pk} of {merchant_id} is being imported.")
-            if other.pk != file.pk:
-                _refuse(other, labels.IMPORT_REPLACED.format(file=file.pk), now)
-        _start_lease(file)
-    return file
-
-
-def _first_queued(file: CatalogueFile, now: datetime) -> int | None:
-    """Returns the first file of the merchant that is queued before this one, if both wait for a worker.
-
-    After CATALOGUE_ORDER_TIMEOUT the order no longer counts, since the other's command may be a dead letter.
-    """
-    if not file.queued or file.status != Status.UPLOADED or now - file.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
-        return None
-    queued = CatalogueFile.objects.filter(merchant=file.merchant_id, status=Status.UPLOADED, queued=True)
-    return queued.filter(pk__lt=file.pk).order_by("pk").values_list("pk", flat=True).first()
-
-
-def refuse(file: CatalogueFile, reason: str, *, now: datetime) -> None:
-    """Ends the import of a file and saves the reason."""
-    with transaction.atomic():
-        renew(file)
-        _refuse(file, reason, now)
-
-
-def _start_lease(file: CatalogueFile) -> None:
-    file.lease_token = uuid4().hex
-    if file.status != Status.APPLYING or staging.count_rows(file.stage) != file.rows:
-        # The staging table is missing, incomplete, or was emptied by a crash of the server: stage the file again.
-        staging.drop(file.stage)
-        file.stage = staging.table_name(file)
-        file.status = Status.READING
-    file.leased_until = Now() + settings.CATALOGUE_LEASE
-    file.save(update_fields=["lease_token", "leased_until", "stage", "status"])
-
-
-def renew(file: CatalogueFile) -> None:
-    """Locks the file's row and renews its lease, in the caller's transaction. Raises LeaseLostError."""
-    leased = CatalogueFile.objects.filter(pk=file.pk, lease_token=file.lease_token)
-    if not leased.update(leased_until=Now() + settings.CATALOGUE_LEASE):
-        raise LeaseLostError(f"the lease of file {file.pk} was lost")
-
-
-def release(file: CatalogueFile) -> None:
-    """Lets any worker continue with the file now. Other files still wait until the lease would have expired."""
-    CatalogueFile.objects.filter(pk=file.pk, lease_token=file.lease_token).update(lease_token="")
-
-
-def _refuse(file: CatalogueFile, reason: str, now: datetime) -> None:
-    file.error = reason
-    finish(file, Status.REFUSED, now=now)
-    log.info("catalogue.refused", file=file.pk, reason=reason)
-
-
-def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
-    """Saves the result of an import, also with the followed shop that the file came from. Call it in a transaction."""
-    file.status, file.finished_at = status, now
-    file.save(update_fields=["status", "error", "finished_at"])
-    if (source_id := (file.settings or {}).get("source")) is not None:
-        source = PriceSource.objects.filter(pk=source_id)
-        if status == Status.DONE and not (file.shrunken or file.broken):
-            source.update(succeeded_at=now, failures=0, error="")
-        else:
-            source.update(failures=F("failures") + 1, error=file.error or labels.LIST_SHRUNKEN)
-    staging.drop(file.stage)
-
-
-# --- Deleting old files -----------------------------------------------------------------------------------------
-
-
-def purge(run: Run) -> None:
-    """Deletes the bytes of old files, later their reports; incomplete uploads; old unmatched listings. A scheduled job.
-
-    Files that are not imported yet keep their bytes, however old they are.
-    """
-    now = database.now()
-    pieces = delete_in_chunks(run, lambda: _delete_pieces(now), of="pieces removed")
-    reports = delete_in_chunks(run, lambda: _delete_files(now), of="files removed", before=pieces)
-    done = pieces + reports
-    listings = delete_in_chunks(
-        run, lambda: listings_jobs.delete_old_unmatched(now), of="listings removed", before=done
-    )
-    with run.fenced():
-        staging.drop_unused()
-    counts = {"pieces removed": pieces, "files removed": reports, "listings removed": listings}
-    run.progress(done + listings, **counts)
-
-
-def _delete_pieces(now: datetime) -> int:
-    old = CataloguePiece.objects.filter(
-        file__status__in=CatalogueFile.FINISHED, file__received_at__lt=now - settings.CATALOGUE_RETENTION
-    )
-    chunk = list(old.order_by("file", "number").values_list("pk", flat=True)[:PIECES_PER_CHUNK])
-    CataloguePiece.objects.filter(pk__in=chunk).delete()
-    return len(chunk)
-
-
-def _delete_files(now: datetime) -> int:
-    expired = Q(status__in=CatalogueFile.FINISHED, received_at__lt=now - settings.CATALOGUE_REPORT_RETENTION)
-    incomplete = Q(status=Status.RECEIVING, received_at__lt=now - settings.CATALOGUE_ABANDONED_AFTER)
-    preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source")
-    not_followed = preview & Q(received_at__lt=now - settings.CATALOGUE_RETENTION)
-    old = CatalogueFile.objects.filter(expired | incomplete | not_followed).order_by("received_at")
-    chunk = list(old.values_list("pk", flat=True)[:FILES_PER_CHUNK])
-    CatalogueFile.objects.filter(pk__in=chunk).delete()
-    return len(chunk)

@@ -11,29 +11,25 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import asdict, replace
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import partial
-from typing import Any, TypeVar
 
 import structlog
 from django.conf import settings
 from django.db import Error as DatabaseError
-from django.db import connection, transaction
-from django.utils import timezone
+from django.db import transaction
 
 from jobs.errors import LeaseLostError
-from jobs.lib.database import close_connection
 from jobs.lib.garbage_collection import gc_disabled
-from jobs.messages import Message
-from jobs.outbox import publish
-from pricing.catalogues import diff, files, report, row_source, staging
+from pricing.catalogues import diff, leases, report, row_source, staging
 from pricing.catalogues.diff import ChangedRow, RowState
+from pricing.catalogues.prefetcher import Prefetcher
+from pricing.catalogues.problems import Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.report import COUNTS, Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
-from pricing.catalogues.row_source import RowInterpreter, interpret
+from pricing.catalogues.report import COUNTS
+from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.listings import services as listings_services
 from pricing.listings.listed import ListedPrice, ListingDetails
 from pricing.listings.services import KeptReason, ListingResult
@@ -62,7 +58,7 @@ def run(*, file_id: int, now: datetime, seconds: float | None = None, progress: 
 
     Calls `progress` with the file after each step. Returns whether more is to be done. Raises ImportRunningError.
     """
-    file = files.claim(file_id=file_id, now=now)
+    file = leases.claim(file_id=file_id, now=now)
     if file is None:
         return False
     deadline = None if seconds is None else time.monotonic() + seconds
@@ -71,16 +67,16 @@ def run(*, file_id: int, now: datetime, seconds: float | None = None, progress: 
         while step(file, prefetcher, now=now, progress=progress):
             progress(file)
             if deadline is not None and time.monotonic() > deadline:
-                files.release(file)
+                leases.release(file)
                 return True
     except LeaseLostError:
         log.warning("catalogue.lease_lost", file=file_id)
         return False  # the worker that now has the lease continues
     except row_source.FileRefusedError as refusal:
-        files.refuse(file, str(refusal), now=now)
+        leases.refuse(file, str(refusal), now=now)
     except BaseException:  # release the lease now, so that a retry need not wait until it expires
         with suppress(DatabaseError):
-            files.release(file)
+            leases.release(file)
         raise
     finally:
         prefetcher.close()
@@ -115,47 +111,6 @@ def accept_size(*, file_id: int) -> bool:
     return True
 
 
-# --- The command `refresh_catalogue` ----------------------------------------------------------------------------
-
-# One turn takes some seconds and publishes the command for the next. It commits its progress chunk by chunk, so a
-# repeated or lost turn costs nothing. It runs outside the consumer's transaction (see winecellar/routes.py), since a
-# handler inside one must finish before its lease expires.
-
-
-def prepare(messages: Sequence[Message]) -> list[int | None]:
-    """Returns the IDs of the files, with None for one that is finished or deleted."""
-    file_ids = [message.number("file_id") for message in messages]
-    pending = CatalogueFile.objects.filter(pk__in=file_ids).exclude(status__in=CatalogueFile.FINISHED)
-    known = set(pending.values_list("pk", flat=True))
-    return [file_id if file_id in known else None for file_id in file_ids]
-
-
-def check(message: Message) -> None:
-    """Raises PermanentError for a command without a file ID."""
-    message.number("file_id")
-
-
-def perform(file_id: int) -> timedelta | None:
-    """Runs one turn, on this thread's own database connection. Returns the delay of the next one, if there is one."""
-    try:
-        is_unfinished = run(file_id=file_id, now=timezone.now(), seconds=settings.CATALOGUE_TURN.total_seconds())
-        return timedelta(0) if is_unfinished else None
-    except files.ImportRunningError:
-        return settings.CATALOGUE_BUSY_DELAY
-    finally:
-        connection.close()
-
-
-def record(pairs: Sequence[tuple[Message, timedelta | None]]) -> None:
-    """Publishes the next turn of unfinished files."""
-    for message, delay in pairs:
-        if delay is not None:
-            publish([files.import_command(CatalogueFile.objects.get(pk=message.body["file_id"]))], delay=delay)
-
-
-# --- Staging ----------------------------------------------------------------------------------------------------
-
-
 def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress) -> None:
     """Copies all rows into the staging table. Nothing is recorded until the whole file has been read."""
     merchant_settings = CatalogueSettings.objects.select_related("merchant").get(merchant=file.merchant_id)
@@ -169,7 +124,7 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
         prefetcher.begin(batch, partial(staging.copy_rows, file.stage, batch))
         file.seen = reader.rows + reader.unread
         with transaction.atomic():
-            files.renew(file)
+            leases.renew(file)
             file.save(update_fields=["seen", "settings"])
         progress(file)
     prefetcher.wait()
@@ -201,7 +156,7 @@ def _save_unread(file: CatalogueFile, reader: row_source.CatalogueReader) -> Non
     file.problems = Problems(file.problems).stored | {"unread": reader.problems.stored["unread"]}
     file.unread = reader.unread
     with transaction.atomic():
-        files.renew(file)
+        leases.renew(file)
         CatalogueRemark.objects.filter(file=file, kind=Kind.UNREAD).delete()
         report.save_remarks(file, Kind.UNREAD, reader.remarks, already=0)
         file.save(update_fields=["unread", "problems"])
@@ -213,9 +168,6 @@ def _refuse_repeated(file: CatalogueFile) -> None:
     imported = same.filter(status=Status.DONE).first()
     if file.late and imported:
         raise row_source.FileRefusedError(f"This file was already imported as file {imported.pk}. Nothing was changed.")
-
-
-# --- Applying ---------------------------------------------------------------------------------------------------
 
 
 def _apply_next(file: CatalogueFile, prefetcher: Prefetcher, now: datetime) -> None:
@@ -268,7 +220,7 @@ def _apply_chunk(
     counts = Counter(row.state.value for row in skipped)
     problems = Problems(file.problems)
     with transaction.atomic():
-        files.renew(file)
+        leases.renew(file)
         problems.add("taken", _unmatched_problems(file, skipped))
         if chunk:
             counts += _record(file, chunk, interpreter, problems, now)
@@ -340,9 +292,6 @@ def _count_name(result: ListingResult) -> str:
     return "unmatched" if result.kept is KeptReason.UNMATCHED else "kept"
 
 
-# --- Absent listings --------------------------------------------------------------------------------------------
-
-
 def _is_complete(file: CatalogueFile) -> bool:
     """Returns whether a listing that is missing from the file is really gone."""
     return not (file.shrunken or file.broken or file.late)
@@ -351,7 +300,7 @@ def _is_complete(file: CatalogueFile) -> bool:
 def _find_absent(file: CatalogueFile) -> None:
     """Counts the listings of earlier files that are missing from this one."""
     with transaction.atomic():
-        files.renew(file)
+        leases.renew(file)
         if file.nameless:  # their listings were not changed, so a restart after a crash finds them all again
             file.absent_done = 0
             CatalogueRemark.objects.filter(file=file, kind=Kind.ABSENT).delete()
@@ -373,7 +322,7 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
     source_ids = staging.read_absent(file.stage, after=file.absent_done, limit=settings.CATALOGUE_CHUNK)
     after_all_rows = row_time(file.as_of, file.rows + 1)
     with transaction.atomic():
-        files.renew(file)
+        leases.renew(file)
         if not file.nameless:
             gone = source_ids
             if "source" in file.settings:
@@ -396,46 +345,8 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
 
 def _finish(file: CatalogueFile, now: datetime) -> None:
     with transaction.atomic():
-        files.renew(file)
+        leases.renew(file)
         if _is_complete(file):
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
-        files.finish(file, Status.DONE, now=now)
+        leases.finish(file, Status.DONE, now=now)
     log.info("catalogue.done", file=file.pk, **{name: getattr(file, name) for name in ("rows", *COUNTS, "absent")})
-
-
-# --- Work in the background -------------------------------------------------------------------------------------
-
-# While this process parses rows, the batch before is copied; while it records differences, the next rows are compared.
-Result = TypeVar("Result")
-
-
-class Prefetcher:
-    """Runs one task at a time. Its errors are raised by the next call. A result that is never taken does no harm."""
-
-    def __init__(self) -> None:
-        self._pool = ThreadPoolExecutor(max_workers=1, thread_name_prefix="catalogue-prefetch")
-        self._task: Future[Any] | None = None
-        self._key: object = None
-
-    def begin(self, key: object, work: Callable[[], Result]) -> None:
-        """Starts a task after the previous one has ended."""
-        self.wait()
-        self._task, self._key = self._pool.submit(work), key
-
-    def take(self, key: object, work: Callable[[], Result]) -> Result:
-        """Returns the result of the task with this key. If there is none, does the work now."""
-        task, self._task = self._task, None
-        if task is not None:
-            result: Result = task.result()
-            if self._key == key:
-                return result
-        return work()
-
-    def wait(self) -> None:
-        if self._task is not None:
-            task, self._task = self._task, None
-            task.result()
-
-    def close(self) -> None:
-        self._pool.submit(close_connection)
-        self._pool.shutdown(wait=True, cancel_futures=False)

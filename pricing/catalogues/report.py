@@ -5,15 +5,14 @@ Used by the feeds' status address, the admin and `manage.py import_catalogue`.
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Sequence
+from typing import Any
 
 from django.conf import settings
 
 from pricing import labels
-from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.listings.listed import ListingDetails
+from pricing.catalogues.problems import Problems
+from pricing.catalogues.readers.rows import RejectedRow
 from pricing.models import CatalogueFile, CatalogueRemark
 
 COUNTS = ("changed", "unchanged", "stale", "held", "unmatched", "kept", "rejected")
@@ -115,67 +114,3 @@ def save_remarks(file: CatalogueFile, kind: str, remarks: Sequence[RejectedRow],
         )
         for each in remarks[:room]
     )
-
-
-# --- Problems by reason -----------------------------------------------------------------------------------------
-
-MAX_REASONS = 50  # in each part of the import; rows with further reasons are counted together
-MAX_VALUE_LENGTH = 80
-OTHER_REASON = "|Other reasons."
-_UNCLEAR_FIELD = re.compile(r"(title|size|vintage): (.*)", re.DOTALL)
-
-
-class Problem(NamedTuple):
-    """A number of rows that have the same problem: the first of them, and the value of its field."""
-
-    row: RejectedRow
-    rows: int = 1
-    value: str = ""
-
-
-class Problems:
-    """Counts the rows of a file by the reason why they were not accepted, with the first row as an example.
-
-    `stored` is saved with the file. Its parts are `unread`, replaced when the file is read again, and `taken`.
-    """
-
-    def __init__(self, stored: dict[str, Any] | None) -> None:
-        self.stored: dict[str, Any] = {"unread": {}, "taken": {}, **(stored or {})}
-
-    def add(self, part: str, problems: Iterable[Problem]) -> None:
-        reasons = self.stored[part]
-        for row, count, value in problems:
-            key = f"{row.field}|{row.reason}"
-            if key not in reasons and len(reasons) >= MAX_REASONS:
-                key = OTHER_REASON
-            if key in reasons:
-                reasons[key][0] += count
-            else:
-                reasons[key] = [count, row.line, row.source_id, value.replace("\0", "")[:MAX_VALUE_LENGTH]]
-
-    def as_list(self) -> list[dict[str, Any]]:
-        """Returns the reasons, those with the most rows first."""
-        found = []
-        for key, (count, line, source_id, value) in [*self.stored["unread"].items(), *self.stored["taken"].items()]:
-            field, _, reason = key.partition("|")
-            example = {"line": line or None, "listing": source_id or None, "value": value}
-            found.append({"field": field, "reason": reason, "rows": count, **example})
-        return sorted(found, key=lambda each: (-each["rows"], each["line"] or 0))
-
-
-def rejection_problem(row: RejectedRow, raw: RawRow) -> Problem:
-    return Problem(row, value=getattr(raw, row.field, "") if row.field else "")
-
-
-def unmatched_problem(reason: str, raw: RawRow, count: int = 1) -> Problem:
-    """Describes an unmatched row. `reason` is a key of labels.UNMATCHED_REASONS, or the listing's `unclear`."""
-    unclear = _UNCLEAR_FIELD.fullmatch(reason)
-    field, text = labels.UNMATCHED_REASONS.get(reason) or (unclear.groups() if unclear else ("", reason))
-    return Problem(RejectedRow(raw.line, field, text, raw.source_id), count, getattr(raw, field) if field else "")
-
-
-def unmatched_reason(listed: ListingDetails) -> str:
-    """Returns why a listing has no certain match. The SQL of diff.py has the same rules."""
-    if listed.unclear:
-        return listed.unclear
-    return "pack" if listed.packing and listed.packing.pack > 1 else "name"

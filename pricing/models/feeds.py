@@ -120,7 +120,7 @@ class IgnoredWebhook(models.Model):
 
 
 class VariableProduct(models.Model):
-    """A WooCommerce product with variations, which are sold only while it is published. See shops/intake.py."""
+    """A WooCommerce product with variations, which are sold only while it is published. See shops/variations.py."""
 
     merchant = models.ForeignKey("pricing.Merchant", on_delete=models.CASCADE, db_index=False)
     source_id = models.CharField(max_length=200, help_text="The product ID, for example woocommerce/794.")

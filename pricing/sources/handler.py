@@ -25,7 +25,7 @@ from jobs.scheduler.job import Run
 from pricing import labels
 from pricing.models import PriceSource
 from pricing.sources.checks import check_source
-from pricing.sources.pages import read_page
+from pricing.sources.page_checks import read_page
 from pricing.sources.services import check_command, discard, save_failure
 
 Kind = PriceSource.Kind

@@ -12,7 +12,8 @@ from django.utils import timezone
 
 from pricing import labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_source import CatalogueReader, RowInterpreter, interpret
+from pricing.catalogues.row_interpreter import RowInterpreter, interpret
+from pricing.catalogues.row_source import CatalogueReader
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.display_names import with_producer

@@ -5,23 +5,24 @@
 
 from __future__ import annotations
 
-import html
-import json
-import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass
-from html.parser import HTMLParser
 from typing import Any
 from urllib.parse import parse_qsl, urljoin, urlsplit
 
 from pricing import labels
 from pricing.listings.listed import strip_html
+from pricing.sources.page_markup import (
+    Node,
+    find_json_ld,
+    find_microdata,
+    find_open_graph,
+    list_of,
+    text_of,
+)
 
 MAX_PAGE_LENGTH = 2_000_000  # characters
 MAX_TEXT_LENGTH = 500
-MAX_PRODUCTS = 500
-MAX_OBJECT_DEPTH, MAX_ELEMENT_DEPTH = 12, 300
-PRODUCTS = frozenset({"product", "productgroup", "productmodel", "individualproduct"})
 OUT_OF_STOCK = frozenset({"outofstock", "soldout", "discontinued", "out of stock", "oos"})
 
 
@@ -47,8 +48,8 @@ def read_product(page: str, *, url: str) -> PageProduct:
     """Returns the product that a page is about. Raises UnreadablePageError."""
     page = page[:MAX_PAGE_LENGTH]
     problem = UnreadablePageError(labels.NO_PRODUCT)
-    for find in (_find_json_ld, _find_microdata, _find_open_graph):
-        products = [each for each in find(page) if _text(each.get("name"))]
+    for find in (find_json_ld, find_microdata, find_open_graph):
+        products = [each for each in find(page) if text_of(each.get("name"))]
         if products:
             product = _choose(products, url)
             try:
@@ -58,22 +59,17 @@ def read_product(page: str, *, url: str) -> PageProduct:
     raise problem
 
 
-# --- Choosing the product and its offer -------------------------------------------------------------------------
-
-Node = Mapping[str, Any]
-
-
 def _choose(products: list[Node], url: str) -> Node:
     """Returns the page's own product among those that it also recommends."""
     own = [each for each in products if _is_page(each, url)] or [each for each in products if not _links(each)]
-    names = {_text(each.get("name")) for each in own or products}
+    names = {text_of(each.get("name")) for each in own or products}
     if len(names) > 1:
         raise UnreadablePageError(labels.SEVERAL_PRODUCTS)
     return (own or products)[0]
 
 
 def _links(node: Node) -> list[str]:
-    return [link for name in ("url", "@id") if (link := _text(node.get(name))).startswith(("http", "/"))]
+    return [link for name in ("url", "@id") if (link := text_of(node.get(name))).startswith(("http", "/"))]
 
 
 def _is_page(node: Node, url: str) -> bool:
@@ -91,23 +87,23 @@ def _address(url: str) -> tuple[str, str]:
 def _to_product(node: Node, url: str) -> PageProduct:
     variant, offer = _choose_offer(node, url)
     price, currency = _read_price(offer)
-    in_stock = _text(offer.get("availability")).rpartition("/")[2].lower() not in OUT_OF_STOCK
+    in_stock = text_of(offer.get("availability")).rpartition("/")[2].lower() not in OUT_OF_STOCK
     if not price and (in_stock or not offer):
         raise UnreadablePageError(labels.NO_PRICE)
     both = (variant, node)
-    name = _text(variant.get("name")) or _text(node.get("name"))
-    option = _text(offer.get("name"))  # such as the size
+    name = text_of(variant.get("name")) or text_of(node.get("name"))
+    option = text_of(offer.get("name"))  # such as the size
     if option.casefold() not in name.casefold():
         name = f"{name} {option}"
     images = (_first_link(each.get("image")) for each in both)
-    gtins = (_text(each.get(name)) for each in both for name in ("gtin13", "gtin", "gtin14", "gtin12", "gtin8"))
+    gtins = (text_of(each.get(name)) for each in both for name in ("gtin13", "gtin", "gtin14", "gtin12", "gtin8"))
     return PageProduct(
         name=strip_html(name)[:MAX_TEXT_LENGTH],
         price=price,
         currency=currency.upper(),
         in_stock=in_stock,
         producer=strip_html(_name(node.get("brand")) or _name(node.get("manufacturer"))),
-        category=strip_html(", ".join(filter(None, map(_name, _list(node.get("category")))))),
+        category=strip_html(", ".join(filter(None, map(_name, list_of(node.get("category")))))),
         gtin=next(filter(None, gtins), ""),
         image_url=urljoin(url, link) if (link := next(filter(None, images), "")) else "",
     )
@@ -115,181 +111,34 @@ def _to_product(node: Node, url: str) -> PageProduct:
 
 def _choose_offer(node: Node, url: str) -> tuple[Node, Node]:
     """Returns the chosen variant and its offer: the one that the address names, else the first in stock."""
-    variants: list[Node] = [each for each in _list(node.get("hasVariant")) if isinstance(each, dict)] or [node]
+    variants: list[Node] = [each for each in list_of(node.get("hasVariant")) if isinstance(each, dict)] or [node]
     found = [(variant, offer) for variant in variants for offer in _offers(variant.get("offers"))]
     chosen = dict(parse_qsl(urlsplit(url).query)).get("variant")
-    named = [each for each in found if chosen and any(chosen in _text(side.get("url")) for side in each)]
+    named = [each for each in found if chosen and any(chosen in text_of(side.get("url")) for side in each)]
     priced = [each for each in named or found if any(_read_price(each[1]))]
-    in_stock = [each for each in priced if "OutOfStock" not in _text(each[1].get("availability"))]
+    in_stock = [each for each in priced if "OutOfStock" not in text_of(each[1].get("availability"))]
     return next(iter(in_stock or priced or found), (node, {}))
 
 
 def _offers(value: Any) -> Iterator[Node]:
-    for offer in _list(value):
+    for offer in list_of(value):
         if isinstance(offer, dict):
             inner = list(_offers(offer.get("offers")))
             yield from inner or [offer]
 
 
 def _read_price(offer: Node) -> tuple[str, str]:
-    for node in (offer, *(each for each in _list(offer.get("priceSpecification")) if isinstance(each, dict))):
-        if price := _text(node.get("price")) or _text(node.get("lowPrice")):
-            return price, _text(node.get("priceCurrency")) or _text(offer.get("priceCurrency"))
+    for node in (offer, *(each for each in list_of(offer.get("priceSpecification")) if isinstance(each, dict))):
+        if price := text_of(node.get("price")) or text_of(node.get("lowPrice")):
+            return price, text_of(node.get("priceCurrency")) or text_of(offer.get("priceCurrency"))
     return "", ""
-
-
-def _text(value: Any) -> str:
-    value = value[0] if isinstance(value, list) and value else value
-    if isinstance(value, dict):
-        value = value.get("@value", value.get("@id"))
-    if isinstance(value, bool) or not isinstance(value, str | int | float):
-        return ""
-    return str(value).replace("\0", "").strip()
 
 
 def _name(value: Any) -> str:
     value = value[0] if isinstance(value, list) and value else value
-    return _text(value.get("name")) if isinstance(value, dict) else _text(value)
+    return text_of(value.get("name")) if isinstance(value, dict) else text_of(value)
 
 
 def _first_link(value: Any) -> str:
     value = value[0] if isinstance(value, list) and value else value
-    return _text(value.get("url") or value.get("contentUrl")) if isinstance(value, dict) else _text(value)
-
-
-def _list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else [] if value is None else [value]
-
-
-# --- JSON-LD ----------------------------------------------------------------------------------------------------
-
-_SCRIPT = re.compile(r"<script[^>]{0,300}application/ld\+json[^>]{0,300}>", re.IGNORECASE)
-_SCRIPT_END = re.compile("</script", re.IGNORECASE)
-_COMMENT_MARKS = re.compile(r"^\s*(?:<!--|//<!\[CDATA\[|<!\[CDATA\[)|(?:-->|//\]\]>|\]\]>)\s*$")
-
-
-def _find_json_ld(page: str) -> Iterator[Node]:
-    at = 0
-    while (script := _SCRIPT.search(page, at)) and (end := _SCRIPT_END.search(page, script.end())):
-        at = end.end()
-        text = _COMMENT_MARKS.sub("", page[script.end() : end.start()].rstrip("; \n")).strip("; \n")
-        for attempt in (text, html.unescape(text)):  # some shops escape it
-            try:
-                document = json.loads(attempt, strict=False)
-            except (ValueError, RecursionError):
-                continue
-            yield from _find_products(document)
-            break
-
-
-def _find_products(value: Any, depth: int = 0) -> Iterator[Node]:
-    """Yields the products in a document, except those within products, such as similar ones."""
-    if depth > MAX_OBJECT_DEPTH:
-        return
-    if isinstance(value, list):
-        for each in value[:MAX_PRODUCTS]:
-            yield from _find_products(each, depth + 1)
-    elif isinstance(value, dict):
-        types = {_text(each).rpartition("/")[2].lower() for each in _list(value.get("@type"))}
-        if types & PRODUCTS:
-            yield value
-        else:
-            yield from _find_products(list(value.values()), depth + 1)
-
-
-# --- Microdata --------------------------------------------------------------------------------------------------
-
-_VOID = frozenset(
-    ("area", "base", "br", "col", "embed", "hr", "img", "input", "link", "meta", "source", "track", "wbr")
-)
-_LINKS = {"a": "href", "area": "href", "link": "href", "img": "src", "source": "src", "object": "data", "data": "value"}
-
-
-def _find_microdata(page: str) -> Iterator[Node]:
-    if "itemscope" not in page:
-        return
-    parser = _ItemParser()
-    parser.feed(page)
-    parser.close()
-    yield from _find_products(parser.items)
-
-
-@dataclass(slots=True)
-class _OpenElement:
-    tag: str
-    item: dict[str, Any] | None = None
-    property_names: tuple[str, ...] = ()
-    texts: list[str] | None = None
-
-
-class _ItemParser(HTMLParser):
-    """Collects the items of a page in the form that JSON-LD has."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.items: list[dict[str, Any]] = []
-        self._open: list[_OpenElement] = []
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        given = {name: value or "" for name, value in attrs}
-        element = _OpenElement(tag, property_names=tuple(given.get("itemprop", "").split()))
-        if "itemscope" in given:
-            element.item = {"@type": given.get("itemtype", "")}
-            if not element.property_names:
-                self.items.append(element.item)
-            self._set(element.property_names, element.item)
-        elif element.property_names:
-            value = given.get("content") or given.get(_LINKS.get(tag, ""))
-            if value is None and tag not in _VOID:
-                element.texts = []
-            else:
-                self._set(element.property_names, value or "")
-        if tag not in _VOID and len(self._open) < MAX_ELEMENT_DEPTH:
-            self._open.append(element)
-
-    def handle_endtag(self, tag: str) -> None:
-        if not any(element.tag == tag for element in self._open):
-            return
-        while self._open:
-            element = self._open.pop()
-            if element.texts is not None:
-                self._set(element.property_names, " ".join("".join(element.texts).split()))
-            if element.tag == tag:
-                return
-
-    def handle_data(self, data: str) -> None:
-        for element in self._open:
-            if element.texts is not None:
-                element.texts.append(data)
-
-    def _set(self, names: Iterable[str], value: Any) -> None:
-        item = next((each.item for each in reversed(self._open) if each.item is not None), None)
-        if item is not None:
-            for name in names:
-                item.setdefault(name, []).append(value)
-
-
-# --- Open Graph -------------------------------------------------------------------------------------------------
-
-_META = re.compile(r"<meta\s[^>]{0,2000}>", re.IGNORECASE)
-_ATTRIBUTE = re.compile(r"""(property|name|content)\s*=\s*(?:"([^"]*)"|'([^']*)')""", re.IGNORECASE)
-
-
-def _find_open_graph(page: str) -> Iterator[Node]:
-    found: dict[str, str] = {}
-    for meta in _META.finditer(page):
-        given = {name.lower(): html.unescape(double or single) for name, double, single in _ATTRIBUTE.findall(meta[0])}
-        found.setdefault(given.get("property", given.get("name", "")).lower(), given.get("content", ""))
-    price = found.get("product:price:amount") or found.get("og:price:amount")
-    if price:
-        offer = {
-            "price": price,
-            "priceCurrency": found.get("product:price:currency") or found.get("og:price:currency"),
-            "availability": (found.get("product:availability") or found.get("og:availability") or "").lower(),
-        }
-        yield {
-            "name": found.get("og:title"),
-            "image": found.get("og:image"),
-            "brand": found.get("product:brand"),
-            "offers": offer,
-        }
+    return text_of(value.get("url") or value.get("contentUrl")) if isinstance(value, dict) else text_of(value)

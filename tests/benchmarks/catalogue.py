@@ -151,15 +151,15 @@ def child(options: argparse.Namespace) -> None:
 def prepare(path: Path) -> dict[str, int]:
     from django.db import connection
 
-    from pricing.catalogues import diff, files, importer
-    from pricing.catalogues.importer import Prefetcher
+    from pricing.catalogues import diff, files, importer, leases
+    from pricing.catalogues.prefetcher import Prefetcher
     from pricing.models import CatalogueSettings, Merchant
 
     merchant = Merchant.objects.create(id=MERCHANT, name="Bench", currency="USD")
     file = files.receive(
         merchant=merchant, name=path.name, data=blocks(path), as_of=LAST_NIGHT, send=False, by="bench", now=LAST_NIGHT
     )
-    leased = files.claim(file_id=file.pk, now=LAST_NIGHT)
+    leased = leases.claim(file_id=file.pk, now=LAST_NIGHT)
     assert leased is not None
     ahead = Prefetcher()
     importer.step(leased, ahead, now=LAST_NIGHT)
@@ -167,7 +167,7 @@ def prepare(path: Path) -> dict[str, int]:
     digests = diff.ROW_DIGESTS.replace("%(reading)s", str(leased.reading))
     with connection.cursor() as cursor:
         cursor.execute(FILL.format(table=leased.stage, merchant=MERCHANT, time=LAST_NIGHT, digests=digests))
-    files.refuse(leased, "It was for the benchmark.", now=LAST_NIGHT)
+    leases.refuse(leased, "It was for the benchmark.", now=LAST_NIGHT)
     CatalogueSettings.objects.update(rows=leased.rows, as_of=LAST_NIGHT)
     return {"rows": leased.rows}
 

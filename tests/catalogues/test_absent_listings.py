@@ -4,7 +4,7 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.catalogues import files, importer, report
+from pricing.catalogues import importer, leases, report
 from pricing.listings import services as listings_services
 from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing, Offer
@@ -189,13 +189,13 @@ def test_an_older_file_does_not_change_the_next_comparison(merchant, before):
 
 def test_a_server_crash_between_chunks_loses_no_absent_listing(merchant, settings):
     from pricing.catalogues import staging
-    from pricing.catalogues.importer import Prefetcher
+    from pricing.catalogues.prefetcher import Prefetcher
 
     settings.CATALOGUE_CHUNK = 2
     shelf(9)
     taken(merchant, csv(*map(row, range(1, 10))), smallest_share=10)
     file = received(merchant, csv(row(1)), hours=24, absent="withdraw")
-    leased, ahead = files.claim(file_id=file.pk, now=at(24)), Prefetcher()
+    leased, ahead = leases.claim(file_id=file.pk, now=at(24)), Prefetcher()
     while leased.absent_done < 4:
         importer.step(leased, ahead, now=at(24))
     ahead.close()

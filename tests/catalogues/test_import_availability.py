@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from pricing.catalogues.report import Problems
+from pricing.catalogues.problems import Problems
 from pricing.listings import services as listings_services
 from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import Listing, Offer

@@ -11,8 +11,8 @@ from django.utils import timezone
 
 from jobs.errors import LeaseLostError
 from jobs.models import Delivery
-from pricing.catalogues import files, importer, staging
-from pricing.catalogues.importer import Prefetcher
+from pricing.catalogues import importer, leases, staging
+from pricing.catalogues.prefetcher import Prefetcher
 from pricing.listings import services as listings_services
 from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, Offer
@@ -84,7 +84,7 @@ def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant,
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
     shelf(7)
     file = received(merchant, csv(*map(row, range(1, 8))))
-    leased, ahead = files.claim(file_id=file.pk, now=at(0)), Prefetcher()
+    leased, ahead = leases.claim(file_id=file.pk, now=at(0)), Prefetcher()
     while leased.cursor < 4:
         importer.step(leased, ahead, now=at(0))
     ahead.close()
@@ -98,9 +98,9 @@ def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant,
 def test_only_one_file_of_a_merchant_is_imported_at_a_time(merchant):
     shelf(1)
     first, second = received(merchant, csv(row(1))), received(merchant, csv(row(1, 18)), hours=1)
-    files.claim(file_id=first.pk, now=at(0))
+    leases.claim(file_id=first.pk, now=at(0))
     for file in (first, second):
-        with pytest.raises(files.ImportRunningError, match=f"File {first.pk} of mch_082 is being imported"):
+        with pytest.raises(leases.ImportRunningError, match=f"File {first.pk} of mch_082 is being imported"):
             importer.run(file_id=file.pk, now=at(1))
     assert published() == []
 
@@ -108,14 +108,14 @@ def test_only_one_file_of_a_merchant_is_imported_at_a_time(merchant):
 def test_files_of_two_merchants_are_imported_at_the_same_time(merchant):
     shelf(1)
     first, second = received(merchant, csv(row(1))), received(cast.merchant("083", "Y"), csv(row(1)))
-    files.claim(file_id=first.pk, now=at(0))
+    leases.claim(file_id=first.pk, now=at(0))
     assert counts(go_on(second)) == {"changed": 1}
 
 
 def test_the_next_file_replaces_an_interrupted_one_after_its_lease(merchant):
     shelf(1)
     first, second = received(merchant, csv(row(1))), received(merchant, csv(row(1, 18)), hours=1)
-    files.claim(file_id=first.pk, now=at(0))
+    leases.claim(file_id=first.pk, now=at(0))
     let_the_lease_end()
     assert counts(go_on(second, hours=1)) == {"changed": 1}
     first.refresh_from_db()
@@ -130,11 +130,11 @@ def test_the_next_file_replaces_an_interrupted_one_after_its_lease(merchant):
 def test_a_worker_that_lost_its_lease_writes_nothing(merchant, steps):
     shelf(3)
     file = received(merchant, csv(*map(row, range(1, 4))))
-    old, ahead = files.claim(file_id=file.pk, now=at(0)), Prefetcher()
+    old, ahead = leases.claim(file_id=file.pk, now=at(0)), Prefetcher()
     for _ in range(steps):
         importer.step(old, ahead, now=at(0))
     let_the_lease_end()
-    files.claim(file_id=file.pk, now=at(0))
+    leases.claim(file_id=file.pk, now=at(0))
     before = CatalogueFile.objects.values().get(), published(), prices()
     with pytest.raises(LeaseLostError):
         while importer.step(old, ahead, now=at(0)):
@@ -151,8 +151,8 @@ def test_an_import_that_failed_can_be_retried_immediately(merchant, monkeypatch)
         with pytest.raises(ZeroDivisionError):
             importer.run(file_id=file.pk, now=at(0))
     other = received(merchant, csv(row(1, 18)), hours=1)
-    with pytest.raises(files.ImportRunningError):  # nor is it forgotten for the next one
-        files.claim(file_id=other.pk, now=at(1))
+    with pytest.raises(leases.ImportRunningError):  # nor is it forgotten for the next one
+        leases.claim(file_id=other.pk, now=at(1))
     assert counts(go_on(file)) == {"changed": 1}
 
 

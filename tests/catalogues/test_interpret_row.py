@@ -8,7 +8,7 @@ from pricing.catalogues.readers.availability import UnclearAvailabilityError, is
 from pricing.catalogues.readers.number_format import NumberStyle
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.catalogues.row_source import interpret
+from pricing.catalogues.row_interpreter import interpret
 from pricing.listings.bottle_sizes import Packing
 from pricing.listings.details import Vintage
 from pricing.listings.listed import ListedPrice

@@ -7,7 +7,7 @@ import pytest
 from pricing.catalogues.readers.number_format import detect_numbers
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RejectedRow
-from pricing.catalogues.row_source import interpret
+from pricing.catalogues.row_interpreter import interpret
 from tests.catalogues.reading import NOW, take
 
 USUAL = {"currency": "USD", "unsaid_size_ml": 750}

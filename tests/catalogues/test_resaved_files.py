@@ -7,7 +7,7 @@ import pytest
 
 from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.row_source import interpret
+from pricing.catalogues.row_interpreter import interpret
 from tests.catalogues.reading import NOW, whole, workbook
 
 ROWS = [

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from pricing.catalogues import staging
-from pricing.catalogues.importer import Prefetcher
+from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.readers import duplicates
 from pricing.catalogues.readers.duplicates import IdSet
 from pricing.catalogues.readers.rows import RawRow

@@ -15,7 +15,7 @@ from django.utils import timezone
 
 from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.worker.worker import drain
-from pricing.catalogues import files, importer, staging
+from pricing.catalogues import files, importer, leases, scheduled_jobs, staging
 from pricing.feeds import credentials
 from pricing.feeds.openapi.endpoints import ENDPOINTS
 from pricing.feeds.views.catalogues import FILE_MEDIA_TYPES
@@ -100,7 +100,7 @@ def test_a_long_file_is_imported_in_several_turns(merchant, key, settings):
 def test_a_file_waits_for_a_running_import_without_using_up_attempts(merchant, key):
     shelf(1)
     first = received(merchant, csv(row(1)))
-    files.claim(file_id=first.pk, now=NOW)
+    leases.claim(file_id=first.pk, now=NOW)
     send(key, csv(row(1, 18)))
     drain(["catalogue-refresh"])
     waiting = Delivery.objects.get(subscription__name="catalogue-refresh")
@@ -201,7 +201,7 @@ def test_the_admin_page_of_an_uploaded_file_shows_its_progress(client, merchant)
     file = CatalogueFile.objects.get()
     assert "was uploaded" in shown
     assert '<meta http-equiv="refresh"' in shown
-    files.claim(file_id=file.pk, now=NOW)
+    leases.claim(file_id=file.pk, now=NOW)
     CatalogueFile.objects.update(status="applying", rows=4, cursor=1, seen=4)
     assert '<progress max="1" value="0.25">' in page(client, file)
     CatalogueFile.objects.update(status="reading", rows=0, cursor=0, lease_token="", leased_until=None)
@@ -341,7 +341,7 @@ def test_the_command_fails_for_a_refused_file(merchant, stock):
 
 def test_the_command_refuses_an_import_while_another_is_running(merchant, stock):
     first = received(merchant, csv(row(1)))
-    files.claim(file_id=first.pk, now=NOW)
+    leases.claim(file_id=first.pk, now=NOW)
     stock.write_bytes(csv(row(1, 18)))
     with pytest.raises(CommandError, match=r"is being imported\. Try again when it has finished"):
         run("mch_082", stock)
@@ -351,8 +351,8 @@ def test_the_command_refuses_an_import_while_another_is_running(merchant, stock)
 def test_workers_import_files_in_the_order_of_their_arrival(merchant, settings):
     shelf(1)
     first, second = (received(merchant, csv(row(1, price)), hours=n, send=True) for n, price in enumerate((20, 30)))
-    with pytest.raises(files.ImportRunningError, match=f"File {first.pk} .* has to be imported first"):
-        files.claim(file_id=second.pk, now=at(1))
+    with pytest.raises(leases.ImportRunningError, match=f"File {first.pk} .* has to be imported first"):
+        leases.claim(file_id=second.pk, now=at(1))
     go_on(first, hours=1)
     go_on(second, hours=1)
     changes = [message["body"] for message in published() if message["type"] == "wine.price_changed"]
@@ -363,24 +363,24 @@ def test_a_file_whose_command_is_lost_delays_the_next_one_only_for_a_while(merch
     received(merchant, csv(row(1)), send=True)
     second = received(merchant, csv(row(1)), hours=1, send=True)
     timeout = settings.CATALOGUE_ORDER_TIMEOUT
-    with pytest.raises(files.ImportRunningError):
-        files.claim(file_id=second.pk, now=at(1) + timeout)
-    assert files.claim(file_id=second.pk, now=at(1) + timeout + timedelta(seconds=1)).pk == second.pk
+    with pytest.raises(leases.ImportRunningError):
+        leases.claim(file_id=second.pk, now=at(1) + timeout)
+    assert leases.claim(file_id=second.pk, now=at(1) + timeout + timedelta(seconds=1)).pk == second.pk
 
 
 def test_a_file_that_is_not_queued_delays_no_other(merchant):
     received(merchant, csv(row(1)), send=False)
     second = received(merchant, csv(row(1)), hours=1, send=True)
-    assert files.claim(file_id=second.pk, now=at(1)).pk == second.pk
+    assert leases.claim(file_id=second.pk, now=at(1)).pk == second.pk
 
 
 def test_the_command_continues_an_interrupted_import(merchant, stock, settings):
-    from pricing.catalogues.importer import Prefetcher
+    from pricing.catalogues.prefetcher import Prefetcher
 
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
     shelf(6)
     data = csv(*map(row, range(1, 7)))
-    leased, ahead = files.claim(file_id=received(merchant, data).pk, now=at(0)), Prefetcher()
+    leased, ahead = leases.claim(file_id=received(merchant, data).pk, now=at(0)), Prefetcher()
     while leased.cursor < 4:
         importer.step(leased, ahead, now=at(0))
     ahead.close()
@@ -445,8 +445,8 @@ def aged(files, days):
 
 
 def test_purging_deletes_old_bytes_and_older_reports_but_no_file_that_is_not_imported_yet(merchant, monkeypatch):
-    monkeypatch.setattr(files, "PIECES_PER_CHUNK", 1)
-    monkeypatch.setattr(files, "FILES_PER_CHUNK", 1)
+    monkeypatch.setattr(scheduled_jobs, "PIECES_PER_CHUNK", 1)
+    monkeypatch.setattr(scheduled_jobs, "FILES_PER_CHUNK", 1)
     old = [taken(merchant, csv(f"sku-{n},Corkscrew,,,9.00,USD"), hours=n) for n in range(3)]
     waiting = received(merchant, csv(row(1)))
     receiving = CatalogueFile.objects.create(merchant=merchant, name="x", as_of=NOW, received_at=NOW)
@@ -465,7 +465,7 @@ def test_purging_deletes_old_bytes_and_older_reports_but_no_file_that_is_not_imp
 
 
 def test_only_unused_staging_tables_are_dropped(merchant):
-    used = files.claim(file_id=received(merchant, csv(row(1))).pk, now=at(0))
+    used = leases.claim(file_id=received(merchant, csv(row(1))).pk, now=at(0))
     staging.create(used.stage)
     staging.create(f"{staging.PREFIX}0_stray")
     purged()

@@ -20,7 +20,7 @@ from pricing.history import rebuilding
 from pricing.models import Merchant, Offer, PriceHistory, PriceSource, WinePicture
 from pricing.sources import services as sources
 from pricing.sources.checks import check_source
-from pricing.sources.pages import read_page
+from pricing.sources.page_checks import read_page
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import merchant, person, wine, with_app
 from tests.corrections import shops

@@ -13,7 +13,7 @@ from datetime import UTC, date, datetime
 from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, UnreadableCatalogueError
-from pricing.catalogues.row_source import interpret
+from pricing.catalogues.row_interpreter import interpret
 from pricing.currencies import ecb_files
 from pricing.feeds import cloudevents, formats, observations
 from pricing.feeds.errors import FeedError

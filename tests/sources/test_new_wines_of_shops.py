@@ -15,7 +15,7 @@ from pricing.catalogues import wine_tables
 from pricing.catalogues.readers.rows import UnreadableCatalogueError
 from pricing.listings import identify
 from pricing.models import Listing, Merchant, Wine
-from pricing.sources import pages
+from pricing.sources import page_checks, pages
 from pricing.sources.services import discard
 from tests import cast
 from tests.catalogues.importing import prices, shelf
@@ -135,7 +135,7 @@ def test_a_page_with_an_unclear_size_is_refused_and_leaves_nothing(open_shop: Op
     shop = open_shop("pages", count=0)
     shop.bottles = [UNCLEAR]
     source = pages.add_page(address=shop.page_of(UNCLEAR), now=timezone.now())
-    pages.read_page(source.pk)
+    page_checks.read_page(source.pk)
     source.refresh_from_db()
     assert source.error == "The number of bottles in the case is missing."
     discard(source=source)

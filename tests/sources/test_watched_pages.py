@@ -15,7 +15,7 @@ from pricing.feeds.shops.product_page import source_id
 from pricing.hooks.reparsing import reparse
 from pricing.models import FetchHost, LikelyDuplicate, Listing, Merchant, Offer, PriceSource, RawBody, Wine
 from pricing.offers.services import record_observations
-from pricing.sources import pages
+from pricing.sources import page_checks
 from pricing.sources import services as sources
 from tests import cast
 from tests.catalogues.importing import prices
@@ -244,7 +244,7 @@ def test_an_error_of_ours_ends_no_offer(
     submit_page(client, open_with(open_shop, MONTROSE).page_of(MONTROSE))
     PriceSource.objects.update(succeeded_at=timezone.now() - 2 * settings.PAGE_GRACE_PERIOD)
     settings.MAX_RECEIVES = 1
-    monkeypatch.setattr(pages, "read_product", lambda *_, **__: 1 / 0)
+    monkeypatch.setattr(page_checks, "read_product", lambda *_, **__: 1 / 0)
     read_again()
     read_pages()
     assert "our side" in PriceSource.objects.get().error

@@ -13,7 +13,7 @@ from typing import Any
 from pricing.catalogues.readers.number_format import NumberColumn, NumberStyle
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError, validate
-from pricing.catalogues.row_source import interpret
+from pricing.catalogues.row_interpreter import interpret
 from pricing.feeds.errors import FeedError
 from pricing.feeds.shops import common
 from pricing.feeds.shops.common import ShopUpdate

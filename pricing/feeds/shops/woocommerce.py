@@ -2,7 +2,7 @@
 
 A product or variation is the listing `woocommerce/<id>`. A variable product has no price of its own, since it only
 repeats that of the cheapest variation; each variation has a webhook of its own, and follows the product: see
-intake.py. Raises only FeedError and UnknownTopicError.
+variations.py. Raises only FeedError and UnknownTopicError.
 """
 
 from __future__ import annotations

@@ -14,8 +14,9 @@ from django.utils import timezone
 from tqdm import tqdm
 
 from pricing import labels
-from pricing.catalogues import diff, files, importer, report, row_source, staging
-from pricing.catalogues.importer import Prefetcher, Progress
+from pricing.catalogues import diff, files, importer, leases, report, row_source, staging
+from pricing.catalogues.importer import Progress
+from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.readers.options import Format
 from pricing.models import CatalogueFile, CatalogueSettings, Merchant
 from pricing.times import parse_time
@@ -52,7 +53,7 @@ class Command(BaseCommand):
             progress = partial(_show_progress, bar)
             try:
                 as_json, lines, refused = (_preview if dry_run else _import)(stored, progress, now)
-            except files.ImportRunningError as error:
+            except leases.ImportRunningError as error:
                 raise CommandError(f"{error} Try again when it has finished.") from None
         self.stdout.write(json.dumps(as_json, indent=2) if options["json"] else "\n".join(lines))
         if refused:
@@ -102,7 +103,7 @@ def _import(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
         file = interrupted
     try:
         importer.run(file_id=file.pk, now=now, progress=progress)
-    except files.ImportRunningError:
+    except leases.ImportRunningError:
         if not interrupted:
             file.delete()
         raise
@@ -115,7 +116,7 @@ def _preview(file: CatalogueFile, progress: Progress, now: datetime) -> Result:
     """Stages the file and counts what an import would change. Leaves nothing behind."""
     prefetcher = Prefetcher()
     try:
-        leased = files.claim(file_id=file.pk, now=now)
+        leased = leases.claim(file_id=file.pk, now=now)
         assert leased is not None  # it is new
         importer.step(leased, prefetcher, now=now, progress=progress)
         assert leased.reading is not None  # set by the first step

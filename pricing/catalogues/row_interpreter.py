@@ -1,0 +1,104 @@
+"""Interprets a row of a catalogue file: which product it is, and its price."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from dataclasses import asdict, dataclass, replace
+from datetime import datetime
+
+from pricing import labels
+from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available, read_quantity
+from pricing.catalogues.readers.number_format import NumberStyle
+from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.prices import (
+    InvalidCurrencyError,
+    InvalidPriceError,
+    is_formula_error,
+    is_no_price,
+    read_currency,
+    read_price,
+)
+from pricing.catalogues.readers.rows import RawRow, RejectedRow
+from pricing.catalogues.staging import DETAILS_IN_FILES
+from pricing.listings.bottle_sizes import Packing
+from pricing.listings.listed import ListedPrice, read_listing
+from pricing.models import CatalogueFile
+
+# Raise it when the readers or `interpret` give other results for the same text: then every row is recorded again.
+READER_VERSION = 4
+TEXT_SETTINGS = ("encoding", "open_end")  # do not change how a row is interpreted
+MAX_NAME_LENGTH = 500  # of a listing's normalized name
+
+
+@dataclass(frozen=True, slots=True)
+class RowInterpreter:
+    """Interprets the rows of one file."""
+
+    settings: FileSettings
+    style: NumberStyle
+
+    @classmethod
+    def for_file(cls, file: CatalogueFile) -> RowInterpreter:
+        assert file.settings is not None  # both are set when the file was staged
+        assert file.style is not None
+        return cls(FileSettings(**file.settings["file"]), NumberStyle(**file.style))
+
+    def fingerprint(self) -> int:
+        """Returns a number that changes whenever a row may be interpreted in another way."""
+        relevant = {name: value for name, value in asdict(self.settings).items() if name not in TEXT_SETTINGS}
+        text = json.dumps([READER_VERSION, relevant, asdict(self.style)], sort_keys=True, default=dict)
+        return int.from_bytes(hashlib.sha256(text.encode()).digest()[:8], "big", signed=True)
+
+
+FORMULA_FIELDS = ("title", "size", "vintage", "price")  # fields that spreadsheets often compute
+_WINE_ID = re.compile(r"wn_[A-Za-z0-9_]{1,37}", re.ASCII)
+
+
+def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: datetime) -> ListedPrice | RejectedRow:
+    """Converts a row to a listing with its price, or rejects it. `now` is the time of the file's prices."""
+    if failed := next((field for field in FORMULA_FIELDS if is_formula_error(getattr(raw, field))), None):
+        reason = labels.FORMULA_ERROR.format(cell=getattr(raw, failed)[:20])
+        return RejectedRow(raw.line, failed, reason, raw.source_id)
+    try:
+        in_stock = is_available(raw.availability)
+    except UnclearAvailabilityError as error:
+        return RejectedRow(raw.line, "availability", str(error), raw.source_id)
+    if raw.wine_id and not _WINE_ID.fullmatch(raw.wine_id):
+        return RejectedRow(raw.line, "wine_id", "Wine IDs start with wn_, for example wn_4417.", raw.source_id)
+    price, currency = None, settings.currency
+    if not is_no_price(raw.price):
+        try:
+            currency = read_currency(raw.price, row_currency=raw.currency, default=settings.currency)
+            price = read_price(raw.price, style, currency=currency, unit=settings.unit)
+        except InvalidCurrencyError as error:
+            return RejectedRow(raw.line, "currency", str(error), raw.source_id)
+        except InvalidPriceError as error:
+            return RejectedRow(raw.line, "price", str(error), raw.source_id)
+    listed = read_listing(
+        raw.title,
+        size=raw.size,
+        vintage=raw.vintage,
+        gtin=raw.gtin,
+        lwin=raw.lwin,
+        wine_id=raw.wine_id,
+        producer=raw.producer,
+        category=raw.category,
+    )
+    if len(listed.name) > MAX_NAME_LENGTH:
+        reason = labels.NAME_TOO_LONG.format(limit=MAX_NAME_LENGTH)
+        return RejectedRow(raw.line, "title", reason, raw.source_id)
+    if listed.packing is None and settings.unsaid_size_ml and not listed.unclear:
+        listed = replace(listed, packing=Packing(1, settings.unsaid_size_ml))
+    return ListedPrice(
+        source_id=raw.source_id,
+        listed=listed,
+        price=price,
+        currency=currency,
+        tax=settings.tax,
+        occurred_at=now,
+        in_stock=in_stock,
+        offer_details={name: getattr(raw, name) for name in DETAILS_IN_FILES},
+        quantity=read_quantity(raw.availability),
+    )
