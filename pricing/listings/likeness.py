@@ -6,7 +6,7 @@ rest names the wine by itself, but must never conflict.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from enum import IntEnum
 from functools import lru_cache
 
@@ -171,6 +171,10 @@ def _compare_identity(one: WineName, other: WineName, *, is_misspelled: bool) ->
     names = {word for word in shared - one.common - other.common if not (word.isdigit() and (has_kind or other.style))}
     if not names and not is_misspelled:
         return Likeness.LIKELY if len(shared) > 1 and (one.estates or other.estates) else Likeness.DIFFERENT
+    has_producer = any(each.producer or each.estates or each.given_names for each in (one, other))
+    is_premier_cru = any("premier cru" in each.classes and _shares_vineyards(each) for each in (one, other))
+    if len(one.words | other.words) == 1 and is_premier_cru and not has_producer:
+        return Likeness.DOUBTFUL  # the one word is a vineyard
     if not (one.words | one.producer and other.words | other.producer):
         return Likeness.LIKELY  # “Margaux” and “Château Margaux”
     return Likeness.DOUBTFUL if {"château", "domaine"} <= one.estates ^ other.estates else Likeness.SAME
@@ -190,12 +194,16 @@ def _compare_producers(one: WineName, other: WineName, *, has_cuvee: bool) -> It
         yield Likeness.DOUBTFUL  # a second wine may be called by a part of its estate's name
     if not other.given_names and (names := one.given_names - other.spellings):
         is_initial = all(len(name) <= 2 for name in names)
-        yield Likeness.LIKELY if is_initial or has_cuvee else Likeness.DOUBTFUL
+        has_two_names = len(other.words - other.common) > 1 and not (other.places - {"Champagne"} or other.grapes)
+        yield _likely_if(is_initial or has_cuvee or has_two_names)
 
 
 def _shares_vineyards(name: WineName) -> bool:
-    regions = {region for place in name.origins for region in (place, *PLACES[place].within)}
-    return bool(regions & SHARED_VINEYARDS) or "Riesling" in name.grapes
+    return _is_from(name, SHARED_VINEYARDS) or "Riesling" in name.grapes
+
+
+def _is_from(name: WineName, regions: Set[str]) -> bool:
+    return any(not regions.isdisjoint((place, *PLACES[place].within)) for place in name.origins)
 
 
 def _compare_details(one: WineName, other: WineName, *, has_cuvee: bool) -> Iterator[Likeness]:
@@ -213,7 +221,7 @@ def _compare_details(one: WineName, other: WineName, *, has_cuvee: bool) -> Iter
     if tiers := one.tiers - other.tiers:
         is_usual = is_blend and tiers == {"reserva"}
         yield _likely_if(is_usual) if is_named or is_usual else Likeness.RELATED
-    if one.classes - other.classes:
+    if one.classes - other.classes and not _is_from(one, {"Bordeaux"}):  # there it is a class of the estate
         yield _likely_if(has_cuvee or (is_bare and not one.places) or (is_blend and any(map(str.isdigit, one.words))))
     if (sweetness := one.sweetness - other.sweetness) and not (is_blend and sweetness <= USUAL_SWEETNESS):
         yield _likely_if(sweetness <= USUAL_SWEETNESS | DRIER and not (one.tiers & SWEET_TIERS))

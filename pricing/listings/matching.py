@@ -239,7 +239,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
         _are_named_alike(described.name, name) for name in others_of_shop
     ):
         return _Rating(Likeness.DIFFERENT)
-    if code and (likeness >= Likeness.RELATED or not _have_other_words(described.name, wine)):
+    if code and not all(_is_other_cuvee(described.name, each.name) for each in wine.descriptions):
         likeness = max(likeness, Likeness.LIKELY)
     factor = _price_factor(product, wine.prices)
     if likeness is Likeness.RELATED and factor and factor <= MAX_PRICE_FACTOR_OF_RELATED:
@@ -289,8 +289,13 @@ def _have_other_lwins(one: Description, other: Description) -> bool:
     return bool(one.lwin and other.lwin) and one.lwin != other.lwin
 
 
-def _have_other_words(name: WineName, wine: KnownWine) -> bool:
-    return all(name.words - each.name.spellings and each.name.words - name.spellings for each in wine.descriptions)
+def _is_other_cuvee(one: WineName, other: WineName) -> bool:
+    """Returns whether names differ too much for one code. Shops also copy the barcode of an estate's first wine."""
+    missing, extra = one.words - other.spellings, other.words - one.spellings
+    if missing and extra:
+        return compare(one, other) < Likeness.DOUBTFUL
+    is_second_wine = one.is_second_wine != other.is_second_wine or any(len(word) == 1 for word in missing | extra)
+    return bool((missing or extra) and one.words and other.words and is_second_wine)
 
 
 def _are_named_alike(one: WineName, other: WineName) -> bool:

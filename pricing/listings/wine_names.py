@@ -202,8 +202,10 @@ def _in_context(text: str, parts: list[Part], at: int) -> Part:
     if part.kind is Kind.GIVEN_NAME:
         is_cuvee = before is not None and before.value in ("cuvée", "saint", "san", "santa", "clos")
         return part._replace(kind=Kind.GIVEN_NAME if precedes_name and not is_cuvee else None, value=spell(part.value))
-    if part.kind in _MAY_BE_NAMES and (_follows_name(parts, at) or _names_second_wine(part, parts[at + 1 : at + 3])):
-        return part._replace(kind=None, value=" ".join(map(spell, WORD.findall(text[part.start : part.end]))))
+    if _names_second_wine(part, parts[at + 1 : at + 3]):
+        return part._replace(kind=None, value="".join(spell_words(f"{part.value} de")))
+    if part.kind in _MAY_BE_NAMES and _follows_name(parts, at):
+        return part._replace(kind=None, value=" ".join(spell_words(text[part.start : part.end])))
     return part
 
 

@@ -73,6 +73,8 @@ Duval-Aubert Ruban Rouge Brut ~ Duval-Aubert Ruban Rouge | | Sparkling wine, whi
 Pinto's 20 Year Old Tawny | | Port ~ PINTO - TAWNY 20 ANS | | Porto
 Pinto's Vintage Port 2011 | Douro Family Estates ~ Vintage 2011 | Pinto | Port
 Weingut Müller Kröver Steffensberg Riesling Spätlese 2021 ~ Mueller Kroever Steffensberg Spaetlese Riesling 2021
+Château Lestage 2016 ~ Lestage 1er Cru Pauillac 2016
+Louis Aubert Solenne Brut 2014 ~ Aubert Solenne Champagne 2014
 Château Beauregardin Ducasse 2015 ~ Château Beauregadin Ducasse 2015
 Château Lestage 2016 | Corner Cellars ~ Château Lestage 2016 | Northern Wine Imports
 """
@@ -126,6 +128,8 @@ Müller Steffensberg Riesling Spätlese 2021 ~ Müller Steffensberg Riesling Sp�
 Pinto's 20 Year Old Tawny ~ Pinto's 30 Year Old Tawny
 Darquier 2016 | Château Lestage-Darquier ~ Château Lestage-Darquier 2016
 Duval-Aubert Brut | | Champagne rosé ~ Duval-Aubert Brut | | Champagne
+Château Margaux 2016 ~ Margaux du Château Margaux 2016
+Chablis 1er Cru Vaillons 2020 ~ Chablis Premier Cru Vaillons 2020
 Château Lafon 2015 ~ Château Laffon 2015
 """
 
@@ -203,6 +207,8 @@ def test_a_code_matches_a_name_that_says_too_little_or_too_much(code, by):
         "Hollin Black Swan Merlot 2020",
         "Hollin Black Swan Shiraz 2020 | | Rosé",
         "Hollin Grey Heron Shiraz 2020",
+        "Hollin Black Swan R Shiraz 2020",
+        "Echo de Hollin Black Swan Shiraz 2020",
     ],
 )
 def test_no_code_overrides_evidence_against_a_match(title, code):

@@ -73,6 +73,8 @@ def test_colour_and_origin_come_from_the_category_or_else_the_name(line, facts):
         ("Isla Superior", "Rhum blanc", "", False),
         ("Geschenkgutschein", "Gutschein", "", False),
         ("Corkscrew", "Wine accessories", "", False),
+        ("Old Harbour Reserve", "Specialty, California", "", None),
+        ("Old Harbour Reserve", "", "", True),
         ("Surprise", "", "", None),
     ],
 )
