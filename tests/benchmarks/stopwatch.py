@@ -15,9 +15,8 @@ IDLE = "idle"
 WORKER = {
     "jobs.queue.notifications._parse": "waking a consumer's thread",
     "jobs.worker.partitions.PartitionTracker.acquire": "choosing the partition, opening the transaction",
-    "jobs.queue.batches.take": "sending the claim",
-    "jobs.lib.database.pipeline._fetch_results": "Postgres: lock, order, crash check, acknowledgement, ledger",
-    "jobs.lib.database.pipeline._raise_first_error": "reading the messages, calling the handler",
+    "jobs.queue.batches.take": "the claim: lock, order, crash check, acknowledgement, ledger",
+    "jobs.queue.batches.read_messages": "reading the messages, calling the handler",
     "tests.benchmarks.routes.seen_many": IDLE,
 }
 DJANGO = "Django and middleware"
