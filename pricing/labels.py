@@ -76,6 +76,7 @@ NOT_A_WINE = "This is not a wine."
 WINE_RETIRED = "We no longer list this wine."
 MAYBE_NOT_A_WINE = "This does not look like a wine."
 # Why a listing has no wine.
+DEFAULT_SIZE_INVALID = "There is no bottle of the merchant’s default size."
 NAME_MISSING = "The name is missing."
 ADDING_WINES_OFF = "Not matched, because adding this merchant’s wines is turned off."
 # Why a listing cannot be the chosen wine.

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from pricing.listings.bottle_sizes import Packing
-from pricing.listings.details import Vintage
+from pricing.listings.bottle_sizes import KNOWN_ML, MAX_PACK, Packing
+from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE, Vintage
 
 LWIN_NON_VINTAGE = 1000
 
@@ -45,12 +45,14 @@ def read_lwin(text: str) -> Lwin:
         raise InvalidCodeError("An LWIN must have 7, 11, 16 or 18 digits.")
     wine, year, rest = digits[:7], digits[7:11], digits[11:]
     vintage = None
+    if year and int(year) != LWIN_NON_VINTAGE and not EARLIEST_VINTAGE <= int(year) <= LATEST_VINTAGE:
+        raise InvalidCodeError("The LWIN has no vintage.")
     if year:
         vintage = Vintage(None if int(year) == LWIN_NON_VINTAGE else int(year))
     packing = None
     if rest:
         pack, size_ml = int(rest[:-5] or "1"), int(rest[-5:])
-        if not pack or not size_ml:
+        if not 1 <= pack <= MAX_PACK or not min(KNOWN_ML) <= size_ml <= max(KNOWN_ML):
             raise InvalidCodeError("The LWIN has no bottle size.")
         packing = Packing(pack, size_ml)
     return Lwin(wine, vintage, packing)

@@ -16,7 +16,7 @@ from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.listings import matching, state, wine_store
-from pricing.listings.bottle_sizes import Packing
+from pricing.listings.bottle_sizes import KNOWN_ML, Packing
 from pricing.listings.details import NON_VINTAGE
 from pricing.listings.known_wines import AliasSource, KnownWines
 from pricing.listings.listed import ListingDetails, MatchedBy
@@ -181,6 +181,8 @@ class Identifier:
                 return Identified(unmatched=labels.ADDING_WINES_OFF)
             if not product.description.clean_title:
                 return Identified(unmatched=labels.NAME_MISSING)
+            if not min(KNOWN_ML) <= product.description.size_ml <= max(KNOWN_ML):
+                return Identified(unmatched=labels.DEFAULT_SIZE_INVALID)
             if not (is_a_wine or finding.doubtful or finding.family):
                 return Identified(unlisted=labels.MAYBE_NOT_A_WINE)
         wine = finding.wine or self.add_wine(product, finding)

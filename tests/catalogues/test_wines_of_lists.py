@@ -111,6 +111,13 @@ def test_the_price_of_a_sold_out_listing_is_evidence_too():
     assert Wine.objects.count() == 2
 
 
+def test_an_impossible_size_or_year_stops_no_import():
+    rows = ["Solenne 2019,1012361000100750,90", "Hollin Swan 2020,1012362202000005,30"]
+    assert send("a", *rows, head="title,lwin,price") == {"changed": 2}
+    Merchant.objects.update(default_size_ml=7)
+    assert send("a", *rows, "Lestage 2016,,50", head="title,lwin,price", hours=24)["unmatched"] >= 1
+
+
 def test_a_retired_wine_is_not_added_again():
     cast.wine(retired_at=NOW)
     assert send("a", "1,Château Montrose 2016,,,,150") == {"kept": 1}
