@@ -40,11 +40,13 @@ SELECT %(merchant)s, key, digest
 FROM lock_timeout, unnest(%(keys)s::text[], %(digests)s::text[]) AS batch (key, digest)
 WHERE is_set IS NOT NULL ORDER BY key
 ON CONFLICT (merchant_id, key) DO NOTHING
-RETURNING key, id
+RETURNING key
 """  # noqa: S608 (our own constants)
+# The rows exist. Unlike an UPDATE, this finds them by the index even if it was planned while the table was empty.
 SAVE_ANSWERS = """
-UPDATE pricing_feedanswer AS stored SET answer = new.answer
-FROM jsonb_to_recordset(%s::jsonb) AS new (id bigint, answer jsonb) WHERE stored.id = new.id
+INSERT INTO pricing_feedanswer (merchant_id, key, body_sha256, answer)
+SELECT %s, key, digest, answer FROM jsonb_to_recordset(%s::jsonb) AS new (key text, digest text, answer jsonb)
+ON CONFLICT (merchant_id, key) DO UPDATE SET answer = excluded.answer
 """
 
 
@@ -75,20 +77,16 @@ def once(
             }
             reserving = run(RESERVE if first else SET_LOCK_TIMEOUT, parameters)
             prepared = prepare() if prepare else None
-        row_ids: dict[str, int] = dict(reserving.fetchall()) if first else {}
-        new = [
-            index
-            for index, batch in enumerate(batches)
-            if batch.key is None or (batch.key in row_ids and first[batch.key] == index)
-        ]
-        stored = _stored_answers(request, batches, digests, [key for key in first if key not in row_ids])
+        reserved = {key: first[key] for (key,) in reserving.fetchall()} if first else {}
+        new = [index for index, batch in enumerate(batches) if batch.key is None or reserved.get(batch.key) == index]
+        stored = _stored_answers(request, batches, digests, [key for key in first if key not in reserved])
         answers: dict[int, Answer] = {}
         if new:
             with pipelined() if prepare else nullcontext():
                 answers = dict(zip(new, work(new, prepared), strict=True))
-                rows = [{"id": row_ids[key], "answer": answers[first[key]]} for key in first if key in row_ids]
+                rows = [{"key": key, "digest": digests[at], "answer": answers[at]} for key, at in reserved.items()]
                 if rows:
-                    run(SAVE_ANSWERS, [dumps(rows)], keep_plan=False)
+                    run(SAVE_ANSWERS, [request.merchant.pk, dumps(rows)])
         else:
             transaction.set_rollback(True)
     for index, batch in enumerate(batches):

@@ -17,6 +17,7 @@ from django.db import transaction
 from jobs import outbox
 from jobs.hooks import load_hook
 from jobs.lib import tracing
+from jobs.lib.database import pipelined
 from jobs.messages import NewMessage, new_event_id
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
@@ -97,7 +98,9 @@ def record_observations(
     The hook COUNT_STOCK gets the numbers of bottles, if there are any.
     """
     with transaction.atomic(savepoint=False):
-        locked = locked or lock_wines(merchant, (observation.wine_id for observation in observations))
+        if locked is None:
+            with pipelined():
+                locked = lock_wines(merchant, (observation.wine_id for observation in observations))
         wine_names, offers = locked()
         _refuse_unknown_wines(observations, wine_names)
         hold_factor = None if trusted else settings.FEED_HOLD_FACTOR

@@ -9,7 +9,7 @@ from typing import Any
 
 from django.db.backends.utils import CursorWrapper
 
-from jobs.lib.database import run
+from jobs.lib.database import by_index, run
 from jobs.messages import dumps
 from pricing.models import HeldPrice, Merchant, full_name
 from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS
@@ -33,7 +33,7 @@ LockedOffers = Callable[[], tuple[dict[str, str], dict[str, OfferState]]]
 
 
 def lock_wines(merchant: Merchant, wine_ids: Iterable[str]) -> LockedOffers:
-    """Locks the wines and reads the merchant's offers of them: 2 statements.
+    """Locks the wines and reads the merchant's offers of them. Call it inside `pipelined`.
 
     Returns a function that waits for the results, so that both can be part of a pipeline: the names of the listed wines
     and the offers, by wine id. Until the transaction ends nobody else can get a message id for these wines. The lock
@@ -41,23 +41,20 @@ def lock_wines(merchant: Merchant, wine_ids: Iterable[str]) -> LockedOffers:
     to see what was committed while the first one waited for the lock.
     """
     ids = list(set(wine_ids))
-    wines = run(LOCK_WINES, [ids], keep_plan=False)
-    offers = _select_offers(merchant, ids)
+    with by_index():
+        wines = run(LOCK_WINES, [ids])
+        offers = run(READ_OFFERS, [merchant.pk, ids])
     return lambda: (_fetch_names(wines), _fetch_offers(offers))
 
 
 def read_offers(merchant: Merchant, wine_ids: list[str]) -> dict[str, OfferState]:
     """Returns the merchant's offers of these wines, by wine id."""
-    return _fetch_offers(_select_offers(merchant, wine_ids))
+    return _fetch_offers(run(READ_OFFERS, [merchant.pk, wine_ids], keep_plan=False))
 
 
 def _fetch_names(wines: CursorWrapper) -> dict[str, str]:
     rows = wines.fetchall()
     return {wine_id: full_name(name, vintage, vintage_unknown=unknown) for wine_id, name, vintage, unknown in rows}
-
-
-def _select_offers(merchant: Merchant, wine_ids: list[str]) -> CursorWrapper:
-    return run(READ_OFFERS, [merchant.pk, wine_ids], keep_plan=False)
 
 
 def _fetch_offers(cursor: CursorWrapper) -> dict[str, OfferState]:

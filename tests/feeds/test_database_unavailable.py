@@ -67,7 +67,7 @@ CODES = ["53100", "53200", "53300", "57P01", "57014", "08006", "58030", "40001",
 @pytest.mark.cases(18)
 @pytest.mark.parametrize("code", CODES)
 @pytest.mark.parametrize(
-    "at", ["WITH found", "WITH lock_timeout", "INSERT INTO pricing_offer", "UPDATE pricing_feedanswer"]
+    "at", ["WITH found", "WITH lock_timeout", "INSERT INTO pricing_offer", "INSERT INTO pricing_feedanswer"]
 )
 def test_disk_full_shutdown_deadlock_and_their_like_at_any_statement(feed, wine, code, at):
     refused_whole(feed, {"observations": [observation(), observation()]}, failing(server_error(code), at=at))
