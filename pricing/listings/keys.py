@@ -14,7 +14,7 @@ RULES = 1
 PREFIX = 4  # letters of each word, so that most misspellings have the same key
 MAX_WORDS = 4  # of a name that is also found without one of them
 # How many wines of one key are compared. The largest producers have about a hundred wines a year.
-MAX_SAME, MAX_RELATED, MAX_FAMILY = 100, 3, 2
+MAX_SAME, MAX_WITHOUT_PRODUCER, MAX_RELATED, MAX_FAMILY = 100, 5, 2, 1
 # They are words in some names, and left out in others.
 _GIVEN_NAMES = frozenset(spell(name) for name, term in read_terms() if term.kind is Kind.GIVEN_NAME)
 
@@ -28,20 +28,16 @@ class Keys(NamedTuple):
 
 def make_keys(name: WineName, *, year: int | None, size_ml: int, gtin: str, lwin: str) -> Keys:
     """Returns keys for the same wine, for names with one word more or less, and for other vintages and sizes."""
-    bottling = f"{year} {size_ml}"
+    bottling, codes = f"{year} {size_ml}", filter(None, (gtin, lwin))
     stems = _stems(name.words | name.producer) or _stems(spell_words(" ".join(name.places)))
     # The other side may leave out the producer, or name the estate's owner instead.
-    names = {stems, *filter(None, map(_stems, (name.words, name.words - name.common, name.own_words - name.common)))}
+    parts = filter(None, map(_stems, (name.words, name.words - name.common, name.own_words - name.common)))
     shorter = [stems[:at] + stems[at + 1 :] for at in range(len(stems))] if 1 < len(stems) <= MAX_WORDS else []
-    same = {_hash(bottling, *each) for each in names} | {_hash(bottling, "code", code) for code in (gtin, lwin) if code}
-    family = _hash("family", *stems, *sorted(name.places | name.grapes | name.tiers), name.colour)
-    sought = {_hash(bottling, *each): MAX_RELATED for each in shorter}
-    sought |= {
-        _hash(bottling, "and one more", *stems): MAX_RELATED,
-        family: MAX_FAMILY,
-        **dict.fromkeys(same, MAX_SAME),
-    }
-    return Keys(frozenset({*same, family, *(_hash(bottling, "and one more", *each) for each in shorter)}), sought)
+    same = {_hash(bottling, *each): MAX_WITHOUT_PRODUCER for each in set(parts) - {stems}}
+    same |= {_hash(bottling, *stems): MAX_SAME, **{_hash(bottling, "code", code): MAX_SAME for code in codes}}
+    same[_hash("family", *stems, *sorted(name.places | name.grapes | name.tiers), name.colour)] = MAX_FAMILY
+    sought = {_hash(bottling, *each): MAX_RELATED for each in (*shorter, ("and one more", *stems))} | same
+    return Keys(frozenset({*same, *(_hash(bottling, "and one more", *each) for each in shorter)}), sought)
 
 
 def _stems(words: Iterable[str]) -> tuple[str, ...]:

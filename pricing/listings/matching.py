@@ -230,7 +230,11 @@ class _Rating(NamedTuple):
 
 def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
     described = product.description
-    found = [compare(described.name, each.name) for each in wine.descriptions]
+    own, *aliases = wine.descriptions
+    found = [compare(described.name, each.name) for each in aliases]
+    if found and max(found) is Likeness.CONTRADICTORY:  # most candidates, whose own name then need not be read
+        return _Rating(Likeness.DIFFERENT)
+    found.insert(0, compare(described.name, own.name))
     likeness, code = max(found), _shared_code(described, wine)
     if (likeness < Likeness.RELATED and not code) or _is_contradicted(wine, found):
         return _Rating(Likeness.DIFFERENT)

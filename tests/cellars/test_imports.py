@@ -50,10 +50,17 @@ def test_the_preview_reports_all_counts_and_writes_no_bottle() -> None:
     wine()
     rows = [
         {"Barcode": "1"},
-        {"Barcode": "2", "Vintage": "1001", "Wine": "Krug", "iWine": "12", "NativePriceCurrency": "USD"},
+        {
+            "Barcode": "2",
+            "Vintage": "1001",
+            "Wine": "Krug",
+            "Producer": "Krug",
+            "iWine": "12",
+            "NativePriceCurrency": "USD",
+        },
         {"Barcode": "3", "Location": "(pending)"},
         {"Barcode": "4", "Wine": ""},
-        {"Barcode": "5", "NativePrice": "0", "iWine": "13", "Wine": "Anon"},
+        {"Barcode": "5", "NativePrice": "0", "iWine": "13", "Wine": "Anon", "Producer": ""},
     ]
     report = look(tabs(INVENTORY, *rows)).report
     assert report == {
