@@ -157,6 +157,8 @@ class Identifier:
             return None
         if item.listed.wine_id:
             is_kept = item.listed.wine_id == item.before.listed.wine_id
+        elif item.before.listed.packing and product.description.size_ml != wine.size_ml:
+            is_kept = False  # “Magnum” has left the title
         else:
             by_person = item.matched_by == MatchedBy.PERSON
             is_kept = matching.is_still_same_wine(product, self.make_product(item.before), wine, by_person=by_person)

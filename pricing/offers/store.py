@@ -22,9 +22,9 @@ SELECT id, name, vintage, vintage_unknown FROM pricing_wine WHERE id = ANY(%s) A
 ORDER BY id FOR NO KEY UPDATE
 """
 # `|| ''` keeps a plan from the merchant's index, by which it would read all its offers for each batch.
-READ_OFFERS = f"""
-SELECT wine_id, {", ".join(COLUMNS)} FROM pricing_offer WHERE merchant_id || '' = %s AND wine_id = ANY(%s)
-"""  # noqa: S608
+READ_OFFERS = (
+    f"SELECT wine_id, {', '.join(COLUMNS)} FROM pricing_offer WHERE merchant_id || '' = %s AND wine_id = ANY(%s)"  # noqa: S608
+)
 # One JSON parameter: a thousand rows with a parameter per column take the client longer than the server.
 UPSERT_OFFERS = f"""
 INSERT INTO pricing_offer (merchant_id, wine_id, {", ".join(COLUMNS)})

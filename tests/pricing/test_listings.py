@@ -272,3 +272,11 @@ def test_suggestions_are_found_by_an_index(merchant, wine):
 def test_a_default_bottle_size_of_zero_is_refused_when_it_is_entered() -> None:
     form = modelform_factory(Merchant, fields=["default_size_ml"])
     assert [form({"default_size_ml": size}).is_valid() for size in ("0", "750", "")] == [False, True, True]
+
+
+def test_a_listing_whose_title_loses_its_unusual_size_leaves_that_wine(merchant, wine):
+    magnum = cast.wine("4418", size_ml=1500)
+    take(merchant, ask("Ch. Montrose 2016 Magnum", "400.00"))
+    take(merchant, ask("Ch. Montrose 2016", "190.00", minutes=1))
+    assert Listing.objects.get().wine == wine
+    assert Offer.objects.get(wine=magnum).price_usd == 400
