@@ -167,8 +167,8 @@ def _compare_identity(one: WineName, other: WineName, *, is_misspelled: bool) ->
     """Requires a shared word that is somebody's name: “Barolo Riserva” is not one wine."""
     shared = (one.words | one.producer) & other.spellings | (other.words | other.producer) & one.spellings
     # A number is a name in “Cuvée 7”, but not in “10 Year Old Tawny”.
-    has_kind = bool(one.places or one.tiers or one.classes or one.style)
-    names = {word for word in shared - one.common - other.common if not (word.isdigit() and (has_kind or other.style))}
+    has_kind = any(each.places or each.tiers or each.classes or each.style for each in (one, other))
+    names = {word for word in shared - one.common - other.common if not (word.isdigit() and has_kind)}
     if not names and not is_misspelled:
         return Likeness.LIKELY if len(shared) > 1 and (one.estates or other.estates) else Likeness.DIFFERENT
     has_producer = any(each.producer or each.estates or each.given_names for each in (one, other))

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from pricing.listings.likeness import compare
@@ -48,6 +48,7 @@ WORDS = st.lists(st.sampled_from(TRICKY.split()), max_size=6).map(" ".join)
 
 
 @given(st.text(max_size=40) | WORDS, st.text(max_size=40) | WORDS, WORDS, WORDS)
+@example("7", "Reserva 7", "", "")
 def test_any_texts_can_be_compared_in_either_order(one, other, producer, category):
     first, second = read_wine(one, producer=producer), read_wine(other, category=category)
     assert compare(first, second) is compare(second, first)
