@@ -165,7 +165,7 @@ SOURCE_ALARM_AFTER = timedelta(days=3)  # without a complete list; a shop may be
 SOURCE_PREVIEW_RETENTION = timedelta(days=7)  # for shops that were previewed but never followed
 # If robots.txt blocks us for this long, on several different days, it is deliberate and we withdraw the offers.
 ROBOTS_GRACE_PERIOD = timedelta(days=3)
-UNCLEAR_LISTING_RETENTION = timedelta(days=30)  # after the shop stops offering it; reviewed again if it returns
+UNCLEAR_LISTING_RETENTION = timedelta(days=30)  # after the shop stops offering an unmatched listing
 # Pages of single bottles, which any user can add.
 PAGES_AT_ONCE = 4
 PAGE_TIME_LIMIT = timedelta(minutes=5)  # includes redirects and the pause after robots.txt

@@ -124,7 +124,7 @@ class Identifier:
         )
 
     def _make_products(self, items: Sequence[Item]) -> list[SoughtWine]:
-        """Adds the prices in dollars, however old the rate is: they only tell cheap wines from dear ones."""
+        """Adds the prices in dollars, however old the rate is: they only tell cheap wines from costly ones."""
         products = [self.make_product(item) for item in items]
         day = self.now.astimezone(UTC).date()
         if wanted := {(item.currency, day) for item in items if item.price and item.currency != PRICE_CURRENCY}:
