@@ -441,15 +441,16 @@ INSTALLED_APPS = [
     "django.contrib.postgres",
     "django.contrib.staticfiles",
     "django.contrib.humanize",
+    "winecellar.accounts",  # before allauth, whose templates it replaces
     "allauth.account",
     "allauth.mfa",
     "anymail",
     "jobs",
     "pricing",
     "alerts",
-    "winecellar.accounts",
     "winecellar.cellars",
     "winecellar.purchases",
+    "winecellar.operators",
     "winecellar.deployment",
     "winecellar.demo",
 ]

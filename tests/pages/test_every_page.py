@@ -103,15 +103,15 @@ def test_an_error_page_is_well_formed_and_needs_neither_context_nor_database(nam
     assert Page(render_to_string(name)).faults == []
 
 
-def test_every_template_compiles() -> None:
-    """A page that no test opens would fail only for the people who open it."""
+def test_every_template_compiles_and_is_not_hidden_by_another_of_its_name() -> None:
+    """A page that no test opens would fail only for the people who open it. Some replace allauth's or the admin's."""
     folders = [
         folder for app in ("alerts", "jobs", "pricing", "winecellar") for folder in (ROOT / app).rglob("templates")
     ]
-    names = [path.relative_to(folder) for folder in folders for path in folder.rglob("*.*")]
+    names = {path: path.relative_to(folder) for folder in folders for path in folder.rglob("*.*")}
     assert len(names) > 50
-    for name in names:
-        get_template(str(name))
+    for path, name in names.items():
+        assert get_template(str(name)).origin.name == str(path)
 
 
 def test_the_reader_of_pages_finds_what_is_wrong() -> None:

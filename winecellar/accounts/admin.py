@@ -7,6 +7,9 @@ enters still has to be confirmed by its owner.
 from collections.abc import Collection
 from typing import Any
 
+# These register models that we unregister below. Django would load them only after this module.
+import allauth.account.admin
+import allauth.mfa.admin  # noqa: F401
 from allauth.account.adapter import get_adapter
 from allauth.account.models import EmailAddress
 from allauth.mfa.models import Authenticator
