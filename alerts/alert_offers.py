@@ -10,7 +10,7 @@ from alerts.models import Alert
 from alerts.shoppers import find_countries, vintages_of_alerts
 from pricing.models import Wine
 from pricing.offers.selectors import CurrentOffer, load_offers
-from pricing.offers.shopper import Shopper
+from pricing.shopper import Shopper
 
 
 class AlertOffers:

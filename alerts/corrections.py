@@ -14,8 +14,8 @@ from django.db.models import Q
 from alerts import services
 from alerts.alert_offers import AlertOffers
 from alerts.models import Alert, Notification, PageRequest
-from pricing.currencies.money import original_of
 from pricing.models import FollowedBottle, Wine
+from pricing.money.conversion import original_of
 from pricing.offers.selectors import WineOffers
 from pricing.vintages import vintage_name
 

@@ -15,7 +15,7 @@ from alerts.models import Alert, ChannelDelivery, Decision, Digest, Notification
 from jobs.admin.base import change_url
 from jobs.hooks import FoundEvent, LoggedEvent, Note, Section
 from jobs.lib.plurals import count_of
-from pricing.currencies.amounts import format_price
+from pricing.money.amounts import format_price
 
 NOT_KEPT = "When an alert or its owner’s account is deleted, its decisions and notifications are deleted too."
 MESSAGE_ID = re.compile(r"<?alert-[0-9]+\.([^@<>\s]+)@[^<>\s]+>?")

@@ -17,12 +17,12 @@ from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notif
 from alerts.offer_facts import LowRank, marked
 from alerts.rules import format_days, format_percent
 from pricing.countries import country_name
-from pricing.currencies.amounts import format_money, format_price, localize_amounts
-from pricing.currencies.money import original_of
+from pricing.money.amounts import format_money, format_price, localize_amounts
+from pricing.money.conversion import original_of
 from pricing.offers.labels import describe_tax
-from pricing.pages.visibility import SHOP_LINKS
 from pricing.regions.dates import format_clock, format_date, format_day
 from pricing.regions.formats import current_format
+from pricing.visibility import SHOP_LINKS
 
 KINDS = [
     (Alert.Kind.THRESHOLD.value, "it drops to my price"),

@@ -19,7 +19,7 @@ from alerts.rules import OfferView
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, PriceSource, Wine
 from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, PRICE_DIGITS, terms_field
-from pricing.offers.shopper import Shopper
+from pricing.shopper import Shopper
 
 OFFER_FACTS = "The terms of the offer, and the merchant's own amount if the price is converted."
 

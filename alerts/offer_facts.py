@@ -7,9 +7,9 @@ from decimal import Decimal
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from pricing.currencies.money import Converted, CurrencyAmount
+from pricing.money.conversion import Converted, CurrencyAmount
 from pricing.offers.labels import describe_terms
-from pricing.offers.terms import PLAIN
+from pricing.terms import PLAIN
 
 
 class LowRank(StrEnum):

@@ -17,10 +17,10 @@ from enum import StrEnum
 
 from alerts.offer_facts import NO_FACTS, OfferFacts
 from jobs.lib import deprecation
-from pricing.currencies.amounts import format_price
-from pricing.currencies.money import Converted
-from pricing.currencies.rates import CENT
-from pricing.offers.shopper import Shopper
+from pricing.money.amounts import format_price
+from pricing.money.conversion import Converted
+from pricing.money.rates import CENT
+from pricing.shopper import Shopper
 
 
 class AlertKind(StrEnum):

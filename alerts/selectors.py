@@ -19,11 +19,11 @@ from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
 from alerts.rules import format_percent
 from alerts.sparklines import Sparkline
-from pricing.currencies.amounts import format_original
-from pricing.currencies.money import Converted
 from pricing.history.observations import load_observations
-from pricing.history.price_steps import best_price_steps
 from pricing.models import Wine
+from pricing.money.amounts import format_original
+from pricing.money.conversion import Converted
+from pricing.offers.price_steps import best_price_steps
 from pricing.offers.selectors import CurrentOffer
 from pricing.selectors import CHART_PERIOD
 

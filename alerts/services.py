@@ -28,7 +28,7 @@ from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, Wine
 from pricing.offers.selectors import load_offers
-from pricing.offers.shopper import Shopper
+from pricing.shopper import Shopper
 from pricing.vintages import find_other_vintages, vintage_name
 
 CENT = Decimal("0.01")

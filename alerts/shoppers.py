@@ -10,7 +10,7 @@ from alerts.models import Alert
 from jobs.lib.database import fetch_tuples
 from pricing.countries import delivery_country
 from pricing.models import Wine
-from pricing.offers.shopper import OfferConditions
+from pricing.shopper import OfferConditions
 from pricing.vintages import find_other_vintages
 
 Vintages = dict[str, tuple[str, ...]]  # the IDs of a wine's other vintages, by its own

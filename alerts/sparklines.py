@@ -8,7 +8,7 @@ from datetime import datetime
 from decimal import Decimal
 
 from pricing.history.chart import is_worth_a_chart
-from pricing.history.price_steps import PriceStep
+from pricing.offers.price_steps import PriceStep
 
 WIDTH, HEIGHT = 120, 28
 

@@ -7,7 +7,6 @@ from functools import cache
 from babel import Locale
 from babel.core import get_global
 from babel.numbers import get_territory_currencies
-from django.core.exceptions import ValidationError
 
 from pricing.constants import CURRENCIES
 
@@ -19,11 +18,6 @@ COUNTRIES: dict[str, str] = {
 
 
 ANYWHERE = "ZZ"  # a person's choice to see all shops, wherever they deliver
-
-
-def validate_country(code: str) -> None:
-    if code not in COUNTRIES:
-        raise ValidationError("Enter a country code of two capital letters, for example GB.")
 
 
 def country_name(code: str) -> str:

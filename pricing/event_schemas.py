@@ -24,7 +24,7 @@ from pricing.events import (
     WINE_CORRECTED,
     WINE_DESCRIBED,
 )
-from pricing.offers.terms import KEY_PATTERN
+from pricing.terms import KEY_PATTERN
 from pricing.times import TIME_PATTERN
 
 Schema = dict[str, Any]

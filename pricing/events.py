@@ -20,7 +20,7 @@ from typing import Any
 from jobs.errors import PermanentError
 from jobs.messages import Message, NewMessage
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY
-from pricing.offers.terms import PLAIN, Terms
+from pricing.terms import PLAIN, Terms
 from pricing.times import format_time, parse_time
 
 PRICE_CHANGED = "wine.price_changed"

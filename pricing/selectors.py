@@ -10,14 +10,14 @@ from django.db.models.functions import Coalesce
 
 from pricing.currencies.display_currency import current_reader
 from pricing.history.observations import load_observations
-from pricing.history.price_steps import ObservedPrice, PriceStep, best_price_steps
 from pricing.models import Wine, offers_on
+from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps
 from pricing.offers.selectors import CurrentOffer, load_offers
-from pricing.offers.shopper import Shopper
-from pricing.offers.terms import PLAIN
+from pricing.shopper import Shopper
+from pricing.terms import PLAIN
+from pricing.times import WEEK
 
 CHART_PERIOD = timedelta(days=90)
-WEEK = timedelta(days=7)
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,6 +13,8 @@ TIME_PATTERN = (
 )
 _TIME = re.compile(TIME_PATTERN.removesuffix("$") + r"\Z")
 
+WEEK = timedelta(days=7)
+
 
 def parse_time(text: str) -> datetime:
     """Reads an RFC 3339 time with its offset, truncated to microseconds. Raises ValueError.

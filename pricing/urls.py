@@ -4,10 +4,10 @@ from django.urls import path, re_path
 
 from pricing import views
 from pricing.corrections import views as corrections_views
-from pricing.pages import views as pages_views
+from pricing.following.pasted import views as pages_views
+from pricing.following.sources import views as sources_views
 from pricing.pictures import views as pictures_views
 from pricing.search import views as search_views
-from pricing.sources import views as sources_views
 
 urlpatterns = [
     path("wines", views.wine_list, name="wines"),

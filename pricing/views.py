@@ -15,14 +15,14 @@ from django.views.decorators.http import require_safe
 from pricing import labels
 from pricing.currencies.price_field import PriceField
 from pricing.exports import price_history
+from pricing.following.pasted import shop_lists
+from pricing.following.sources.services import SourceRefusedError
 from pricing.models import Wine
-from pricing.pages import shop_lists
-from pricing.pages.visibility import get_visible_wine
 from pricing.pictures.selectors import find_pictures
 from pricing.search import query as search_query
 from pricing.search.query import BY_MATCH, BY_NAME, BY_PRICE, Query
 from pricing.selectors import list_wines
-from pricing.sources.services import SourceRefusedError
+from pricing.visibility import get_visible_wine
 
 WEB_ADDRESS = re.compile(r"(?:https?://|www\.)\S+", re.IGNORECASE)
 

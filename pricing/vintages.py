@@ -6,9 +6,9 @@ from collections.abc import Collection
 
 from django.db.models import F
 
-from pricing.display_names import with_producer
-from pricing.listings.details import comparable
 from pricing.models import IN_CATALOGUE, Wine
+from pricing.names.details import comparable
+from pricing.names.display_names import with_producer
 
 
 def vintage_name(wine: Wine) -> str:

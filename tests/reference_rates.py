@@ -1,6 +1,6 @@
 """Renews the reference rates of the currencies that the ECB does not publish.
 
-Renew both files of pricing/currencies/data/ before a release:
+Renew both files of pricing/money/data/ before a release:
 
 - eurofxref.csv: unpack https://www.ecb.europa.eu/stats/eurofxref/eurofxref.zip.
 - other_currencies.csv: take v1/currencies/eur.json from the npm package @fawazahmed0/currency-api, and run
@@ -13,7 +13,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from pricing.constants import CURRENCIES
-from pricing.currencies.reference_rates import DATA
+from pricing.money.reference_rates import DATA
 
 
 def main(path):

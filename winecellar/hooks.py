@@ -9,8 +9,8 @@ from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
 from pricing.currencies import old_rates
 from pricing.feeds import raw_requests
-from pricing.feeds.shops import silence
-from pricing.sources import handler as sources_handler
+from pricing.following.sources import handler as sources_handler
+from pricing.following.webhooks import silence
 from winecellar.accounts import mailboxes, unsent_emails
 from winecellar.cellars.services import move_to_wine
 from winecellar.deployment.backups.erasures import record_erasure

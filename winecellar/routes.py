@@ -25,11 +25,11 @@ from pricing.events import (
     WINE_DESCRIBED,
     on_any_terms,
 )
+from pricing.following.sources import handler as sources_handler
 from pricing.history import daily_store, price_history
 from pricing.history.moved_prices import accepting_corrections, following_corrections
 from pricing.pictures import handler as pictures_handler
 from pricing.search import index as search_index
-from pricing.sources import handler as sources_handler
 from winecellar.accounts import emails as accounts_emails
 from winecellar.accounts.events import ADDRESS_CONFIRMED, SEND_ACCOUNT_EMAIL
 from winecellar.purchases import emails as purchases_emails

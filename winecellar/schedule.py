@@ -14,13 +14,13 @@ from alerts.pages import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job, Overlap
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
+from pricing.following.sources import handler as sources_handler
 from pricing.history import price_drops
 from pricing.history import upgrading as history_upgrading
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.offers import release_held_prices
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
-from pricing.sources import handler as sources_handler
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
 from winecellar.accounts import services as accounts
 from winecellar.cellars import imports, valuation

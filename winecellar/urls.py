@@ -54,7 +54,7 @@ def moved_shop(request: HttpRequest, object_id: str) -> HttpResponsePermanentRed
 
 urlpatterns = [
     # First, since patterns are tried in order and this one is requested most.
-    path("feeds/", include("pricing.feeds.urls")),
+    path("feeds/", include("pricing.feed_urls")),
     path("", home, name="home"),
     path("wines/<str:wine_id>/alert", visitor_alerts.create_alert, name="visitor-alert"),
     path("alerts/activate/<str:key>", visitor_alerts.activate_alert, name="alert-activate"),

@@ -42,7 +42,7 @@ from jobs.lib.unique_names import unique_name
 from jobs.lib.webhook_signatures import Signed, sign
 from jobs.messages import Message, dumps
 from jobs.outbox import follow_up, publish
-from pricing.currencies.money import original_of
+from pricing.money.conversion import original_of
 from pricing.regions.formats import written_for
 from security import safe_http
 from security.encryption import UnreadableError, unseal

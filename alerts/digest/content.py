@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Any
 
 from pricing.constants import PRICE_CURRENCY
-from pricing.currencies.money import dump_amount, load_amount
+from pricing.money.conversion import dump_amount, load_amount
 
 
 @dataclass(frozen=True, slots=True)

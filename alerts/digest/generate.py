@@ -28,7 +28,7 @@ from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notificati
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
-from pricing.selectors import WEEK
+from pricing.times import WEEK
 
 SUMMARY_HOUR, MONDAY = 8, 0
 CellarValue = tuple[str, Decimal, Decimal | None]  # currency, value, and value a week ago

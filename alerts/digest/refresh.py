@@ -20,8 +20,8 @@ from alerts.digest import content
 from alerts.labels import chosen_price, one_line
 from alerts.matching.price_check import check_prices, find_met
 from alerts.models import Alert, Digest, Notification
-from pricing.currencies.money import original_of
 from pricing.history.price_drops import has_dropped
+from pricing.money.conversion import original_of
 
 COLLECTED = Notification.State.COLLECTED
 

@@ -12,7 +12,7 @@ from alerts import labels
 from alerts.email.unsubscribe import Scope, request_for, unsubscribe_headers, unsubscribe_url
 from alerts.models import Notification
 from jobs.email.transport import stable_message_id
-from pricing.currencies.amounts import format_money, format_original
+from pricing.money.amounts import format_money, format_original
 from pricing.pictures.selectors import BottlePicture, email_picture_url
 from pricing.regions.formats import written_for
 

@@ -28,11 +28,11 @@ from alerts.shoppers import Vintages
 from jobs.lib.database import by_index, pipelined, run
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies.display_currency import latest_converter
-from pricing.currencies.money import Converted, CurrencyAmount, stated_price
 from pricing.events import PriceChanged
-from pricing.offers.rules import OfferState
-from pricing.offers.shopper import CONDITIONS, OfferConditions, OfferKey, Shopper, assumed_conditions
+from pricing.money.conversion import Converted, CurrencyAmount, stated_price
 from pricing.offers.store import SHOP_OFFERS
+from pricing.price_rules import OfferState
+from pricing.shopper import CONDITIONS, OfferConditions, OfferKey, Shopper, assumed_conditions
 
 # Jumps from one currency to the next in the index, so that the cost does not grow with the number of alerts.
 CURRENCIES = """

@@ -44,8 +44,8 @@ from alerts.shoppers import Vintages, find_countries
 from jobs.lib.database import pipelined
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
-from pricing.currencies.money import CurrencyAmount, original_of, stated_price
 from pricing.events import CORRECTION_ATTRIBUTE, WINE_CORRECTED, PriceChanged
+from pricing.money.conversion import CurrencyAmount, original_of, stated_price
 
 LastEmail = tuple[str, CurrencyAmount]  # the merchant's name and its own amount
 NO_OFFER = OfferView(price=None, is_current=False, best_price=None)

@@ -17,10 +17,10 @@ from alerts.offer_facts import LowRank
 from jobs.lib.database import fetch_tuples
 from jobs.messages import dumps
 from pricing.currencies.exchange_rates import find_rates
-from pricing.currencies.money import Converter, CurrencyAmount, stated_price
-from pricing.currencies.rates import Rate
-from pricing.history.price_steps import ObservedPrice
-from pricing.offers.shopper import OfferKey
+from pricing.money.conversion import Converter, CurrencyAmount, stated_price
+from pricing.money.rates import Rate
+from pricing.offers.price_steps import ObservedPrice
+from pricing.shopper import OfferKey
 
 # The lowest price of each offer in each of its currencies, within a period or still valid when it began.
 LOWEST_PRICES = """

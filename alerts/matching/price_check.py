@@ -28,8 +28,8 @@ from alerts.offer_facts import OfferFacts, marked
 from alerts.rules import AlertKind, AlertSnapshot, AlertState, DecisionOutcome, OfferView, decide_on_offer
 from alerts.shoppers import find_countries, vintage_ids, vintages_of_alerts
 from jobs.lib.database import fetch_tuples
-from pricing.currencies.amounts import format_price
-from pricing.currencies.money import original_of
+from pricing.money.amounts import format_price
+from pricing.money.conversion import original_of
 
 log = structlog.get_logger(__name__)
 

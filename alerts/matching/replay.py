@@ -12,8 +12,8 @@ from alerts.events import ALERT_CREATED
 from jobs.errors import PermanentError
 from jobs.messages import Message
 from pricing.events import AVAILABILITY_TYPES, AvailabilityChanged, PriceChanged
-from pricing.offers.rules import OfferState
-from pricing.offers.shopper import OfferKey
+from pricing.price_rules import OfferState
+from pricing.shopper import OfferKey
 
 OfferEvent = PriceChanged | AvailabilityChanged
 BEFORE_ALL_EVENTS = datetime(1970, 1, 1, tzinfo=UTC)

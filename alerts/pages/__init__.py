@@ -1,1 +1,1 @@
-"""Creates and keeps the alerts for bottles that users follow on shops' pages. pricing/pages/ has the prices."""
+"""Keeps the alerts for bottles that users follow on shops' pages. Their prices are in pricing/following/pasted/."""

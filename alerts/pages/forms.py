@@ -11,17 +11,17 @@ from django import forms
 from alerts import labels
 from alerts.models import PageRequest
 from pricing.constants import CURRENCIES
-from pricing.currencies.amounts import format_money
 from pricing.currencies.price_field import PriceField, set_currency
-from pricing.listings.bottle_sizes import format_size
-from pricing.listings.details import UnclearVintageError, Vintage, read_vintage
-from pricing.listings.new_wines import MAX_NAME_LENGTH
-from pricing.listings.products import is_wine
-from pricing.offers.terms import Basis, Terms
-from pricing.pages.bottles import PageBottle, read_bottle, read_details
-from pricing.pages.pins import Pin
-from pricing.pages.reading.product import PageProduct, Variant
+from pricing.following.pasted.bottles import PageBottle, read_bottle, read_details
+from pricing.following.pasted.pins import Pin
+from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.money.amounts import format_money
+from pricing.names.bottle_sizes import format_size
+from pricing.names.details import UnclearVintageError, Vintage, read_vintage
+from pricing.names.new_wines import MAX_NAME_LENGTH
+from pricing.names.products import is_wine
 from pricing.regions.formats import current_format
+from pricing.terms import Basis, Terms
 
 SIZES = (187, 200, 250, 375, 500, 620, 700, 750, 1_000, 1_500, 3_000, 4_500, 5_000, 6_000, 9_000, 12_000, 15_000)
 COUNTS = (1, 2, 3, 4, 6, 12, 18, 24)

@@ -12,12 +12,12 @@ from alerts import labels, services
 from alerts.models import Alert, PageRequest
 from alerts.pages import upkeep
 from alerts.services import AlertRequest
+from pricing.following.pasted import prices
+from pricing.following.pasted import services as pages
+from pricing.following.pasted.bottles import PageBottle
+from pricing.following.pasted.pins import Pin
 from pricing.models import Merchant, Wine
 from pricing.offers.selectors import load_offers
-from pricing.pages import prices
-from pricing.pages import services as pages
-from pricing.pages.bottles import PageBottle
-from pricing.pages.pins import Pin
 
 
 def paste_page(*, user_id: int, address: str, target: Decimal | None, currency: str, now: datetime) -> PageRequest:

@@ -16,9 +16,9 @@ from alerts.pages import upkeep
 from jobs.lib import database
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
+from pricing.following.pasted import cleanup, old_pages, prices, publishing
+from pricing.following.pasted.services import lock_page
 from pricing.models import FollowedBottle, Listing, PriceSource
-from pricing.pages import cleanup, old_pages, prices, publishing
-from pricing.pages.services import lock_page
 
 AT_ONCE = 20
 FIRST_ALERT_WITHIN = timedelta(minutes=5)  # of a page's first reading

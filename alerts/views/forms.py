@@ -19,12 +19,12 @@ from alerts.services import AlertRequest
 from alerts.views.widgets import NO, YES, LongSelect, YesNoField
 from pricing.constants import CURRENCIES
 from pricing.countries import ANYWHERE, COUNTRIES
-from pricing.currencies.amounts import format_money
 from pricing.currencies.display_currency import current_reader, shown_currency
 from pricing.currencies.price_field import PriceField, set_currency
 from pricing.models import Merchant
+from pricing.money.amounts import format_money
 from pricing.regions.dates import format_clock, format_date
-from pricing.search.text import fold
+from pricing.text import fold
 
 PERCENT = re.compile(r"[0-9]{1,2}([.,][0-9])?")
 LONGEST_PERIOD = 3_650  # days

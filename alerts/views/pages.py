@@ -19,10 +19,10 @@ from alerts.pages.forms import ConfirmationForm, PageForm, list_choices
 from alerts.services import AlertRefusedError
 from alerts.views.person import is_confirmed, user_id
 from pricing.currencies.display_currency import shown_currency
-from pricing.pages import stored
-from pricing.pages.pins import Pin, Reading
-from pricing.pages.services import is_read
-from pricing.sources.services import SourceRefusedError, host_of
+from pricing.following.pasted import stored
+from pricing.following.pasted.pins import Pin, Reading
+from pricing.following.pasted.services import is_read
+from pricing.following.sources.services import SourceRefusedError, host_of
 
 REFRESH_SECONDS = 2
 SLOW = timedelta(minutes=1)  # after this the user need not wait

@@ -24,15 +24,16 @@ from pricing.currencies import display_currency
 from pricing.history.chart import daily_steps, find_range, first_price_at, is_worth_a_chart, list_ranges, lowest_step
 from pricing.history.chart_drawing import draw
 from pricing.history.daily_store import all_days
-from pricing.history.price_steps import PriceStep, price_at
 from pricing.history.target_prices import compare_target, suggest_targets
 from pricing.models import Wine
 from pricing.offers.labels import describe_terms
-from pricing.offers.shopper import Shopper
-from pricing.pages.visibility import SHOP_LINKS, get_visible_wine
+from pricing.offers.price_steps import PriceStep, price_at
 from pricing.pictures.selectors import find_pictures
-from pricing.selectors import WEEK, WinePrices, shop_url, wine_prices
+from pricing.selectors import WinePrices, shop_url, wine_prices
+from pricing.shopper import Shopper
+from pricing.times import WEEK
 from pricing.vintages import find_other_vintages
+from pricing.visibility import SHOP_LINKS, get_visible_wine
 
 MAX_VINTAGES = 12
 TABLE_LENGTH = 100  # rows of the table below the chart

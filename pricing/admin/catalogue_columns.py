@@ -19,8 +19,8 @@ from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
 from pricing.column_choice import ColumnChoiceForm
+from pricing.following.sources import services as source_services
 from pricing.models import CatalogueFile, PriceSource
-from pricing.sources import services as source_services
 from pricing.tables.columns import Column
 from pricing.tables.sheets import Row
 

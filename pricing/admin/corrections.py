@@ -24,9 +24,9 @@ from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.plurals import count_of
 from pricing.corrections import labels, reports, rules, selectors, services
 from pricing.corrections.services import CorrectionError
-from pricing.listings.matching import find_mismatch
 from pricing.listings.state import listing_details
 from pricing.models import Correction, LikelyDuplicate, Wine
+from pricing.names.matching import find_mismatch
 
 CORRECT = "pricing.add_correction"  # the permission for everything here
 AT_ONCE = 50  # corrections in one request, which must end within seconds

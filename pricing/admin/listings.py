@@ -16,8 +16,9 @@ from django.utils.html import format_html
 from django.views.generic import RedirectView
 
 from pricing import labels
-from pricing.listings import matching, services, state, suggestions
+from pricing.listings import services, state, suggestions
 from pricing.models import IN_CATALOGUE, Listing, Wine
+from pricing.names import matching
 
 
 class ListingStateFilter(admin.SimpleListFilter):

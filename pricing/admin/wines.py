@@ -20,15 +20,16 @@ from django.views.decorators.http import require_POST
 
 from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.plurals import count_of
-from pricing import labels, wines
+from pricing import labels
 from pricing.catalogues import wine_tables
 from pricing.countries import COUNTRIES
-from pricing.listings import codes
+from pricing.listings import wines
 from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, Offer, PriceHistory, SpecialOffer, Wine
+from pricing.names import codes
 from pricing.offers import release_held_prices
-from pricing.offers.rules import PriceVerdict
 from pricing.offers.services import UnknownWineError
-from pricing.search.text import fold
+from pricing.price_rules import PriceVerdict
+from pricing.text import fold
 
 COUNTRY_GROUPS = {"EU": "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK", "UK": "GB"}
 

@@ -31,10 +31,10 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.report import COUNTS
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.listings import services as listings_services
-from pricing.listings.listed import ListedPrice, ListingDetails
 from pricing.listings.services import KeptReason, ListingResult
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
+from pricing.names.listed import ListedPrice, ListingDetails
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from pricing import labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
-from pricing.listings.listed import ListingDetails
+from pricing.names.listed import ListingDetails
 
 MAX_REASONS = 50  # in each part of the import; rows with further reasons are counted together
 MAX_VALUE_LENGTH = 80

@@ -10,7 +10,6 @@ from datetime import datetime
 
 from pricing import labels
 from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available, read_quantity
-from pricing.catalogues.readers.number_format import NumberStyle
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.prices import (
     InvalidCurrencyError,
@@ -22,9 +21,10 @@ from pricing.catalogues.readers.prices import (
 )
 from pricing.catalogues.readers.rows import PER_BOTTLE, RawRow, RejectedRow
 from pricing.catalogues.staging import DETAILS_IN_FILES
-from pricing.listings.bottle_sizes import Packing
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile
+from pricing.money.number_format import NumberStyle
+from pricing.names.bottle_sizes import Packing
+from pricing.names.listed import ListedPrice, read_listing
 
 # Raise it when the readers or `interpret` give other results for the same text: then every row is recorded again.
 READER_VERSION = 5

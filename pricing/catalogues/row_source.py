@@ -17,14 +17,14 @@ from django.conf import settings
 from pricing import labels
 from pricing.catalogues.files import open_file
 from pricing.catalogues.problems import Problem, Problems
-from pricing.catalogues.readers.number_format import NumberColumn, NumberStyle
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError
+from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.readers.sheet_reports import SheetReport
 from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.catalogues.staging import NumberedRow
 from pricing.models import CatalogueFile, CatalogueSettings
+from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumbersError
 from pricing.tables.decoding import encoding_named
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.row_count import check_row_count

@@ -10,11 +10,11 @@ from pricing.catalogues.readers import sections
 from pricing.catalogues.readers.columns import KINDS
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import try_find_packing
-from pricing.listings.details import find_years
-from pricing.search.text import fold
+from pricing.names.details import find_years
 from pricing.tables.columns import Column, Kind, normalize_name, recognize
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet, read_sheets
+from pricing.text import fold
 
 LIMITS = FileLimits(text_bytes=50_000_000, inflation=200, rows=100_000)
 _FIELDS = ("title", "producer", "vintage", "size", "colour", "category", "region", "country", "gtin", "lwin")

@@ -20,13 +20,13 @@ from pricing.catalogues.readers.columns import SIDE_FIELDS
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.wine_table_rows import TableRow, read_table
 from pricing.listings import identify, wine_store
-from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.details import NON_VINTAGE, UnclearVintageError, read_vintage
-from pricing.listings.listed import ListingDetails, read_listing
-from pricing.listings.matching import FoundWine, SoughtWine, describe_listing, find_wine
-from pricing.listings.new_wines import WineProfile
-from pricing.listings.products import is_wine
 from pricing.models import Merchant
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.details import NON_VINTAGE, UnclearVintageError, read_vintage
+from pricing.names.listed import ListingDetails, read_listing
+from pricing.names.matching import FoundWine, SoughtWine, describe_listing, find_wine
+from pricing.names.new_wines import WineProfile
+from pricing.names.products import is_wine
 
 STARTER_FILE = Path(__file__).with_name("starter_wines.csv")
 ROWS_AT_ONCE = 1_000

@@ -22,11 +22,11 @@ from pricing.corrections import rules
 from pricing.currencies import exchange_rates
 from pricing.events import CORRECTION_ATTRIBUTE, SENT_WINE_ATTRIBUTE
 from pricing.history.moved_prices import WinePriceEvent
-from pricing.listings.listed import observe
 from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, offers_on
 from pricing.models.offer_details import UNKNOWN_DETAILS
-from pricing.offers.rules import PRICE_FIELDS, PriceObservation
+from pricing.names.listed import observe
 from pricing.offers.services import StockCount, record_observations
+from pricing.price_rules import PRICE_FIELDS, PriceObservation
 
 INSTANT = timedelta(microseconds=1)
 AnyOffer = Offer | SpecialOffer

@@ -16,13 +16,14 @@ from pricing.corrections import rules, services
 from pricing.corrections.offers import dump, list_offers, make_offer
 from pricing.corrections.transfer import publish_corrected
 from pricing.history import moved_prices
-from pricing.listings import identify, matching, state, wine_store
+from pricing.listings import identify, state, wine_store
 from pricing.listings.known_wines import KnownWines
-from pricing.listings.listed import MatchedBy, with_terms_of_title
-from pricing.listings.matching import KnownWine, SoughtWine
-from pricing.listings.terms import NO_TERMS, split_title
 from pricing.models import HeldPrice, Listing, Offer, Wine, offers_on
-from pricing.offers.terms import PLAIN, Terms
+from pricing.names import matching
+from pricing.names.listed import MatchedBy, with_terms_of_title
+from pricing.names.matching import KnownWine, SoughtWine
+from pricing.names.stated_terms import NO_TERMS, split_title
+from pricing.terms import PLAIN, Terms
 
 _LAST_WORD = re.compile(r" (?=\S+$)")
 

@@ -6,7 +6,7 @@ from collections.abc import Collection
 from decimal import Decimal
 
 from pricing.corrections import labels
-from pricing.listings.matching import Bottling
+from pricing.names.matching import Bottling
 
 
 def find_obstacle(wine: Bottling, into: Bottling) -> str | None:

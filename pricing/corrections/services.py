@@ -17,10 +17,10 @@ from pricing.corrections.offers import list_offers
 from pricing.corrections.selectors import standing_corrections
 from pricing.corrections.transfer import Transfer
 from pricing.listings.identify import add_wine_for
-from pricing.listings.listed import MatchedBy
-from pricing.listings.matching import find_mismatch
 from pricing.listings.state import listing_details
 from pricing.models import Correction, Listing, PriceSource, Wine, WineAlias
+from pricing.names.listed import MatchedBy
+from pricing.names.matching import find_mismatch
 
 
 class CorrectionError(Exception):

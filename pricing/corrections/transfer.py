@@ -17,11 +17,11 @@ from django.db.models import Q
 from jobs import outbox
 from jobs.hooks import load_hook
 from jobs.messages import NewMessage, new_event_id
-from pricing import wines
 from pricing.corrections.offers import ShopMove, ShopSide, find_senders, list_offers, record_key
 from pricing.events import WINE_CORRECTED
+from pricing.following.pasted import shop_lists
 from pricing.history import moved_prices
-from pricing.listings.listed import MatchedBy
+from pricing.listings import wines
 from pricing.models import (
     Correction,
     FollowedBottle,
@@ -33,7 +33,7 @@ from pricing.models import (
     WinePicture,
     WrongWineReport,
 )
-from pricing.pages import shop_lists
+from pricing.names.listed import MatchedBy
 from pricing.times import format_time
 
 Moved = dict[str, Any]  # the IDs of moved rows, by their kind

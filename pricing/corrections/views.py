@@ -9,7 +9,7 @@ from django.views.decorators.http import require_http_methods
 
 from pricing.corrections import labels, reports
 from pricing.corrections.selectors import load_cards
-from pricing.pages.visibility import get_visible_wine
+from pricing.visibility import get_visible_wine
 
 
 @login_required

@@ -12,9 +12,9 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 
 from pricing.currencies.exchange_rates import latest_rates
-from pricing.currencies.money import Converted, Converter
-from pricing.currencies.rates import PublishedRate
-from pricing.offers.shopper import Shopper
+from pricing.money.conversion import Converted, Converter
+from pricing.money.rates import PublishedRate
+from pricing.shopper import Shopper
 
 
 @dataclass

@@ -15,10 +15,10 @@ from django.db import router
 
 from jobs.lib.database import fetch_tuples
 from jobs.messages import dumps
-from pricing.currencies.rates import PublishedRate, Rate
-from pricing.currencies.reference_rates import reference_rates
 from pricing.models import ExchangeRate, HeldPrice
-from pricing.offers.rules import PriceObservation, WineTerms
+from pricing.money.rates import PublishedRate, Rate
+from pricing.money.reference_rates import reference_rates
+from pricing.price_rules import PriceObservation, WineTerms
 
 LOADED_RATES_FIRST = timedelta(days=365)
 # Skips from currency to currency in the index, since a site may have all days since 1999.

@@ -13,7 +13,7 @@ from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck
 from jobs.lib.database.pipeline import fetch_by_index
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
-from pricing.currencies.rates import PublishedRate
+from pricing.money.rates import PublishedRate
 
 ALARM = "rates-old"
 OFFERS_PER_MERCHANT = 100  # nearly every merchant has one currency, and the monitor must not read all offers

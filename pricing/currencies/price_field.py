@@ -12,8 +12,8 @@ from django.utils.safestring import SafeString
 
 from pricing import labels
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE
-from pricing.currencies.amounts import UnclearAmountError, currency_sign, names_other_currency, read_amount
 from pricing.currencies.display_currency import shown_currency
+from pricing.money.amounts import UnclearAmountError, currency_sign, names_other_currency, read_amount
 from pricing.regions.formats import current_format
 
 LONGEST_TEXT = 40

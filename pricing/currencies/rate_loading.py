@@ -10,7 +10,7 @@ from django.db import transaction
 
 from jobs.lib.database import fetch_tuples
 from jobs.messages import dumps
-from pricing.currencies.rates import PublishedRate
+from pricing.money.rates import PublishedRate
 
 ROWS_AT_ONCE = 20_000
 UPSERT_RATES = """

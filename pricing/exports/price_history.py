@@ -8,11 +8,11 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC
 
 from jobs.lib.database import fetch_tuples
-from pricing.currencies.money import stated_price
 from pricing.exports.formulas import escape_formula
 from pricing.history.observations import OBSERVED
-from pricing.history.price_steps import ObservedPrice
 from pricing.models import Merchant, Wine
+from pricing.money.conversion import stated_price
+from pricing.offers.price_steps import ObservedPrice
 
 HEADER = ("observed_at", "merchant_id", "merchant", "price_usd", "late")
 MORE_COLUMNS = ("price", "currency", "terms")

@@ -25,7 +25,7 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.fields import check_count, check_delivery_id, read_timestamp
 from pricing.feeds.observations import JSON, ObservationBatch, adapt
 from pricing.feeds.strict_json import parse_json
-from pricing.offers.rules import PriceObservation
+from pricing.price_rules import PriceObservation
 
 CLOUDEVENT = "application/cloudevents+json"
 CLOUDEVENTS = "application/cloudevents-batch+json"

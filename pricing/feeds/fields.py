@@ -23,9 +23,9 @@ from pricing.constants import (
 )
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
-from pricing.listings.listed import observe, read_listing
-from pricing.offers.rules import PriceObservation, known_details
-from pricing.offers.terms import MAX_BOTTLES, Basis, Terms
+from pricing.names.listed import observe, read_listing
+from pricing.price_rules import PriceObservation, known_details
+from pricing.terms import MAX_BOTTLES, Basis, Terms
 from pricing.times import parse_time
 
 LONGEST_DELIVERY_ID = 200

@@ -19,10 +19,10 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.offers.rules import PriceVerdict
+from pricing.listings.wines import follow_merges
 from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
 from pricing.offers.store import LockedOffers, lock_wines
-from pricing.wines import follow_merges
+from pricing.price_rules import PriceVerdict
 
 log = structlog.get_logger(__name__)
 APPLIED = frozenset({PriceVerdict.APPLIED, PriceVerdict.RETURNED, PriceVerdict.WITHDRAWN})

@@ -19,7 +19,7 @@ from pricing.feeds.fields import (
     read_observation,
 )
 from pricing.feeds.strict_json import parse_json
-from pricing.offers.rules import PriceObservation
+from pricing.price_rules import PriceObservation
 
 JSON = "application/json"
 _REQUEST_FIELDS = frozenset({"observations", "merchant_id", "delivery_id"})

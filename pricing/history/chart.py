@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime, time, timedelta
 
 from pricing.history.daily_prices import Day
-from pricing.history.price_steps import PriceStep
+from pricing.offers.price_steps import PriceStep
 
 
 @dataclass(frozen=True, slots=True)

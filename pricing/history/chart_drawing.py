@@ -9,7 +9,7 @@ from decimal import ROUND_CEILING, Decimal
 from itertools import groupby
 from operator import attrgetter
 
-from pricing.history.price_steps import PriceStep
+from pricing.offers.price_steps import PriceStep
 
 # x is in percent of the plot's width, so that the chart fits any screen; y is in CSS pixels. Only the price line is
 # drawn in a box of 1000 units, which the browser stretches. We do not use pygal 3.1, since our content security policy

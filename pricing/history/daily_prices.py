@@ -13,8 +13,8 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, date
 from decimal import ROUND_HALF_UP, Decimal
 
-from pricing.history.price_steps import ObservedPrice, PriceOf
-from pricing.offers.shopper import OfferKey
+from pricing.offers.price_steps import ObservedPrice, PriceOf
+from pricing.shopper import OfferKey
 
 CENT = Decimal("0.01")
 

@@ -20,10 +20,10 @@ from jobs.messages import Message, dumps
 from pricing.events import AVAILABILITY_TYPES, AvailabilityChanged, PriceChanged
 from pricing.history.daily_prices import DailyPrices, Day, days_for
 from pricing.history.observations import load_observations
-from pricing.history.price_steps import ObservedPrice, PriceOf, in_dollars
 from pricing.models import DailyPrice, Wine
+from pricing.offers.price_steps import ObservedPrice, PriceOf, in_dollars
 from pricing.offers.selectors import load_offers
-from pricing.offers.shopper import OfferKey
+from pricing.shopper import OfferKey
 
 WINES_PER_TRANSACTION = 1_000
 COLUMNS = ("low", "high", "close", "average", "offers")

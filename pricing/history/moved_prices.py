@@ -22,7 +22,7 @@ from jobs.subscriptions import Apply
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES, WINE_CORRECTED
 from pricing.history import daily_store
 from pricing.models import Availability, BiggestDrop, MovedPrice, PriceHistory, RemovedPrice
-from pricing.offers.terms import PLAIN
+from pricing.terms import PLAIN
 
 CONSUMER = "price-history"
 

@@ -9,8 +9,8 @@ from datetime import datetime
 from django.db import router
 
 from jobs.lib.database import fetch_tuples
-from pricing.history.price_steps import ObservedPrice
 from pricing.models import PriceHistory
+from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.selectors import WineOffers
 
 # The prices, withdrawals and returns of wines, for a FROM clause. An offer returns at the amount of its last price.

@@ -16,9 +16,9 @@ from pricing.constants import LARGEST_PRICE
 from pricing.currencies.display_currency import current_reader
 from pricing.models import BiggestDrop
 from pricing.offers.selectors import EARLIER_PRICE, CurrentOffer, load_offers
-from pricing.offers.shopper import Shopper
 from pricing.offers.store import ALL_OFFERS
-from pricing.selectors import WEEK
+from pricing.shopper import Shopper
+from pricing.times import WEEK
 
 MAX_DROPS = 48
 MIN_PERCENT = 5  # among all wines

@@ -23,7 +23,7 @@ from pricing.events import (
     PriceChanged,
     on_any_terms,
 )
-from pricing.offers.terms import KEY_PATTERN
+from pricing.terms import KEY_PATTERN
 from pricing.times import TIME_PATTERN
 
 # The bodies are one JSON parameter, so that Python need not parse them. The WHERE clauses repeat the rules of

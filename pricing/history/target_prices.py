@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from pricing.history.price_steps import PriceStep
+from pricing.offers.price_steps import PriceStep
 
 SHARES = (Decimal("0.95"), Decimal("0.90"))  # of the current price
 MIN_DISTANCE = Decimal("0.015")  # between suggestions, as a share of it

@@ -15,7 +15,7 @@ from pricing.catalogues.row_source import read_excerpt
 from pricing.corrections.offers import AnyOffer, list_offers
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES
 from pricing.feeds import raw_requests
-from pricing.feeds.shops import intake
+from pricing.following.webhooks import intake
 from pricing.hooks.event_history import catalogue_file_fact
 from pricing.hooks.fields import PRICES, raw_body_id, read_id, read_time_of, terms_of
 from pricing.models import CatalogueFile, RawBody

@@ -15,13 +15,13 @@ from pricing.feeds import formats
 from pricing.feeds.errors import FeedError
 from pricing.feeds.observations import JSON
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.feeds.shops import intake
-from pricing.feeds.shops.common import ShopUpdate, UnknownTopicError
+from pricing.following.webhooks import intake
+from pricing.following.webhooks.common import ShopUpdate, UnknownTopicError
 from pricing.hooks.fields import NOT_A_REQUEST, PRICES, merchant_of, raw_body_id, read_time_of, terms_of
 from pricing.listings import services as listings_services
 from pricing.models import Merchant, RawBody, Wine
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import price_event
+from pricing.price_rules import PriceObservation
 
 
 class ReparsedBody(NamedTuple):

@@ -15,16 +15,17 @@ from jobs.lib.database import fetch_by_index, fetch_tuples
 from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
-from pricing.listings import matching, state, wine_store
-from pricing.listings.bottle_sizes import KNOWN_ML, Packing
-from pricing.listings.details import NON_VINTAGE
+from pricing.listings import state, wine_store
 from pricing.listings.known_wines import AliasSource, KnownWines
-from pricing.listings.listed import ListingDetails, MatchedBy
-from pricing.listings.matching import Description, KnownWine, SoughtWine
-from pricing.listings.new_wines import WineProfile
-from pricing.listings.products import is_mixed_case, is_wine, names_one_wine
+from pricing.listings.wines import follow_merges
 from pricing.models import Listing, Merchant, Wine
-from pricing.wines import follow_merges
+from pricing.names import matching
+from pricing.names.bottle_sizes import KNOWN_ML, Packing
+from pricing.names.details import NON_VINTAGE
+from pricing.names.listed import ListingDetails, MatchedBy
+from pricing.names.matching import Description, KnownWine, SoughtWine
+from pricing.names.new_wines import WineProfile
+from pricing.names.products import is_mixed_case, is_wine, names_one_wine
 
 MAX_DUPLICATES = 2  # that are noted for one new wine
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day

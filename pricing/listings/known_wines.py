@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from jobs.lib.database import execute, fetch_by_index
 from pricing.constants import PRICE_CURRENCY
-from pricing.listings import keys
-from pricing.listings.details import Vintage, comparable
-from pricing.listings.matching import Description, KnownWine, describe_facts
-from pricing.listings.new_wines import WineProfile
-from pricing.listings.vocabulary import spell
+from pricing.names import keys
+from pricing.names.details import Vintage, comparable
+from pricing.names.matching import Description, KnownWine, describe_facts
+from pricing.names.new_wines import WineProfile
+from pricing.names.vocabulary import spell
 
 MAX_WITHOUT_KEYS = 2_000  # up to so many wines without keys are all compared
 FIND_BY_KEYS = """

@@ -14,10 +14,10 @@ from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.corrections import old_terms
 from pricing.listings import identify, known_wines, services, state, wine_store
-from pricing.listings.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
+from pricing.listings.wines import describe
 from pricing.models import Listing, Wine
-from pricing.offers.terms import PLAIN
-from pricing.wines import describe
+from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
+from pricing.terms import PLAIN
 
 CHUNK = 500
 # What only older releases found unclear. They also kept every listing without a vintage waiting.

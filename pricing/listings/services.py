@@ -22,8 +22,7 @@ from django.db.models import F, Q
 from jobs.lib.database import fetch_tuples
 from pricing import labels
 from pricing.constants import CURRENCIES
-from pricing.listings import identify, matching, state, wine_offers, wine_store
-from pricing.listings.listed import ListedPrice, ListingDetails, MatchedBy, observe
+from pricing.listings import identify, state, wine_offers, wine_store
 from pricing.listings.state import (
     DETAIL_COLUMNS,
     PRICE_COLUMNS,
@@ -34,8 +33,10 @@ from pricing.listings.state import (
 )
 from pricing.listings.wine_offers import EndedListing
 from pricing.models import Listing, Merchant, Wine
-from pricing.offers.rules import PriceObservation
+from pricing.names import matching
+from pricing.names.listed import ListedPrice, ListingDetails, MatchedBy, observe
 from pricing.offers.services import ObservationResult, record_observations
+from pricing.price_rules import PriceObservation
 
 P = ParamSpec("P")
 

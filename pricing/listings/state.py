@@ -12,12 +12,12 @@ from typing import Any, NamedTuple
 
 from jobs.lib.database import execute
 from jobs.messages import dumps
-from pricing.listings.bottle_sizes import Packing
-from pricing.listings.details import Vintage
-from pricing.listings.listed import ListedPrice, ListingDetails
 from pricing.models import Listing, Merchant
 from pricing.models.offer_details import OFFER_DETAILS, usable_details
-from pricing.offers.terms import Terms
+from pricing.names.bottle_sizes import Packing
+from pricing.names.details import Vintage
+from pricing.names.listed import ListedPrice, ListingDetails
+from pricing.terms import Terms
 
 DETAIL_COLUMNS = (
     *("title", "name", "vintage", "non_vintage", "pack", "size_ml"),

@@ -1,10 +1,10 @@
 """Suggests wines to an operator who matches a listing by hand."""
 
-from pricing.listings.details import comparable
-from pricing.listings.matching import find_mismatch
 from pricing.listings.state import listing_details
 from pricing.models import IN_CATALOGUE, Listing, Wine
 from pricing.models.fields import Shared
+from pricing.names.details import comparable
+from pricing.names.matching import find_mismatch
 
 MAX_RANKED = 50  # wines that share the most words with a listing, from which the best are chosen
 

@@ -16,12 +16,12 @@ from django.db.models import Q, QuerySet, Value
 
 from pricing.constants import CURRENCIES, TAX_EXCLUDED
 from pricing.currencies import exchange_rates
-from pricing.listings.listed import observe
 from pricing.models import Listing, Merchant, Offer, SpecialOffer, Wine
 from pricing.models.offer_details import OFFER_DETAILS
-from pricing.offers.rules import PriceObservation, WineTerms
+from pricing.names.listed import observe
 from pricing.offers.services import record_observations, withdraw_offers
-from pricing.offers.terms import PLAIN, Basis, Terms
+from pricing.price_rules import PriceObservation, WineTerms
+from pricing.terms import PLAIN, Basis, Terms
 
 
 class _LowestPrice(NamedTuple):

@@ -8,11 +8,11 @@ from hashlib import blake2b
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
-from pricing.listings import keys
 from pricing.listings.known_wines import AliasSource, save_keys
-from pricing.listings.matching import Description, KnownWine, describe_facts
+from pricing.listings.wines import publish_described
 from pricing.models import Wine
-from pricing.wines import publish_described
+from pricing.names import keys
+from pricing.names.matching import Description, KnownWine, describe_facts
 
 # One JSON parameter each: model instances would take longer than everything else.
 INSERT_WINES = """

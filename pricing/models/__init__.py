@@ -8,8 +8,6 @@ from django.db.models import F, Func, Q
 from django.db.models.functions import Now
 
 from pricing import labels
-from pricing.countries import validate_country
-from pricing.display_names import missing_producer, with_producer
 from pricing.models.catalogues import CatalogueFile, CataloguePiece, CatalogueRemark, CatalogueSettings, Listing
 from pricing.models.corrections import Correction, MovedPrice, WrongWineReport
 from pricing.models.feeds import (
@@ -22,7 +20,14 @@ from pricing.models.feeds import (
     SigningSecret,
     VariableProduct,
 )
-from pricing.models.fields import PRICE_DECIMALS, PRICE_DIGITS, tax_constraint, tax_field, validate_currency
+from pricing.models.fields import (
+    PRICE_DECIMALS,
+    PRICE_DIGITS,
+    tax_constraint,
+    tax_field,
+    validate_country,
+    validate_currency,
+)
 from pricing.models.matching import LikelyDuplicate, WineAlias, WineKey
 from pricing.models.offers import HeldPrice, Offer, SpecialOffer, offers_on
 from pricing.models.pages import FollowedBottle, PageHost
@@ -37,6 +42,7 @@ from pricing.models.projections import (
     WineDocument,
 )
 from pricing.models.sources import PriceSource, SitemapPage
+from pricing.names.display_names import missing_producer, with_producer
 
 __all__ = [
     "IN_CATALOGUE",

@@ -8,9 +8,9 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing.constants import CURRENCIES
-from pricing.listings.listed import MatchedBy
 from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, tax_field, terms_field
 from pricing.models.offer_details import OfferDetails
+from pricing.names.listed import MatchedBy
 
 
 class CatalogueSettings(models.Model):

@@ -12,7 +12,8 @@ from django.db import models
 from django.db.models import CharField, Func, IntegerField, Lookup, Q, TextField, Value
 
 from pricing.constants import CURRENCIES, MAX_LINK_LENGTH, TAX_EXCLUDED, TAX_INCLUDED, TAX_UNKNOWN, TAXES
-from pricing.offers.terms import MAX_KEY_LENGTH, PLAIN
+from pricing.countries import COUNTRIES
+from pricing.terms import MAX_KEY_LENGTH, PLAIN
 
 TAX_LABELS = {TAX_INCLUDED: "with tax", TAX_EXCLUDED: "without tax"}
 
@@ -22,6 +23,11 @@ PRICE_DIGITS, PRICE_DECIMALS = 10, 2
 NATIVE_DIGITS = 14
 
 OptionalAmount: TypeAlias = "models.DecimalField[str | float | Decimal | None, Decimal | None]"
+
+
+def validate_country(code: str) -> None:
+    if code not in COUNTRIES:
+        raise ValidationError("Enter a country code of two capital letters, for example GB.")
 
 
 def validate_currency(code: str) -> None:

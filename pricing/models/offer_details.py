@@ -13,7 +13,7 @@ from django.db import models
 
 from pricing.constants import read_link
 from pricing.models.fields import link_field
-from pricing.offers.rules import known_details
+from pricing.price_rules import known_details
 
 
 class OfferDetails(models.Model):

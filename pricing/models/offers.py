@@ -14,7 +14,7 @@ from pricing.models.fields import (
     terms_field,
 )
 from pricing.models.offer_details import OfferDetails
-from pricing.offers.terms import KEY_PATTERN, PLAIN
+from pricing.terms import KEY_PATTERN, PLAIN
 
 CASE_PRICE = "What the merchant asks for the whole case, in the merchant's currency."
 

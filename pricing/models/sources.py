@@ -100,7 +100,7 @@ class PriceSource(models.Model):
 
 
 class SitemapPage(models.Model):
-    """A page in the sitemap of a followed shop, with what we last read on it. See pricing/shops/sitemap/."""
+    """A page in the sitemap of a followed shop, with what we last read on it. See pricing/following/shops/sitemap/."""
 
     # No constraint, since the previous release deletes sources without knowing this table.
     source = models.ForeignKey(PriceSource, models.CASCADE, related_name="+", db_constraint=False, db_index=False)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
-from pricing.offers.terms import Basis, Terms
+from pricing.terms import Basis, Terms
 
 BASES = {Basis.EX_VAT: "without VAT", Basis.IN_BOND: "in bond", Basis.EN_PRIMEUR: "en primeur"}
 

@@ -18,8 +18,8 @@ from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.currencies import exchange_rates
 from pricing.models import HeldPrice, Listing, Merchant, Wine
-from pricing.offers.rules import PRICE_FIELDS, PriceObservation
 from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
+from pricing.price_rules import PRICE_FIELDS, PriceObservation
 
 BATCH_SIZE = 500
 

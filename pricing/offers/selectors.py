@@ -14,13 +14,13 @@ from django.db import router
 
 from jobs.lib.database import fetch_all
 from pricing.currencies.display_currency import latest_converter
-from pricing.currencies.money import CurrencyAmount, stated_price
-from pricing.history.price_steps import ObservedPrice
 from pricing.models import Offer
 from pricing.models.offer_details import OFFER_DETAILS
+from pricing.money.conversion import CurrencyAmount, stated_price
 from pricing.offers import labels
-from pricing.offers.shopper import CONDITIONS, OfferConditions, Shopper, assumed_conditions
+from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.store import SHOP_OFFERS
+from pricing.shopper import CONDITIONS, OfferConditions, Shopper, assumed_conditions
 
 # The price that each `offer` had at `earlier`, if it was in stock then. An offer that has not changed since had its
 # price already: the history may not have it yet.

@@ -19,6 +19,7 @@ from jobs.hooks import load_hook
 from jobs.lib import tracing
 from jobs.lib.database import pipelined
 from jobs.messages import NewMessage, new_event_id
+from pricing import price_rules
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.events import (
@@ -31,10 +32,9 @@ from pricing.events import (
     PriceChanged,
 )
 from pricing.models import HeldPrice, Merchant, Wine
-from pricing.offers import rules
-from pricing.offers.rules import PRICE_FIELDS, OfferState, PriceObservation, PriceVerdict, WineTerms
 from pricing.offers.store import LockedOffers, lock_wines, read_offers, write_held_prices, write_offers
-from pricing.offers.terms import PLAIN, Terms
+from pricing.price_rules import PRICE_FIELDS, OfferState, PriceObservation, PriceVerdict, WineTerms
+from pricing.terms import PLAIN, Terms
 
 WITHDRAWN_BY_MERCHANT = "no longer offered"  # `why` in the event
 NO_RATE_REASON = "There is no exchange rate for {currency} on that day. The price is published when the rate is loaded."
@@ -224,14 +224,14 @@ class OfferChanges:
         offer = self.offers.get(key)
         if not observation.tax and self.merchant.tax and not Terms.parse(observation.terms).basis:
             observation = replace(observation, tax=self.merchant.tax)
-        verdict = rules.decide(observation, offer, hold_factor=self.hold_factor)
+        verdict = price_rules.decide(observation, offer, hold_factor=self.hold_factor)
         event_id = None
         if observation.withdrawn:
             if offer:
                 event_id = self.withdraw(key, observation.occurred_at, WITHDRAWN_BY_MERCHANT, attributes)
         elif verdict is PriceVerdict.APPLIED:
             event_id = self._publish_price(PRICE_CHANGED, observation, offer, attributes)
-            new_offer = rules.apply_price(observation, offer, event_id=event_id, now=self.now)
+            new_offer = price_rules.apply_price(observation, offer, event_id=event_id, now=self.now)
             if offer and offer.withdrawn_at:
                 self._publish_availability(
                     OFFER_RETURNED, key, new_offer, observation.occurred_at, attributes, price_event_id=event_id
@@ -241,9 +241,9 @@ class OfferChanges:
             event_id = self._publish_price(LATE_PRICE_OBSERVED, observation, offer, attributes)
         elif offer and verdict is PriceVerdict.RETURNED:
             event_id = self._publish_availability(OFFER_RETURNED, key, offer, observation.occurred_at, attributes)
-            self._set_offer(key, rules.return_offer(offer, observation, event_id=event_id, now=self.now))
+            self._set_offer(key, price_rules.return_offer(offer, observation, event_id=event_id, now=self.now))
         elif offer and verdict is PriceVerdict.UNCHANGED:
-            self._set_offer(key, rules.confirm_offer(offer, observation))
+            self._set_offer(key, price_rules.confirm_offer(offer, observation))
         else:
             self._hold_price(observation, offer, verdict, attributes)
         return ObservationResult(observation.wine_id, verdict, event_id)
@@ -251,7 +251,7 @@ class OfferChanges:
     def withdraw(self, key: WineTerms, at: datetime, why: str, attributes: Mapping[str, str]) -> str | None:
         """Withdraws an offer since `at`. Returns the event's id, or None if that changes nothing for consumers."""
         offer = self.offers[key]
-        withdrawn = rules.withdraw_offer(offer, at=at, now=self.now)
+        withdrawn = price_rules.withdraw_offer(offer, at=at, now=self.now)
         self._set_offer(key, withdrawn)
         if offer.withdrawn_at or not withdrawn.withdrawn_at:
             return None

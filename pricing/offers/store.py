@@ -14,8 +14,8 @@ from jobs.messages import dumps
 from pricing.constants import TAX_EXCLUDED
 from pricing.models import HeldPrice, Merchant, full_name
 from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS
-from pricing.offers.rules import OfferState, WineTerms
-from pricing.offers.terms import Basis
+from pricing.price_rules import OfferState, WineTerms
+from pricing.terms import Basis
 
 STATE_COLUMNS = tuple(each.name for each in fields(OfferState) if each.name != "details")
 COLUMNS = (*STATE_COLUMNS, *OFFER_DETAILS)

@@ -9,7 +9,7 @@ from itertools import combinations
 from typing import Any, NamedTuple
 
 from jobs.lib.database import fetch_tuples
-from pricing.search.terms import SearchTerm, TermRole, required
+from pricing.search.keywords import SearchTerm, TermRole, required
 
 MAX_FREQUENCY = 1_000  # words that more wines have count as equally common
 NAMING = {TermRole.OWN, TermRole.ORIGIN, TermRole.CODE}

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.listings import vocabulary
-from pricing.listings.vocabulary import COLOURS, PLACES, Place, WordKind
-from pricing.search import text
-from pricing.search.terms import (
+from pricing import text
+from pricing.names import vocabulary
+from pricing.names.vocabulary import COLOURS, PLACES, Place, WordKind
+from pricing.search.keywords import (
     NAME_MARK,
     TAG_MARK,
     SearchTerm,

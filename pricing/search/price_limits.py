@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from decimal import Decimal
 
-from pricing.currencies.amounts import format_money, read_amount
+from pricing.money.amounts import format_money, read_amount
 
 CODES = ("USD", "EUR", "GBP", "JPY", "CHF", "CAD", "AUD", "NZD", "SEK", "NOK", "DKK", "PLN", "CZK", "HKD", "SGD", "ZAR")
 CURRENCIES = {

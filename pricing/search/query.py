@@ -13,13 +13,13 @@ from typing import Any
 from jobs.lib.database import fetch_tuples, fetch_value
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import display_currency
-from pricing.currencies.money import CurrencyAmount
+from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
-from pricing.search import terms as search_terms
+from pricing.search import keywords
 from pricing.search.closest import CloseWine, find_closest
+from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.price_limits import PriceLimit, find_price_limit
 from pricing.search.spelling import find_corrections
-from pricing.search.terms import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 
 PAGE_SIZE = 24
 SUGGESTIONS = 8
@@ -263,7 +263,7 @@ def _search(
 
 def _match_groups(terms: list[SearchTerm]) -> dict[str, str]:
     """Returns the text queries of the groups in which results are sorted. In each, wines with an offer come first."""
-    ranks = search_terms.rank_queries(terms)
+    ranks = keywords.rank_queries(terms)
     return {
         f"group_{number}": " & ".join([f"({rank})", *(f"!({better})" for better in ranks[:number])])
         for number, rank in enumerate(ranks)
@@ -306,8 +306,8 @@ def _conditions(query: Query, terms: list[SearchTerm]) -> tuple[dict[str, str], 
     """Returns the SQL conditions and their values by name. User input is only in the values."""
     region = read_search(query.region)
     possible: dict[str, tuple[str, Any]] = {
-        "text": ("words @@ %(text)s::tsquery", search_terms.query(terms) or None),
-        "region": ("words @@ %(region)s::tsquery", search_terms.query(region, weights="C") or None),
+        "text": ("words @@ %(text)s::tsquery", keywords.query(terms) or None),
+        "region": ("words @@ %(region)s::tsquery", keywords.query(region, weights="C") or None),
         "shop": (SOLD_BY, f"%{_escape_like(query.shop)}%" if query.shop else None),
         "vintage": ("vintage = %(vintage)s", query.vintage),
         "colour": ("colour = %(colour)s", query.colour or None),

@@ -9,9 +9,9 @@ from django.utils import timezone
 from django.utils.cache import patch_cache_control
 from django.views.decorators.http import require_safe
 
-from pricing.currencies.amounts import format_money
 from pricing.currencies.display_currency import shown_currency
-from pricing.listings.bottle_sizes import BOTTLE_ML, format_size
+from pricing.money.amounts import format_money
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.search.query import suggest
 from pricing.selectors import ListedWine, list_wines
 from security import rate_limits

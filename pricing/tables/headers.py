@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.listings.terms import NO_TERMS, StatedTerms, split_terms
-from pricing.search.text import fold
-from pricing.tables.currency_marks import split_currency
+from pricing.money.currency_marks import split_currency
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
+from pricing.text import fold
 
 MAX_NAME_LENGTH = 200  # a longer text is not read as a name
 COMPOUND_FROM = 5  # letters of a word that also counts within a longer one: “preis” in “Endverbraucherpreis”

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from pricing.listings.bottle_sizes import UnclearSizeError, read_packing
-from pricing.listings.details import UnclearVintageError, read_vintage
+from pricing.money.currency_marks import currencies_of
+from pricing.names.bottle_sizes import UnclearSizeError, read_packing
+from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
-from pricing.tables.currency_marks import currencies_of
 
 _AMOUNT = re.compile(r"([^0-9]{0,5}?)\s*[0-9][0-9.,'’\s]*(?:-{1,2}|–|:-)?\s*([^0-9]{0,5})")
 _COUNT = re.compile(r"[<>]?\s*-?[0-9]{1,6}(?:[.,]0+|[.,' ][0-9]{3})?\s*\+?")

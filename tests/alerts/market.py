@@ -11,9 +11,9 @@ from django.utils import timezone
 from alerts.services import AlertRequest, create_alert
 from jobs.worker.worker import drain
 from pricing.models import Merchant
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations, withdraw_offers
-from pricing.offers.terms import Terms
+from pricing.price_rules import PriceObservation
+from pricing.terms import Terms
 from tests.cast import person, wine
 from tests.pages.html import Page
 from tests.pricing.observed import load_rates

@@ -17,8 +17,8 @@ from alerts.services import AlertRefusedError, AlertRequest
 from jobs.worker.worker import drain
 from pricing.models import ExchangeRate, HeldPrice
 from pricing.offers import services as offers_services
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests.alerts.test_matching import first_check
 from tests.cast import NOW, alert, merchant, person, price, wine
 

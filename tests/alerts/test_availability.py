@@ -10,8 +10,8 @@ from alerts.models import Alert, Decision, Notification, SeenPrice
 from jobs.queue import maintenance
 from jobs.worker.worker import drain
 from pricing.offers import services as offers_services
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests.alerts.test_matching import first_check
 from tests.cast import NOW, alert, merchant, wine
 from winecellar.demo.report.alert_model import AlertModel, expected_emails

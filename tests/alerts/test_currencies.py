@@ -12,9 +12,9 @@ from django.utils import timezone
 from alerts.digest import content, generate
 from alerts.models import Alert, Digest, Notification
 from jobs.worker.worker import drain
-from pricing.currencies.amounts import format_money
 from pricing.history import price_drops
 from pricing.models import ExchangeRate
+from pricing.money.amounts import format_money
 from tests.alerts.market import CURRENCIES, ask, emails, page, plain, sell, sell_out, set_rates, subjects
 from tests.cast import person, wine
 from winecellar.cellars.models import Bottle, Cellar

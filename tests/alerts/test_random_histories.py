@@ -23,8 +23,8 @@ from jobs.queue import maintenance
 from jobs.worker.worker import drain
 from pricing.models import Merchant, Offer, Wine
 from pricing.offers import services as offers_services
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests import soak
 from tests.alerts.reference import COOLDOWN, ExpectedAlert, OfferChange, Reference
 from tests.cast import NOW, alert, merchant, wine

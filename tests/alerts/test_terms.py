@@ -11,7 +11,7 @@ from django.urls import reverse
 from alerts.models import Alert
 from alerts.scheduled_jobs import follow_renamed_wines
 from pricing.models import Wine
-from pricing.offers.terms import Basis, Terms
+from pricing.terms import Basis, Terms
 from tests.alerts.market import ask, emails, page, plain, sell, sell_out, set_rates, shop, subjects
 from tests.cast import person, wine
 from winecellar.accounts.models import User

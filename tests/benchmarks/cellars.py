@@ -232,8 +232,8 @@ def ask_pages(seconds: float) -> dict[str, float]:
     from django.test import Client
 
     from pricing.models import Merchant, Wine
-    from pricing.offers.rules import PriceObservation
     from pricing.offers.services import record_observations
+    from pricing.price_rules import PriceObservation
     from winecellar.accounts.models import User
 
     chance = random.Random(2016)

@@ -116,8 +116,8 @@ def follow(options: argparse.Namespace) -> dict[str, dict[str, float]]:
     from django.utils import timezone
 
     from jobs.worker.worker import drain
+    from pricing.following.sources import services
     from pricing.models import PriceHistory, PriceSource
-    from pricing.sources import services
 
     settings.FETCH_PAUSE = timedelta(0)
     results = {}

@@ -26,7 +26,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from pricing.listings.vocabulary import PLACES, WordKind, read_terms
+from pricing.names.vocabulary import PLACES, WordKind, read_terms
 from tests.benchmarks import server
 from tests.benchmarks.catalogue import environment
 from tests.benchmarks.process import server_cpu_seconds

@@ -17,10 +17,10 @@ from datetime import UTC, datetime
 from multiprocessing import get_context
 from xml.parsers import expat
 
-from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow
+from pricing.money.number_format import NumberColumn
 from pricing.tables.limits import FileLimits
 
 NOW = datetime(2030, 5, 17, tzinfo=UTC)

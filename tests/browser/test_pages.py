@@ -16,9 +16,9 @@ from playwright.sync_api import Page
 from alerts.digest.content import CellarChange, DigestDrop, NearTarget, SentAlert, Week, to_json
 from alerts.email.unsubscribe import Scope, UnsubscribeRequest, make_token
 from alerts.models import Channel
-from pricing.pages import stored
-from pricing.pages.pins import Reading
-from pricing.pages.reading.reader import extract_product
+from pricing.following.pasted import stored
+from pricing.following.pasted.pins import Reading
+from pricing.following.product_pages.reader import extract_product
 from tests.browser.conftest import Visit
 from tests.browser.pages import DANA, ERRORS, NO_PAGES, PAGES, STRANGER, At
 from tests.browser.site import Site

@@ -6,8 +6,8 @@ import pytest
 
 from pricing.catalogues import importer, leases, report
 from pricing.listings import services as listings_services
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings, Listing, Offer
+from pricing.names.listed import ListedPrice, read_listing
 from tests.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken
 from tests.pricing.observed import published
 

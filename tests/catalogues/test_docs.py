@@ -8,9 +8,9 @@ from pricing.catalogues.readers.availability import AVAILABLE_WORDS, UNAVAILABLE
 from pricing.catalogues.readers.columns import PRICE_KINDS
 from pricing.catalogues.readers.product_lists.wine_searcher import WINE_SEARCHER_ORDER
 from pricing.catalogues.readers.rows import MAX_ID_LENGTH
-from pricing.search.text import fold
 from pricing.tables.decoding import ENCODINGS
 from pricing.tables.limits import MAX_COLUMNS, MAX_HEADER_LINE, MAX_SHEETS
+from pricing.text import fold
 from tests.catalogues.reading import take
 
 GUIDE = (settings.BASE_DIR / "docs" / "catalogues.md").read_text()

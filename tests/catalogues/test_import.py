@@ -6,8 +6,8 @@ import pytest
 
 from pricing.catalogues import importer, report
 from pricing.listings import services as listings_services
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, HeldPrice, Listing, Offer, Wine
+from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
 from tests import cast
 from tests.catalogues.importing import at, counts, csv, prices, row, shelf, stages, taken

@@ -7,8 +7,8 @@ import pytest
 
 from pricing.catalogues.problems import Problems
 from pricing.listings import services as listings_services
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import Listing, Offer
+from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
 from tests.catalogues import importing
 from tests.catalogues.importing import at, counts, csv, prices, shelf, taken

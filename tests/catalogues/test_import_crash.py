@@ -14,8 +14,8 @@ from jobs.models import Delivery
 from pricing.catalogues import importer, leases, staging
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.listings import services as listings_services
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import CatalogueFile, CatalogueRemark, Offer
+from pricing.names.listed import ListedPrice, read_listing
 from tests import cast
 from tests.catalogues.importing import at, counts, csv, go_on, prices, received, row, shelf, stages, taken
 from tests.faults.crash import Points, sweep

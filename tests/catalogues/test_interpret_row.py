@@ -5,13 +5,13 @@ from decimal import Decimal
 import pytest
 
 from pricing.catalogues.readers.availability import UnclearAvailabilityError, is_available
-from pricing.catalogues.readers.number_format import NumberStyle
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import interpret
-from pricing.listings.bottle_sizes import Packing
-from pricing.listings.details import Vintage
-from pricing.listings.listed import ListedPrice
+from pricing.money.number_format import NumberStyle
+from pricing.names.bottle_sizes import Packing
+from pricing.names.details import Vintage
+from pricing.names.listed import ListedPrice
 from tests.catalogues.reading import NOW
 
 COMMA = NumberStyle(",", ".")

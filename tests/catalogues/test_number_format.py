@@ -6,9 +6,8 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from pricing.catalogues.readers.number_format import MAX_SHAPES, NumberColumn, NumberStyle, detect_numbers
 from pricing.catalogues.readers.prices import InvalidPriceError, read_price
-from pricing.catalogues.readers.rows import UnclearNumbersError
+from pricing.money.number_format import MAX_SHAPES, NumberColumn, NumberStyle, UnclearNumbersError, detect_numbers
 
 NBSP, NARROW = "\u00a0", "\u202f"
 

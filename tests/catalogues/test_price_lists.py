@@ -4,10 +4,10 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.catalogues.readers.number_format import detect_numbers
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RejectedRow
 from pricing.catalogues.row_interpreter import interpret
+from pricing.money.number_format import detect_numbers
 from tests.catalogues.reading import NOW, take
 
 USUAL = {"currency": "USD", "unsaid_size_ml": 750}

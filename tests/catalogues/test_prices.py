@@ -2,8 +2,8 @@
 
 import pytest
 
-from pricing.catalogues.readers.number_format import NumberStyle
 from pricing.catalogues.readers.prices import InvalidCurrencyError, InvalidPriceError, read_currency, read_price
+from pricing.money.number_format import NumberStyle
 
 POINT = NumberStyle(".", ",")
 COMMA = NumberStyle(",", ".")

@@ -5,9 +5,9 @@ import io
 
 import pytest
 
-from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.row_interpreter import interpret
+from pricing.money.number_format import NumberColumn
 from tests.catalogues.reading import NOW, whole, workbook
 
 ROWS = [

@@ -17,9 +17,9 @@ from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.testing import run_pending
 from pricing.catalogues import files, importer, leases, scheduled_jobs, staging
 from pricing.feeds import credentials
-from pricing.feeds.openapi.endpoints import ENDPOINTS
 from pricing.feeds.views.catalogues import FILE_MEDIA_TYPES
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Listing
+from pricing.openapi.endpoints import ENDPOINTS
 from tests import cast
 from tests.catalogues.importing import HEAD, NOW, at, csv, go_on, prices, received, row, shelf, stages, taken
 from tests.catalogues.reading import workbook

@@ -5,8 +5,9 @@ from io import StringIO
 import pytest
 from django.core.management import call_command
 
-from pricing.listings import keys, known_wines
+from pricing.listings import known_wines
 from pricing.models import LikelyDuplicate, Listing, Merchant, Offer, SpecialOffer, Wine, WineAlias, WineKey
+from pricing.names import keys
 from tests import cast
 from tests.cast import NOW
 from tests.catalogues.importing import counts, csv, taken

@@ -12,7 +12,7 @@ from django.core.management import call_command
 from django.db import connection
 from django.utils import timezone
 
-from pricing.listings.listed import MatchedBy
+from pricing.names.listed import MatchedBy
 from tests.cast import wine
 from tests.cellars.cast import SLOT, bottle, cellar
 from tests.cellars.exports import BOTTLES, CONSUMED, INVENTORY, LIST, NOTES, PURCHASE, inventory, tabs

@@ -9,7 +9,7 @@ import pytest
 from django.conf import LazySettings
 from django.db import connection
 
-from pricing.listings.listed import MatchedBy
+from pricing.names.listed import MatchedBy
 from tests.cast import person, wine
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar
 from winecellar.cellars import services

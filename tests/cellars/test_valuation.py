@@ -12,8 +12,8 @@ from django.conf import LazySettings
 from django.db import connection, transaction
 
 from jobs.errors import LockLostError
-from pricing.currencies.reference_rates import reference_rates
 from pricing.models import Availability, ExchangeRate, Offer
+from pricing.money.reference_rates import reference_rates
 from tests.cast import merchant, wine
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, history, offered, unfenced, valuation, value
 from winecellar.cellars import selectors

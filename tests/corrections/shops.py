@@ -13,9 +13,9 @@ from jobs.models import DeadLetter, Delivery
 from jobs.testing import run_pending
 from pricing.corrections import services
 from pricing.history import daily_store, rebuilding
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import record_prices
 from pricing.models import DailyPrice, Listing, Offer, PriceHistory
+from pricing.names.listed import ListedPrice, read_listing
 from tests import cast
 
 A, B = "wn_a", "wn_b"

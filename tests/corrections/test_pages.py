@@ -11,7 +11,7 @@ from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
 
-from pricing import wines
+from pricing.listings import wines
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from tests import cast
 from tests.corrections.shops import A, B, history, merge, move, offers, sell, work

@@ -8,11 +8,11 @@ from django.core.management import call_command
 from django.utils import timezone
 
 from alerts.models import Alert
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import record_prices
 from pricing.models import Listing, Offer, PriceHistory, SpecialOffer, Wine
-from pricing.offers.rules import PriceObservation
+from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests import cast
 from tests.corrections.shops import TITLE, A, B, assert_rebuilds_the_same, merge, move, shop, undo, work
 

@@ -4,8 +4,8 @@ import re
 from decimal import Decimal
 from types import SimpleNamespace
 
-from pricing.currencies.reference_rates import reference_rates
 from pricing.models import Wine
+from pricing.money.reference_rates import reference_rates
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.catalogue import MERCHANTS, PEOPLE, usual_price, wines
 from winecellar.demo.stubs.shops.demo_stock import change_prices, demo_bottles

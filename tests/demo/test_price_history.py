@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from itertools import pairwise
 
-from pricing.currencies.reference_rates import reference_rates
+from pricing.money.reference_rates import reference_rates
 from winecellar.demo.data.catalogue import PRICE_ENDINGS, listings
 from winecellar.demo.data.load import HISTORY_SEED
 from winecellar.demo.data.market import Market, past_prices

@@ -16,12 +16,12 @@ from jobs.scheduler.job import load_schedule
 from jobs.worker.worker import drain
 from pricing.catalogues import staging
 from pricing.feeds.credentials import create_key
+from pricing.following.pasted import hosts
+from pricing.following.pasted.checks import read_page
+from pricing.following.sources import services as sources
+from pricing.following.sources.checks import check_source
 from pricing.history import rebuilding
 from pricing.models import FollowedBottle, Merchant, Offer, PageHost, PriceHistory, PriceSource, WinePicture
-from pricing.pages import hosts
-from pricing.pages.checks import read_page
-from pricing.sources import services as sources
-from pricing.sources.checks import check_source
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import merchant, person, wine, with_app
 from tests.corrections import shops

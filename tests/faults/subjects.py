@@ -55,6 +55,8 @@ from jobs.worker.worker import drain
 from pricing.corrections import services as corrections
 from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body
+from pricing.following.pasted import hosts
+from pricing.following.sources import services as sources
 from pricing.models import (
     CatalogueFile,
     Correction,
@@ -75,9 +77,7 @@ from pricing.models import (
     WinePicture,
 )
 from pricing.offers.services import record_observations
-from pricing.pages import hosts
 from pricing.pictures.scheduled_jobs import fetch_command
-from pricing.sources import services as sources
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import NOW, alert, merchant, person, price, wine, with_app
 from tests.catalogues.importing import csv, received, row, shelf, taken

@@ -23,9 +23,9 @@ from django.utils import timezone
 from jobs.models import DeadLetter, Delivery, Subscription
 from jobs.subscriptions import External, load_routes
 from jobs.worker.worker import drain
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import record_prices
 from pricing.models import Offer
+from pricing.names.listed import ListedPrice, read_listing
 from tests import cast
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep

@@ -8,7 +8,7 @@ from typing import Any
 
 import jsonschema_rs
 
-from pricing.feeds.openapi.document import build_document
+from pricing.openapi.document import build_document
 
 ANSWERS = (
     *("Taken", "ListingsTaken", "Result", "ListingResult", "Error"),

@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
-from pricing.feeds.openapi.document import build_document
 from pricing.models import CatalogueFile, Offer
+from pricing.openapi.document import build_document
 from tests import cast
 
 pytestmark = [pytest.mark.soak, pytest.mark.processes, pytest.mark.django_db(transaction=True)]

@@ -9,9 +9,9 @@ from jobs.lib import webhook_signatures
 from pricing.constants import LARGEST_NATIVE_PRICE, LARGEST_PRICE
 from pricing.feeds import cloudevents, credentials, fields, formats
 from pricing.feeds.errors import ERROR_CODES
+from pricing.following.shops.shopify import webhook as shopify
+from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.listings.services import KeptReason
-from pricing.shops.shopify import webhook as shopify
-from pricing.shops.woocommerce import webhook as woocommerce
 
 GUIDE = (settings.BASE_DIR / "docs" / "feeds.md").read_text()
 

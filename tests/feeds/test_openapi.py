@@ -18,13 +18,13 @@ from hypothesis import strategies as st
 from openapi_spec_validator import OpenAPIV31SpecValidator
 
 import pricing
+from pricing.feed_urls import urlpatterns
 from pricing.feeds import formats, observations
 from pricing.feeds.errors import COMMON_ERRORS, ERROR_CODES, UNREADABLE_CODES, FeedError
 from pricing.feeds.fields import OBSERVATION_FIELDS
-from pricing.feeds.openapi import endpoints, schemas
-from pricing.feeds.openapi.document import build_document
 from pricing.feeds.strict_json import parse_json
-from pricing.feeds.urls import urlpatterns
+from pricing.openapi import endpoints, schemas
+from pricing.openapi.document import build_document
 from tests.feeds import openapi_checks
 from tests.feeds.conftest import observation
 from tests.pages.html import Page

@@ -14,10 +14,10 @@ from django.utils import timezone
 from jobs.hooks import ReadaptError
 from jobs.models import JobRun
 from pricing.feeds import credentials, raw_requests
+from pricing.following.shops.shopify import webhook as shopify
 from pricing.hooks.reparsing import reparse
 from pricing.models import FeedAnswer, HeldPrice, Offer, RawBody
-from pricing.offers.rules import PriceObservation
-from pricing.shops.shopify import webhook as shopify
+from pricing.price_rules import PriceObservation
 from tests.cast import NOW, with_app
 from tests.feeds.conftest import observation
 from tests.feeds.shops import SECRET, send, shopify_product, shopify_variant, woo_product

@@ -31,9 +31,9 @@ from schemathesis.specs.openapi.checks import (
 )
 
 from pricing.feeds import credentials as feeds_credentials
-from pricing.feeds.openapi.document import build_document
 from pricing.feeds.views import catalogues
 from pricing.models import CatalogueFile, Merchant, Wine
+from pricing.openapi.document import build_document
 from tests.feeds import shops
 
 EXAMPLES = 25  # for each address, on top of those that schemathesis works out from the limits

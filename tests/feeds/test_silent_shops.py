@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from pricing.feeds import credentials
-from pricing.feeds.shops import silence
+from pricing.following.webhooks import silence
 from pricing.models import ShopRhythm
 from tests.cast import NOW
 from tests.feeds.shops import SECRET, send, woo_product

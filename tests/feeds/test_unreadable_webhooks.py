@@ -14,8 +14,8 @@ from jobs.models.dead_letters import DeadLetterDecision
 from jobs.queue import retention
 from pricing.feeds import credentials
 from pricing.feeds.errors import UNREADABLE_CODES
+from pricing.following.shops.shopify import webhook as shopify
 from pricing.models import FeedAnswer, IgnoredWebhook, Listing, RawBody
-from pricing.shops.shopify import webhook as shopify
 from tests.cast import with_app
 from tests.feeds.conftest import nothing_written, refusal, unreadable
 from tests.feeds.shops import SECRET, send, shopify_product, shopify_variant, signature, woo_product

@@ -19,8 +19,8 @@ from jobs.models import DeadLetter, Delivery, Incident
 from jobs.models.dead_letters import AuditEntry, DeadLetterDecision, Redrive
 from jobs.testing import run_pending
 from pricing.models import Offer, PriceHistory, Wine
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests.cast import alert, merchant
 from winecellar.demo.incident.broken_release import MESSAGES, publish_broken_events
 

@@ -10,28 +10,28 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, date, datetime
 
-from pricing.catalogues.readers.number_format import NumberColumn
 from pricing.catalogues.readers.options import FileSettings
-from pricing.catalogues.readers.rows import RawRow, RejectedRow, UnclearNumbersError
+from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import interpret
-from pricing.currencies import ecb_files
 from pricing.feeds import cloudevents, formats, observations
 from pricing.feeds.errors import FeedError
-from pricing.feeds.shops.common import UnknownTopicError
 from pricing.feeds.strict_json import parse_json
 from pricing.fetching.robots import Robots, decode_robots
-from pricing.listings.bottle_sizes import UnclearSizeError, read_packing
-from pricing.listings.codes import InvalidCodeError, read_gtin, read_lwin
-from pricing.listings.details import UnclearVintageError, read_title, read_vintage
-from pricing.listings.likeness import compare
-from pricing.listings.listed import ListedPrice, read_listing
-from pricing.listings.matching import describe_listing
-from pricing.listings.products import is_wine
-from pricing.listings.wine_names import read_wine
+from pricing.following.shops.shopify import webhook as shopify
+from pricing.following.shops.sitemap import sitemaps
+from pricing.following.shops.woocommerce import webhook as woocommerce
+from pricing.following.webhooks.common import UnknownTopicError
+from pricing.money import ecb_files
+from pricing.money.number_format import NumberColumn, UnclearNumbersError
+from pricing.names.bottle_sizes import UnclearSizeError, read_packing
+from pricing.names.codes import InvalidCodeError, read_gtin, read_lwin
+from pricing.names.details import UnclearVintageError, read_title, read_vintage
+from pricing.names.likeness import compare
+from pricing.names.listed import ListedPrice, read_listing
+from pricing.names.matching import describe_listing
+from pricing.names.products import is_wine
+from pricing.names.wine_names import read_wine
 from pricing.pictures.convert import FORMATS, UnusablePictureError, convert
-from pricing.shops.shopify import webhook as shopify
-from pricing.shops.sitemap import sitemaps
-from pricing.shops.woocommerce import webhook as woocommerce
 from pricing.tables.limits import UnreadableFileError
 from tests.catalogues.reading import take, workbook
 from tests.cellars.exports import BOTTLES, CONSUMED, INVENTORY, LIST, PURCHASE, browser, tabs

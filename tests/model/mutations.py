@@ -25,7 +25,7 @@ from jobs.queue import Partition, batches, leases, settle
 from jobs.queue.batches import ScanResult
 from jobs.worker.batch_executor import BatchExecutor
 from jobs.worker.partitions import PartitionTracker
-from pricing.offers import rules
+from pricing import price_rules
 from pricing.offers import store as offers_store
 from tests.model import redriving
 from tests.model import scenarios_batches as taking
@@ -520,7 +520,7 @@ MUTATIONS = [
         "stale guard off by the equals sign",
         "I5",
         pipeline.of_two_prices_with_one_time_the_first_stays,
-        edit_source(rules, "decide", "<= offer.seen_at", "< offer.seen_at"),
+        edit_source(price_rules, "decide", "<= offer.seen_at", "< offer.seen_at"),
     ),
     Mutation(
         "email key per attempt instead of per notification",

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from pricing.history.chart_drawing import HEIGHT, LABEL_DISTANCE, WIDTH, PriceChart, draw
-from pricing.history.price_steps import PriceStep
+from pricing.offers.price_steps import PriceStep
 
 SINCE = datetime(2026, 1, 1, tzinfo=UTC)
 UNTIL = SINCE + timedelta(days=90)

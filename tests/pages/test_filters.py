@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 import pytest
 from django.utils import timezone
 
-from pricing.listings.bottle_sizes import format_size
+from pricing.names.bottle_sizes import format_size
 from winecellar.templatetags import cellar
 
 NOON = datetime(2026, 3, 14, 12, 0, tzinfo=UTC)

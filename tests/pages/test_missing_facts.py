@@ -9,8 +9,8 @@ from django.db import transaction
 from django.test import Client
 
 from jobs.worker.worker import drain
-from pricing.display_names import with_producer
 from pricing.models import Wine
+from pricing.names.display_names import with_producer
 from pricing.offers import services as offers
 from tests.cast import NOW, alert, merchant, price, wine
 from tests.cellars.cast import bottle

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from pricing.history.price_steps import ObservedPrice, PriceStep, best_price_steps, price_at
 from pricing.history.target_prices import compare_target, suggest_targets
+from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps, price_at
 
 SINCE = datetime(2026, 1, 1, tzinfo=UTC)
 UNTIL = SINCE + timedelta(days=90)

@@ -12,7 +12,7 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from pricing.currencies import display_currency
-from pricing.currencies.reference_rates import reference_rates
+from pricing.money.reference_rates import reference_rates
 from tests.cast import alert, merchant, wine, with_app
 from tests.pages.cellar import offered, project
 from tests.pages.conftest import PASSWORD

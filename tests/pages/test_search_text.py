@@ -2,7 +2,7 @@
 
 import pytest
 
-from pricing.search.text import fold
+from pricing.text import fold
 
 SAMPLES = {
     "Château d’Yquem": "chateau d'yquem",

@@ -1,7 +1,7 @@
 import pytest
 
-from pricing.pages import checks
-from pricing.pages.reading.reader import extract_product
+from pricing.following.pasted import checks
+from pricing.following.product_pages.reader import extract_product
 from tests.sources.conftest import _leave_no_stage, every_event_is_of_its_schema, open_shop, site  # noqa: F401
 
 

@@ -13,6 +13,8 @@ from jobs.apps import sync_after_migrate
 from jobs.testing import run_pending
 from pricing import labels
 from pricing.feeds.credentials import create_key
+from pricing.following.pasted import checks
+from pricing.following.sources import services as sources
 from pricing.models import (
     FetchHost,
     FollowedBottle,
@@ -24,8 +26,6 @@ from pricing.models import (
     SpecialOffer,
     Wine,
 )
-from pricing.pages import checks
-from pricing.sources import services as sources
 from tests import cast
 from tests.pasted_pages.markup import NAME, offer, page, show
 from tests.pasted_pages.user import choose, follow_page, form_of, next_day, paste, signed_in, submit, text_of, work

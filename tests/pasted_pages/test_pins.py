@@ -3,10 +3,10 @@
 import pytest
 
 from pricing import labels
-from pricing.pages import stored
-from pricing.pages.bottles import read_bottle
-from pricing.pages.pins import MissingError, Pin, Reading, find_variant, is_unambiguous
-from pricing.pages.reading.reader import extract_product
+from pricing.following.pasted import stored
+from pricing.following.pasted.bottles import read_bottle
+from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, is_unambiguous
+from pricing.following.product_pages.reader import extract_product
 from tests.pasted_pages.markup import NAME, offer, page, product
 
 URL = "https://shop.example/figeac"

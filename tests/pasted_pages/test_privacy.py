@@ -17,7 +17,9 @@ from pricing import labels
 from pricing.corrections import services as corrections
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.feeds.shops import intake
+from pricing.following.pasted import hosts
+from pricing.following.sources import services as sources
+from pricing.following.webhooks import intake
 from pricing.hooks.reparsing import reparse
 from pricing.models import (
     Correction,
@@ -33,10 +35,8 @@ from pricing.models import (
     WineAlias,
     WineDocument,
 )
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import UnknownWineError, record_observations
-from pricing.pages import hosts
-from pricing.sources import services as sources
+from pricing.price_rules import PriceObservation
 from pricing.vintages import vintage_name
 from tests import cast
 from tests.pasted_pages.markup import offer, show

@@ -6,8 +6,8 @@ from decimal import Decimal
 import pytest
 
 from pricing import labels
-from pricing.pages.reading import reader
-from pricing.pages.reading.product import PageTooComplexError, UnreadablePageError
+from pricing.following.product_pages import reader
+from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError
 from tests.pasted_pages.markup import NAME, item, offer, page, product, script, tags
 
 URL = "https://shop.example/products/figeac"

@@ -10,8 +10,8 @@ from selectolax.lexbor import LexborHTMLParser
 
 from jobs.models import DeadLetter
 from jobs.testing import run_pending
+from pricing.following.sources import services as sources
 from pricing.models import FetchHost, PriceSource
-from pricing.sources import services as sources
 from tests import cast
 
 

@@ -13,10 +13,10 @@ from django.utils import timezone
 from jobs.models import DeadLetter, Delivery, JobRun
 from jobs.testing import run_pending
 from pricing.models import FetchHost, Merchant, Offer, Picture, Wine, WinePicture
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import record_observations
 from pricing.pictures import scheduled_jobs
 from pricing.pictures.selectors import email_picture_url, find_pictures
+from pricing.price_rules import PriceObservation
 from tests.cast import merchant, price, wine
 from tests.pages.cellar import project
 from tests.pictures.shop import Shop, bottle_photo

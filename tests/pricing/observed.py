@@ -9,10 +9,10 @@ from unittest import mock
 from jobs import testing
 from jobs.messages import Message, dumps
 from pricing.currencies import rate_loading
-from pricing.currencies.rates import PublishedRate
-from pricing.currencies.reference_rates import reference_rates
 from pricing.models import Merchant, Offer, Wine
-from pricing.offers.rules import PriceObservation
+from pricing.money.rates import PublishedRate
+from pricing.money.reference_rates import reference_rates
+from pricing.price_rules import PriceObservation
 from tests.cast import NOW
 
 

@@ -8,7 +8,7 @@ from pricing import labels
 from pricing.listings import services
 from pricing.listings.services import KeptReason
 from pricing.models import Listing, Offer, Wine
-from pricing.offers.rules import PriceVerdict
+from pricing.price_rules import PriceVerdict
 from tests import cast
 from tests.pricing.observed import published
 from tests.pricing.test_admin import act, changelist, staff

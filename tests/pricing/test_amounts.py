@@ -7,8 +7,8 @@ from django import forms
 from hypothesis import given
 from hypothesis import strategies as st
 
-from pricing.currencies.amounts import read_amount
 from pricing.currencies.price_field import PriceField
+from pricing.money.amounts import read_amount
 
 
 @pytest.mark.parametrize(

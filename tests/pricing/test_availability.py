@@ -11,10 +11,10 @@ from pricing.events import LATE_PRICE_OBSERVED, OFFER_RETURNED, OFFER_WITHDRAWN,
 from pricing.listings import services as listings_services
 from pricing.models import HeldPrice, Listing, Offer
 from pricing.offers import services as offers_services
-from pricing.offers.rules import PriceVerdict
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import record_observations
-from pricing.offers.shopper import Shopper
+from pricing.price_rules import PriceVerdict
+from pricing.shopper import Shopper
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import make_offer, published, seen

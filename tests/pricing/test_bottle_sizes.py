@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from pricing.listings.bottle_sizes import KNOWN_ML, MAX_PACK, Packing, UnclearSizeError, find_packing, read_packing
+from pricing.names.bottle_sizes import KNOWN_ML, MAX_PACK, Packing, UnclearSizeError, find_packing, read_packing
 
 SIZES = [
     # measured

@@ -2,9 +2,9 @@
 
 import pytest
 
-from pricing.listings.bottle_sizes import Packing
-from pricing.listings.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
-from pricing.listings.details import Vintage
+from pricing.names.bottle_sizes import Packing
+from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
+from pricing.names.details import Vintage
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,9 @@ from decimal import Decimal
 
 import pytest
 
-from pricing.currencies import ecb_files
-from pricing.currencies.ecb_files import RatesError
-from pricing.currencies.rates import PublishedRate
+from pricing.money import ecb_files
+from pricing.money.ecb_files import RatesError
+from pricing.money.rates import PublishedRate
 
 TODAY = date(2026, 3, 14)
 DAILY = b"Date, USD, JPY, BGN, \n13 March 2026, 1.1002, 161.33, N/A, \n"

@@ -9,12 +9,12 @@ from django.core.management import CommandError, call_command
 
 from pricing.constants import CURRENCIES
 from pricing.currencies import exchange_rates
-from pricing.currencies.rates import PublishedRate, Rate
-from pricing.currencies.reference_rates import reference_rates
 from pricing.models import ExchangeRate, HeldPrice, Listing, Offer
+from pricing.money.rates import PublishedRate, Rate
+from pricing.money.reference_rates import reference_rates
 from pricing.offers import release_held_prices
-from pricing.offers.rules import PriceObservation, PriceVerdict
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation, PriceVerdict
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import as_an_older_release, load_rates, published, seen

@@ -5,8 +5,8 @@ from django.db import connection
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from pricing.listings.details import ABBREVIATED, comparable
 from pricing.models import Wine
+from pricing.names.details import ABBREVIATED, comparable
 from tests import cast
 
 WORDS = [

@@ -5,8 +5,8 @@ import pytest
 
 from pricing.models import HeldPrice, Offer
 from pricing.offers import release_held_prices
-from pricing.offers.rules import PriceVerdict
 from pricing.offers.services import UnknownWineError, record_observations
+from pricing.price_rules import PriceVerdict
 from tests.cast import NOW
 from tests.pricing.observed import make_offer, published, seen
 

@@ -9,8 +9,8 @@ from django.utils import timezone
 from pricing.constants import MAX_LINK_LENGTH, read_link
 from pricing.feeds import credentials
 from pricing.listings import services as listings_services
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.models import Listing, Offer
+from pricing.names.listed import ListedPrice, read_listing
 from tests.cast import NOW
 from tests.feeds.shops import SECRET, send, shopify_product, woo_product
 

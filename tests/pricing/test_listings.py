@@ -10,10 +10,10 @@ from django.test.utils import CaptureQueriesContext
 
 from pricing.listings import services as listings_services
 from pricing.listings import suggestions
-from pricing.listings.listed import ListedPrice, read_listing
 from pricing.listings.services import KeptReason, MismatchError
 from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, Wine
-from pricing.offers.rules import PriceVerdict
+from pricing.names.listed import ListedPrice, read_listing
+from pricing.price_rules import PriceVerdict
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import published

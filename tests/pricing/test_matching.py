@@ -2,10 +2,10 @@
 
 import pytest
 
-from pricing.listings.bottle_sizes import Packing
-from pricing.listings.details import Vintage
-from pricing.listings.listed import MatchedBy, read_listing
-from pricing.listings.matching import (
+from pricing.names.bottle_sizes import Packing
+from pricing.names.details import Vintage
+from pricing.names.listed import MatchedBy, read_listing
+from pricing.names.matching import (
     KnownWine,
     SoughtWine,
     describe_facts,

@@ -2,9 +2,9 @@
 
 import pytest
 
-from pricing.listings.listed import read_listing
-from pricing.listings.products import is_wine
-from pricing.listings.vocabulary import PLACES, read_terms, spell_words
+from pricing.names.listed import read_listing
+from pricing.names.products import is_wine
+from pricing.names.vocabulary import PLACES, read_terms, spell_words
 from tests.pricing.test_matching import product
 
 

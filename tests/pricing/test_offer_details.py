@@ -8,9 +8,9 @@ import pytest
 from pricing.models import HeldPrice, Offer
 from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS, usable_details
 from pricing.offers.release_held_prices import release
-from pricing.offers.rules import PriceObservation
 from pricing.offers.selectors import load_offers
 from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from tests.cast import NOW
 
 pytestmark = pytest.mark.django_db

@@ -4,8 +4,8 @@ from itertools import permutations
 
 import pytest
 
-from pricing.offers import rules
-from pricing.offers.rules import OfferState, PriceVerdict
+from pricing import price_rules
+from pricing.price_rules import OfferState, PriceVerdict
 from tests.cast import NOW
 from tests.pricing.observed import seen
 
@@ -38,34 +38,34 @@ TABLE = [
 
 @pytest.mark.parametrize(("price", "minutes", "verdict"), TABLE)
 def test_the_verdict_about_an_observation(price, minutes, verdict):
-    assert rules.decide(seen(price, NOW + minutes * MINUTE), CURRENT, hold_factor=FACTOR) is verdict
+    assert price_rules.decide(seen(price, NOW + minutes * MINUTE), CURRENT, hold_factor=FACTOR) is verdict
 
 
 def test_the_first_price_of_a_wine_at_a_merchant_is_applied_whatever_it_is():
-    assert rules.decide(seen("99999999.99"), None, hold_factor=FACTOR) is PriceVerdict.APPLIED
+    assert price_rules.decide(seen("99999999.99"), None, hold_factor=FACTOR) is PriceVerdict.APPLIED
 
 
 @pytest.mark.parametrize(("minutes", "verdict"), [(61, PriceVerdict.APPLIED), (30, PriceVerdict.STALE)])
 def test_a_price_that_a_person_vouches_for_is_never_held(minutes, verdict):
-    assert rules.decide(seen("18900.00", NOW + minutes * MINUTE), CURRENT, hold_factor=None) is verdict
+    assert price_rules.decide(seen("18900.00", NOW + minutes * MINUTE), CURRENT, hold_factor=None) is verdict
 
 
 def test_a_repeated_price_changes_only_seen_at():
-    later = rules.confirm_offer(CURRENT, seen("189.00", NOW + 90 * MINUTE))
+    later = price_rules.confirm_offer(CURRENT, seen("189.00", NOW + 90 * MINUTE))
     assert later == OfferState(
         price_usd=Decimal("189.00"), occurred_at=NOW, seen_at=NOW + 90 * MINUTE, event_id="evt_1", updated_at=NOW
     )
-    assert rules.confirm_offer(CURRENT, seen("189.00", NOW + MINUTE)) == CURRENT
+    assert price_rules.confirm_offer(CURRENT, seen("189.00", NOW + MINUTE)) == CURRENT
 
 
 def replayed(observations):
     current = None
     for observation in observations:
-        verdict = rules.decide(observation, current, hold_factor=FACTOR)
+        verdict = price_rules.decide(observation, current, hold_factor=FACTOR)
         if verdict is PriceVerdict.APPLIED:
-            current = rules.apply_price(observation, event_id="evt_2", now=NOW)
+            current = price_rules.apply_price(observation, event_id="evt_2", now=NOW)
         elif verdict is PriceVerdict.UNCHANGED:
-            current = rules.confirm_offer(current, observation)
+            current = price_rules.confirm_offer(current, observation)
     return current
 
 
@@ -88,12 +88,12 @@ IN_EUROS = OfferState(
     native_price=Decimal("100.00"),
     native_currency="EUR",
 )
-GONE = rules.withdraw_offer(CURRENT, at=NOW + 70 * MINUTE, now=NOW)
+GONE = price_rules.withdraw_offer(CURRENT, at=NOW + 70 * MINUTE, now=NOW)
 
 
 def euros(price, minutes, dollars=None):
     usd = None if dollars is None else Decimal(dollars)
-    return rules.PriceObservation("wn_4417", usd, NOW + minutes * MINUTE, Decimal(price), "EUR")
+    return price_rules.PriceObservation("wn_4417", usd, NOW + minutes * MINUTE, Decimal(price), "EUR")
 
 
 @pytest.mark.parametrize(
@@ -115,7 +115,7 @@ def euros(price, minutes, dollars=None):
     ],
 )
 def test_the_verdict_where_the_merchant_asks_in_another_currency(observation, verdict):
-    assert rules.decide(observation, IN_EUROS, hold_factor=FACTOR) is verdict
+    assert price_rules.decide(observation, IN_EUROS, hold_factor=FACTOR) is verdict
 
 
 @pytest.mark.parametrize(
@@ -130,23 +130,23 @@ def test_the_verdict_where_the_merchant_asks_in_another_currency(observation, ve
     ],
 )
 def test_the_verdict_about_a_price_of_what_was_withdrawn(price, minutes, verdict):
-    assert rules.decide(seen(price, NOW + minutes * MINUTE), GONE, hold_factor=FACTOR) is verdict
+    assert price_rules.decide(seen(price, NOW + minutes * MINUTE), GONE, hold_factor=FACTOR) is verdict
 
 
 def test_a_stale_withdrawal_changes_nothing():
-    assert rules.withdraw_offer(CURRENT, at=NOW + 59 * MINUTE, now=NOW) == CURRENT
-    assert rules.withdraw_offer(CURRENT, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at == NOW + 60 * MINUTE
+    assert price_rules.withdraw_offer(CURRENT, at=NOW + 59 * MINUTE, now=NOW) == CURRENT
+    assert price_rules.withdraw_offer(CURRENT, at=NOW + 60 * MINUTE, now=NOW).withdrawn_at == NOW + 60 * MINUTE
 
 
 def test_a_repeated_withdrawal_keeps_its_first_time_and_makes_prices_in_between_late():
-    again = rules.withdraw_offer(GONE, at=NOW + 90 * MINUTE, now=NOW)
+    again = price_rules.withdraw_offer(GONE, at=NOW + 90 * MINUTE, now=NOW)
     assert again.withdrawn_at == NOW + 70 * MINUTE
-    assert rules.decide(seen("154.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.STALE
-    assert rules.decide(seen("189.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.UNCHANGED
+    assert price_rules.decide(seen("154.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.STALE
+    assert price_rules.decide(seen("189.00", NOW + 80 * MINUTE), again, hold_factor=FACTOR) is PriceVerdict.UNCHANGED
 
 
 def test_what_returns_is_offered_since_then_at_the_price_it_had():
-    back = rules.return_offer(GONE, seen("189.00", NOW + 80 * MINUTE), event_id="evt_2", now=NOW)
+    back = price_rules.return_offer(GONE, seen("189.00", NOW + 80 * MINUTE), event_id="evt_2", now=NOW)
     assert back == OfferState(
         price_usd=Decimal("189.00"),
         occurred_at=NOW + 80 * MINUTE,
@@ -164,15 +164,15 @@ def test_in_all_orders_of_prices_and_withdrawals_the_latest_says_whether_it_is_o
             for price, minutes in order:
                 at = NOW + minutes * MINUTE
                 if price is None:
-                    current = current and rules.withdraw_offer(current, at=at, now=NOW)
+                    current = current and price_rules.withdraw_offer(current, at=at, now=NOW)
                     continue
-                verdict = rules.decide(seen(price, at), current, hold_factor=FACTOR)
+                verdict = price_rules.decide(seen(price, at), current, hold_factor=FACTOR)
                 if verdict is PriceVerdict.APPLIED:
-                    current = rules.apply_price(seen(price, at), event_id="evt_2", now=NOW)
+                    current = price_rules.apply_price(seen(price, at), event_id="evt_2", now=NOW)
                 elif verdict is PriceVerdict.RETURNED:
-                    current = rules.return_offer(current, seen(price, at), event_id="evt_2", now=NOW)
+                    current = price_rules.return_offer(current, seen(price, at), event_id="evt_2", now=NOW)
                 elif verdict is PriceVerdict.UNCHANGED:
-                    current = rules.confirm_offer(current, seen(price, at))
+                    current = price_rules.confirm_offer(current, seen(price, at))
             # What was never offered cannot end: a withdrawal before any price is forgotten.
             if order[0][0] is not None:
                 assert (current.withdrawn_at is not None) == (length == 5), order

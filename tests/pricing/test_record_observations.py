@@ -7,8 +7,8 @@ from django.test.utils import CaptureQueriesContext
 
 from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED
 from pricing.models import HeldPrice, Offer
-from pricing.offers.rules import PriceVerdict
 from pricing.offers.services import UnknownWineError, record_observations
+from pricing.price_rules import PriceVerdict
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import make_offer, published, seen

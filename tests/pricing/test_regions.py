@@ -7,8 +7,8 @@ import pytest
 from django import forms
 
 from pricing.countries import COUNTRIES
-from pricing.currencies.amounts import UnclearAmountError, format_money, localize_amounts, read_amount
 from pricing.currencies.price_field import PriceField
+from pricing.money.amounts import UnclearAmountError, format_money, localize_amounts, read_amount
 from pricing.regions.dates import format_clock, format_date
 from pricing.regions.formats import choose_region, written_for
 

@@ -14,11 +14,11 @@ from django.utils import timezone
 from jobs.lib.database import execute, fetch_value
 from jobs.scheduler.job import load_schedule
 from jobs.testing import run_pending
-from pricing import wines
+from pricing.listings import wines
 from pricing.models import SearchWord, Wine, WineAlias, WineDocument
 from pricing.offers import services as offers_services
 from pricing.search import index as search_index
-from pricing.search import spelling, terms
+from pricing.search import keywords, spelling
 from pricing.search.query import BY_MATCH, BY_NAME, BY_PRICE, Query, find
 from tests.cast import NOW, merchant, price, wine, with_app
 from tests.pricing.observed import received
@@ -185,7 +185,7 @@ def test_search_texts_never_become_operators() -> None:
     run_pending("search-index")
     for typed in ("'", "\\", "a' | 'b", "!montrose", "(", ":*", "montrose & !2016", "<->", "\u2019\u2018", "'':A"):
         find(Query(typed, region=typed))
-    assert terms.query(terms.read_search("x:* | !(montr'")) == "'x' & 'montr':*"
+    assert keywords.query(keywords.read_search("x:* | !(montr'")) == "'x' & 'montr':*"
 
 
 @pytest.mark.cases(2)

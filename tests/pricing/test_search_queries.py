@@ -7,10 +7,10 @@ import pytest
 
 from pricing.currencies import display_currency
 from pricing.models import Wine, WineAlias
-from pricing.offers.shopper import Shopper
 from pricing.search import index as search_index
 from pricing.search.price_limits import find_price_limit
 from pricing.search.query import BY_PRICE, Query, find
+from pricing.shopper import Shopper
 from tests.cast import merchant, wine
 from tests.pricing.observed import load_rates, make_offer
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from pricing.listings.details import sort_options
-from pricing.listings.listed import read_listing
-from pricing.listings.terms import NO_TERMS, StatedTerms, split_terms, split_title
-from pricing.offers.terms import Basis
+from pricing.names.details import sort_options
+from pricing.names.listed import read_listing
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
+from pricing.terms import Basis
 
 IN_BOND = StatedTerms(Basis.IN_BOND, "excluded")
 EN_PRIMEUR = StatedTerms(Basis.EN_PRIMEUR)

@@ -2,8 +2,8 @@
 
 import pytest
 
-from pricing.listings.bottle_sizes import Packing, UnclearSizeError
-from pricing.listings.details import Title, UnclearVintageError, Vintage, comparable, read_title, read_vintage
+from pricing.names.bottle_sizes import Packing, UnclearSizeError
+from pricing.names.details import Title, UnclearVintageError, Vintage, comparable, read_title, read_vintage
 
 
 @pytest.mark.parametrize(

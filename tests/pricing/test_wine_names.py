@@ -6,12 +6,12 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from pricing.listings.likeness import compare
-from pricing.listings.listed import read_listing
-from pricing.listings.matching import KnownWine, describe_facts
-from pricing.listings.new_wines import WineProfile
-from pricing.listings.titles import clean_title
-from pricing.listings.wine_names import read_wine
+from pricing.names.likeness import compare
+from pricing.names.listed import read_listing
+from pricing.names.matching import KnownWine, describe_facts
+from pricing.names.new_wines import WineProfile
+from pricing.names.titles import clean_title
+from pricing.names.wine_names import read_wine
 from tests.pricing.test_matching import find, product
 
 

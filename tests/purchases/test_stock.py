@@ -11,8 +11,8 @@ from django.utils import timezone
 from pricing.feeds import credentials
 from pricing.listings.services import expect_changes
 from pricing.models import Merchant
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import StockCount, record_observations
+from pricing.price_rules import PriceObservation
 from tests import cast
 from tests.catalogues import importing
 from tests.feeds.conftest import Feed, observation

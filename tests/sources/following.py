@@ -7,8 +7,8 @@ from django.core.management import call_command
 from django.utils import timezone
 
 from jobs.worker.worker import drain
+from pricing.following.sources import services
 from pricing.models import FetchHost, Offer, PriceSource
-from pricing.sources import services
 from winecellar.demo.stubs.shops import LocalShop
 
 SUBSCRIPTIONS = ("source-checking", "catalogue-refresh")

@@ -9,9 +9,9 @@ from django.core.management import CommandError, call_command
 from django.utils import timezone
 
 from alerts.models import Alert
+from pricing.following.shops.price_lists import alert_interval
+from pricing.following.sources import services
 from pricing.models import Merchant, PriceSource, Wine
-from pricing.shops.price_lists import alert_interval
-from pricing.sources import services
 from tests import cast
 from tests.catalogues.importing import shelf
 from tests.sources.following import check, follow, preview, quoted, run_schedule

@@ -20,11 +20,11 @@ from jobs.models.dead_letters import DeadLetterDecision
 from jobs.worker.worker import drain
 from pricing.catalogues import files, importer
 from pricing.feeds.credentials import create_key
+from pricing.following.pasted import hosts
+from pricing.following.sources import services
+from pricing.following.sources.checks import check_source
+from pricing.following.sources.handler import find_failing_sources
 from pricing.models import CatalogueFile, FetchHost, Merchant, Offer, PriceSource
-from pricing.pages import hosts
-from pricing.sources import services
-from pricing.sources.checks import check_source
-from pricing.sources.handler import find_failing_sources
 from tests.catalogues.importing import csv, prices, row, shelf, taken
 from tests.catalogues.reading import workbook
 from tests.pictures.shop import Shop
@@ -35,7 +35,7 @@ from tests.sources.following import SUBSCRIPTIONS, check, follow, preview
 from winecellar.demo.stubs.scripts import EmailScript
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 
-LISTS = "pricing.shops"
+LISTS = "pricing.following.shops"
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

@@ -7,8 +7,8 @@ import pytest
 from django.utils import timezone
 
 from pricing.feeds.credentials import create_key
+from pricing.following.sources import shop_facts
 from pricing.models import Merchant, Offer, PriceSource
-from pricing.sources import shop_facts
 from tests.catalogues.importing import shelf
 from tests.sources.following import check, follow, preview, quoted
 

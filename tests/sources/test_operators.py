@@ -15,9 +15,9 @@ from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
 from jobs.worker.worker import drain
+from pricing.following.sources.checks import check_source
+from pricing.following.sources.handler import CLAIM_DUE, find_failing_sources
 from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
-from pricing.sources.checks import check_source
-from pricing.sources.handler import CLAIM_DUE, find_failing_sources
 from tests import cast
 from tests.catalogues.importing import prices, shelf
 from tests.pictures.shop import Shop

@@ -10,11 +10,11 @@ from django.utils import timezone
 from alerts.currencies import list_alert_currencies
 from jobs.worker.worker import drain
 from pricing.currencies.old_rates import find_old_rates
-from pricing.currencies.reference_rates import reference_rates
+from pricing.following.sources.checks import check_source
 from pricing.models import ExchangeRate, PriceSource
-from pricing.offers.rules import PriceObservation
+from pricing.money.reference_rates import reference_rates
 from pricing.offers.services import record_observations
-from pricing.sources.checks import check_source
+from pricing.price_rules import PriceObservation
 from tests import cast
 from tests.pictures.shop import Shop
 from tests.pricing.observed import load_rates

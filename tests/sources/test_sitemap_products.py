@@ -2,8 +2,8 @@
 
 import pytest
 
-from pricing.pages.reading.reader import extract_product
-from pricing.shops.sitemap.products import read_listings
+from pricing.following.product_pages.reader import extract_product
+from pricing.following.shops.sitemap.products import read_listings
 from tests.sources.sitemap_shops import magento, offer, product
 
 URL, WINE = "https://shop.example/wine", "Clos Essai 2019"

@@ -9,11 +9,11 @@ from django.core.management import call_command
 from django.db.models import F
 from django.utils import timezone
 
+from pricing.following.product_pages.reader import extract_product
+from pricing.following.shops.sitemap import pacing, sitemaps, visits
+from pricing.following.sources import services
+from pricing.following.sources.checks import check_source
 from pricing.models import FetchHost, Listing, PriceSource, SitemapPage, Wine
-from pricing.pages.reading.reader import extract_product
-from pricing.shops.sitemap import pacing, sitemaps, visits
-from pricing.sources import services
-from pricing.sources.checks import check_source
 from tests import cast
 from tests.catalogues.importing import shelf
 from tests.sources import sitemap_shops as shops

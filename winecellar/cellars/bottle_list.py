@@ -10,8 +10,8 @@ from decimal import Decimal
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from pricing.currencies.money import Converted
-from pricing.search.text import fold
+from pricing.money.conversion import Converted
+from pricing.text import fold
 from winecellar.cellars.valuation_rules import Source
 from winecellar.cellars.value_changes import ZERO
 

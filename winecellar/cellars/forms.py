@@ -12,8 +12,8 @@ from django.utils.safestring import SafeString
 
 from pricing.constants import CURRENCIES, LARGEST_PRICE
 from pricing.currencies.price_field import PriceField, set_currency
-from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.details import EARLIEST_VINTAGE, LATEST_VINTAGE
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.details import EARLIEST_VINTAGE, LATEST_VINTAGE
 from winecellar.cellars import labels
 from winecellar.cellars.files.cells import RowError, parse_rating, parse_size, parse_vintage
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH, MAX_RATING

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from django.conf import settings
 
-from pricing.listings.matching import Match
+from pricing.names.matching import Match
 from winecellar.cellars import labels
 from winecellar.cellars.compare_file import Changes, DiaryRow, DifferenceKind, compare_file
 from winecellar.cellars.files.bottle_details import Formats

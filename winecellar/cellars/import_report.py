@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from decimal import Decimal
 from typing import Any
 
-from pricing.currencies.amounts import format_money
-from pricing.display_names import with_producer
-from pricing.listings.bottle_sizes import BOTTLE_ML, format_size
+from pricing.money.amounts import format_money
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
+from pricing.names.display_names import with_producer
 from pricing.regions.dates import format_date
 from winecellar.cellars import labels
 from winecellar.cellars.bottle_list import name_with_vintage, vintage_label

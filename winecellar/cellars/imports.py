@@ -18,10 +18,10 @@ from jobs.hooks import load_hook
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.scheduled_jobs import delete_in_chunks
 from jobs.scheduler.job import Run
-from pricing.listings.listed import MatchedBy
-from pricing.listings.matching import Match
+from pricing.listings.wines import follow_merges
 from pricing.models import Wine
-from pricing.wines import follow_merges
+from pricing.names.listed import MatchedBy
+from pricing.names.matching import Match
 from winecellar.cellars.compare_file import Difference
 from winecellar.cellars.files.parsed_rows import Lot
 from winecellar.cellars.import_plan import DETECT_ALL, STORED_DETAILS, ImportOptions, Plan, make_plan

@@ -14,14 +14,14 @@ from itertools import islice
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from pricing.display_names import with_producer
-from pricing.listings.bottle_sizes import BOTTLE_ML
-from pricing.listings.details import Vintage
 from pricing.listings.known_wines import KnownWines
-from pricing.listings.listed import MatchedBy, read_listing
-from pricing.listings.matching import Description, Match, SoughtWine, find_wine
-from pricing.listings.vocabulary import find_terms, spell_words
 from pricing.models import Wine
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.details import Vintage
+from pricing.names.display_names import with_producer
+from pricing.names.listed import MatchedBy, read_listing
+from pricing.names.matching import Description, Match, SoughtWine, find_wine
+from pricing.names.vocabulary import find_terms, spell_words
 from pricing.search.query import Query, find
 from winecellar.cellars.files.parsed_rows import BottleDetails, Lot
 

@@ -12,9 +12,9 @@ from django.db import models
 from django.db.models import F, Q
 from django.db.models.functions import Now
 
-from pricing.display_names import with_producer
-from pricing.listings.listed import MatchedBy
 from pricing.models import PRICE_DECIMALS, PRICE_DIGITS, Wine
+from pricing.names.display_names import with_producer
+from pricing.names.listed import MatchedBy
 from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH
 from winecellar.cellars.valuation_rules import Source

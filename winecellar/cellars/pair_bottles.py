@@ -15,8 +15,8 @@ from enum import Enum
 from functools import lru_cache
 from operator import attrgetter
 
-from pricing.display_names import with_producer
-from pricing.listings.vocabulary import spell_words
+from pricing.names.display_names import with_producer
+from pricing.names.vocabulary import spell_words
 from winecellar.cellars.files.parsed_rows import (
     BARCODE_KEY,
     CONSUMED_KEY,

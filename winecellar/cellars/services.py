@@ -17,8 +17,8 @@ from django.db import transaction
 from django.db.models import F, Sum
 
 from pricing.currencies.display_currency import shown_currency
-from pricing.listings.listed import MatchedBy
 from pricing.models import Wine
+from pricing.names.listed import MatchedBy
 from winecellar.cellars import labels
 from winecellar.cellars.files.parsed_rows import SITE_KEY, BottleDetails
 from winecellar.cellars.models import Bottle, Cellar, Consumption

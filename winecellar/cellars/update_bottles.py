@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
-from pricing.listings.matching import Match
+from pricing.names.matching import Match
 from winecellar.cellars.compare_file import Changes, Difference, DifferenceKind
 from winecellar.cellars.files.parsed_rows import (
     LISTED_KEY,

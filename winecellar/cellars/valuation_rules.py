@@ -11,7 +11,7 @@ from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
 from enum import IntEnum
 
-from pricing.currencies.money import Converted, CurrencyAmount
+from pricing.money.conversion import Converted, CurrencyAmount
 
 CENT = Decimal("0.01")
 USD = "USD"

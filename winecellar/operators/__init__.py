@@ -1,1 +1,1 @@
-"""Sets up a new site, and shows operators the emails that it cannot send. Their page of shops is in pricing/sources."""
+"""Sets up a new site, and shows operators the emails that it cannot send. Their Shops page is in pricing/following/."""

@@ -11,8 +11,8 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods
 
-from pricing.sources.selectors import shops
-from pricing.sources.views import ShopFlow
+from pricing.following.sources.selectors import shops
+from pricing.following.sources.views import ShopFlow
 from winecellar.accounts.second_factor import lacks_second_factor
 from winecellar.operators import labels, setup_links
 from winecellar.operators.access import superuser_required

@@ -2,7 +2,7 @@
 
 from django.urls import path
 
-from pricing.sources import views as sources_views
+from pricing.following.sources import views as sources_views
 from winecellar.operators import mailbox_views, setup_views
 
 urlpatterns = [

@@ -21,8 +21,8 @@ from django.db import transaction
 from jobs.dead_letters.store import write_audit
 from jobs.lib.database import by_index, pipelined, run
 from jobs.outbox import publish
-from pricing.display_names import with_producer
 from pricing.models import full_name
+from pricing.names.display_names import with_producer
 from winecellar.purchases import labels
 from winecellar.purchases.delivery import add_tax, commission_of, format_address, one_line, shipping_cost
 from winecellar.purchases.events import CHARGE_PURCHASE, CHECK_PAYMENT

@@ -14,8 +14,8 @@ from jobs.lib.database import pipelined, run
 from jobs.messages import dumps
 from pricing.constants import CURRENCIES, TAX_INCLUDED, TAX_UNKNOWN
 from pricing.models import Merchant, Offer, Wine
-from pricing.offers.rules import PriceObservation
 from pricing.offers.services import StockCount, UnknownWineError, record_observations
+from pricing.price_rules import PriceObservation
 from winecellar.purchases import labels
 from winecellar.purchases.models import Seller, StockItem
 from winecellar.purchases.selectors import get_item

@@ -12,11 +12,11 @@ from django.utils.safestring import SafeString
 
 from pricing.countries import country_name
 from pricing.currencies import display_currency
-from pricing.currencies.amounts import format_money, format_original, format_price, localize_amounts
-from pricing.currencies.money import Priced, stated_price
 from pricing.currencies.old_rates import is_old
-from pricing.display_names import missing_producer, with_producer
-from pricing.listings.bottle_sizes import BOTTLE_ML, format_size
+from pricing.money.amounts import format_money, format_original, format_price, localize_amounts
+from pricing.money.conversion import Priced, stated_price
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
+from pricing.names.display_names import missing_producer, with_producer
 from pricing.regions.dates import format_clock, format_date, format_day
 from pricing.regions.formats import format_count
 

@@ -20,8 +20,8 @@ from django.utils import timezone
 from pricing.constants import CURRENCIES, PRICE_CURRENCY
 from pricing.countries import COUNTRIES, country_of_zone, currency_of_country, delivery_country
 from pricing.currencies import display_currency
-from pricing.offers.shopper import Shopper
 from pricing.regions.formats import choose_region, written_for
+from pricing.shopper import Shopper
 from winecellar.accounts.models import User
 
 COOKIE = "timezone"  # set by static/timezone.js

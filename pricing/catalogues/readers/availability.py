@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from pricing.search.text import fold
 from pricing.tables.headers import BOTTLE, CASE
 from pricing.tables.kinds import split_names
+from pricing.text import fold
 
 # Normalized. Wines that can be ordered now count as available, even if they are delivered later.
 YES = frozenset(split_names("yes, y, true, ja, j, wahr, oui, vrai, si, kylla, x, ✓, ✔"))

@@ -14,7 +14,7 @@ from pricing.catalogues.readers.availability import is_stock, is_stock_word
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import is_pack_cell
 from pricing.catalogues.readers.tax_cells import read_tax_cell
-from pricing.listings.terms import NO_TERMS, split_terms
+from pricing.names.stated_terms import NO_TERMS, split_terms
 from pricing.tables import kinds
 from pricing.tables.columns import Kind, most, normalize_name
 from pricing.tables.kinds import split_names

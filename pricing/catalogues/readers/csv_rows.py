@@ -30,13 +30,13 @@ from pricing.catalogues.readers.rows import (
 )
 from pricing.catalogues.readers.sales import UnclearDatesError, current_price, join_dates
 from pricing.catalogues.readers.tax_cells import override, read_tax_cell, to_fields
-from pricing.listings.details import find_years
-from pricing.search.text import fold
+from pricing.names.details import find_years
 from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
 from pricing.tables.headers import PER_CASE, read_name
 from pricing.tables.limits import UnreadableFileError
 from pricing.tables.sheets import Row, Sheet, describe_width
 from pricing.tables.text_stream import Text
+from pricing.text import fold
 
 # Fields whose beginning looks complete, but means another product or price.
 AMBIGUOUS_IF_CUT = ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price")

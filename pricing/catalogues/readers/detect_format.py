@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 from pricing.catalogues.readers.options import FileSettings, Format
 from pricing.catalogues.readers.product_lists import google, vivino, wine_searcher
 from pricing.catalogues.readers.xml_rows import DOCUMENT_TYPE
-from pricing.shops.shopify import export as shopify
-from pricing.shops.woocommerce import export as woocommerce_export
 from pricing.tables.headers import normalize_name
 from pricing.tables.limits import MAX_HEADER_LINE, UnreadableFileError
 from pricing.tables.text_stream import HEAD_LENGTH, Text
@@ -26,6 +25,9 @@ _FORMATS_BY_ROOT = {
     vivino.VIVINO_ROOT: Format.VIVINO_XML,
     wine_searcher.WINE_SEARCHER_ROOT: Format.WINE_SEARCHER_XML,
 }
+# Shop systems add their exports here. One that is known by its rows wins even over the setting “delimited”.
+EXPORTS_BY_ROWS: dict[Format, Callable[[str], bool]] = {}  # called with the beginning of the text
+EXPORTS_BY_HEADER: dict[Format, Callable[[set[str]], bool]] = {}  # called with the normalised names of the columns
 
 
 def is_web_page(head: str) -> bool:
@@ -51,8 +53,10 @@ def detect_format(name: str, text: Text, settings: FileSettings) -> Format:
     Raises UnreadableFileError if the format is unknown or uncertain.
     """
     head = text.head[:HEAD_LENGTH]
-    if settings.format in ("", Format.DELIMITED) and woocommerce_export.is_export(head):
-        return Format.WOOCOMMERCE_TEXT
+    if settings.format in ("", Format.DELIMITED):
+        for export, has_its_rows in EXPORTS_BY_ROWS.items():
+            if has_its_rows(head):
+                return export
     if settings.format:
         return Format(settings.format)
     if head.lstrip().startswith("<") and not text.name:
@@ -91,8 +95,9 @@ def _detect_xml(head: str) -> Format:
 
 def _detect_text(line: str) -> Format:
     names = {normalize_name(name) for delimiter in "\t,;|" for name in line.split(delimiter)}
-    if shopify.is_shopify_header(names):
-        return Format.SHOPIFY_TEXT
+    for export, is_its_header in EXPORTS_BY_HEADER.items():
+        if is_its_header(names):
+            return export
     if {"id", "title", "price"} <= names and names & _GOOGLE_COLUMNS:
         return Format.GOOGLE_TEXT
     return Format.DELIMITED

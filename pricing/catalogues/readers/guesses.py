@@ -11,13 +11,13 @@ from pricing.catalogues.readers.columns import IDENTIFYING, NOT_STOCK
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import is_pack, is_pack_cell, try_read_packing
 from pricing.catalogues.readers.tax_cells import read_tax_cell
-from pricing.listings.details import find_years
-from pricing.listings.terms import NO_TERMS
-from pricing.search.text import fold
+from pricing.names.details import find_years
+from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, Kind, most, recognize
 from pricing.tables.headers import PER_LITRE, read_name
 from pricing.tables.kinds import APPELLATION, is_amount, is_text
 from pricing.tables.sheets import Sheet
+from pricing.text import fold
 
 STATUS_NAMES = frozenset({"status", "statut", "stato", "estado", "product status"})
 MAX_COLOUR_LENGTH = 25  # a longer text is a tasting note

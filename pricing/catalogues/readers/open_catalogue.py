@@ -20,27 +20,20 @@ from pricing.catalogues.readers.product_lists import google, vivino, wine_search
 from pricing.catalogues.readers.questions import find_questions
 from pricing.catalogues.readers.rows import Rows
 from pricing.catalogues.readers.sheet_reports import SheetReport, describe_sheet
-from pricing.shops.shopify import export as shopify_export
-from pricing.shops.shopify import products as shopify_products
-from pricing.shops.woocommerce import export as woocommerce_export
-from pricing.shops.woocommerce import products as woocommerce_products
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet
 from pricing.tables.text_stream import Text, open_texts
 
+# Shop systems add their formats to both tables, in following/shops/registry.py.
 TABLES = {
     Format.DELIMITED: TableFormat(is_documented=False, recognize=guess_columns),
     Format.GOOGLE_TEXT: TableFormat(),  # Google's columns have the usual names
-    Format.SHOPIFY_TEXT: shopify_export.TABLE,
-    Format.WOOCOMMERCE_TEXT: woocommerce_export.TABLE,
     Format.WINE_SEARCHER_TEXT: wine_searcher.TABLE,
 }
 READERS: dict[Format, Callable[[Text, FileSettings, datetime], Rows]] = {
     Format.GOOGLE_XML: google.read_google,
     Format.WINE_SEARCHER_XML: wine_searcher.read_wine_searcher_xml,
     Format.VIVINO_XML: vivino.read_vivino,
-    Format.SHOPIFY_JSON: shopify_products.read_rows,
-    Format.WOOCOMMERCE_JSON: woocommerce_products.read_rows,
 }
 
 

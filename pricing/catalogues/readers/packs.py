@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from pricing.listings.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
+from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
 
 # A pack never becomes a single bottle. Texts that cannot be read stay in the size, which is then unclear.
 _BOTTLES = re.compile(r"0*([0-9]{1,3})(?:[.,]0+)?", re.ASCII)  # some programs write `6.0`

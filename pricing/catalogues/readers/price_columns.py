@@ -8,9 +8,9 @@ from dataclasses import replace
 from pricing.catalogues.readers.columns import PRICE_KINDS
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import is_pack_cell
-from pricing.listings.terms import NO_TERMS
+from pricing.money.currency_marks import currencies_of
+from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, most
-from pricing.tables.currency_marks import currencies_of
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, read_name
 from pricing.tables.kinds import is_amount
 from pricing.tables.sheets import Sheet

@@ -11,10 +11,10 @@ from decimal import ROUND_HALF_UP, Decimal
 
 from pricing import labels
 from pricing.catalogues.readers.availability import is_sold_out
-from pricing.catalogues.readers.number_format import NumberStyle, count_decimals, parse_cell
 from pricing.constants import LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY
-from pricing.search.text import fold
-from pricing.tables.currency_marks import currencies_of
+from pricing.money.currency_marks import currencies_of
+from pricing.money.number_format import NumberStyle, count_decimals, parse_cell
+from pricing.text import fold
 
 STORED_DECIMALS = 2  # of an offer's price
 CENT = Decimal("0.01")

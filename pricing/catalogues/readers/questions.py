@@ -13,7 +13,7 @@ from pricing.catalogues.readers.columns import LABELS, PRICE_KINDS
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import is_pack, try_read_packing
-from pricing.listings.bottle_sizes import BOTTLE_ML
+from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.tables.columns import Column, Evidence, most, normalize_name
 from pricing.tables.headers import CASE, read_name
 from pricing.tables.kinds import COLOUR_WORD, is_amount, is_colour

@@ -1,4 +1,4 @@
-"""Defines the rows that the readers of catalogue files return, and the errors that they raise. Pure.
+"""Defines the rows that the readers of catalogue files return. Pure.
 
 Rows have the file's own texts, decoded and trimmed. Nothing is interpreted here, so that a million unchanged rows cost
 no more than reading them.
@@ -7,7 +7,7 @@ no more than reading them.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from hashlib import blake2b
 from typing import NamedTuple
 
@@ -25,15 +25,6 @@ SCIENTIFIC_ID_ERROR = (
 )
 DERIVED_ID_PREFIX = "row/"
 PER_BOTTLE = "bottle"
-
-
-class UnclearNumbersError(Exception):
-    """The prices of a file can be read in two ways, or in none. `cells` are examples."""
-
-    def __init__(self, reason: str, *, cells: Sequence[str]) -> None:
-        super().__init__(reason)
-        self.reason = reason
-        self.cells = tuple(cells)
 
 
 class RawRow(NamedTuple):

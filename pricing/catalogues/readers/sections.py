@@ -8,9 +8,9 @@ from functools import reduce
 from typing import NamedTuple
 
 from pricing.catalogues.readers.tax_cells import override
-from pricing.listings.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing
-from pricing.listings.terms import NO_TERMS, StatedTerms, split_terms, split_title
-from pricing.tables.currency_marks import split_currency
+from pricing.money.currency_marks import split_currency
+from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
 from pricing.tables.headers import BOTTLE, CASE, PER_BOTTLE, PER_CASE, find_pack, normalize_name
 from pricing.tables.kinds import COLOUR_WORD
 

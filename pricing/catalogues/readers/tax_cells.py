@@ -6,9 +6,9 @@ from functools import lru_cache
 
 from pricing.catalogues.readers.availability import NO, YES
 from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED
-from pricing.listings.terms import NO_TERMS, StatedTerms, split_terms
-from pricing.offers.terms import Basis
+from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms
 from pricing.tables.headers import normalize_name
+from pricing.terms import Basis
 
 _SHORT = {
     **dict.fromkeys(("i", "inc", "incl", "inkl", "included", "inclusive", "inklusive", "inclus"), TAX_INCLUDED),

@@ -12,9 +12,9 @@ from django.utils import timezone
 
 from pricing.catalogues import importer, report
 from pricing.constants import CURRENCIES
+from pricing.following.sources import preview, services
+from pricing.following.sources.checks import check_source
 from pricing.models import PriceSource
-from pricing.sources import preview, services
-from pricing.sources.checks import check_source
 
 
 class Command(BaseCommand):

@@ -9,7 +9,8 @@ from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
 from jobs.lib.plurals import count_of
-from pricing.currencies import ecb_files, rate_loading
+from pricing.currencies import rate_loading
+from pricing.money import ecb_files
 from pricing.offers import release_held_prices
 
 

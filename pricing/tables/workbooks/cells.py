@@ -11,7 +11,7 @@ from datetime import datetime, time
 from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.tables.currency_marks import currencies_of
+from pricing.money.currency_marks import currencies_of
 
 FIRST_CUSTOM_FORMAT = 164  # Excel shows the formats before it in each reader's own currency
 NOT_COMPUTED = "#UNCOMPUTED!"

@@ -8,7 +8,7 @@ from datetime import date
 from functools import cache, lru_cache, partial
 from typing import NamedTuple, TypeVar
 
-from pricing.listings.bottle_sizes import BOTTLE_ML, Packing
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from winecellar.cellars import labels
 from winecellar.cellars.files import cells, price_cells, wine_names
 from winecellar.cellars.files.cells import RowError

@@ -6,9 +6,9 @@ import re
 from contextlib import suppress
 from decimal import ROUND_HALF_UP, Decimal
 
-from pricing.listings.bottle_sizes import Packing, UnclearSizeError, read_packing
-from pricing.listings.details import UnclearVintageError, read_vintage
-from pricing.listings.vocabulary import PLACES, WordKind, find_terms, spell_words
+from pricing.names.bottle_sizes import Packing, UnclearSizeError, read_packing
+from pricing.names.details import UnclearVintageError, read_vintage
+from pricing.names.vocabulary import PLACES, WordKind, find_terms, spell_words
 from winecellar.cellars import labels
 from winecellar.cellars.files.parsed_rows import MAX_LENGTHS, MAX_RATING
 

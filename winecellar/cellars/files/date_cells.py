@@ -9,7 +9,7 @@ from functools import cache, lru_cache
 
 from babel.dates import get_month_names
 
-from pricing.search.text import fold
+from pricing.text import fold
 from winecellar.cellars import labels
 from winecellar.cellars.files.cells import EMPTY_WORDS, RowError, quote
 

@@ -8,10 +8,9 @@ from contextlib import suppress
 from decimal import ROUND_HALF_UP, Decimal
 from functools import lru_cache
 
-from pricing.catalogues.readers.number_format import NumberStyle, count_decimals, detect_numbers, parse_cell
-from pricing.catalogues.readers.rows import UnclearNumbersError
 from pricing.constants import LARGEST_PRICE
-from pricing.tables.currency_marks import currencies_of
+from pricing.money.currency_marks import currencies_of
+from pricing.money.number_format import NumberStyle, UnclearNumbersError, count_decimals, detect_numbers, parse_cell
 from winecellar.cellars import labels
 from winecellar.cellars.files.cells import EMPTY_WORDS, RowError, quote
 from winecellar.cellars.files.parsed_rows import UnreadableCellarFileError

@@ -8,9 +8,9 @@ from contextlib import suppress
 from functools import cache, partial
 from typing import NamedTuple
 
-from pricing.listings.bottle_sizes import Packing
-from pricing.search.text import fold
+from pricing.names.bottle_sizes import Packing
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, find_pack, normalize_name
+from pricing.text import fold
 from winecellar.cellars import labels
 from winecellar.cellars.files import cells, own_format, wine_names, words
 from winecellar.cellars.files.bottle_details import ONE_BOTTLE, PENDING_LOCATION, DetailsReader, Formats

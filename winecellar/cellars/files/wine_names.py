@@ -6,11 +6,11 @@ import re
 from contextlib import suppress
 from functools import lru_cache
 
-from pricing.display_names import with_producer
-from pricing.listings.bottle_sizes import Packing, UnclearSizeError, find_packing
-from pricing.listings.details import read_name_and_vintage
-from pricing.listings.vocabulary import WordKind, find_terms, spell_words
-from pricing.search.text import fold
+from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing
+from pricing.names.details import read_name_and_vintage
+from pricing.names.display_names import with_producer
+from pricing.names.vocabulary import WordKind, find_terms, spell_words
+from pricing.text import fold
 
 _BLEND = re.compile(r"[,/&+%;]| (?:and|et|und|e|y) |blend|assemblage", re.IGNORECASE)
 _NV = r"N\.?V\.?"

@@ -6,7 +6,7 @@ import re
 from enum import StrEnum
 from functools import lru_cache
 
-from pricing.search.text import fold
+from pricing.text import fold
 
 
 class Use(StrEnum):

@@ -14,10 +14,10 @@ from django.utils import timezone
 from jobs.lib.database import fetch_tuples
 from jobs.messages import dumps
 from pricing.currencies.display_currency import latest_converter
-from pricing.currencies.money import Converted, CurrencyAmount
-from pricing.display_names import with_producer
-from pricing.listings.bottle_sizes import BOTTLE_ML
 from pricing.models import Wine
+from pricing.money.conversion import Converted, CurrencyAmount
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.display_names import with_producer
 from pricing.offers.store import SHOP_OFFERS
 from winecellar.cellars.bottle_list import HeldBottles, list_ready_bottles, name_with_vintage, suggest_drink_window
 from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetails, Lot

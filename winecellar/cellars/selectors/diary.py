@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from django.db.models import F, Q
 
-from pricing.search.text import fold
+from pricing.text import fold
 from winecellar.cellars.bottle_list import MAX_SEARCH_WORDS, vintage_label
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 

@@ -11,9 +11,9 @@ from datetime import date, datetime, time, timedelta
 from decimal import ROUND_HALF_UP, Decimal
 from typing import NamedTuple
 
-from pricing.currencies.money import Converted
 from pricing.history.chart_drawing import PriceChart, draw
-from pricing.history.price_steps import PriceStep
+from pricing.money.conversion import Converted
+from pricing.offers.price_steps import PriceStep
 from winecellar.cellars.bottle_list import HeldBottles
 from winecellar.cellars.models import Bottle, Cellar, Night, Valuation, ValuationLines
 from winecellar.cellars.selectors.cellars import rates_on

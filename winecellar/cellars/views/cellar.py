@@ -10,9 +10,9 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
-from pricing.listings.bottle_sizes import format_size
+from pricing.names.bottle_sizes import format_size
 from pricing.pictures.selectors import find_pictures
-from pricing.search.text import fold
+from pricing.text import fold
 from pricing.views import page_number
 from winecellar.cellars import labels, selectors, services
 from winecellar.cellars.bottle_list import BottleFilter, HeldBottles, group_bottles, list_ready_bottles, sum_worth

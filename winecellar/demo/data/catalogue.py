@@ -6,8 +6,8 @@ from decimal import Decimal
 from functools import cache
 from pathlib import Path
 
-from pricing.currencies.reference_rates import reference_rates
-from pricing.offers.terms import PLAIN, Basis, Terms
+from pricing.money.reference_rates import reference_rates
+from pricing.terms import PLAIN, Basis, Terms
 from winecellar.demo.data.market import MarketListing
 
 WINES_FILE = Path(__file__).with_name("wines.csv")

@@ -21,14 +21,14 @@ from alerts.services import AlertRequest, create_alert
 from jobs.messages import new_event_id
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies.exchange_rates import latest_rates
-from pricing.currencies.money import stated_price
-from pricing.currencies.reference_rates import reference_rates
 from pricing.feeds.credentials import create_key, is_active, revoke
 from pricing.history import daily_store, price_drops
+from pricing.listings.wines import describe
 from pricing.models import ExchangeRate, FeedKey, Merchant, Offer, PriceHistory, SpecialOffer, Wine
-from pricing.offers.terms import Terms
+from pricing.money.conversion import stated_price
+from pricing.money.reference_rates import reference_rates
 from pricing.search import index as search_index
-from pricing.wines import describe
+from pricing.terms import Terms
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.catalogue import DemoAlert
 from winecellar.demo.data.cellar import add_cellar

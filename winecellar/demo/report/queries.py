@@ -15,9 +15,9 @@ from alerts.rules import SUPERSEDED
 from jobs.lib.database import now
 from jobs.models import DeadLetter, Delivery, LoggedMessage, Process, ProcessedMessage
 from pricing.constants import PRICE_CURRENCY
-from pricing.currencies.money import stated_price
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED, on_any_terms
 from pricing.models import Merchant, Offer, SpecialOffer
+from pricing.money.conversion import stated_price
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import MarketListing
 from winecellar.demo.report.alert_model import NEVER, AlertModel, ExpectedEmail, PriceEvent, RecordedNotification

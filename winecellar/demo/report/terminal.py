@@ -13,9 +13,9 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from pricing.currencies.amounts import format_money
+from pricing.money.amounts import format_money
 from pricing.offers.labels import BASES
-from pricing.offers.terms import Terms
+from pricing.terms import Terms
 from winecellar.demo.data.catalogue import MERCHANTS, wines
 from winecellar.demo.stubs.mail_store import ReceivedEmail
 from winecellar.demo.traffic import AcceptedBatch, AcceptedQuote, Totals

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 
-from pricing.currencies.amounts import format_money
+from pricing.money.amounts import format_money
 from winecellar.demo.report.alert_model import (
     AlertModel,
     ExpectedEmail,

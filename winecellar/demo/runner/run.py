@@ -11,8 +11,8 @@ from django.conf import settings
 from django.db import connection
 
 from pricing.feeds.credentials import TooManyKeysError
+from pricing.following.sources import services
 from pricing.models import PriceSource
-from pricing.sources import services
 from winecellar import embedded_postgres
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import Market

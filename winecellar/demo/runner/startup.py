@@ -14,8 +14,8 @@ from django.utils import timezone
 
 from jobs.lib import database
 from jobs.scheduler.job import load_schedule
+from pricing.following.sources import services
 from pricing.models import PriceSource
-from pricing.sources import services
 from winecellar import embedded_postgres
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.load import create_feed_keys, load_catalogue

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Any
 
-from pricing.offers.terms import PLAIN, Terms
+from pricing.terms import PLAIN, Terms
 
 PATH = "/feeds/v1/price-changes"
 TIMEOUT_SECONDS = 10.0

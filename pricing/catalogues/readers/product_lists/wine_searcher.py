@@ -13,7 +13,7 @@ from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
 from pricing.catalogues.readers.tax_cells import read_tax_cell, to_fields
-from pricing.listings.terms import NO_TERMS
+from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.text_stream import Text
 
 WINE_SEARCHER_ROOT = "wine-searcher-datafeed"

@@ -1,0 +1,152 @@
+"""Reads a page when a user pastes it and then once a day, and records the prices of the bottles followed on it.
+
+A bottle that cannot be found counts as sold out, and its page is still read.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime, timedelta
+
+import structlog
+from django.conf import settings
+from django.db import transaction
+from django.utils import timezone
+
+from pricing import labels
+from pricing.feeds.errors import FeedError
+from pricing.fetching.client import FetchError, fetch
+from pricing.fetching.hosts import HostBusyError
+from pricing.following.pasted import hosts, prices, services, stored
+from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, note_rivals
+from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError, Variant
+from pricing.following.product_pages.reader import MAX_BYTES, read_product
+from pricing.following.sources import services as sources
+from pricing.models import FollowedBottle, PriceSource
+
+log = structlog.get_logger(__name__)
+
+GONE = (404, 410)
+
+
+def read_page(source_id: int) -> timedelta | None:
+    """Reads a page, or saves why that was not possible. A repeated reading does no harm.
+
+    Returns how long to wait if other requests to the host come first, else None.
+    """
+    source = PriceSource.objects.filter(pk=source_id).first()
+    if source is None:
+        return None
+    if source.stopped_at:
+        _record(source, source.error or labels.PAGE_BLOCKED)
+        return None
+    try:
+        reading, etag = _download(source)
+    except HostBusyError as busy:
+        return busy.wait
+    except (FetchError, UnreadablePageError) as error:
+        with transaction.atomic():
+            sources.save_failure(source, str(error), error if isinstance(error, FetchError) else None)
+            if _ends_offers(source, error):
+                _record(source, str(error))
+        return None
+    now = timezone.now()
+    with transaction.atomic():
+        PriceSource.objects.filter(pk=source.pk).update(
+            product=stored.dump(reading),
+            etag=etag,
+            cached_pages=b"",
+            checked_at=now,
+            succeeded_at=now,
+            due_at=sources.next_check_at(source, now),
+            failures=0,
+            error="",
+            forbidden_since=None,
+        )
+        _record(source, reading)
+    log.info("page.read", source=source.pk)
+    return None
+
+
+def last_variant(followed: FollowedBottle) -> Variant | None:
+    """Returns the bottle's variant if the last reading of its page has found it."""
+    source = followed.source
+    if followed.missing_since or source.error or not source.product:
+        return None
+    with suppress(MissingError):
+        return find_variant(stored.load_pin(followed.pin), stored.load_reading(source.product))
+    return None
+
+
+def _download(source: PriceSource) -> tuple[Reading, str]:
+    if hosts.is_blocked(source.address):
+        raise UnreadablePageError(labels.PAGE_BLOCKED)
+    etag = source.etag if source.product and not source.cached_pages else ""  # an older release keeps whole pages
+    page = fetch(source.address, accept="text/html", max_bytes=MAX_BYTES, etag=etag, obeys_robots=True, priority=True)
+    if (host := sources.host_of(page.url)) != sources.host_of(source.address):
+        raise UnreadablePageError(labels.LEADS_ELSEWHERE.format(host=host))
+    if hosts.is_blocked(page.url):
+        raise UnreadablePageError(labels.PAGE_BLOCKED)
+    if page.body is None and etag and source.product:
+        return replace(stored.load_reading(source.product), url=page.url), etag
+    product = read_product(page.body or b"", content_type=page.headers.get("Content-Type", ""), url=page.url)
+    return Reading(page.url, product), page.etag
+
+
+def _ends_offers(source: PriceSource, error: FetchError | UnreadablePageError) -> bool:
+    """A page that shows something else ends them at once. One “not found” may be a mistake, and a shop may be down."""
+    if isinstance(error, UnreadablePageError) and not isinstance(error, PageTooComplexError):
+        return True
+    if isinstance(error, FetchError) and error.status in GONE and source.failures:
+        return True
+    return source.succeeded_at is not None and source.succeeded_at < timezone.now() - settings.PAGE_GRACE_PERIOD
+
+
+def _record(source: PriceSource, found: Reading | str) -> None:
+    """Records what was read for each of the page's bottles, or the reason why all are missing."""
+    with transaction.atomic():
+        source, now = services.lock_page(source.pk), timezone.now()
+        reasons: dict[str | int, str] = {}
+        for followed in source.bottles.select_related("private_wine").order_by("-pk"):
+            key = followed.listing_id or followed.pk  # users share a public listing
+            if key not in reasons:
+                reasons[key] = _record_bottle(followed, found, now)
+            if reasons[key]:
+                followed.missing_since, followed.missing_reason = followed.missing_since or now, reasons[key]
+            else:
+                followed.missing_since, followed.missing_reason, followed.missing_emailed_at = None, "", None
+            followed.save(update_fields=["pin", "missing_since", "missing_reason", "missing_emailed_at"])
+
+
+def _record_bottle(followed: FollowedBottle, found: Reading | str, now: datetime) -> str:
+    """Returns why the bottle is missing, or ""."""
+    if followed.private_wine and followed.private_wine.retired_at:  # by an operator
+        return labels.PAGE_BLOCKED
+    try:
+        variant = _find_variant(followed, found, now)
+        if not followed.listing_id or hosts.may_publish(followed.host, prices.merchant_of(followed)):
+            with transaction.atomic():
+                prices.record_price(followed, variant, now=now)
+    except (MissingError, FeedError) as error:
+        prices.record_price(followed, None, now=now)
+        return error.message if isinstance(error, FeedError) else str(error)
+    return ""
+
+
+def _find_variant(followed: FollowedBottle, reading: Reading | str, now: datetime) -> Variant:
+    """Returns the bottle's variant. Updates its pin, which the caller saves. Raises MissingError."""
+    if isinstance(reading, str):
+        raise MissingError(reading)
+    pin = note_rivals(stored.load_pin(followed.pin), reading)
+    followed.pin = stored.dump(pin)
+    variant = find_variant(pin, reading)
+    if variant.price and pin.variant.price:
+        low, high = sorted((variant.price, pin.variant.price))
+        if high >= low * settings.PAGE_PRICE_FACTOR:
+            raise MissingError(labels.PRICE_JUMPED)
+    if not prices.is_storable(variant, stored.load_bottle(followed.details), now=now):
+        raise MissingError(labels.PRICE_OUT_OF_RANGE)
+    if pin.is_provisional or (variant.price and not pin.variant.price):
+        followed.pin = stored.dump(Pin(reading, variant))
+    return variant

@@ -1,0 +1,63 @@
+"""Reads a public bottle's texts like a shop's webhook, so that they are stored and can be parsed again.
+
+prices.py writes these documents. Raises only FeedError.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from datetime import datetime
+from hashlib import blake2b
+from typing import Any
+
+from pricing.catalogues.readers.options import FileSettings
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
+from pricing.catalogues.row_interpreter import interpret
+from pricing.feeds.errors import FeedError
+from pricing.following.product_pages.product import Variant
+from pricing.following.webhooks import common
+from pricing.following.webhooks.common import ShopUpdate
+from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumbersError
+
+SYSTEM = "page"
+PREFIX = "page/"  # of a listing's ID
+_PLAIN = re.compile(r"[0-9]+(?:\.[0-9]+)?", re.ASCII)  # as schema.org asks for
+_SAME_NAMES = ("price", "currency", "url", "image_url", "gtin", "producer", "category", "size", "vintage", "terms")
+_TEXTS = {"title": "name"} | {name: name for name in _SAME_NAMES}  # fields of RawRow, with their keys in the document
+
+
+def source_id(page_id: int | str, variant: str = "") -> str:
+    """Earlier releases had one listing for a page, without a `variant`."""
+    return f"{PREFIX}{page_id}/{variant}".rstrip("/")
+
+
+def variant_key(variant: Variant, size: str, vintage: str) -> str:
+    identity = (variant.name, size, vintage, variant.sku, variant.url, variant.currency)
+    return blake2b("\x1f".join(identity).encode(), digest_size=6).hexdigest()
+
+
+def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: datetime) -> ShopUpdate:
+    """Reads the texts of a page. Raises FeedError."""
+    product = common.product(document)
+    texts = {field: common.text(product.get(name), name, longest=2_000) for field, name in _TEXTS.items()}
+    availability = "in stock" if product.get("in_stock", True) else "out of stock"
+    variant = common.text(product.get("variant"), "variant", longest=20)
+    listing_id = source_id(common.numeric_id(product.get("id"), "id"), variant)
+    row = validate(RawRow(1, listing_id, availability=availability, **texts))
+    options = FileSettings(currency=currency)
+    price = row if isinstance(row, RejectedRow) else interpret(row, options, _number_style(row.price), now)
+    if isinstance(price, RejectedRow):
+        raise FeedError(422, "invalid_product", price.reason, field=price.field)
+    return ShopUpdate([price], removed=None, occurred_at=now)
+
+
+def _number_style(price: str) -> NumberStyle:
+    if not price or _PLAIN.fullmatch(price):
+        return NumberStyle.of_setting(".")
+    column = NumberColumn()
+    column.feed([price])
+    try:
+        return column.style()
+    except UnclearNumbersError as error:
+        raise FeedError(422, "invalid_price", error.reason, field="price") from error

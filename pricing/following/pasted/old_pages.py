@@ -1,0 +1,99 @@
+"""Makes the pages private that earlier releases have published. Their listings have IDs such as `page/7`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from datetime import datetime
+
+from django.db import transaction
+from django.db.models import Q, QuerySet
+
+from pricing.corrections import services as corrections
+from pricing.following.pasted import documents, prices, publishing, services, stored
+from pricing.following.pasted.bottles import read_bottle
+from pricing.following.pasted.pins import Pin, Reading
+from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.sources import services as sources
+from pricing.listings import wines
+from pricing.models import FollowedBottle, Listing, Merchant, PriceSource, Wine, WineAlias
+
+OLD_ID = Q(source_id__regex=rf"^{documents.PREFIX}[0-9]+$")
+
+
+def old_listings() -> QuerySet[Listing]:
+    with_pages = PriceSource.objects.filter(kind=PriceSource.Kind.PAGE).values("merchant")
+    return Listing.objects.filter(OLD_ID, merchant__in=with_pages, source_id__startswith=documents.PREFIX).order_by(
+        "pk"
+    )
+
+
+def page_of(listing: Listing) -> PriceSource | None:
+    return PriceSource.objects.filter(pk=listing.source_id.removeprefix(documents.PREFIX)).first()
+
+
+def came_from_pages(wine: Wine, pages: Sequence[PriceSource]) -> bool:
+    """Returns whether one of these pages added the wine, and nothing else has priced it since."""
+    others = Merchant.objects.filter(offers__wine=wine).exclude(sources__in=pages)
+    is_new = any(wine.created_at >= page.created_at for page in pages)
+    return is_new and not others.exists() and not wine.listings.exclude(OLD_ID).exists()
+
+
+def unlist(wine: Wine, *, now: datetime) -> None:
+    """Takes a wine out of search and matching. It keeps its page, since cellars may have it."""
+    Wine.objects.filter(pk=wine.pk).update(visibility=Wine.Visibility.UNLISTED)
+    wines.describe(wines=[wine], now=now)
+
+
+def make_private(listing: Listing, user_ids: Collection[int], *, now: datetime) -> list[FollowedBottle]:
+    """Takes a listing with its prices and picture from its wine, and gives each user a private bottle in its place."""
+    page = page_of(listing)
+    if page is None or not (listing.currency or listing.merchant.currency):
+        user_ids = ()
+    else:
+        page = services.lock_page(page.pk)
+        PriceSource.objects.filter(pk=page.pk).update(wine=None, due_at=now)  # no alert moves with the listing
+    pin = _pin_of(listing)
+    bottle = read_bottle(pin.reading.product, pin.variant)
+    heir = prices.add_private_wine(bottle, category=listing.category)
+    has_prices = _take_prices(listing, heir, now)
+    bottles: list[FollowedBottle] = []
+    for user_id in user_ids:
+        assert page is not None
+        columns = {"pin": stored.dump(pin), "details": stored.dump(bottle), "created_at": now}
+        followed = FollowedBottle(user_id=user_id, source=page, host=services.find_host(page, now=now), **columns)
+        if has_prices and not bottles:
+            followed.private_wine = heir
+            followed.save()
+        else:
+            publishing.make_private(followed, now=now)
+            prices.record_price(followed, pin.variant, now=now)
+        bottles.append(followed)
+    if page and page.stopped_at and bottles:
+        sources.check_now(source=page)  # marks them as missing
+    return bottles
+
+
+def _pin_of(listing: Listing) -> Pin:
+    currency, in_stock = listing.currency or listing.merchant.currency, listing.price is not None
+    variant = Variant(listing.title, listing.price, currency, in_stock, image_url=listing.image_url)
+    product = PageProduct(listing.title, (variant,), variant, listing.producer, listing.category)
+    return Pin(Reading(listing.url, product), variant, is_provisional=True)
+
+
+def _take_prices(listing: Listing, heir: Wine, now: datetime) -> bool:
+    """Moves offer, history and picture as an operator would, and deletes the listing. Returns whether they moved."""
+    rows, has_moved = Wine.objects.filter(pk=heir.pk), False
+    if listing.wine and not listing.wine.retired_at:
+        try:
+            with transaction.atomic():
+                rows.update(visibility=Wine.Visibility.UNLISTED)  # corrections refuse a private wine
+                corrections.move_listings(
+                    listing_ids=[listing.pk], wine_id=listing.wine.pk, to_id=heir.pk, now=now
+                ).delete()
+                rows.update(visibility=Wine.Visibility.PRIVATE)
+                has_moved = True
+        except corrections.CorrectionError:
+            prices.end_listing(listing.merchant, listing.source_id, now=now)
+    WineAlias.objects.filter(merchant_id=listing.merchant_id, source_id=listing.source_id).delete()
+    Listing.objects.filter(pk=listing.pk).delete()
+    return has_moved

@@ -1,0 +1,181 @@
+"""Finds the variant that a user has confirmed on a later reading of its page. In doubt it is missing. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from decimal import Decimal
+
+from pricing import labels
+from pricing.following.pasted.bottles import describe_variant, read_bottle, read_caption, read_details
+from pricing.following.product_pages.addresses import split_address
+from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.names.matching import KnownWine, SoughtWine, is_still_same_wine
+
+MAX_DRIFT = Decimal("1.5")  # of variants that differ only in their prices. A half or a magnum is further away.
+_MARKET_FOLDER = re.compile(r"/([a-z]{2}(?:[-_][a-z]{2})?)(?:/|$)")
+_MARKET_PARAMETERS = ("country", "market", "currency", "id_currency", "___store")
+
+
+class MissingError(Exception):
+    """The page does not offer the pinned variant. The message gives the user the reason."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """A page's product, and the page's address after redirects."""
+
+    url: str
+    product: PageProduct
+
+
+@dataclass(frozen=True, slots=True)
+class Pin:
+    """A variant, with the reading in which it was chosen."""
+
+    reading: Reading
+    variant: Variant
+    is_provisional: bool = False  # it was made from a listing of an earlier release
+    has_met_rivals: bool = False  # since then, the page has had offers that only their prices told apart
+
+
+def find_variant(pin: Pin, reading: Reading) -> Variant:
+    """Raises MissingError."""
+    if not pin.is_provisional and _market(reading.url) != _market(pin.reading.url):
+        raise MissingError(labels.OTHER_MARKET)
+    same = [each for each in reading.product.variants if _is_same_bottle(pin, reading.product, each)]
+    priced = [each for each in same if each.price is None or each.currency == pin.variant.currency]
+    if same and not priced:
+        raise MissingError(labels.OTHER_CURRENCY)
+    if pin.has_met_rivals:  # one of them may be all that is left
+        priced = [each for each in priced if _is_near(each, pin.variant) or _is_labelled(reading.product, each)]
+    for rule in (_by_identifier, _by_label, _by_address if pin.is_provisional else _by_place, _by_price):
+        if len(found := rule(pin, reading.product, priced)) == 1:
+            return found[0]
+    raise MissingError(labels.VARIANT_MISSING)
+
+
+def note_rivals(pin: Pin, reading: Reading) -> Pin:
+    """Returns the pin, which remembers it if its variant has got namesakes that have no codes of their own."""
+    product = reading.product
+    namesakes = [each for each in _namesakes(product, pin.variant) if each.currency == pin.variant.currency]
+    has_more = len(namesakes) > len(_namesakes(pin.reading.product, pin.variant))
+    return replace(pin, has_met_rivals=True) if has_more and not _by_identifier(pin, product, namesakes) else pin
+
+
+def is_unambiguous(pin: Pin) -> bool:
+    """Returns whether the page alone says what the price is for, so that it does not rest on the user's word."""
+    product, variant = pin.reading.product, pin.variant
+    if variant.range_end or variant.quantity > 1 or read_caption(variant).is_case:
+        return False
+    if pin.is_provisional or not product.is_marked_up or read_details(product, variant).unclear:
+        return False
+    return _is_only(pin, lambda each: read_bottle(product, each))
+
+
+def _market(url: str) -> tuple[str | None, ...]:
+    path, parameters = split_address(url)
+    folder = _MARKET_FOLDER.match(path)
+    return folder and folder[1], *map(parameters.get, _MARKET_PARAMETERS)
+
+
+def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
+    """Compares wine, vintage, size and terms. A caption counts only while visitors see the price."""
+    old, new = read_details(pin.reading.product, pin.variant), read_details(product, variant)
+    before, now = describe_variant(pin.reading.product, pin.variant), describe_variant(product, variant)
+    has_lost_caption = not variant.shown_as and new.title == old.title
+    is_same = (old.vintage, old.terms, old.unclear, before.size_ml) == (
+        new.vintage,
+        new.terms,
+        new.unclear,
+        now.size_ml,
+    )
+    if not (is_same or has_lost_caption) or variant.quantity != pin.variant.quantity:
+        return False
+    if now.clean_title == before.clean_title and now.producer == before.producer:
+        return True
+    year = before.vintage.year if before.vintage else None
+    wine = KnownWine("", before.facts, year, before.vintage is None, before.size_ml, descriptions=[before])
+    prices = [{each.currency: float(each.price)} if each.price else {} for each in (variant, pin.variant)]
+    return is_still_same_wine(SoughtWine(now, prices=prices[0]), SoughtWine(before, prices=prices[1]), wine)
+
+
+def _identifiers(variant: Variant, product: PageProduct) -> tuple[object, ...]:
+    """A link counts if it can name a variant. The address of a whole product may be reworded."""
+    path, parameters = split_address(variant.url)
+    has_own_path = len({split_address(each.url)[0] for each in product.variants}) > 1
+    last = path.rpartition("/")[2]
+    numbers = re.match(r"[0-9]+(?:-[0-9]+)?(?:-|$)|", last)  # PrestaShop's are those of product and variant
+    link = sorted(parameters.items()), last if has_own_path else numbers and numbers[0]
+    return variant.sku, variant.gtin, *link
+
+
+def _namesakes(product: PageProduct, variant: Variant) -> list[Variant]:
+    return [each for each in product.variants if each.name == variant.name]
+
+
+def _is_near(one: Variant, other: Variant) -> bool:
+    return not (one.price and other.price) or max(one.price, other.price) < min(one.price, other.price) * MAX_DRIFT
+
+
+def _is_labelled(product: PageProduct, variant: Variant) -> bool:
+    return read_details(product, variant).packing is not None
+
+
+def _rivals(pin: Pin) -> list[Variant]:
+    variants = pin.reading.product.variants
+    return [each for each in variants if each != pin.variant and each.currency in ("", pin.variant.currency)]
+
+
+def _is_only(pin: Pin, feature: Callable[[Variant], object]) -> bool:
+    """Returns whether a feature told the variant from the others when it was chosen."""
+    return feature(pin.variant) not in map(feature, _rivals(pin))
+
+
+def _by_identifier(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
+    old = pin.reading.product
+    others = [_identifiers(each, old) for each in _rivals(pin)]
+    for kind, value in enumerate(_identifiers(pin.variant, old)):
+        found = [each for each in candidates if not each.range_end and _identifiers(each, product)[kind] == value]
+        if value and len(found) == 1 and not pin.variant.range_end and all(each[kind] != value for each in others):
+            return found
+    return []
+
+
+def _by_label(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
+    """Trusts a stated size, or a name of the variant's own."""
+    old = pin.reading.product
+    stated = [each for each in candidates if _is_labelled(product, each)]
+    if stated and _is_labelled(old, pin.variant) and _is_only(pin, lambda each: read_bottle(old, each)):
+        return stated
+    if pin.variant.name != old.name and _is_only(pin, lambda each: each.name):
+        return [each for each in candidates if each.name == pin.variant.name and not each.range_end]
+    return []
+
+
+def _by_place(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
+    """Trusts the order of the variants of one name if they look as they did."""
+    old = _namesakes(pin.reading.product, pin.variant)
+    new = [each for each in product.variants if any(each.name == candidate.name for candidate in candidates)]
+    if [each.range_end for each in old] != [each.range_end for each in new]:
+        return []
+    if (len(old) > 1 or pin.variant.range_end) and not all(map(_is_near, old, new)):
+        return []
+    found = new[old.index(pin.variant)]
+    return [found] if found in candidates and not _contradict(pin, product, found) else []
+
+
+def _by_address(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
+    return [each for each in candidates if each == product.selected]
+
+
+def _by_price(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
+    """An unchanged price cannot be a false drop."""
+    return [each for each in candidates if each.price == pin.variant.price and not _contradict(pin, product, each)]
+
+
+def _contradict(pin: Pin, product: PageProduct, variant: Variant) -> bool:
+    pairs = zip(_identifiers(pin.variant, pin.reading.product), _identifiers(variant, product), strict=True)
+    has_other_path = len(pin.reading.product.variants) > 1 and pin.variant.url != variant.url
+    return has_other_path or any(old and old != new for old, new in pairs)

@@ -1,0 +1,143 @@
+"""Records the price of a followed bottle: as the offer of its private wine, or through its public listing."""
+
+from __future__ import annotations
+
+import json
+import secrets
+from datetime import datetime
+
+from jobs.lib.database import pipelined
+from pricing import labels
+from pricing.constants import LARGEST_PRICE
+from pricing.currencies import exchange_rates
+from pricing.feeds import raw_requests
+from pricing.feeds.raw_requests import FeedRequest
+from pricing.following.pasted import documents, stored
+from pricing.following.pasted.bottles import PageBottle, describe_bottle, read_caption, read_details
+from pricing.following.pasted.pins import Pin
+from pricing.following.product_pages.product import Variant
+from pricing.following.sources.services import host_of
+from pricing.following.webhooks import intake
+from pricing.listings import services as listings
+from pricing.models import FollowedBottle, Listing, Merchant, Wine
+from pricing.offers.services import record_observations, withdraw_offers
+from pricing.offers.store import lock_wines
+from pricing.price_rules import PriceObservation
+from pricing.terms import Terms
+
+
+def merchant_of(followed: FollowedBottle) -> Merchant:
+    assert followed.source.merchant is not None  # set with the page's first bottle
+    return followed.source.merchant
+
+
+def wine_of(followed: FollowedBottle) -> Wine | None:
+    """Returns the private or the public wine. None if an operator has set its listing aside."""
+    if followed.private_wine:
+        return followed.private_wine
+    listing = Listing.objects.filter(merchant=merchant_of(followed), source_id=followed.listing_id).first()
+    return listing.wine if listing else None
+
+
+def add_private_wine(bottle: PageBottle, *, category: str) -> Wine:
+    """Adds a wine with an ID that cannot be guessed. Search and matching never hear of it."""
+    facts = describe_bottle(bottle, category=category).facts
+    return Wine.objects.create(
+        id=f"wn_{secrets.token_hex(12)}",
+        visibility=Wine.Visibility.PRIVATE,
+        name=bottle.name,
+        producer=bottle.producer,
+        vintage=bottle.vintage.year if bottle.vintage else None,
+        vintage_unknown=bottle.vintage is None,
+        size_ml=bottle.size_ml,
+        colour=facts.colour,
+        country=facts.country,
+        region=facts.region,
+    )
+
+
+def is_storable(variant: Variant, bottle: PageBottle, *, now: datetime) -> bool:
+    """Returns False if a bottle would cost less than a cent, or more than an offer can."""
+    if variant.price is None:
+        return True
+    each = Terms.parse(bottle.terms).per_bottle(variant.price)
+    [converted] = exchange_rates.convert_to_usd([PriceObservation.of("", each, bottle.currency, now)])
+    return bool(each and converted.price_usd and converted.price_usd <= LARGEST_PRICE)
+
+
+def record_price(followed: FollowedBottle, variant: Variant | None, *, now: datetime) -> None:
+    """Records the variant's price and stock. None is a variant that is missing. Call it in a transaction."""
+    pin, merchant, wine_id = stored.load_pin(followed.pin), merchant_of(followed), followed.private_wine_id
+    if wine_id is None:
+        if variant is None:
+            end_listing(merchant, followed.listing_id, now=now)
+        else:
+            request = listing_request(followed, variant, now=now)
+            intake.record_update(merchant, intake.read(request), raw_requests.save_body(request)(), now)
+        return
+    if variant is None or variant.price is None or not variant.in_stock:
+        withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, why=labels.NOT_ON_PAGE, now=now, terms=None)
+        return
+    bottle = stored.load_bottle(followed.details)
+    terms = Terms.parse(bottle.terms)
+    observation = PriceObservation.of(
+        wine_id,
+        terms.per_bottle(variant.price),
+        bottle.currency,
+        now,
+        tax=read_details(pin.reading.product, variant).tax,
+        terms=bottle.terms,
+        case_price=variant.price if terms.is_case else None,
+        url=_link(pin, variant),
+        image_url=variant.image_url,
+    )
+    with pipelined():
+        locked = lock_wines(merchant, [wine_id], private=True)
+    # checks.py has refused jumps, so that no user's page puts held prices before an operator.
+    record_observations(
+        merchant=merchant, observations=[observation], attributes={}, now=now, trusted=True, locked=locked
+    )
+
+
+def listing_request(followed: FollowedBottle, variant: Variant, *, now: datetime) -> FeedRequest:
+    """Returns the variant as the shop's webhook. It keeps the confirmed name, so that it never becomes another wine."""
+    pin = stored.load_pin(followed.pin)
+    product, details = pin.reading.product, read_details(pin.reading.product, pin.variant)
+    size = f"{details.packing.pack} x {details.packing.size_ml} ml" if details.packing else ""
+    vintage = str(details.vintage.year or "NV") if details.vintage else ""
+    document = {
+        "id": followed.source_id,
+        "variant": documents.variant_key(pin.variant, size, vintage),
+        "name": details.title,
+        "size": size,
+        "vintage": vintage,
+        "terms": read_caption(pin.variant).terms,
+        "gtin": pin.variant.gtin,
+        "producer": product.producer,
+        "category": product.category,
+        "currency": pin.variant.currency,
+        "price": str(variant.price or ""),
+        "in_stock": variant.in_stock,
+        "url": _link(pin, variant),
+        "image_url": variant.image_url,
+    }
+    body = json.dumps(document, ensure_ascii=False).encode()
+    return FeedRequest(merchant_of(followed), documents.SYSTEM, {"content-type": "application/json"}, body, now)
+
+
+def end_listing(merchant: Merchant, listing_id: str, *, now: datetime) -> None:
+    """Marks a listing as out of stock, unless the merchant has sent a newer price."""
+    listing = Listing.objects.filter(merchant=merchant, source_id=listing_id, price__isnull=False).first()
+    if listing and listing.occurred_at:
+        listings.remove_from_file(
+            merchant=merchant,
+            source_ids=[listing_id],
+            withdrawal_reason=labels.NOT_ON_PAGE,
+            at=listing.occurred_at,
+            attributes={},
+            now=now,
+        )
+
+
+def _link(pin: Pin, variant: Variant) -> str:
+    return variant.url if host_of(variant.url) == host_of(pin.reading.url) else pin.reading.url

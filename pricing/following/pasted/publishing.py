@@ -1,0 +1,132 @@
+"""Moves a followed bottle between its private wine and the public catalogue. Each function needs a transaction.
+
+Only what we read ourselves on a trusted host becomes public. What a user has corrected stays private for good.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from django.conf import settings
+from django.db import transaction
+
+from jobs.hooks import load_hook
+from pricing.corrections import services as corrections
+from pricing.currencies import exchange_rates
+from pricing.feeds.errors import FeedError
+from pricing.following.pasted import hosts, prices, shop_lists, stored
+from pricing.following.pasted.bottles import describe_bottle, describe_variant, read_bottle
+from pricing.following.pasted.pins import is_unambiguous
+from pricing.following.product_pages.product import Variant
+from pricing.following.webhooks import intake
+from pricing.listings import identify
+from pricing.listings.known_wines import KnownWines
+from pricing.models import IN_CATALOGUE, FollowedBottle, Merchant, Wine
+from pricing.names.listed import ListedPrice
+from pricing.names.matching import SoughtWine, find_wine
+from pricing.offers.selectors import load_offers
+from pricing.price_rules import PriceObservation
+from pricing.shopper import Shopper
+
+
+class _StaysPrivateError(Exception):
+    """Rolls back an attempt to publish."""
+
+
+def publish(followed: FollowedBottle, variant: Variant, *, now: datetime) -> Wine | None:
+    """Gives the bottle a public listing if it may have one, and merges its private wine into that listing's."""
+    merchant, pin = prices.merchant_of(followed), stored.load_pin(followed.pin)
+    if not (hosts.may_publish(followed.host, merchant) and _is_as_read(followed) and is_unambiguous(pin)):
+        return None
+    if not pin.variant.currency or merchant.currency not in ("", pin.variant.currency):  # one shop, one market
+        return None
+    private = followed.private_wine
+    try:
+        with transaction.atomic():
+            [price] = intake.read(prices.listing_request(followed, variant, now=now)).prices
+            _check_listing(merchant, price, now)
+            Merchant.objects.filter(pk=merchant.pk).update(currency=pin.variant.currency)
+            followed.private_wine, followed.listing_id = None, price.source_id
+            prices.record_price(followed, variant, now=now)
+            wine = Wine.objects.get(listings__merchant=merchant, listings__source_id=price.source_id)
+            if private:
+                _merge(private, wine, now)
+            followed.save()
+    except (_StaysPrivateError, Wine.DoesNotExist, FeedError, corrections.CorrectionError):
+        followed.private_wine, followed.listing_id = private, ""
+        return None
+    return wine
+
+
+def make_private(followed: FollowedBottle, *, now: datetime) -> Wine:
+    """Gives the bottle a new private wine without a price, and ends its listing. The caller sees to the alerts."""
+    _end_listing(followed, now)
+    category = stored.load_pin(followed.pin).reading.product.category
+    wine = prices.add_private_wine(stored.load_bottle(followed.details), category=category)
+    followed.private_wine, followed.listing_id = wine, ""
+    followed.save()
+    return wine
+
+
+def end(followed: FollowedBottle, *, successor: Wine | None = None, now: datetime) -> None:
+    """Stops following a bottle. The alerts and the address of its private wine go to the `successor`."""
+    _end_listing(followed, now)
+    if wine := followed.private_wine:
+        wines = Wine.objects.filter(pk__in=[wine.pk, (successor or wine).pk])
+        list(wines.select_for_update(no_key=True).order_by("pk").values_list("pk"))
+        if successor:
+            arguments = {"ids": None, "page_ids": (), "divided_shops": (), "now": now}
+            load_hook("MOVE_ALERTS")(source_id=wine.pk, target_id=successor.pk, **arguments)
+            wine.merged_wines.update(merged_into=successor)
+        Wine.objects.filter(pk=wine.pk).update(retired_at=now, merged_into=successor)
+    followed.delete()
+
+
+def find_in_shop_list(followed: FollowedBottle) -> Wine | None:
+    """Returns the bottle's wine if we get its price with the shop's whole list by now."""
+    listed = shop_lists.find_wines(followed.source.address)
+    wine = find_public_wine(followed) if listed and _is_as_read(followed) else None
+    return wine if wine in listed else None
+
+
+def find_public_wine(followed: FollowedBottle) -> Wine | None:
+    """Returns the wine of the catalogue that the bottle is, if that is certain. Stores nothing."""
+    pin = stored.load_pin(followed.pin)
+    described = describe_bottle(stored.load_bottle(followed.details), category=pin.reading.product.category)
+    if _is_as_read(followed):
+        described = describe_variant(pin.reading.product, pin.variant)
+    known = KnownWines()
+    known.load_near([described])
+    found = find_wine(SoughtWine(described), known.near(described)).wine
+    return Wine.objects.filter(IN_CATALOGUE, pk=found.id).first() if found else None
+
+
+def _is_as_read(followed: FollowedBottle) -> bool:
+    pin = stored.load_pin(followed.pin)
+    return stored.load_bottle(followed.details) == read_bottle(pin.reading.product, pin.variant)
+
+
+def _check_listing(merchant: Merchant, price: ListedPrice, now: datetime) -> None:
+    """Refuses what is not surely a wine, and a price that is far from those of all other shops."""
+    [found] = identify.Identifier(merchant, now=now).identify([identify.Item(price.source_id, price.listed)])
+    if found.wine is None:
+        raise _StaysPrivateError
+    if price.price and (offers := load_offers([found.wine.id]).in_stock(Shopper(), found.wine.id)):
+        observed = PriceObservation.of(found.wine.id, price.listed.terms.per_bottle(price.price), price.currency, now)
+        usd, factor = exchange_rates.convert_to_usd([observed])[0].price_usd, settings.PAGE_PRICE_FACTOR
+        if usd is None or not offers[0].price / factor < usd < offers[-1].price * factor:
+            raise _StaysPrivateError
+
+
+def _merge(private: Wine, public: Wine, now: datetime) -> None:
+    """Merges as an operator would, but leaves nothing to undo. Corrections refuse a wine while it is private."""
+    rows = Wine.objects.filter(pk=private.pk)
+    rows.update(visibility=Wine.Visibility.UNLISTED)
+    corrections.merge(wine_id=private.pk, into_id=public.pk, now=now).delete()
+    rows.update(visibility=Wine.Visibility.PRIVATE)
+
+
+def _end_listing(followed: FollowedBottle, now: datetime) -> None:
+    others = FollowedBottle.objects.filter(source=followed.source_id, listing_id=followed.listing_id)
+    if followed.listing_id and not others.exclude(pk=followed.pk).exists():
+        prices.end_listing(prices.merchant_of(followed), followed.listing_id, now=now)

@@ -1,0 +1,51 @@
+"""Finds the wine of a pasted address among the listings of a shop whose whole price list we get."""
+
+from __future__ import annotations
+
+import re
+from urllib.parse import urlsplit
+
+from pricing.following.pasted import documents
+from pricing.following.sources import services
+from pricing.models import Listing, Wine
+from pricing.names.bottle_sizes import BOTTLE_ML
+
+_COLLECTION = re.compile(r"/collections/[^/]+(?=/products/)")  # Shopify's pages also have addresses without it
+VARIANT = "variant="  # Shopify's parameter for another size
+
+
+def find_wine(address: str) -> Wine | None:
+    """Returns the wine on a page of a shop whose whole price list we get, or None. Raises SourceRefusedError."""
+    return next(iter(find_wines(services.read_address(address))), None)
+
+
+def find_wines(address: str) -> list[Wine]:
+    """Returns the wines of all variants on a page: first the one that the address names, then standard bottles."""
+    path, query, variant = _split_address(address)
+    if not (path or query):
+        return []
+    listings = Listing.objects.filter(
+        merchant__in=services.merchants_at(address), wine__isnull=False, wine__retired_at=None
+    ).exclude(source_id__startswith=documents.PREFIX)
+    # All products of a shop may have one path, and then differ in their parameters. So only addresses are read first.
+    near = listings.filter(url__regex=rf"{re.escape(path)}/?([?#]|$)") if path else listings.filter(url__contains=query)
+    # A link may have parameters that the shop's list leaves out.
+    is_same = {(path, query), (path, "")}.__contains__
+    same = [pk for pk, url in near.values_list("pk", "url") if is_same(_split_address(url)[:2])]
+
+    def rank(listing: Listing) -> tuple[bool, bool]:
+        assert listing.wine is not None
+        variants = (listing.source_id.rpartition("/")[2], _split_address(listing.url)[2])
+        return variant not in variants, listing.wine.size_ml != BOTTLE_ML
+
+    found = sorted(Listing.objects.filter(pk__in=same).select_related("wine").order_by("pk"), key=rank)
+    return [listing.wine for listing in found if listing.wine]
+
+
+def _split_address(url: str) -> tuple[str, str, str]:
+    """Returns the path, the query and Shopify's variant, without what differs between links to the same page."""
+    parts = urlsplit(url)
+    parameters = services.without_tracking(parts.query)
+    variant = next((each.removeprefix(VARIANT) for each in parameters if each.startswith(VARIANT)), "")
+    query = "&".join(each for each in parameters if not each.startswith(VARIANT))
+    return _COLLECTION.sub("", parts.path).rstrip("/"), query, variant

@@ -1,0 +1,42 @@
+"""Converts readings, pins and bottles to and from the JSON of their columns. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from decimal import Decimal
+from typing import Any
+
+from pricing.following.pasted.bottles import PageBottle
+from pricing.following.pasted.pins import Pin, Reading
+from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.names.details import Vintage
+
+Json = dict[str, Any]
+
+
+def dump(value: Reading | Pin | PageBottle) -> Json:
+    return asdict(value, dict_factory=lambda items: {name: _to_json(each) for name, each in items})
+
+
+def _to_json(value: object) -> object:
+    return str(value) if isinstance(value, Decimal) else sorted(value) if isinstance(value, frozenset) else value
+
+
+def load_reading(stored: Json) -> Reading:
+    product = stored["product"]
+    variants = tuple(map(_load_variant, product["variants"]))
+    selected = product["selected"] and _load_variant(product["selected"])
+    loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
+    return Reading(stored["url"], PageProduct(**product | loaded))
+
+
+def load_pin(stored: Json) -> Pin:
+    return Pin(**stored | {"reading": load_reading(stored["reading"]), "variant": _load_variant(stored["variant"])})
+
+
+def load_bottle(stored: Json) -> PageBottle:
+    return PageBottle(**stored | {"vintage": stored["vintage"] and Vintage(**stored["vintage"])})
+
+
+def _load_variant(stored: Json) -> Variant:
+    return Variant(**stored | {"price": stored["price"] and Decimal(stored["price"])})

@@ -1,0 +1,173 @@
+"""Reads the product on a shop's page."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from urllib.parse import urlsplit
+
+from selectolax.lexbor import SelectolaxError
+
+from pricing import labels
+from pricing.following.product_pages import markup
+from pricing.following.product_pages.addresses import names_variant, split_address
+from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
+from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
+from pricing.following.product_pages.own_product import PageSubject, name_of
+from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
+from pricing.following.product_pages.shown import ShownPrices
+from pricing.following.product_pages.unmarked import read_unmarked
+from pricing.following.product_pages.variants import VariantReader
+from security.capped_process import CapExceededError, run_capped
+
+MAX_BYTES = 5_000_000
+CPU_SECONDS = 4
+MEMORY_BYTES = 300_000_000
+_MAGENTO_SOLD_OUT = ".product-info-main .product-info-stock-sku > .stock.unavailable"  # its markup does not say so
+# Magento marks up the cheapest variant as the price, and only the text says so.
+_FROM_PRICE = re.compile(
+    r"\W*(?:as low as|(?:price[sd]? |starting )?from|starting at"
+    r"|ab|[aà] partir de|d[eè]s|a partire da|da|desde|vanaf)\b\W*(?:[a-z]{1,3}\W*)?[0-9]",
+    re.IGNORECASE,
+)
+_SHOPS = frozenset({"organization", "website", "store", "onlinestore", "liquorstore", "localbusiness"})
+_ESTATES = words_of("château domaine weingut bodega bodegas tenuta azienda quinta winery vineyard vineyards estate")
+
+
+def read_product(body: bytes, *, content_type: str, url: str) -> PageProduct:
+    """Returns the product that a page is about. `url` is its address after redirects. Raises UnreadablePageError.
+
+    It runs in a child process: by the HTML standard, a small page can take minutes or gigabytes to parse.
+    """
+    try:
+        return run_capped(extract_product, body, content_type, url, cpu_seconds=CPU_SECONDS, memory_bytes=MEMORY_BYTES)
+    except CapExceededError as error:
+        raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
+
+
+def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
+    """Does the work of `read_product`, without its limits."""
+    try:
+        page = parse(body, content_type)
+    except SelectolaxError as error:  # it accepts any text, so memory has run out
+        raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
+    tags = markup.read_meta_tags(page)
+    formats = [markup.read_json_ld(page), markup.read_microdata(page), markup.read_rdfa(page)]
+    found = [markup.find_products(each) for each in formats]
+    subject, shown = PageSubject(page, tags, url), ShownPrices(page)
+    own = [nodes for each in (*found, markup.read_open_graph(tags)) if (nodes := subject.choose(each))]
+    is_marked_up = bool(own or any(found))
+    if not is_marked_up and (unmarked := read_unmarked(page, shown)):
+        own = [unmarked]
+    nodes = [node for each in own for node in each]
+    name = next(filter(None, map(name_of, nodes)), subject.heading)
+    if not (own and name):
+        raise UnreadablePageError(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
+
+    reader, readings = VariantReader(url, shown), []
+    for each in own:
+        if variants := reader.read(each, name=name):
+            readings.append(variants)
+        if reader.has_seen_damaged:  # the next format may have the same offer without its condition
+            break
+    if not readings:
+        raise UnreadablePageError(labels.ONLY_DAMAGED if reader.has_seen_damaged else labels.NO_PRICE)
+    image_url = absolute_url(url, tags.get("og:image", ""))
+    variants = [_complete(each, readings, shown, image_url) for each in _choose_reading(readings, shown)]
+    if len(variants) == 1 and page.css_first(_MAGENTO_SOLD_OUT):
+        variants = [replace(variants[0], in_stock=False)]
+    categories = (text_of(each, "name") for node in nodes for each in list_of(node.get("category")))
+    return PageProduct(
+        name=name,
+        variants=tuple(variants),
+        selected=_select(variants, url),
+        producer=_producer(nodes, name, _shop_names(formats[0], nodes, tags, url)),
+        category=clean_text(", ".join(dict.fromkeys(filter(None, categories)))),
+        is_marked_up=is_marked_up,
+        delivers_to=_destinations(nodes),
+    )
+
+
+def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[Variant]:
+    """Takes the first format. If it has one price and another format differs, visitors must see it to settle that.
+
+    Prices that remain in doubt become variants. Raises UnreadablePageError.
+    """
+    first, *others = readings
+    if len(first) > 1 or (price := first[0].price) is None:
+        return first
+    rivals = {each[0].price: each[0] for each in others if len(each) == 1 and each[0].price not in (None, price)}
+    candidates = [first[0], *rivals.values()]
+    seen = [each for each in candidates if shown.current(each.price)]
+    if seen and (len(seen) == 1 or "?" in first[0].url):  # other formats have the price of the default variant
+        return [replace(first[0], price=seen[0].price, currency=seen[0].currency)]
+    if not shown.is_former(price):
+        return seen or candidates
+    if reduced := shown.reduced_from(price):
+        return [replace(first[0], price=reduced)]
+    raise UnreadablePageError(labels.ONLY_LIST_PRICE)
+
+
+def _complete(variant: Variant, readings: list[list[Variant]], shown: ShownPrices, image_url: str) -> Variant:
+    """Adds what other formats and the visible text say about a price. Raises UnreadablePageError."""
+    places = shown.current(variant.price)
+    signs = frozenset().union(*(each.currencies for each in places))
+    same = [each for reading in readings for each in reading if each.price == variant.price]
+    currency = next(
+        (each.currency for each in (variant, *same) if each.currency), min(signs) if len(signs) == 1 else ""
+    )
+    if currency and signs and currency not in signs:
+        raise UnreadablePageError(labels.TWO_CURRENCIES)
+    is_only = all(len(reading) == 1 for reading in readings)
+    line = places[0].line if places else ""
+    return replace(
+        variant,
+        range_end=variant.range_end or ("low" if _FROM_PRICE.match(line) else ""),
+        currency=currency,
+        in_stock=all(each.in_stock for each in same) if is_only else variant.in_stock,
+        image_url=variant.image_url or image_url,
+        shown_as=line,
+    )
+
+
+def _select(variants: list[Variant], url: str) -> Variant | None:
+    if len(variants) == 1:
+        [only] = variants
+        asked, own = split_address(url)[1], split_address(only.url)[1]
+        is_other = any(asked.get(name, value) != value for name, value in own.items())
+        return None if is_other or only.range_end else only
+    named = [each for each in variants if each.url and names_variant(url, each.url)]
+    # A link without parameters tells a variant from the others only if they have links too.
+    named = [each for each in named if split_address(each.url)[1]] or (named if all(v.url for v in variants) else [])
+    return named[0] if len(named) == 1 and not named[0].range_end else None
+
+
+def _destinations(products: list[Node]) -> frozenset[str]:
+    offers = (offer for each in products for offer in nodes_of(each.get("offers")))
+    rates = (rate for each in offers for rate in nodes_of(each.get("shippingdetails")))
+    served = (each for each in rates if term_of(each.get("doesnotship")) != "true")
+    regions = (region for each in served for region in nodes_of(each.get("shippingdestination")))
+    countries = (each for region in regions for each in list_of(region.get("addresscountry")))
+    return frozenset(clean_text(text_of(each, "name")).upper() for each in countries)
+
+
+def _shop_names(documents: list[Node], products: list[Node], tags: dict[str, str], url: str) -> set[str]:
+    nodes = [node for document in documents for node in (document, *nodes_of(document.get("@graph")))]
+    names = [name_of(node) for node in nodes if term_of(node.get("@type")) in _SHOPS]
+    names += [text_of(offer.get("seller"), "name") for each in products for offer in nodes_of(each.get("offers"))]
+    return set(map(_letters, [*names, tags.get("og:site_name", ""), *(urlsplit(url).hostname or "").split(".")]))
+
+
+def _producer(products: list[Node], name: str, shop_names: set[str]) -> str:
+    """Shop systems fill in the shop's name as the brand. But an estate may run its own shop."""
+    for node in products:
+        for key in ("brand", "manufacturer"):
+            brand = clean_text(text_of(node.get(key), "name"))
+            words = words_of(brand)
+            if words and (_letters(brand) not in shop_names or words & _ESTATES or words <= words_of(name)):
+                return brand
+    return ""
+
+
+def _letters(name: str) -> str:
+    return re.sub(r"[\W_]", "", clean_text(name).casefold())

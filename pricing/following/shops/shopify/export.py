@@ -1,0 +1,90 @@
+"""Reads Shopify's product export: CSV with a row for each variant, and more rows for pictures. Pure."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from pricing.catalogues.readers.availability import NOT_PUBLISHED, is_hidden, read_quantity
+from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
+from pricing.catalogues.readers.layout import Layout
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
+from pricing.following.shops.shopify import ONLY_VARIANT
+from pricing.names.details import sort_options
+from pricing.tables.columns import Kind
+from pricing.tables.sheets import Sheet
+from pricing.text import fold
+
+# The columns are those of help.shopify.com/en/manual/products/import-export/using-csv and of older exports. A product's
+# own fields are only in its first row. Prices have no currency, and products that the shop hides are unavailable.
+_KINDS = (
+    Kind(ColumnKind.SOURCE_ID, "Handle", ("handle", "url handle")),
+    Kind(ColumnKind.TITLE, "Wine name", ("title",)),
+    Kind(ColumnKind.PRICE, "Price", ("variant price", "price")),
+    Kind(ColumnKind.PUBLISHED, "Published", ("published", "published on online store")),
+    Kind("status", "Status", ("status",)),
+    Kind("sku", "Product ID", ("variant sku", "sku")),
+    Kind(ColumnKind.GTIN, "Bar code", ("variant barcode", "barcode")),
+    Kind("tracker", "Stock is tracked", ("variant inventory tracker", "inventory tracker")),
+    Kind(ColumnKind.QUANTITY, "Bottles in stock", ("variant inventory qty", "inventory quantity")),
+    Kind("policy", "Sold when out of stock", ("variant inventory policy", "continue selling when out of stock")),
+    *(Kind(f"option{number}", f"Option {number}", (f"option{number} value",)) for number in (1, 2, 3)),
+    Kind(ColumnKind.IMAGE_URL, "Picture", ("image src", "product image url")),
+    Kind("variant_image", "Picture of the variant", ("variant image", "variant image url")),
+    Kind(ColumnKind.PRODUCER, "Producer", ("vendor",)),
+    Kind(ColumnKind.CATEGORY, "Category", ("type",)),
+    Kind("tags", "Tags", ("tags",)),
+)
+_PRODUCT_FIELDS = ("title", "published", "status", "image_url", "producer", "category", "tags")
+_OVERSELLING_POLICIES = frozenset({"continue", "true"})
+
+
+def is_shopify_header(names: set[str]) -> bool:
+    return bool({"handle", "url handle"} & names) and "option1 value" in names
+
+
+class _VariantBuilder(RowBuilder):
+    def __init__(self, sheet: Sheet, layout: Layout, settings: FileSettings, now: datetime) -> None:
+        super().__init__(sheet, layout, settings, now)
+        self.product: dict[str, str] = {}  # the product's first row
+
+    def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
+        row = {name: cells[place] for name, place in self.places.items()}
+        row |= {"handle": row.get("source_id", ""), "price": cells[self.price.place]}
+        if row["handle"] != self.product.get("handle") or row.get("title"):
+            self.product = row
+        row |= {name: self.product.get(name, "") for name in _PRODUCT_FIELDS}
+        if not row["price"]:
+            return None  # another picture of the product
+        options = [
+            row[name] for name in ("option1", "option2", "option3") if row.get(name, "") not in ("", ONLY_VARIANT)
+        ]
+        size, vintage, rest = sort_options(options)
+        return validate(
+            RawRow(
+                line=line,
+                source_id=row.get("sku") or "/".join([row["handle"], *options]),
+                title=" ".join([row["title"], *rest]) if row["title"] else "",
+                size=size,
+                vintage=vintage,
+                gtin=row.get("gtin", "").lstrip("'"),
+                price=row["price"],
+                currency=self.context.currency,
+                availability=_availability(row),
+                url=f"/products/{row['handle']}",
+                image_url=row.get("variant_image") or row["image_url"],
+                producer=row["producer"],
+                category=", ".join(filter(None, (row["category"], row["tags"]))),
+            )
+        )
+
+
+def _availability(row: dict[str, str]) -> str:
+    if is_hidden(row["published"]) or is_hidden(row["status"]):
+        return NOT_PUBLISHED
+    quantity = row.get("quantity", "")
+    is_oversold = fold(row.get("policy", "")) in _OVERSELLING_POLICIES and not read_quantity(quantity)
+    return "" if is_oversold or ("tracker" in row and not row["tracker"]) else quantity  # "": sold without any in stock
+
+
+TABLE = TableFormat(_KINDS, _VariantBuilder)

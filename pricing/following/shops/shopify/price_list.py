@@ -1,0 +1,100 @@
+"""Reads the products of a Shopify shop from https://shop.example/products.json, also those of a collection."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import Any
+from urllib.parse import urlsplit
+
+from pricing.catalogues.readers.options import Format
+from pricing.fetching.client import Download, FetchError
+from pricing.following.shops.folders import market_of
+from pricing.following.shops.price_lists import (
+    MAX_PAGES,
+    CutOffError,
+    HomePage,
+    Kind,
+    ListPage,
+    NoPriceListError,
+    PageCache,
+    PriceList,
+    alert_interval,
+    keep_fields,
+    pack_products,
+    parse_json,
+    probe,
+    website_of,
+    with_one_picture,
+)
+from pricing.following.shops.shopify.market import read_market
+from pricing.models import PriceSource
+
+MARKS = re.compile(r"cdn\.shopify\.com|/cdn/shop/|\bShopify\.(?:shop|currency|theme)\b")
+SHOPIFY_PAGE = 250  # products; the most that a page may have
+
+_COLLECTION = re.compile(r"/collections/[\w%-]+", re.IGNORECASE)
+# The fields that the reader uses, so that the stored list is small and changes only if they do.
+_SHOPIFY_FIELDS: Mapping[str, Any] = {
+    **dict.fromkeys(("id", "title", "handle", "vendor", "product_type", "tags")),
+    "images": {"src": None},
+    "variants": {
+        **dict.fromkeys(("id", "option1", "option2", "option3", "barcode", "price", "available")),
+        "featured_image": {"src": None},
+    },
+}
+
+
+def find(source: PriceSource, home: HomePage) -> PriceList | None:
+    market = market_of(home.url)
+    collection = _COLLECTION.match(urlsplit(home.url).path, len(market))
+    url = f"{website_of(home.url)}{market}{collection[0] if collection else ''}/products.json"
+    return probe(partial(_read, url, home=home))
+
+
+def read(source: PriceSource) -> PriceList:
+    """Reads the list again. Raises NoPriceListError if the shop no longer names the currency."""
+    known = (source.stated or {}).get("currency")
+    found = _read(source.url, PageCache(source.cached_pages))
+    if known and found.facts.get("currency") not in (known, None):  # it may have changed while we were reading
+        found = _read(source.url, PageCache())
+    if known and "currency" not in found.facts:
+        raise NoPriceListError("The shop no longer says which currency its prices are in, so they were not imported.")
+    return found
+
+
+def _read(url: str, cache: PageCache, home: HomePage | None = None) -> PriceList:
+    products = list(_shopify_products(url, cache))
+    if market := market_of(cache.downloads[0].url):
+        products = [{**each, "market": market} for each in products]
+    data = pack_products(iter(products))
+    name, facts = read_market(cache.downloads, home)
+    found = PriceList(Kind.SHOPIFY, url, Format.SHOPIFY_JSON, data, name=name, facts=facts, cached_pages=cache.pack())
+    return replace(found, early_in=alert_interval(len(cache.downloads) + 2))
+
+
+def _shopify_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
+    count = 0
+    for number in range(1, MAX_PAGES + 1):
+        try:
+            page = cache.read(f"{url}?limit={SHOPIFY_PAGE}&page={number}", _parse_shopify_page)
+        except FetchError as error:
+            if number > 1 and error.status == 400:  # Shopify shows no more than 25,000 products.
+                raise CutOffError(count) from error
+            raise
+        if page.is_last:
+            return
+        count += len(page.products)
+        yield from page.products
+    raise CutOffError(count)
+
+
+def _parse_shopify_page(download: Download) -> ListPage:
+    """Reads a page. Any page may have fewer products than it could, so the last one is empty."""
+    document = parse_json(download)
+    products = document.get("products") if isinstance(document, dict) else None
+    if not isinstance(products, list):
+        raise NoPriceListError("The shop no longer publishes a Shopify product list.")
+    return ListPage(list(with_one_picture(keep_fields(products, _SHOPIFY_FIELDS))), not products, download.etag)

@@ -1,0 +1,64 @@
+"""Decides which pages of a shop are read next, and when, so that its daily budget lasts all day."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from django.conf import settings
+from django.db.models import Case, F, Min, Q, QuerySet, When
+
+from pricing.following.shops.alerted import alerted_listings
+from pricing.following.shops.sitemap.products import page_of_listing
+from pricing.models import PriceSource, SitemapPage
+
+DAY = timedelta(days=1)
+BUDGET_SHARE = 0.9  # the rest is for redirects, and for pages that users paste
+ALERT_SHARE = 0.5  # of the pages of a day, so that the others are read too
+ALMOST = 0.9  # what is almost due is read now, so that it needs no check of its own
+OTHER_PAGES_EVERY = timedelta(days=14)  # for pages without a product, unless the sitemap says that they have changed
+
+
+def pages_a_day(crawl_delay: float) -> int:
+    """Returns how many pages we read at most. It is half of what the pauses allow, since checks have gaps."""
+    seconds = max(crawl_delay, settings.FETCH_PAUSE.total_seconds()) + 1
+    return max(int(min(settings.FETCH_DAILY_BUDGET * BUDGET_SHARE, DAY.total_seconds() / seconds / 2)), 1)
+
+
+class Pacing:
+    def __init__(self, source: PriceSource, daily: int) -> None:
+        self._source, self._daily = source, daily
+        self._pages = SitemapPage.objects.filter(source=source)
+        listings = alerted_listings().filter(merchant=source.merchant_id).values_list("source_id", flat=True)
+        keys = {page_of_listing(source_id) for source_id in listings}
+        self._has_alert = Q(url_hash__in=keys)
+        self._alert_interval = max(settings.SOURCE_ALERT_INTERVAL, self.time_for(len(keys)) / ALERT_SHARE)
+
+    def time_for(self, pages: int) -> timedelta:
+        return DAY * pages / self._daily
+
+    def is_sitemap_due(self, now: datetime) -> bool:
+        """A check for which no page is due was asked for by an operator, or is the first of the day."""
+        listed_at = self._source.listed_at
+        return listed_at is None or listed_at <= now - self._source.every * ALMOST or not self.due_pages(now).exists()
+
+    def due_pages(self, now: datetime) -> QuerySet[SitemapPage]:
+        """Returns first the pages with alerts, then changed ones, new ones, and those that were read longest ago."""
+        is_due = (
+            Q(read_at=None)
+            | Q(is_changed=True)
+            | self._has_alert & Q(read_at__lte=now - self._alert_interval * ALMOST)
+            | (Q(is_product=True) | Q(failures__gt=0)) & Q(read_at__lt=self._source.listed_at or now)
+            | Q(read_at__lt=now - OTHER_PAGES_EVERY)
+        )
+        urgency = Case(When(self._has_alert, then=0), When(is_changed=True, then=1), default=2)
+        # Keys are hashes, so the first pages of a new shop are a fair sample of it.
+        return self._pages.filter(is_due).order_by(
+            urgency, F("read_at").asc(nulls_first=True), "-is_product", "url_hash"
+        )
+
+    def next_checks(self, *, not_before: datetime, now: datetime) -> tuple[datetime, datetime]:
+        """Returns when the next check is due, and when it is due if a wine has an alert."""
+        assert self._source.listed_at is not None
+        due_at = now if self.due_pages(now).exists() else self._source.listed_at + self._source.every
+        oldest = self._pages.filter(self._has_alert).aggregate(at=Min("read_at"))["at"] or now
+        return max(due_at, not_before), max(oldest + self._alert_interval, not_before)

@@ -1,0 +1,151 @@
+"""Reads the next pages of a shop with a sitemap, and writes what is known of all its pages as a price list in CSV."""
+
+from __future__ import annotations
+
+import csv
+import gzip
+import io
+import re
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from itertools import chain
+
+from django.conf import settings
+from django.db.models import Count, Q
+from django.utils import timezone
+
+from jobs.lib.time_format import span_in_words
+from pricing import labels
+from pricing.catalogues.readers.options import Format
+from pricing.fetching.client import FetchError, load_robots
+from pricing.fetching.hosts import HostBusyError
+from pricing.following.shops.folders import market_of
+from pricing.following.shops.price_lists import HomePage, Kind, NoPriceListError, PriceList, ShopFacts, website_of
+from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
+from pricing.following.shops.sitemap import sitemaps
+from pricing.following.shops.sitemap.pacing import Pacing, pages_a_day
+from pricing.following.shops.sitemap.pages import PAGES_AT_ONCE, save_pages
+from pricing.following.shops.sitemap.products import PageListing, listing_id
+from pricing.following.shops.sitemap.visits import Visits
+from pricing.models import PriceSource, SitemapPage
+
+MARKS = re.compile(r"var prestashop\b|/bundles/storefront/|x-magento-init|static\.wixstatic\.com|\.bigcommerce\.com/")
+COLUMNS = ("id", "name", "gtin", "price", "currency", "availability", "link", "image link", "producer", "category")
+_LANGUAGE = re.compile(r"""<html\b[^<>]{0,500}?\blang=["']?([\w-]+)""", re.IGNORECASE)
+
+
+def find(source: PriceSource, home: HomePage) -> PriceList | None:
+    """Reads the sitemap and a sample of its pages."""
+    address = website_of(home.url) if home.is_sitemap else home.url
+    for url in [home.url] if home.is_sitemap else sitemaps.candidates(address):
+        sitemap = sitemaps.read_sitemap(url, folder=market_of(address))
+        if sitemap.pages:
+            language = found[1].lower() if (found := _LANGUAGE.search(home.text)) else ""
+            source.url, source.folder = url, sitemaps.choose_folder(list(sitemap.pages), address, language=language)
+            return _check(source, sitemap)
+    return None
+
+
+def read(source: PriceSource) -> PriceList:
+    return _check(source)
+
+
+def _check(source: PriceSource, sitemap: sitemaps.Sitemap | None = None) -> PriceList:
+    began_at = timezone.now()
+    daily = pages_a_day(load_robots(source.url).crawl_delay)
+    pacing, visits = Pacing(source, daily), Visits(source)
+    if sitemap is None and pacing.is_sitemap_due(began_at):
+        sitemap = sitemaps.read_sitemap(source.url, folder=source.folder)
+    if sitemap is not None:
+        _save_sitemap(source, sitemap, daily)
+    pause, problem = _read_pages(source, pacing, visits)
+    now = timezone.now()
+    spent = pacing.time_for(visits.requests + (sitemap.files if sitemap else 0))
+    due_at, early_at = pacing.next_checks(not_before=max(began_at + spent, now + pause), now=now)
+    return PriceList(
+        Kind.SITEMAP,
+        source.url,
+        Format.DELIMITED,
+        _write_list(source, now),
+        charset="utf-8",
+        folder=source.folder,
+        facts=ShopFacts(delivers_to=list(visits.delivers_to)) if visits.delivers_to else ShopFacts(),
+        due_in=due_at - now,
+        early_in=early_at - now,
+        note=" ".join(filter(None, [*_describe_pass(source, pacing, daily), problem])),
+    )
+
+
+def _save_sitemap(source: PriceSource, sitemap: sitemaps.Sitemap, daily: int) -> None:
+    entries = [entry for url, entry in sitemap.pages.items() if sitemaps.is_followed(url, source.folder)]
+    if not entries:
+        raise NoPriceListError(labels.SITEMAP_EMPTY)
+    save_pages(source, entries, most_changes=daily // 2, now=timezone.now())
+    counts = {"left_out": len(sitemap.pages) - len(entries), "broken": sitemap.broken}
+    source.sitemap_note = " ".join(labels.SITEMAP_NOTES[name].format(count=n) for name, n in counts.items() if n)
+    PriceSource.objects.filter(pk=source.pk).update(sitemap_note=source.sitemap_note)
+
+
+def _read_pages(source: PriceSource, pacing: Pacing, visits: Visits) -> tuple[timedelta, str]:
+    """Returns how long the shop has to be left alone, and why. Raises if there is nothing new to import."""
+    count, time_limit = settings.SITEMAP_CHECK if source.followed_at else settings.SITEMAP_SAMPLE
+    try:
+        visits.read(pacing.due_pages(timezone.now())[:count], time_limit)
+    except HostBusyError as busy:
+        if not (visits.products or (source.followed_at and visits.requests > 1)):
+            raise
+        return busy.wait, ""
+    except (FetchError, NoPriceListError) as error:
+        if not (visits.products and source.followed_at):
+            raise
+        asked = timedelta(seconds=error.retry_after if isinstance(error, FetchError) else 0)
+        return max(settings.SOURCE_RETRY_DELAYS[0], asked), labels.CHECK_CUT_SHORT.format(reason=error)
+    return timedelta(0), ""
+
+
+def _describe_pass(source: PriceSource, pacing: Pacing, daily: int) -> Iterator[str]:
+    pages = SitemapPage.objects.filter(source=source)
+    has_products = Q(is_gone=False) & ~Q(products=[])
+    counts = pages.aggregate(
+        pages=Count("pk"),
+        read=Count("read_at"),
+        unclear=Count("pk", filter=has_products & ~Q(products__contains=[{"is_current": True}])),
+    )
+    duration = pacing.time_for(counts["pages"])
+    unit = timedelta(minutes=1) if duration < timedelta(hours=1) else timedelta(hours=1)
+    yield labels.SITEMAP_PROGRESS.format(
+        **counts, daily=daily, duration=span_in_words(max(round(duration / unit), 1) * unit)
+    )
+    if counts["unclear"]:
+        yield labels.SITEMAP_NOTES["unclear"].format(count=counts["unclear"])
+    yield source.sitemap_note
+
+
+def _write_list(source: PriceSource, now: datetime) -> bytes:
+    """Raises NoPriceListError if no page has had a listing."""
+    rows = _rows(source, now)
+    if (first := next(rows, None)) is None:
+        counts = SitemapPage.objects.filter(source=source).aggregate(pages=Count("pk"), read=Count("read_at"))
+        raise NoPriceListError(labels.SITEMAP_WITHOUT_PRODUCTS.format(**counts))
+    packed = io.BytesIO()
+    with io.TextIOWrapper(gzip.GzipFile(fileobj=packed, mode="w", mtime=0), "utf-8", newline="") as text:
+        csv.writer(text).writerows(chain([COLUMNS, first], rows))
+    return packed.getvalue()
+
+
+def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
+    """Yields a row for each listing. One that is gone or in doubt is out of stock, so that its offer ends at once.
+
+    So is one that was last read long before the shop was followed, or followed again.
+    """
+    pages = SitemapPage.objects.filter(source=source).exclude(products=[]).order_by("url_hash")
+    fresh_since = (source.followed_at or now) - source.every
+    # The merchant's currency is only for shops whose pages never name one.
+    names_currency = pages.filter(products__regex=r'"currency": "[A-Z]').exists()
+    for page in pages.iterator(chunk_size=PAGES_AT_ONCE):
+        is_fresh = not page.is_gone and page.read_at is not None and page.read_at >= fresh_since
+        for each in (PageListing(**stored) for stored in page.products if stored["url"]):  # others were never clear
+            price = each.price if each.currency or not names_currency else ""
+            availability = IN_STOCK if is_fresh and each.is_current and each.in_stock else SOLD_OUT
+            offer = (price, each.currency, availability, each.url, each.image_url)
+            yield listing_id(page.url_hash, each), each.name, each.gtin, *offer, each.producer, each.category

@@ -1,0 +1,164 @@
+"""Decides which variants of a page are clear enough to be listed. Pure.
+
+Nobody confirms these prices, so a variant is listed only if we can tell its size. What a page had before counts too:
+when a bottle sells out, the half bottle that takes its place often has the same name.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from decimal import ROUND_HALF_UP, Decimal
+from hashlib import blake2b
+from urllib.parse import urlsplit
+
+from pricing.following.pasted.bottles import name_with_options
+from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, find_packing
+from pricing.names.listed import read_listing
+from pricing.names.stated_terms import split_title
+
+PREFIX = "sitemap/"  # of a listing's ID
+MAX_LISTINGS = 150  # of a page, with those that it no longer has
+BOTTLE = Packing(1, BOTTLE_ML)
+_UNIT = r"(?:1 ?|100 ?)?(?:l|lt|ltr|lit(?:er|re|ro)|ml)\b\.?"
+_PER_UNIT = re.compile(rf"(?:/|\b(?:per|pro|par|por|je|al|le)\b) ?{_UNIT}|(?<![\w.,]){_UNIT} ?=", re.IGNORECASE)
+
+
+@dataclass(frozen=True, slots=True)
+class PageListing:
+    """A variant, known by its name. Unless it `is_current`, its fields are from when it last was, if ever."""
+
+    name: str
+    is_current: bool = False
+    identity: str | None = None  # its codes, if they tell it from other variants of the same name
+    price: str = ""
+    currency: str = ""
+    in_stock: bool = False
+    gtin: str = ""
+    url: str = ""
+    image_url: str = ""
+    producer: str = ""
+    category: str = ""
+
+
+def listing_id(page_key: str, listing: PageListing) -> str:
+    return f"{PREFIX}{page_key}/{blake2b(listing.name.encode(), digest_size=6).hexdigest()}"
+
+
+def page_of_listing(source_id: str) -> str:
+    return source_id.removeprefix(PREFIX).partition("/")[0]
+
+
+def read_listings(product: PageProduct, url: str, before: Sequence[PageListing]) -> list[PageListing]:
+    """Returns a listing for each name among the variants, and then those that the page no longer has."""
+    known = {each.name: each for each in before}
+    by_name = _group(product.variants, before)
+    listings: dict[str, PageListing] = {}
+    for name, variants in by_name.items():
+        old = known.get(name)
+        is_clear = _has_clear_size(name, product.name, by_name, known)
+        if chosen := _choose(name, variants, old) if is_clear else None:
+            listings[name] = _listing(name, chosen, product, url, old)
+        elif old is None:
+            listings[name] = PageListing(name)
+        else:  # If its codes have not settled the doubt, several sizes may share them.
+            is_shared = not old.identity or old.identity in map(_identity, variants)
+            listings[name] = replace(old, is_current=False, identity=None if is_shared else old.identity)
+    ended = [replace(each, is_current=False) for each in before if each.name not in listings]
+    return [*listings.values(), *ended][:MAX_LISTINGS]
+
+
+def _group(variants: Sequence[Variant], before: Sequence[PageListing]) -> dict[str, list[Variant]]:
+    """Groups the variants in the page's first currency by their names, with the size wherever the page tells it."""
+    currency = next(filter(None, (each.currency for each in variants)), "")
+    variants = [each for each in variants if each.currency in (currency, "")]
+    namesakes = Counter(map(name_with_options, variants))
+    by_name: dict[str, list[Variant]] = defaultdict(list)
+    for variant in variants:
+        name = name_with_options(variant)
+        sized = _sizes_of(name, (each.name for each in before))
+        if not read_listing(name).packing and (namesakes[name] > 1 or sized):
+            same = [each.name for each in before if each.name in sized and "" != each.identity == _identity(variant)]
+            with suppress(UnclearSizeError):
+                if (shown := _shown_packing(variant)) and shown.pack == 1:
+                    same = [f"{name} {shown.size_ml} ml"]
+            name = same[0] if len(same) == 1 else name
+        by_name[name].append(variant)
+    return by_name
+
+
+def _sizes_of(name: str, names: Iterable[str]) -> list[str]:
+    """Returns those of the names that are the same wine with a size."""
+    own = read_listing(name)
+    others = ((each, read_listing(each)) for each in names)
+    return [each for each, other in others if other.packing and (other.name, other.vintage) == (own.name, own.vintage)]
+
+
+def _has_clear_size(name: str, product_name: str, names: Iterable[str], known: Iterable[str]) -> bool:
+    """A variant without a size is the standard bottle, unless another one is, or something unknown sets it apart."""
+    listed, others = read_listing(name), set(names) - {name}
+    if listed.packing:
+        return True
+    if any(read_listing(each).packing == BOTTLE for each in _sizes_of(name, [*others, *known])):
+        return False
+    return not others or len({read_listing(split_title(each)[1]).name for each in (name, product_name)}) == 1
+
+
+def _choose(name: str, variants: list[Variant], old: PageListing | None) -> Variant | None:
+    """Returns the variant that a name stands for, or None if that is in doubt."""
+    packing = read_listing(name).packing
+    if not all(_is_price_of(packing or BOTTLE, each) for each in variants):
+        return None
+    if len({each.price for each in variants}) == 1:
+        only = max(variants, key=lambda each: each.in_stock)
+        if packing or old is None or old.identity == _identity(only) or "" != old.price == _price(only):
+            return only
+    pinned = [each for each in variants if old and old.identity and _identity(each) == old.identity]
+    return pinned[0] if len(pinned) == 1 else None
+
+
+def _is_price_of(packing: Packing, variant: Variant) -> bool:
+    """Returns False if anything says that the price is a lowest one, or for another size or number of bottles."""
+    if variant.range_end or variant.quantity > 1:
+        return False
+    try:
+        shown = _shown_packing(variant)
+    except UnclearSizeError:
+        return False
+    # “€40 a bottle” reads as the standard size, but fits any.
+    return shown is None or shown == packing or (shown.pack == packing.pack and (shown.pack > 1 or shown == BOTTLE))
+
+
+def _shown_packing(variant: Variant) -> Packing | None:
+    """Returns the size in the line with the price. Raises UnclearSizeError."""
+    return find_packing(_PER_UNIT.sub(" ", variant.shown_as))[0]
+
+
+def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: PageListing | None) -> PageListing:
+    price, currency = (old.price, old.currency) if old and not variant.price else (_price(variant), variant.currency)
+    return PageListing(
+        name=name,
+        is_current=True,
+        identity=_identity(variant),
+        price=price,
+        currency=currency,
+        in_stock=variant.in_stock and bool(variant.price),
+        gtin=variant.gtin,
+        url=variant.url if urlsplit(variant.url).netloc == urlsplit(url).netloc else url,
+        image_url=variant.image_url,
+        producer=product.producer,
+        category=product.category,
+    )
+
+
+def _identity(variant: Variant) -> str:
+    parts = urlsplit(variant.url)
+    return " ".join(filter(None, (variant.sku or variant.gtin, parts.query, parts.fragment)))
+
+
+def _price(variant: Variant) -> str:
+    return str(variant.price.quantize(Decimal("0.01"), ROUND_HALF_UP)) if variant.price else ""

@@ -1,0 +1,108 @@
+"""Reads the products of a WooCommerce shop from the Store API, which every shop has since 2021."""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import Any
+from urllib.parse import urljoin, urlsplit
+
+from pricing.catalogues.readers.options import Format
+from pricing.fetching.client import Download
+from pricing.following.shops.price_lists import (
+    MAX_PAGES,
+    CutOffError,
+    HomePage,
+    Kind,
+    ListPage,
+    NoPriceListError,
+    PageCache,
+    PriceList,
+    alert_interval,
+    keep_fields,
+    pack_products,
+    parse_json,
+    probe,
+    with_one_picture,
+)
+from pricing.models import PriceSource
+
+MARKS = re.compile(r"https://api\.w\.org/|/plugins/woocommerce/")
+WOOCOMMERCE_PAGE = 100  # products; the most that a page may have
+
+_API_LINK = re.compile(r"""<link\b[^<>]{0,1000}?https://api\.w\.org/[^<>]{0,1000}>""", re.IGNORECASE)
+_HREF = re.compile(r"""\bhref=["']?([^"'\s>]+)""", re.IGNORECASE)
+_API_FOLDER = re.compile(r"(?:/index\.php)?(?:/wp-json)?/?$")
+_NAMED = {"name": None}
+_WOOCOMMERCE_FIELDS: Mapping[str, Any] = {
+    **dict.fromkeys(("id", "name", "type", "parent", "variation", "permalink", "global_unique_id")),
+    **dict.fromkeys(("is_purchasable", "is_in_stock", "is_on_backorder")),
+    "prices": dict.fromkeys(("price", "currency_code", "currency_minor_unit")),
+    "images": {"src": None},
+    **dict.fromkeys(("categories", "tags", "brands"), _NAMED),
+    "attributes": {"name": None, "has_variations": None, "terms": _NAMED},
+}
+_FROM_PARENT = ("images", "categories", "tags", "brands")  # what variations leave out
+
+
+def find(source: PriceSource, home: HomePage) -> PriceList | None:
+    """Finds the API by the page's link to it. With plain permalinks, that is /index.php?rest_route=/."""
+    link = _API_LINK.search(home.text)
+    href = _HREF.search(link[0]) if link else None
+    try:
+        root = urljoin(home.url, html.unescape(href[1]) if href else "/wp-json/")
+    except ValueError:
+        return None
+    url = f"{re.sub(r'(?:/|%2[Ff])$', '', root)}/wc/store/v1/products"
+    found = probe(partial(_read, url))
+    return found and replace(found, folder=_API_FOLDER.sub("", urlsplit(root).path))
+
+
+def read(source: PriceSource) -> PriceList:
+    return _read(source.url, PageCache(source.cached_pages))
+
+
+def _read(url: str, cache: PageCache) -> PriceList:
+    data = pack_products(_woocommerce_products(url, cache))
+    early_in = alert_interval(len(cache.downloads))
+    return PriceList(Kind.WOOCOMMERCE, url, Format.WOOCOMMERCE_JSON, data, early_in=early_in, cached_pages=cache.pack())
+
+
+def _woocommerce_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
+    """Yields all products, and then the variations of those that have any."""
+    parents: dict[str, dict[str, Any]] = {}
+    for product in _woocommerce_pages(url, "", cache):
+        if product.get("type") == "variable":
+            parents[str(product.get("id"))] = product
+        yield product
+    for variation in _woocommerce_pages(url, "&type=variation", cache) if parents else ():
+        parent = parents.get(str(variation.get("parent")), {})
+        inherited = {name: parent[name] for name in _FROM_PARENT if parent.get(name) and not variation.get(name)}
+        attributes = parent.get("attributes")
+        own = [each for each in attributes if not each.get("has_variations")] if isinstance(attributes, list) else []
+        yield {**variation, **inherited, "attributes": own}
+
+
+def _woocommerce_pages(url: str, query: str, cache: PageCache) -> Iterator[dict[str, Any]]:
+    start = f"{url}&" if "?" in url else f"{url}?"
+    for number in range(1, MAX_PAGES + 1):
+        address = f"{start}per_page={WOOCOMMERCE_PAGE}&page={number}&orderby=id&order=asc{query}"
+        page = cache.read(address, partial(_parse_woocommerce_page, number))
+        yield from page.products
+        if page.is_last:
+            return
+    raise CutOffError(MAX_PAGES * WOOCOMMERCE_PAGE)
+
+
+def _parse_woocommerce_page(number: int, download: Download) -> ListPage:
+    products = parse_json(download)
+    if not isinstance(products, list):
+        raise NoPriceListError("The shop no longer publishes a WooCommerce product list.")
+    pages = download.headers.get("X-WP-TotalPages", "")
+    is_last = not products or (pages.isdecimal() and number >= int(pages))
+    # A full last page keeps its ETag when another page is added after it.
+    etag = "" if is_last and len(products) >= WOOCOMMERCE_PAGE else download.etag
+    return ListPage(list(with_one_picture(keep_fields(products, _WOOCOMMERCE_FIELDS))), is_last, etag)

@@ -1,0 +1,73 @@
+"""Reads the rows of WooCommerce's public product list, the Store API. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+
+from pricing.catalogues.readers.availability import NOT_PUBLISHED
+from pricing.catalogues.readers.columns import SIDE_FIELDS, kind_of
+from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.rows import RawRow, Rows, validate
+from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
+from pricing.names.details import sort_options
+from pricing.names.listed import strip_html
+from pricing.tables.text_stream import Text
+
+MAX_MINOR_UNIT = 4
+_NEXT_OPTION = re.compile(r",(?=[^,:]+:)")  # not the comma of “Size: 1,5 l”
+
+
+def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
+    """Yields a row for each product and variation. A product with variations has no price of its own."""
+    for line, product in read_products(text):
+        if product.get("type") in ("variable", "grouped", "external"):
+            continue
+        prices = product.get("prices")
+        title, own = strip_html(get_text(product, "name")), _attributes(product)
+        # A variation's attributes are one text: “Size: Magnum, Vintage: 2016”.
+        variation = strip_html(get_text(product, "variation"))
+        options = [part.partition(":")[2].strip() for part in _NEXT_OPTION.split(variation)]
+        size, vintage, rest = sort_options(option for option in options if option)
+        is_sold = product.get("is_purchasable", True)
+        kinds = (
+            strip_html(get_text(each, "name")) for name in ("categories", "tags") for each in get_objects(product, name)
+        )
+        has_stock = product.get("is_in_stock", True) or product.get("is_on_backorder", False)
+        row = RawRow(
+            line,
+            source_id=f"woocommerce/{get_text(product, 'id')}",
+            title=" ".join([title, *(option for option in rest if option.lower() not in title.lower())]),
+            size=size or own.get(ColumnKind.SIZE, ""),
+            vintage=vintage or own.get(ColumnKind.VINTAGE, ""),
+            gtin=get_text(product, "global_unique_id"),
+            price=_read_minor_units(prices),
+            currency=get_text(prices, "currency_code"),
+            availability=(IN_STOCK if has_stock else SOLD_OUT) if is_sold else NOT_PUBLISHED,
+            url=get_text(product, "permalink"),
+            image_url=get_text(get_first(product, "images"), "src"),
+            producer=strip_html(get_text(get_first(product, "brands"), "name")) or own.get(ColumnKind.PRODUCER, ""),
+            category=", ".join([*kinds, *(own[kind] for kind in SIDE_FIELDS if kind in own)]),
+        )
+        yield validate(row)
+
+
+def _attributes(product: Mapping[str, Any]) -> dict[ColumnKind, str]:
+    """Returns the product's attributes that have a single term and the name of a known column."""
+    found = {}
+    for attribute in get_objects(product, "attributes"):
+        terms, name = get_objects(attribute, "terms"), get_text(attribute, "name")
+        if len(terms) == 1 and (kind := kind_of(name)):
+            found[kind] = strip_html(get_text(terms[0], "name"))
+    return found
+
+
+def _read_minor_units(prices: Any) -> str:
+    """Writes 2050 with two decimals as 20.50."""
+    digits, unit = get_text(prices, "price"), get_text(prices, "currency_minor_unit") or "2"
+    if not (digits.isascii() and digits.isdigit() and unit.isascii() and unit.isdigit() and len(digits) <= 18):
+        return digits
+    return f"{Decimal(digits).scaleb(-min(int(unit), MAX_MINOR_UNIT)):f}"

@@ -1,0 +1,114 @@
+"""Reads the followed shops for the operators' pages."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from enum import StrEnum
+from urllib.parse import urlsplit
+
+from django.db.models import Exists, OuterRef, Q, QuerySet
+
+from jobs.lib.database import fetch_tuples
+from pricing import labels
+from pricing.fetching.hosts import host_key
+from pricing.following.shops.alerted import alerted_listings
+from pricing.following.sources.services import is_importing
+from pricing.models import CatalogueFile, FetchHost, Offer, PriceSource
+from pricing.offers.store import ALL_OFFERS
+
+Kind = PriceSource.Kind
+INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
+COUNT_WINES = f"""
+SELECT merchant_id, count(DISTINCT wine_id) FROM {ALL_OFFERS} offer
+WHERE merchant_id = ANY(%s) AND withdrawn_at IS NULL GROUP BY merchant_id
+"""  # noqa: S608
+
+
+class ShopState(StrEnum):
+    READING = "reading"  # for the preview
+    PREVIEW = "preview"
+    UNREADABLE = "unreadable"  # there is no preview
+    FOLLOWED = "followed"
+    FAILING = "failing"
+    PAUSED = "paused"
+    STOPPED = "stopped"
+
+
+@dataclass(frozen=True, slots=True)
+class ShopStatus:
+    """A source with the number of wines that its merchant has in stock."""
+
+    source: PriceSource
+    wines: int
+    has_alert: bool
+
+    @property
+    def name(self) -> str:
+        source = self.source
+        return source.merchant.name if source.merchant and source.kind != Kind.PAGE else source.address
+
+    @property
+    def state(self) -> ShopState:
+        source = self.source
+        if source.stopped_at:
+            return ShopState.STOPPED
+        if source.paused_at:
+            return ShopState.PAUSED
+        if source.followed_at:
+            return ShopState.FAILING if source.error else ShopState.FOLLOWED
+        if source.error:
+            return ShopState.UNREADABLE
+        return ShopState.PREVIEW if source.kind else ShopState.READING
+
+    @property
+    def state_label(self) -> str:
+        return labels.SHOP_STATES[self.state]
+
+    @property
+    def next_check(self) -> datetime | None:
+        source = self.source
+        if self.state not in (ShopState.FOLLOWED, ShopState.FAILING):
+            return None
+        return min(filter(None, (source.due_at, source.early_at if self.has_alert else None)), default=None)
+
+
+def all_sources() -> QuerySet[PriceSource]:
+    has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
+    return PriceSource.objects.select_related("merchant").defer("cached_pages").annotate(has_alert=has_alert)
+
+
+def shops() -> QuerySet[PriceSource]:
+    """Returns shops and feeds: first those that are not followed yet, then those that fail."""
+    found = all_sources().exclude(kind__in=[Kind.PAGE, Kind.RATES])
+    return found.alias(is_new=Q(followed_at=None), is_well=Q(error="")).order_by(
+        "-is_new", "is_well", "merchant__name", "address"
+    )
+
+
+def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
+    """Counts the wines of rows of `all_sources`: 1 query."""
+    counts = dict(fetch_tuples(COUNT_WINES, [[source.merchant_id for source in sources if source.merchant_id]]))
+    return [ShopStatus(each, counts.get(each.merchant_id, 0), getattr(each, "has_alert", False)) for each in sources]
+
+
+def count_requests(source: PriceSource, now: datetime) -> int:
+    """Returns how many pages we have asked the source's host for today."""
+    today = FetchHost.objects.filter(host=host_key(urlsplit(source.address)), day=now.date())
+    return today.values_list("requests", flat=True).first() or 0
+
+
+def last_file(source: PriceSource) -> CatalogueFile | None:
+    """Returns the last list, also one that was refused before there was a preview."""
+    return source.file or CatalogueFile.objects.filter(settings__source=source.pk).first()
+
+
+def are_wines_coming(source: PriceSource, now: datetime) -> bool:
+    """Returns whether the source's last list is being imported, or search does not have all its wines yet."""
+    if source.file is None or not source.followed_at:
+        return False
+    if source.file.finished_at is None:
+        return is_importing(source, now)
+    unindexed = Offer.objects.filter(merchant=source.merchant_id, withdrawn_at=None, wine__document=None)
+    return now - source.file.finished_at < INDEXING_TIME and unindexed.exists()

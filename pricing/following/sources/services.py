@@ -1,0 +1,324 @@
+"""Adds, follows, pauses, stops and discards sources. A shop is previewed first, and imported once it is followed."""
+
+from __future__ import annotations
+
+import random
+import re
+from datetime import datetime, timedelta
+from urllib.parse import urlsplit
+
+import structlog
+from django.conf import settings
+from django.db import transaction
+from django.db.models import QuerySet
+from django.utils import timezone
+
+from jobs.lib.database import execute
+from jobs.messages import NewMessage, replace_unstorable
+from jobs.outbox import publish
+from pricing import labels
+from pricing.catalogues import files
+from pricing.constants import CURRENCIES
+from pricing.events import CHECK_SOURCE, READ_PAGE
+from pricing.fetching.addresses import to_ascii
+from pricing.fetching.client import DisallowedError, FetchError
+from pricing.following.shops.folders import are_separate
+from pricing.following.shops.price_lists import NoPriceListError, PriceList, ShopFacts
+from pricing.following.shops.registry import PRICE_LISTS
+from pricing.following.sources import shop_facts
+from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
+from pricing.names.bottle_sizes import BOTTLE_ML
+from security import safe_http
+
+log = structlog.get_logger(__name__)
+MAX_NAME_LENGTH, MAX_ADDRESS_LENGTH = 120, 1_000
+# Tracking parameters, which do not change the page.
+_TRACKING = re.compile(
+    r"utm_\w+|[a-z]*clk?id|gclsrc|[gw]braid|srsltid|igshi?d?|mc_[ce]id|_hs(?:enc|mi)|_g[al]"
+    r"|_(?:pos|sid|ss|psq|fid)|pr_(?:prod_strat|rec_p?id|ref_pid|seq)",  # Shopify's
+    re.IGNORECASE,
+)
+
+
+class SourceRefusedError(Exception):
+    """The address cannot be followed. The message gives the reason."""
+
+
+def read_address(text: str) -> str:
+    """Returns an address as it is stored, without tracking parameters. Raises SourceRefusedError.
+
+    Adds https:// if it is missing.
+    """
+    if "://" not in text and "." not in text:
+        raise SourceRefusedError("This is not a web address. Enter one like https://shop.example.")
+    address = text.strip() if "://" in text else f"https://{text.strip()}"
+    try:
+        parts = safe_http.read_url(address if " " in address else to_ascii(address), allow_http=True)
+    except safe_http.RefusedAddressError as error:
+        raise SourceRefusedError(str(error)) from error
+    query = "&".join(without_tracking(parts.query))
+    address = parts._replace(path="" if parts.path == "/" else parts.path, query=query, fragment="").geturl()
+    if len(address) > MAX_ADDRESS_LENGTH:
+        raise SourceRefusedError(f"The address has more than {MAX_ADDRESS_LENGTH:,} characters.")
+    return address
+
+
+def without_tracking(query: str) -> list[str]:
+    """Returns the parameters of an address that decide what it shows."""
+    return [each for each in query.split("&") if not _TRACKING.fullmatch(each.partition("=")[0])]
+
+
+def check_command(source: PriceSource) -> NewMessage:
+    """Returns the command for a check. Pages have their own, since users wait and a shop can take half an hour."""
+    command = READ_PAGE if source.kind == PriceSource.Kind.PAGE else CHECK_SOURCE
+    return NewMessage(command, str(source.pk), {"source_id": source.pk})
+
+
+def next_check_at(source: PriceSource, now: datetime) -> datetime:
+    """Returns when a source is due after a success. Jitter spreads the checks of sources that were added together."""
+    return now + source.every * random.uniform(0.9, 1.1)  # noqa: S311
+
+
+def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
+    """Returns how long to wait after a failure: longer after each one, and at least as long as the shop asks."""
+    delays = settings.SOURCE_RETRY_DELAYS
+    delay = max(delays[min(source.failures, len(delays) - 1)], timedelta(seconds=error.retry_after if error else 0))
+    return delay * random.uniform(1.0, 1.2)  # noqa: S311
+
+
+def save_failure(source: PriceSource, reason: str, error: FetchError | None = None) -> None:
+    """Saves why a source could not be read and when to try again, or stops following it.
+
+    We stop after robots.txt has forbidden us for ROBOTS_GRACE_PERIOD, without another result in between.
+    """
+    now = timezone.now()
+    since: datetime | None = None
+    should_stop = False
+    if isinstance(error, DisallowedError):
+        since = source.forbidden_since or now
+        if source.followed_at and since <= now - settings.ROBOTS_GRACE_PERIOD:
+            should_stop, reason = True, labels.BLOCKED_BY_ROBOTS
+    with transaction.atomic():
+        PriceSource.objects.filter(pk=source.pk).update(
+            checked_at=now,
+            due_at=now + retry_delay(source, error),
+            early_at=None,
+            failures=source.failures + 1,
+            forbidden_since=since,
+            error=reason,
+        )
+        if should_stop:
+            stop(source=source, now=now, reason=reason)
+    log.info("source.failed", source=source.pk, failures=source.failures + 1, reason=reason)
+
+
+def add_source(*, address: str) -> PriceSource:
+    """Adds a shop that has to be read for a preview. Raises SourceRefusedError."""
+    address = read_address(address)
+    # A user may have pasted the shop's address in place of a bottle's.
+    PriceSource.objects.filter(address=address, kind=PriceSource.Kind.PAGE, followed_at=None).delete()
+    source, _ = PriceSource.objects.get_or_create(address=address)
+    if source.followed_at and not source.stopped_at:
+        raise SourceRefusedError("You already follow this shop.")
+    has_ended = source.stopped_at and not (is_importing(source, timezone.now()) or current_listings(source).exists())
+    if has_ended and source.kind in PRICE_LISTS:  # It may have another system, market or sitemap by now.
+        source.delete()
+        return PriceSource.objects.create(address=address)
+    return source
+
+
+def read_for_preview(*, address: str) -> PriceSource:
+    """Adds a shop, and queues the check that makes its preview. Raises SourceRefusedError."""
+    with transaction.atomic():
+        source = add_source(address=address)
+        check_now(source=source)
+    return source
+
+
+def check_now(*, source: PriceSource) -> None:
+    """Queues an immediate check of a source. One without a preview loses its error, since somebody waits for it."""
+    with transaction.atomic():
+        PriceSource.objects.filter(pk=source.pk, followed_at=None).update(error="")
+        publish([check_command(source)])
+
+
+def follow(*, source: PriceSource, now: datetime, name: str = "", currency: str = "") -> None:
+    """Follows a shop whose preview was confirmed, or one that was stopped, and queues the import of its list.
+
+    `name` and `currency` replace those that the shop gave. Raises SourceRefusedError.
+    """
+    with transaction.atomic():
+        locked = (
+            PriceSource.objects.select_for_update(of=("self",)).select_related("merchant", "file").get(pk=source.pk)
+        )
+        if locked.followed_at and not locked.stopped_at:
+            return
+        if not locked.kind:
+            raise SourceRefusedError("We haven’t found a price list at this address yet.")
+        file, merchant = locked.file, locked.merchant
+        if merchant is not None:
+            _update_merchant(merchant, name, currency, locked.stated if locked.followed_at is None else None)
+        PriceSource.objects.filter(pk=source.pk).update(
+            followed_at=now, stopped_at=None, is_blocked=False, preview=None, failures=0, error="", succeeded_at=None
+        )
+        if file is None or locked.stopped_at or file.as_of < now - locked.every:
+            publish([check_command(locked)])
+            return
+        if currency and file.settings:
+            file.settings["file"]["currency"] = currency
+            file.save(update_fields=["settings"])
+        queue_import(file)
+
+
+def _update_merchant(merchant: Merchant, name: str, currency: str, stated: ShopFacts | None) -> None:
+    try:
+        shop_facts.adopt(merchant, stated or ShopFacts(), ShopFacts())
+    except NoPriceListError as error:
+        raise SourceRefusedError(str(error)) from error
+    if name and Merchant.objects.filter(name=name).exclude(pk=merchant.pk).exists():
+        raise SourceRefusedError("Another shop already has this name.")
+    merchant.name, merchant.currency = name or merchant.name, currency or merchant.currency
+    merchant.save(update_fields=["name", "currency"])
+
+
+def pause(*, source: PriceSource, now: datetime) -> bool:
+    """Stops checking a followed shop, whose offers stay as they are. Returns False if there is nothing to pause."""
+    followed = PriceSource.objects.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None, paused_at=None)
+    return bool(followed.exclude(kind=PriceSource.Kind.PAGE).update(paused_at=now))
+
+
+def resume(*, source: PriceSource) -> bool:
+    """Checks a paused shop at once, and then as before. Returns False if it was not paused."""
+    with transaction.atomic():
+        if not PriceSource.objects.filter(pk=source.pk, paused_at__isnull=False).update(paused_at=None):
+            return False
+        check_now(source=source)
+    return True
+
+
+def remove(*, source: PriceSource, now: datetime) -> None:
+    """Stops following a source. If we had stopped already, the operator has now seen why."""
+    with transaction.atomic():
+        stop(source=source, now=now)
+        PriceSource.objects.filter(pk=source.pk).update(error="")
+
+
+def stop(*, source: PriceSource, now: datetime, reason: str = "") -> None:
+    """Stops following a shop or page. A worker then marks its offers as out of stock.
+
+    Without a `reason` it is an operator's decision, which no user undoes by pasting the page again.
+    """
+    with transaction.atomic():
+        followed = PriceSource.objects.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None)
+        is_blocked = source.kind == PriceSource.Kind.PAGE and not reason
+        if followed.update(stopped_at=now, paused_at=None, error=reason, is_blocked=is_blocked):
+            publish([check_command(source)])
+
+
+def is_importing(source: PriceSource, now: datetime) -> bool:
+    """Returns whether the last list of a source is still being imported, and has not timed out."""
+    file = source.file
+    return (
+        file is not None
+        and file.status not in CatalogueFile.FINISHED
+        and now - file.received_at < settings.CATALOGUE_ORDER_TIMEOUT
+    )
+
+
+def current_listings(source: PriceSource) -> QuerySet[Listing]:
+    """Returns the listings with a price that are no newer than the last list of a source."""
+    if source.merchant_id is None or source.file is None:
+        return Listing.objects.none()
+    return Listing.objects.filter(merchant=source.merchant_id, price__isnull=False, occurred_at__lte=source.file.as_of)
+
+
+def discard(*, source: PriceSource) -> None:
+    """Deletes a source that was never followed, with the merchant that was created for it."""
+    with transaction.atomic():
+        if not PriceSource.objects.select_for_update(of=("self",)).filter(pk=source.pk, followed_at=None):
+            return
+        merchant = source.merchant
+        CatalogueFile.objects.filter(settings__source=source.pk).delete()
+        source.delete()
+        if merchant is None or merchant.created_at < source.created_at:
+            return
+        references = [each.field for each in Merchant._meta.related_objects if each.name != "catalogue_settings"]
+        constraints = [field for field in references if getattr(field, "db_constraint", True)]
+        if not any(field.model._base_manager.filter(**{field.name: merchant}).exists() for field in constraints):
+            # Not merchant.delete(), which also deletes from the tables of keys. Workers have no right to that.
+            CatalogueSettings.objects.filter(merchant=merchant).delete()
+            execute("DELETE FROM pricing_merchant WHERE id = %s", [merchant.pk])
+
+
+def queue_import(file: CatalogueFile) -> None:
+    with transaction.atomic():
+        CatalogueFile.objects.filter(pk=file.pk).update(queued=True)
+        publish([files.import_command(file)])
+
+
+def find_merchant(found: PriceList) -> Merchant:
+    """Returns the merchant with the shop's website, or creates one. Raises SourceRefusedError."""
+    for merchant in merchants_at(found.website):
+        source = merchant.sources.exclude(kind=PriceSource.Kind.PAGE).select_related("file").first()  # the only one
+        if source and _is_other_shop(source, found):
+            continue
+        if source and not source.stopped_at:
+            raise SourceRefusedError(f"You already follow this shop as {source}.")
+        if sent_files(merchant).exists():
+            raise SourceRefusedError(f"{merchant} sends us price lists, so there is no need to follow the shop.")
+        if source:  # The shop has moved, or is followed only in part from now on.
+            if is_importing(source, timezone.now()) or current_listings(source).exists():
+                raise SourceRefusedError(f"We are still removing the offers of {source}. Try again in a minute.")
+            source.delete()
+        return merchant
+    name = found.name
+    if Merchant.objects.filter(name=name).exists() and merchants_at(found.website):  # its host may be taken too
+        name = found.url.partition("://")[2]
+    return create_merchant(website=found.website, name=name, currency=found.facts.get("currency", ""))
+
+
+def _is_other_shop(source: PriceSource, found: PriceList) -> bool:
+    """Returns whether a list on the host of a source is of another shop: in another folder, or with other links."""
+    if not source.kind == found.kind == PriceSource.Kind.FEED:
+        return are_separate(source.folder, found.folder)
+    has_moved = source.stopped_at and not are_separate(
+        *(urlsplit(each.url).path.rpartition("/")[0] for each in (source, found))
+    )
+    return not (has_moved or Listing.objects.filter(merchant=source.merchant_id, url__in=found.links).exists())
+
+
+def create_merchant(*, website: str, name: str, currency: str) -> Merchant:
+    """Creates the merchant of a shop that was found on the web."""
+    name, host = " ".join(replace_unstorable(name).split())[:MAX_NAME_LENGTH], host_of(website)
+    merchant_id = _merchant_id(host)
+    return Merchant.objects.create(
+        id=merchant_id,
+        name=next((each for each in (name, host) if each and not Merchant.objects.filter(name=each)), merchant_id),
+        website=website,
+        currency=currency if currency in CURRENCIES else "",
+        default_size_ml=BOTTLE_ML,
+        adds_wines=True,
+    )
+
+
+def sent_files(merchant: Merchant) -> QuerySet[CatalogueFile]:
+    """Returns the price lists that a merchant sent. A file without settings may be a download that was interrupted."""
+    return merchant.catalogue_files.filter(settings__isnull=False).exclude(settings__has_key="source")
+
+
+def merchants_at(url: str) -> list[Merchant]:
+    """Returns the merchants whose website has the same host."""
+    host = host_of(url)
+    return [each for each in Merchant.objects.filter(website__icontains=host) if host_of(each.website) == host]
+
+
+def host_of(url: str) -> str:
+    return urlsplit(url).netloc.lower().removeprefix("www.")
+
+
+def _merchant_id(host: str) -> str:
+    """Returns a free ID made of the host: mch_corner_cellars_example."""
+    wanted = "mch_" + re.sub(r"[^a-z0-9]+", "_", host).strip("_")[:30]
+    taken = set(Merchant.objects.filter(pk__startswith=wanted).values_list("pk", flat=True))
+    free = (wanted, *(f"{wanted}_{number}" for number in range(2, len(taken) + 2)))
+    return next(each for each in free if each not in taken)

@@ -1,0 +1,130 @@
+"""Reads the fields that the webhooks of all shop systems have: names, options, prices, ids. Pure; imports no models.
+
+An option that is neither a size nor a vintage becomes part of the name. An empty, null or zero price means no price.
+"""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import ROUND_HALF_UP, Decimal
+from typing import Any
+
+from pricing.feeds import fields
+from pricing.feeds.errors import FeedError
+from pricing.feeds.strict_json import Number
+from pricing.names.details import sort_options
+from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
+
+LONGEST_TITLE = 400
+LONGEST_OPTION = 255  # as long as Shopify allows
+LONGEST_PRODUCER, LONGEST_CATEGORY = 200, 500  # as in the table of listings
+LONGEST_NAME = 500  # of a listing, with its options
+LONGEST_NUMBER = 20  # digits; both shops count in 64 bits
+# A net price that the shop calculated from a gross one, such as 16.528926.
+_FRACTION_OF_A_CENT = re.compile(r"[0-9]{1,12}\.[0-9]{3,30}")
+_WHOLE_NUMBER = re.compile(r"-?[0-9]{1,7}")
+
+
+@dataclass(frozen=True, slots=True)
+class ProductFamily:
+    """The product of a webhook, or of its variation. `variations` is None if the webhook does not list them."""
+
+    product: str
+    is_variation: bool = False
+    is_sold: bool = True
+    variations: frozenset[str] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ShopUpdate:
+    """The content of a webhook: prices, and which other listings the merchant no longer sells since `occurred_at`.
+
+    `removed` is the source id of a listing, or a prefix of several that ends with a slash. Listings in `prices` are not
+    removed, nor are those in `remaining`, which the shop still sells but the webhook had no room to describe.
+    """
+
+    prices: list[ListedPrice]
+    removed: str | None
+    occurred_at: datetime
+    remaining: frozenset[str] = frozenset()
+    family: ProductFamily | None = None
+
+
+def describe(
+    title: str, options: Iterable[str], *, gtin: str, producer: str = "", category: str = ""
+) -> ListingDetails:
+    """Reads a listing from a product's title and the options of its variant: size, vintage, or more of the name."""
+    size, vintage, rest = sort_options(options)
+    return read_listing(
+        " ".join([title, *rest])[:LONGEST_NAME],
+        size=size,
+        vintage=vintage,
+        gtin=gtin,
+        producer=producer,
+        category=category,
+    )
+
+
+def names(*values: Any, longest: int) -> str:
+    """Joins texts, and the names of objects in lists. They only describe a wine, so anything else is left out."""
+    flat = [each for value in values for each in (value if isinstance(value, list) else [value])]
+    found = (each.get("name") if isinstance(each, dict) else each for each in flat)
+    return ", ".join(strip_html(each).strip() for each in found if isinstance(each, str) and each.strip())[:longest]
+
+
+def price(value: Any, field: str, currency: str) -> Decimal | None:
+    """Reads a price, rounded to the cent, or None if there is none. Raises FeedError if it is invalid."""
+    digits = value.text if isinstance(value, Number) else value
+    if isinstance(digits, str) and _FRACTION_OF_A_CENT.fullmatch(digits):
+        digits = str(Decimal(digits).quantize(Decimal("0.01"), ROUND_HALF_UP))
+    if digits in (None, "") or (isinstance(digits, str) and not digits.strip("0.")):
+        return None
+    return fields.read_price(digits, field, currency)
+
+
+def numeric_id(value: Any, field: str) -> str:
+    """Reads the ID of a product or variant."""
+    digits = value.text if isinstance(value, Number) else ""
+    if not (digits.isascii() and digits.isdigit() and len(digits) <= LONGEST_NUMBER):
+        raise FeedError(422, "invalid_product", "The ID must be a whole number.", field=field)
+    return digits
+
+
+def text(value: Any, field: str, *, longest: int) -> str:
+    """Reads an optional text. WordPress stores names as HTML, so “Château” can be “Ch&acirc;teau”."""
+    if value is None:
+        return ""
+    if not isinstance(value, str) or len(value) > longest:
+        raise FeedError(422, "invalid_product", f"This must be a text of at most {longest:,} characters.", field=field)
+    return html.unescape(value).strip()
+
+
+def bottles(value: Any) -> int | None:
+    """Reads the number of bottles in stock. A negative number, caused by overselling, counts as 0."""
+    digits = value.text if isinstance(value, Number) else ""
+    return max(int(digits), 0) if _WHOLE_NUMBER.fullmatch(digits) else None
+
+
+def link(value: Any) -> str:
+    """Reads an optional URL. It is checked when it is stored, and never a reason to refuse a price."""
+    return value if isinstance(value, str) else ""
+
+
+def first_image(images: Any) -> str:
+    """Returns the URL of a product's first picture, or ""."""
+    first = images[0] if isinstance(images, list) and images else None
+    return link(first.get("src")) if isinstance(first, dict) else ""
+
+
+def product(document: Any) -> dict[str, Any]:
+    if not isinstance(document, dict):
+        raise FeedError(422, "expected_object", "A product must be a JSON object.")
+    return document
+
+
+class UnknownTopicError(Exception):
+    """The webhook is valid, but not about products."""

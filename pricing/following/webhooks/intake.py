@@ -1,0 +1,131 @@
+"""Records a shop system's webhook: its listings once, or a dead letter if it cannot be read.
+
+Guarantee: listings and events, or the dead letter, are committed together with the raw body and the stored answer. Of
+several concurrent copies, only one is recorded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
+from types import ModuleType
+from typing import Any
+
+import structlog
+from django.db import transaction
+
+from jobs.lib import tracing
+from jobs.lib.database import execute
+from jobs.messages import NewMessage, replace_unstorable
+from jobs.worker.failures import dead_letter_unpublished
+from pricing.feeds import idempotency, intake, raw_requests
+from pricing.feeds.errors import FeedError
+from pricing.feeds.idempotency import Answer
+from pricing.feeds.observations import ObservationBatch
+from pricing.feeds.raw_requests import FeedRequest
+from pricing.feeds.strict_json import parse_json
+from pricing.following.pasted import documents as page_documents
+from pricing.following.shops.registry import WEBHOOKS
+from pricing.following.shops.shopify import webhook as shopify
+from pricing.following.shops.woocommerce.variations import apply_product_state
+from pricing.following.webhooks import silence
+from pricing.following.webhooks.common import ShopUpdate
+from pricing.listings import services as listings_services
+from pricing.listings.services import ListingResult
+from pricing.models import Merchant
+
+log = structlog.get_logger(__name__)
+
+SYSTEMS: dict[str, ModuleType] = {
+    **WEBHOOKS,
+    page_documents.SYSTEM: page_documents,  # read by us, so it has no webhooks
+}
+CONSUMER = "feed-intake"  # of the dead letters
+UNREADABLE = "feed.webhook_unreadable"
+LONGEST_EXCERPT = 20_000
+LONGEST_TOPIC = 100
+UNKNOWN_TOPIC = "unknown topic"  # `ignored` in the answer
+
+COUNT_IGNORED = """
+INSERT INTO pricing_ignoredwebhook AS stored (merchant_id, system, count, last_topic, last_at)
+VALUES (%s, %s, 1, %s, %s)
+ON CONFLICT (merchant_id, system) DO UPDATE SET
+    count = stored.count + 1, last_topic = excluded.last_topic, last_at = greatest(stored.last_at, excluded.last_at)
+"""
+
+
+def read(request: FeedRequest) -> ShopUpdate:
+    """Reads a webhook. Raises FeedError if it cannot be read, and UnknownTopicError."""
+    document = parse_json(request.body, drop_unstorable=True)
+    adapt: Callable[..., ShopUpdate] = SYSTEMS[request.source].adapt
+    return adapt(request.headers, document, currency=request.merchant.currency, now=request.received_at)
+
+
+def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) -> Answer:
+    """Records what was read, or the error as a dead letter, once for each idempotency key."""
+
+    def record(_new: Sequence[int], _prepared: None) -> list[Answer]:
+        attributes = {**request.attributes, **raw_requests.save_body(request)()}
+        if not request.merchant.website and shopify.DOMAIN in request.headers:
+            request.merchant.website = f"https://{request.headers[shopify.DOMAIN]}"  # for links; not saved
+        silence.record_webhook(merchant=request.merchant, system=request.source, now=request.received_at)
+        if isinstance(update, FeedError):
+            return [_dead_letter(request, update, attributes)]
+        results = record_update(request.merchant, update, attributes, request.received_at)
+        return [_render(results)]
+
+    [answer] = idempotency.once(request, [ObservationBatch(key=key)], record)
+    return answer
+
+
+def record_update(
+    merchant: Merchant, update: ShopUpdate, attributes: Mapping[str, str], now: datetime
+) -> list[ListingResult]:
+    """Records the prices and removed listings of a webhook."""
+    with transaction.atomic(savepoint=False):
+        adjusted = apply_product_state(merchant, update)
+        return listings_services.record_prices(
+            merchant=merchant,
+            prices=adjusted.prices,
+            removed=adjusted.removed,
+            removed_at=adjusted.occurred_at,
+            remaining=adjusted.remaining,
+            attributes=attributes,
+            now=now,
+        )
+
+
+def ignore(request: FeedRequest, topic: str) -> Answer:
+    """Counts a webhook that is not about products, and stores the last topic, so that an operator can switch it off."""
+    topic = replace_unstorable(topic[:LONGEST_TOPIC])
+    execute(COUNT_IGNORED, [request.merchant.pk, request.source, topic, request.received_at])
+    log.info("feed.unknown_topic", system=request.source, topic=topic)
+    return {**_render([]), "ignored": UNKNOWN_TOPIC}
+
+
+def _dead_letter(request: FeedRequest, error: FeedError, attributes: dict[str, str]) -> Answer:
+    excerpt = raw_requests.mask_secrets(request.body[:LONGEST_EXCERPT].decode(errors="replace"))
+    message = NewMessage(
+        type=UNREADABLE,
+        key=request.merchant.pk,
+        body={"merchant_id": request.merchant.pk, "source": request.source, "excerpt": excerpt},
+        attributes=tracing.with_trace(attributes),
+    )
+    dead_letter_unpublished(CONSUMER, message, error)
+    log.warning("feed.unreadable", source=request.source, code=error.code, field=error.field)
+    return {**_render([]), "unreadable": {"code": error.code, "message": error.message, "field": error.field}}
+
+
+def _render(results: Sequence[ListingResult]) -> Answer:
+    return {
+        "accepted": len(results),
+        "duplicate": False,
+        "results": [_render_result(result) for result in results],
+        "event_ids": [each.outcome.event_id for each in results if each.outcome and each.outcome.event_id],
+    }
+
+
+def _render_result(result: ListingResult) -> dict[str, Any]:
+    if result.outcome:
+        return {"listing": result.source_id, **intake.render_result(result.outcome)}
+    return {"listing": result.source_id, "applied": False, "reason": str(result.kept)}

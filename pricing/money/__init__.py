@@ -1,0 +1,1 @@
+"""Reads, writes and converts amounts of money. Pure: the stored exchange rates are in currencies/."""

@@ -1,0 +1,110 @@
+"""Reads prices as people type them: “230,50”, “$1,250”, “1.250,50 €” or “CHF 1'250.–”.
+
+Writes them for pages and emails, in the format of the reader's region.
+"""
+
+from __future__ import annotations
+
+import re
+from decimal import Decimal
+from functools import cache
+
+from babel import Locale
+from babel.numbers import NumberPattern, get_currency_precision, get_currency_symbol, parse_pattern
+
+from pricing.constants import CURRENCIES
+from pricing.money.conversion import Converted
+from pricing.regions.formats import RegionFormat, current_format
+
+SIGNS = {"USD": "$", "EUR": "€", "GBP": "£", "JPY": "¥"}  # other currencies get their code
+ENGLISH = Locale("en")
+NO_BREAK = "\u00a0"
+_SIGN = re.compile(r"^(?:[A-Z]{3}|[$€£¥])|(?:[A-Z]{3}|[$€£¥])$", re.IGNORECASE)
+# Between digits only before three of them: “12 50” may mean 12.50.
+_SPACE = re.compile(r"(?<![0-9])\s+|\s+(?![0-9])|(?<=[0-9])[\s'’](?=[0-9]{3}(?![0-9]))")
+_NO_CENTS = re.compile(r"[.,](?:-|–|—)$")
+# Thousands in groups of three, and at most two decimals: so 1.250 and 1,250 can only mean 1250.
+_AMOUNT = re.compile(
+    r"(?P<whole>[0-9]+|[1-9][0-9]{0,2}(?P<mark>[.,])[0-9]{3}(?:(?P=mark)[0-9]{3})*)(?:[.,](?P<cents>[0-9]{1,2}))?"
+)
+_LAKHS = re.compile(r"[1-9][0-9]?(?:,[0-9]{2})+,[0-9]{3}(?:\.[0-9]{1,2})?")
+_CURRENCY_OF_SIGN = {sign: code for code, sign in SIGNS.items()}
+# Amounts and percentages in the default format.
+_WRITTEN = re.compile(
+    rf"(?P<sign>[$€£¥]|\b[A-Z]{{3}}{NO_BREAK})(?P<amount>[0-9]{{1,3}}(?:,[0-9]{{3}})*(?:\.[0-9]{{2}})?)|[0-9]+\.[0-9]%"
+)
+
+
+class UnclearAmountError(ValueError):
+    """Three digits follow the reader's decimal mark: “12,500” in Germany may be a slip for 12,50 or for 12.500."""
+
+
+def read_amount(text: str) -> Decimal:
+    """Returns an amount with two decimals. Raises ValueError if the text is not an amount or has more decimals.
+
+    Other regions' notations are accepted where they can mean only one thing.
+    """
+    region = current_format()
+    plain = _NO_CENTS.sub("", _SIGN.sub("", _SPACE.sub("", text)))
+    if region.has_lakhs and _LAKHS.fullmatch(plain):
+        plain = plain.replace(",", "")
+    found = _AMOUNT.fullmatch(plain) if plain.isascii() else None
+    if found is None or (found["mark"] and found["cents"] and plain[found.end("whole")] == found["mark"]):
+        raise ValueError("not an amount")
+    if region.country and not found["cents"] and plain.count(region.decimal_mark) == 1:
+        raise UnclearAmountError("not an amount")
+    whole = re.sub("[.,]", "", found["whole"])
+    return Decimal(f"{whole}.{(found['cents'] or '').ljust(2, '0')}")
+
+
+def names_other_currency(text: str, currency: str) -> bool:
+    """Returns whether an amount has another currency's sign or code. “$” can mean any dollar, and “¥” the yuan."""
+    own = {currency, get_currency_symbol(currency, ENGLISH)[-1], "$" if currency.endswith("D") else ""}
+    signs = {sign.upper() for sign in _SIGN.findall(text.strip())}
+    return any(sign in CURRENCIES or sign in _CURRENCY_OF_SIGN for sign in signs - own)
+
+
+def currency_sign(currency: str) -> str:
+    return SIGNS.get(currency, currency)
+
+
+def format_money(amount: Decimal, currency: str, *, short: bool = False) -> str:
+    """Returns “$1,234.50”, “1.234,50 €” or “CHF 88.00”, after “≈” if it is converted. `short` omits zero cents."""
+    region, is_whole = current_format(), short and amount == amount.to_integral_value()
+    pattern = _pattern(currency, is_whole, region)
+    text = region.marks(pattern.apply(amount or Decimal(0), ENGLISH, currency=currency, currency_digits=False))  # no −0
+    return f"≈{NO_BREAK}{text}" if isinstance(amount, Converted) else text
+
+
+def localize_amounts(text: str) -> str:
+    """Rewrites the amounts and percentages of a stored sentence, which has the default format, for the reader."""
+
+    def rewrite(found: re.Match[str]) -> str:
+        if not found["sign"]:
+            return current_format().marks(found[0])
+        currency = _CURRENCY_OF_SIGN.get(found["sign"], found["sign"].strip())
+        return format_money(Decimal(found["amount"].replace(",", "")), currency)
+
+    return _WRITTEN.sub(rewrite, text)
+
+
+def format_original(amount: Decimal | None) -> str:
+    """Returns the amount that a converted one was made from, or ""."""
+    return format_money(*amount.original) if isinstance(amount, Converted) and amount.original else ""
+
+
+def format_price(amount: Decimal, currency: str) -> str:
+    """Returns “€39.00”, or “≈ €135.29 (£115.00)” for a converted amount."""
+    text, original = format_money(amount, currency), format_original(amount)
+    return f"{text} ({original})" if original else text
+
+
+@cache
+def _pattern(currency: str, is_whole: bool, region: RegionFormat) -> NumberPattern:
+    """Returns a pattern of our own, since Babel's has no space after a code and a hyphen as its minus."""
+    decimals = 0 if is_whole else min(get_currency_precision(currency), 2)
+    digits = f"{'#,#' if region.has_lakhs else ''}#,##0.{'0' * decimals}".rstrip(".")
+    sign = "¤" if currency in SIGNS else "¤¤"
+    space = NO_BREAK if region.is_sign_apart or currency not in SIGNS else ""
+    positive = space.join((sign, digits) if region.is_sign_first else (digits, sign))
+    return parse_pattern(f"{positive};−{positive}")

@@ -1,0 +1,1 @@
+"""Reads and compares the names of wines. Pure: listings/ stores what matching.py decides."""

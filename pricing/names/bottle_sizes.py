@@ -1,0 +1,288 @@
+"""Reads the number and size of bottles in a text: “6 x 75cl”, “case of 6 Magnums”, “Demi”. Pure.
+
+An ambiguous text, or a case without a number of bottles, is refused. So a case or another size never counts as a
+standard bottle.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from dataclasses import dataclass
+from decimal import Decimal
+from functools import lru_cache
+
+from pricing.text import fold
+
+BOTTLE_ML = 750
+SIZE_NAMES = {375: "Half bottle", 1_500: "Magnum", 3_000: "Double magnum", 6_000: "Imperial"}
+QUARTER_ML = Decimal("187.5")  # stored as 187
+MAX_TEXT_LENGTH = 500
+MAX_PACK = 144  # larger numbers mean something else
+# The sizes of bottles and bags that exist, in millilitres. Any other size is a typing error, such as 750 cl.
+KNOWN_ML = frozenset(
+    {
+        *(50, 100, 180, 187, 200, 250, 300, 330, 341, 350, 355, 360, 375, 440, 473, 500, 568, 600, 620, 640, 650),
+        *(700, 710, 720, 750, 1000, 1500, 1750, 1800, 2000, 2250, 2500, 3000, 4000, 4500, 5000, 6000, 8000, 9000),
+        *(10_000, 12_000, 15_000, 16_000, 18_000, 20_000, 25_000, 26_000, 27_000, 30_000),
+    }
+)
+# The possible sizes of a name. A Jéroboam is four bottles in Champagne and Burgundy, and six in Bordeaux.
+NAMED_ML: dict[str, tuple[int, ...]] = {
+    "quarter bottles?": (187,),
+    "(?:piccolos?|splits?)": (187, 200),
+    "clavelins?": (620,),
+    "(?:double magnums?|doppelmagnums?)": (3000,),
+    "magnums?": (1500,),
+    "(?:marie jeanne)": (2250, 2500),
+    "jeroboams?": (3000, 4500, 5000),
+    "rehoboams?": (4500,),
+    "(?:methuselahs?|mathusalems?)": (6000,),
+    "salmanazars?": (9000,),
+    "(?:balthazars?|balthasars?)": (12_000,),
+    "(?:nebuchadnezzars?|nabuchodonosors?)": (15_000,),
+}
+# Names that also occur in the names of wines (Brut Impérial). They count only in a text about the size alone.
+NAMED_ALONE_ML: dict[str, tuple[int, ...]] = {"imperiale?s?": (6000,), "(?:melchiors?|solomons?)": (18_000, 20_000)}
+UNITS_ML = {"ml": 1, "cl": 10, "dl": 100, "l": 1000}
+UNCLEAR_BARE = frozenset({100, 300, 600, 2000})  # without a unit these may be millilitres, centilitres or a vintage
+ROUNDED_ML = {190: 187, 370: 375, 380: 375}  # lists with two decimals: 0.38 l
+OUNCE_ML = Decimal("29.5735")  # US fluid ounce. Labels round it, so the nearest size within 1% counts.
+
+
+@dataclass(frozen=True, slots=True)
+class Packing:
+    """A number of bottles of one size."""
+
+    pack: int
+    size_ml: int
+
+
+class UnclearSizeError(Exception):
+    """The size is missing or ambiguous. The message gives the reason."""
+
+
+@lru_cache(maxsize=500)  # a column has few different sizes
+def read_packing(text: str) -> Packing:
+    """Reads a text about the size alone, such as a cell or the name of a variant. Raises UnclearSizeError.
+
+    Numbers without a unit mean what they usually do in price lists: `750` millilitres, `75` centilitres, `0.75` litres.
+    """
+    if bare := _BARE.fullmatch(text.strip()):
+        return Packing(1, _size_without_unit(Decimal(bare[1].replace(",", "."))))
+    facts = _SizeParser(_ALONE, text)
+    if facts.rest.strip(" ,.;:()[]/+&"):
+        raise UnclearSizeError("The text contains more than a size.")
+    found = facts.packing()
+    if found is None:
+        raise UnclearSizeError("The bottle size is missing.")
+    return found
+
+
+def find_packing(title: str) -> tuple[Packing | None, str]:
+    """Returns the packing in a title, or None, and the rest of the title, normalized. Raises UnclearSizeError."""
+    facts = _SizeParser(_IN_TITLE, title)
+    return facts.packing(), " ".join(facts.rest.split())
+
+
+def names_one_bottle(text: str) -> bool:
+    """Returns whether a text about the size says that it is one bottle, and not only how large a bottle is."""
+    return bool(re.match(rf"\s*(?:1\s*x|(?:1\s*)?{_BOTTLE}\s*$)", fold(text).replace("×", "x")))
+
+
+def find_packing_words(folded: str) -> list[tuple[int, int]]:
+    """Returns where the words about packs and sizes begin and end in a normalized title."""
+    return [found.span() for found in _IN_TITLE.finditer(folded) if not found["other"]]
+
+
+# The grammar, for normalized text.
+_NUMBER = r"[0-9]{1,5}(?:[.,][0-9]{1,4})?"
+_LITRES = r"l|lt|ltrs?|lit(?:re|er)s?|litros?|litri"
+_OUNCES = r"(?:fl\.?\s*)?oz\.?|fluid\s+ounces?|ounces?"
+_UNIT = (
+    rf"(?:(?P<ml>ml|millilit(?:re|er)s?)|(?P<cl>cl|centilit(?:re|er)s?)|(?P<dl>dl)|(?P<oz>{_OUNCES})|(?P<l>{_LITRES}))"
+)
+_ANY_UNIT = re.sub(r"\?P<\w+>", "?:", _UNIT)
+_BOTTLE = (
+    r"(?:bottles?|bouteilles?|btls?|btl?s?|flaschen?|bottigli[ae]|botellas?|fles(?:sen)?|flask(?:a|or|er?)|pulloa?)"
+)
+_WOODEN = r"owc|occ|ocb|cbo|ohk|oc"  # abbreviations of “original wooden case” and “original carton”
+_CASE = (
+    r"(?:cases?|box(?:es)?|packs?|pk|cartons?|cartone|caisses?|cass[ae]|cajas?|(?:holz)?kisten?|kartons?|coffrets?"
+    rf"|doos|kist|kasser?|kartong|(?:tra)?lada|laatikko|{_WOODEN})"
+)
+_OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"
+_HALF = rf"(?:(?:1/2|half|halbe)\s*{_BOTTLE}|halves|demie?s?(?!\s+sec\b)(?:\s+{_BOTTLE})?)"
+_HALF_ALONE = rf"(?:{_HALF}|half|1/2)"
+# In a title, “Half” is a size at the end, or before the vintage or a separator: not in “Half Moon Bay”.
+_HALF_IN_TITLE = rf"(?:{_HALF}|(?<=.)half(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
+_COUNT = r"[0-9]{1,3}"
+# Names of wines and producers that contain a word for a case or a size.
+_WINES = (
+    r"las\s+cases|(?:baker's|bakers)\s+dozen|balthasar\s+ress|franck\s+balthazar|d['`´ ]\s*oc"
+    r"|(?:du|le|delle|alle)\s+cass?e(?!\s*(?:of|de|da|di|x)?\s*[0-9]{1,2}\b)"
+    r"|case\s+(?!price|sale|wine|white|rose|three|twelve|size|free|available)[a-z]{3,}[aeio]"  # Italian for “houses”
+)
+# A number that belongs to the name, before the size of one bottle: “Bin 2 Magnum”, “Tawny 10 Half”.
+_ONE = r"(?:(?:double\s+)?magnum|jeroboam|half|demie?|bottle)\b(?!\s*(?:bottles|case|pack|box))"
+_USUAL_PACK = r"(?:[2346]|12|24)"
+_NAME_NUMBER = (
+    rf"(?:(?:bin|no|nr|vat|block|cuvee)\.?\s*[0-9]{{1,3}}|(?!(?:1|{_USUAL_PACK})\b)[0-9]{{1,3}})(?=\s+{_ONE})"
+)
+_LOOSE_COUNT = re.compile(rf"(?<![\w/]){_USUAL_PACK}\s+{_ONE}")  # “Reserva 09 11 12 Magnum” may be either
+# A number of bottles that is not, or perhaps not, what the price is for.
+_OTHER_COUNT = re.compile(
+    rf"""\b(?:
+        (?:min|minimum|mindestens|mindestabnahme|max|maximum|limit|limited\s+to|only|last|buy|from|ab|nur|noch|letzte
+          |des|partir\s+de|minimo|vanaf|minst)\b[\s.:]*(?:(?:order|of|purchase|de)\b[\s.:]*)*[0-9]{{1,3}}\s*{_BOTTLE}
+      | [0-9]\s*{_BOTTLE}\s+(?:left|min|minimum|max|maximum|per|or\s+more|available|in\s+stock)
+      | [0-9]{{1,2}}\s*\+\s*[0-9]\s*(?:{_BOTTLE}|free|gratis|offertes?)
+    )\b""",
+    re.VERBOSE,
+)
+_PER_BOTTLE = re.compile(
+    rf"\b(?:(?:single|per|pro|je|par|la|por|by\s+the)\s+{_BOTTLE}|einzelflasche|l'unite)\b|/\s*{_BOTTLE}\b"
+)
+# Boxes that hold one bottle or bag.
+_SINGLE_BOX = (
+    r"(?:(?:gift|presentation)\s*(?:box|pack|carton)|box(?=\s+[a-z]{4})|bag\s+in\s+(?:a\s+)?box|coffret(?:\s+cadeau)?)"
+    rf"(?!{_OF}\s*{_COUNT}(?![0-9.,]|\s*{_ANY_UNIT}\b))"
+)
+# `12 x 75cl`, `12/750ml`, and `2 x 6 x 75cl`.
+_TIMES = rf"(?P<times>(?:{_COUNT}\s*[x/]\s*)*)"
+_TIMES_AFTER = rf"(?:\s*x\s*(?P<after>{_COUNT})(?![.,]?[0-9]|\s*x|\s*{_ANY_UNIT}\b))?"
+
+
+def _grammar(half: str, named: dict[str, tuple[int, ...]]) -> re.Pattern[str]:
+    names = "|".join(named).replace(" ", r"\s+")  # verbose patterns ignore a plain space
+    return re.compile(
+        rf"""(?<![\w.,/])(?:
+            (?P<other>{_WINES}|{_SINGLE_BOX}|{_NAME_NUMBER})
+          | (?:(?P<half_dozen>half\s+)?(?P<dozen>dozen))
+          | (?:(?P<half_times>{_COUNT})\s*x?\s*)?(?P<half>{half})
+          | {_TIMES}(?P<number>{_NUMBER})\s*{_UNIT}{_TIMES_AFTER}
+          | {_TIMES.replace("times", "times_named")}(?:(?P<count>{_COUNT}(?=\s*{_BOTTLE})|[0-9]{{1,2}})\s*)?
+            (?:(?P<name>{names})|(?P<bottle>{_BOTTLE})){_TIMES_AFTER.replace("after", "after_named")}
+          | {_CASE}{_OF}\s*(?P<case_of>{_COUNT})(?![.,]?[0-9]|\s*[x/]|\s*{_ANY_UNIT}\b)
+          | (?P<case_times>{_COUNT}(?=\s*{_CASE})|{_USUAL_PACK})\s*(?:{_CASE}|er)  # “6er”, but not “1er” or “19er”
+          | x\s*(?P<only_times>{_COUNT})
+          | (?P<times_name>{_COUNT}(?=\s)|1|{_USUAL_PACK})\s*x(?=\s+[a-z])  # not the wine “10X”
+          | (?P<case>{_CASE}){_OF}
+        )(?!\w)""",
+        re.VERBOSE,
+    )
+
+
+_IN_TITLE = _grammar(_HALF_IN_TITLE, NAMED_ML)
+_ALONE = _grammar(_HALF_ALONE, {**NAMED_ML, **NAMED_ALONE_ML})
+_ALL_NAMED = {re.compile(name.replace(" ", r"\s+")): sizes for name, sizes in {**NAMED_ML, **NAMED_ALONE_ML}.items()}
+_GLUED = re.compile(rf"\b({_CASE})(?=[0-9])")
+_STAR = re.compile(r"(?<=[0-9])(\s*)\*(?=\s*[0-9a-z])")  # `6*75cl`; other asterisks mark footnotes
+_BARE = re.compile(r"([0-9]{1,5}(?:[.,][0-9]{1,4})?)", re.ASCII)
+
+
+class _SizeParser:
+    """Collects the packs and sizes in a text. `packing` combines them, or raises UnclearSizeError."""
+
+    def __init__(self, grammar: re.Pattern[str], text: str) -> None:
+        self.packs: set[int] = set()
+        self.sizes: list[frozenset[int]] = []
+        self.found_any = self.found_case = False
+        if len(text) > MAX_TEXT_LENGTH:
+            raise UnclearSizeError(f"The text has more than {MAX_TEXT_LENGTH} characters.")
+        folded = _STAR.sub(r"\1x", fold(text)).replace("×", "x").replace("⁄", "/")
+        self.folded, self.is_title = folded, grammar is _IN_TITLE
+        self.rest = grammar.sub(self._collect, _GLUED.sub(r"\1 ", folded))
+
+    def _collect(self, found: re.Match[str]) -> str:
+        group = found.groupdict()
+        if group["other"]:
+            return found[0]
+        self.found_any = True
+        if group["dozen"]:
+            self.packs.add(6 if group["half_dozen"] else 12)
+        if group["half"]:
+            self.sizes.append(frozenset({375}))
+        if group["number"] and group["oz"]:
+            self.sizes.append(_sizes_from_ounces(group["number"]))
+        elif group["number"]:
+            unit = next(name for name in UNITS_ML if group[name])
+            self.sizes.append(_possible_sizes(group["number"], UNITS_ML[unit]))
+        if name := group["name"]:
+            self.sizes.append(next(frozenset(sizes) for like, sizes in _ALL_NAMED.items() if like.fullmatch(name)))
+        if group["case"] or group["case_of"] or group["case_times"]:
+            self.found_case = True
+        self._collect_counts(group)
+        return " "
+
+    def _collect_counts(self, group: dict[str, str | None]) -> None:
+        """Multiplies adjacent counts: 2 x 6 bottles are 12."""
+        names = ("half_times", "count", "after", "after_named", "case_of", "case_times", "only_times", "times_name")
+        counts = [int(text) for name in names if (text := group[name])]
+        for name in ("times", "times_named"):
+            counts += [int(number) for number in re.findall(r"[0-9]+", group[name] or "")]
+        if counts:
+            self.packs.add(math.prod(counts))
+
+    def packing(self) -> Packing | None:
+        if not self.found_any:
+            return None
+        if len(self.packs) > 1:
+            raise UnclearSizeError("There are different pack sizes.")
+        if self.found_case and not self.packs:
+            raise UnclearSizeError("The number of bottles in the case is missing.")
+        pack = next(iter(self.packs), 1)
+        if not 1 <= pack <= MAX_PACK:
+            raise UnclearSizeError(f"A pack has 1 to {MAX_PACK} bottles.")
+        is_loose = self.is_title and not self.found_case and _LOOSE_COUNT.search(self.folded)
+        if pack > 1 and (is_loose or _OTHER_COUNT.search(self.folded) or _PER_BOTTLE.search(self.folded)):
+            raise UnclearSizeError("The price may be for one bottle or for several.")
+        return Packing(pack, self._size())
+
+    def _size(self) -> int:
+        possible = frozenset.intersection(*self.sizes) if self.sizes else frozenset({BOTTLE_ML})
+        if not possible:
+            raise UnclearSizeError("There is no bottle of this size, or there are two sizes.")
+        if len(possible) > 1:
+            raise UnclearSizeError(f"The size is unclear: {' or '.join(f'{size} ml' for size in sorted(possible))}.")
+        return next(iter(possible))
+
+
+def _possible_sizes(number: str, unit_ml: int) -> frozenset[int]:
+    """Returns the sizes that a number can mean: `1,500 ml` has a thousands separator, `1,5 l` a decimal sign."""
+    readings = {number.replace(",", ".")}
+    if re.fullmatch(r"[0-9]{1,2}[.,][0-9]{3}", number):
+        readings.add(re.sub(r"[.,]", "", number))
+    volumes = {Decimal(reading) * unit_ml for reading in readings}
+    whole = {int(volume) for volume in volumes if volume == int(volume) or volume == QUARTER_ML}
+    return frozenset(ROUNDED_ML.get(volume, volume) for volume in whole) & KNOWN_ML
+
+
+def _sizes_from_ounces(number: str) -> frozenset[int]:
+    volume = Decimal(number.replace(",", ".")) * OUNCE_ML
+    nearest = min(KNOWN_ML, key=lambda size: abs(size - volume))
+    return frozenset({nearest}) if abs(nearest - volume) * 100 <= volume else frozenset()
+
+
+def _size_without_unit(number: Decimal) -> int:
+    """Reads a number without a unit. Raises UnclearSizeError for numbers such as `6`, which may be litres or a pack."""
+    whole = number == int(number)
+    if number in UNCLEAR_BARE or (whole and number < 15):
+        possible: frozenset[int] = frozenset()
+    elif number < 15:
+        possible = _possible_sizes(str(number), UNITS_ML["l"])
+    elif number < 100:
+        possible = _possible_sizes(str(number), UNITS_ML["cl"])
+    else:
+        possible = KNOWN_ML & {int(number)} or KNOWN_ML & {int(number) * 10} if whole else frozenset()
+    if len(possible) != 1:
+        raise UnclearSizeError("The unit is missing. Write the size like 75cl.")
+    return next(iter(possible))
+
+
+def format_size(millilitres: int) -> str:
+    """Formats a size for pages: “75 cl”, “Magnum, 1.5 l”."""
+    litres = Decimal(millilitres) / 1_000
+    size = f"{litres.normalize():f}\u00a0l" if litres >= 1 else f"{(litres * 100).normalize():f}\u00a0cl"
+    name = SIZE_NAMES.get(millilitres)
+    return f"{name}, {size}" if name else size

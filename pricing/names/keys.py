@@ -1,0 +1,56 @@
+"""Makes the keys by which wines are found. Two names that may be the same wine share one. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from hashlib import blake2b
+from typing import NamedTuple
+
+from pricing.names.vocabulary import DATA, WordKind, read_terms, spell, spell_words
+from pricing.names.wine_names import WineName
+
+# Raise it when the same name gets other keys. Changes of the data files count by themselves.
+RULES = 1
+PREFIX = 4  # letters of each word, so that most misspellings have the same key
+MAX_WORDS = 4  # of a name that is also found without one of them
+# How many wines of one key are compared. The largest producers have about a hundred wines a year.
+MAX_SAME, MAX_WITHOUT_PRODUCER, MAX_RELATED, MAX_FAMILY = 100, 5, 2, 1
+# They are words in some names, and left out in others.
+_GIVEN_NAMES = frozenset(spell(name) for name, term in read_terms() if term.kind is WordKind.GIVEN_NAME)
+
+
+class Keys(NamedTuple):
+    """The keys that lead to a name's wine, and those to look for, each with the number of wines that are worth it."""
+
+    stored: frozenset[int]
+    sought: dict[int, int]
+
+
+def make_keys(name: WineName, *, year: int | None, size_ml: int, gtin: str, lwin: str) -> Keys:
+    """Returns keys for the same wine, for names with one word more or less, and for other vintages and sizes."""
+    bottling, codes = f"{year} {size_ml}", filter(None, (gtin, lwin))
+    stems = _stems(name.words | name.producer) or _stems(spell_words(" ".join(name.places)))
+    # The other side may leave out the producer, or name the estate's owner instead.
+    parts = filter(None, map(_stems, (name.words, name.words - name.common, name.own_words - name.common)))
+    shorter = [stems[:at] + stems[at + 1 :] for at in range(len(stems))] if 1 < len(stems) <= MAX_WORDS else []
+    same = {_hash(bottling, *each): MAX_WITHOUT_PRODUCER for each in set(parts) - {stems}}
+    same |= {_hash(bottling, *stems): MAX_SAME, **{_hash(bottling, "code", code): MAX_SAME for code in codes}}
+    same[_hash("family", *stems, *sorted(name.places | name.grapes | name.tiers), name.colour)] = MAX_FAMILY
+    sought = {_hash(bottling, *each): MAX_RELATED for each in (*shorter, ("and one more", *stems))} | same
+    return Keys(frozenset({*same, *(_hash(bottling, "and one more", *each) for each in shorter)}), sought)
+
+
+def _stems(words: Iterable[str]) -> tuple[str, ...]:
+    """Leaves out what may be a given name or an initial."""
+    split = (each for word in words for each in word.split() if each not in _GIVEN_NAMES)
+    return tuple(
+        sorted({each if each.isdigit() else each[:PREFIX] for each in split if len(each) > 2 or each.isdigit()})
+    )
+
+
+def _hash(*texts: str) -> int:
+    return int.from_bytes(blake2b(" ".join(texts).encode(), digest_size=8).digest(), "big", signed=True)
+
+
+# Of the keys in the database. Never 0, which is that of a wine without keys.
+VERSION = _hash(str(RULES), *(path.read_text(encoding="utf-8") for path in sorted(DATA.glob("*.txt")))) % 2**30 + 1

@@ -1,0 +1,346 @@
+"""Decides which wine a listing or a bottle is: for price lists, webhooks, product pages and cellars. Pure.
+
+A wrong match emails a false price, so evidence against a match always wins, and a doubtful one is none. Wines are found
+by keys, which are hashes of their words and codes: the work for a listing does not grow with the catalogue.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
+from functools import cached_property, lru_cache
+from operator import attrgetter
+from typing import Literal, NamedTuple, Protocol
+
+from pricing import labels
+from pricing.names.bottle_sizes import BOTTLE_ML, find_packing_words
+from pricing.names.details import Vintage
+from pricing.names.keys import Keys, make_keys
+from pricing.names.likeness import Likeness, compare, contradict
+from pricing.names.listed import ListingDetails, MatchedBy
+from pricing.names.new_wines import WineProfile, describe_wine
+from pricing.names.stated_terms import NO_TERMS, split_title
+from pricing.names.titles import clean_title
+from pricing.names.vocabulary import WordKind, find_terms, spell_words
+from pricing.names.wine_names import WineName, read_wine, split_name
+from pricing.terms import Terms
+from pricing.text import fold
+
+# How far apart prices may be, as a factor. Taxes alone make up to 2 between countries.
+MAX_PRICE_FACTOR = 2.0  # of a likely match
+MAX_PRICE_FACTOR_OF_UNTAXED = 4.0  # of equal names, if the price is in bond, en primeur or without VAT
+MAX_PRICE_FACTOR_OF_ONE_WORD = 4.0  # of equal names with one word: there are dozens of Château Bellevue
+MAX_PRICE_FACTOR_OF_REWORDED = 1.2  # of a listing whose title has gained or lost unknown words
+MAX_PRICE_FACTOR_OF_PACKING = 1.7  # of a bottle in a case or box, which may also be in bond
+MAX_PRICE_FACTOR_OF_RELATED = 1.3  # of wines that an operator is asked about, although one name has more words
+
+
+class Bottling(Protocol):
+    """A `Wine`, or something else with its vintage and size."""
+
+    @property
+    def vintage(self) -> int | None: ...
+    @property
+    def vintage_unknown(self) -> bool: ...
+    @property
+    def size_ml(self) -> int: ...
+
+
+@dataclass(frozen=True, slots=True)
+class Match:
+    wine_id: str
+    by: MatchedBy
+
+
+@dataclass(frozen=True)
+class Description:
+    """How a shop, a collector or our own catalogue describes a wine. A `vintage` of None is not stated."""
+
+    title: str
+    vintage: Vintage | None
+    size_ml: int
+    producer: str = ""
+    category: str = ""
+    gtin: str = ""
+    lwin: str = ""
+
+    @cached_property
+    def clean_title(self) -> str:
+        return clean_title(self.title, has_vintage=self.vintage is not None, size_ml=self.size_ml)
+
+    @cached_property
+    def name(self) -> WineName:
+        return read_wine(self.clean_title, producer=self.producer, category=self.category)
+
+    @cached_property
+    def keys(self) -> Keys:
+        year = self.vintage.year if self.vintage else None
+        return make_keys(self.name, year=year, size_ml=self.size_ml, gtin=self.gtin, lwin=self.lwin)
+
+    @property
+    def facts(self) -> WineProfile:
+        return describe_wine(self.clean_title, self.producer, self.name)
+
+
+@dataclass(eq=False)
+class KnownWine:
+    """A wine with everything that speaks for or against a match.
+
+    The first description is that of its own columns, and the others are its aliases. `prices` are those of its offers,
+    by currency. `shop_names` are the names of what the listing's own shop sells as this wine, by source ID.
+    """
+
+    id: str
+    facts: WineProfile
+    vintage: int | None
+    vintage_unknown: bool
+    size_ml: int
+    is_retired: bool = False
+    descriptions: list[Description] = field(default_factory=list)
+    prices: dict[str, list[float]] = field(default_factory=dict)
+    shop_names: dict[str, WineName] = field(default_factory=dict)
+
+    @property
+    def full_name(self) -> str:
+        return self.facts.name if self.vintage_unknown else f"{self.facts.name} {self.vintage or 'NV'}"
+
+
+@dataclass(frozen=True)
+class SoughtWine:
+    """A listing or bottle whose wine is looked for. `prices` has its price per bottle in each known currency."""
+
+    description: Description
+    source_id: str = ""
+    has_size: bool = True
+    prices: dict[str, float] = field(default_factory=dict)
+    is_untaxed: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class FoundWine:
+    """The wine of a product, if it is certain. Otherwise the wines that it may be, the most likely first.
+
+    `family` is the same wine in another vintage or size.
+    """
+
+    wine: KnownWine | None = None
+    by: MatchedBy = MatchedBy.NAME
+    doubtful: tuple[KnownWine, ...] = ()
+    family: KnownWine | None = None
+
+
+def describe_listing(listed: ListingDetails, *, shop: str, default_size_ml: int | None) -> Description:
+    """`shop` is the merchant's name, which shop systems often put into the field for the producer."""
+    return Description(
+        title=listed.title,
+        vintage=listed.vintage,
+        size_ml=listed.packing.size_ml if listed.packing else default_size_ml or BOTTLE_ML,
+        producer=listed.producer if is_producer(listed.producer, shop=shop) else "",
+        category=listed.category,
+        gtin=listed.gtin,
+        lwin=listed.lwin,
+    )
+
+
+def describe_facts(facts: WineProfile, wine: Bottling, *, gtin: str = "", lwin: str = "") -> Description:
+    """Describes a wine by its own columns. A producer that is part of the name may be a guess, and adds nothing."""
+    producer = "" if facts.producer in facts.name else facts.producer
+    vintage = None if wine.vintage is None and wine.vintage_unknown else Vintage(wine.vintage)
+    category = f"{facts.colour}, {facts.region}, {facts.country}"
+    return Description(facts.name, vintage, wine.size_ml, producer, category, gtin, lwin)
+
+
+@lru_cache(maxsize=1_000)
+def is_producer(producer: str, *, shop: str) -> bool:
+    """Returns False for the shop's own name and for an importer's."""
+    if not producer or any(term and term.kind is WordKind.TRADER for *_, term in find_terms(spell_words(producer))):
+        return False
+    words = {part.value for part in split_name(producer) if part.is_word}
+    return not words or words != {part.value for part in split_name(shop) if part.is_word}
+
+
+def find_mismatch(listed: ListingDetails, wine: Bottling) -> str | None:
+    """Returns why the listing cannot be the wine, or None. The rules also apply to matches by people."""
+    if listed.packing and listed.packing.size_ml != wine.size_ml:
+        return labels.SIZE_MISMATCH.format(listing=listed.packing.size_ml, wine=wine.size_ml)
+    if listed.vintage and listed.vintage.year != wine.vintage:
+        other = wine.vintage or ("not stated" if wine.vintage_unknown else "NV")
+        return labels.VINTAGE_MISMATCH.format(listing=listed.vintage.year or "NV", wine=other)
+    return None
+
+
+def find_wine(product: SoughtWine, candidates: Iterable[KnownWine]) -> FoundWine:
+    """Chooses among the wines that share a key with the product. If two fit equally well, neither is certain.
+
+    But wines with the product's very name were kept apart only by their prices, so the nearest price decides.
+    """
+    rated: list[tuple[_Rating, KnownWine]] = []
+    family = None
+    for wine in candidates:
+        if _is_same_bottling(product.description, wine):
+            rated.append((_rate(product, wine), wine))
+        elif family is None and not wine.is_retired and _is_same_family(product, wine):
+            family = wine
+    rated.sort(key=lambda each: each[0], reverse=True)
+    if rated and (best := rated[0][0]).likeness >= Likeness.LIKELY:
+        first, *others = tied = [wine for rating, wine in rated if rating == best]
+        are_namesakes = best.likeness is Likeness.SAME and all(each.facts == first.facts for each in others)
+        if not others or (are_namesakes and best.has_near_price):
+            nearest = min(tied, key=lambda wine: _price_factor(product, wine.prices) or math.inf) if others else first
+            return FoundWine(nearest, best.code or MatchedBy.NAME)
+    doubtful = (wine for rating, wine in rated if rating.likeness >= Likeness.DOUBTFUL and rating.is_listed)
+    return FoundWine(doubtful=tuple(doubtful), family=family)
+
+
+def is_still_same_wine(product: SoughtWine, before: SoughtWine, wine: KnownWine, *, by_person: bool = False) -> bool:
+    """Returns whether a listing keeps its wine after its shop has changed the title or other details.
+
+    The caller has compared vintage and size. Unknown new words may be a promotion or another wine: the price tells.
+    """
+    new, old = product.description, before.description
+    if contradict(new.name, old.name) or _have_other_lwins(new, old):
+        return False
+    if not by_person and contradict(new.name, wine.descriptions[0].name):
+        return False
+    if new.name.spellings <= old.name.spellings and not new.name.words | new.name.places:
+        return True
+    likeness = max(compare(new.name, each.name) for each in (old, *wine.descriptions))
+    if likeness >= (Likeness.RELATED if by_person else Likeness.LIKELY) or new.clean_title == old.clean_title:
+        return True
+    is_other_wine = (
+        new.name.tiers != old.name.tiers
+        or new.name.title_colours - {old.name.colour, wine.facts.colour}
+        or new.name.is_second_wine != old.name.is_second_wine
+        or any(not word.isalpha() for word in new.name.words - old.name.spellings)  # such as several vintages
+        or find_packing_words(fold(new.clean_title))  # a size that contradicts the field
+    )
+    factor = _price_factor(product, {currency: [price] for currency, price in before.prices.items()})
+    return likeness >= Likeness.RELATED and not is_other_wine and (factor or 1) <= MAX_PRICE_FACTOR_OF_REWORDED
+
+
+def doubt_price(product: SoughtWine, terms: Terms, wine: KnownWine) -> str | None:
+    """Returns why the price may not be for what the terms say, judging by the wine's other prices, or None.
+
+    Some shops name the case that a single bottle comes from, and some sell an empty box as a variant of the wine.
+    """
+    is_lowest = all(price < min(wine.prices.get(code, [math.inf])) for code, price in product.prices.items())
+    factor = _price_factor(product, wine.prices)
+    if not (factor and is_lowest and factor > MAX_PRICE_FACTOR_OF_PACKING):
+        return None
+    whole = replace(product, prices={code: price * terms.bottles for code, price in product.prices.items()})
+    if (_price_factor(whole, wine.prices) or factor) < factor:
+        return labels.CASE_PRICE_UNCLEAR
+    return labels.BOX_PRICE_UNCLEAR if terms.gift_box else None
+
+
+def _is_same_bottling(description: Description, wine: KnownWine) -> bool:
+    """Compares size and vintage. Shops leave out “NV” for sparkling and fortified wines, and the year for others."""
+    if description.size_ml != wine.size_ml or (description.vintage and description.vintage.year) != wine.vintage:
+        return False
+    if wine.vintage or (description.vintage is None) == wine.vintage_unknown:
+        return True
+    return bool({description.name.style, wine.facts.colour} & {"sparkling", "fortified"})
+
+
+class _Rating(NamedTuple):
+    """How well a wine fits: from LIKELY on it is the product's, and if it is DOUBTFUL, a person should look."""
+
+    likeness: Likeness
+    is_listed: bool = True
+    code: MatchedBy | Literal[""] = ""
+    is_plain: bool = True  # not a wine such as “Montrose In Bond”, which an older release has added
+    has_near_price: bool = False
+
+
+def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
+    described = product.description
+    own, *aliases = wine.descriptions
+    found = [compare(described.name, each.name) for each in aliases]
+    if found and max(found) is Likeness.CONTRADICTORY:  # most candidates, whose own name then need not be read
+        return _Rating(Likeness.DIFFERENT)
+    found.insert(0, compare(described.name, own.name))
+    likeness, code = max(found), _shared_code(described, wine)
+    if (likeness < Likeness.RELATED and not code) or _is_contradicted(wine, found):
+        return _Rating(Likeness.DIFFERENT)
+    others_of_shop = (name for source_id, name in wine.shop_names.items() if source_id != product.source_id)
+    if any(_have_other_lwins(described, each) for each in wine.descriptions) or not all(
+        _are_named_alike(described.name, name) for name in others_of_shop
+    ):
+        return _Rating(Likeness.DIFFERENT)
+    if code and not all(_is_other_cuvee(described.name, each.name) for each in wine.descriptions):
+        likeness = max(likeness, Likeness.LIKELY)
+    factor = _price_factor(product, wine.prices)
+    if likeness is Likeness.RELATED and factor and factor <= MAX_PRICE_FACTOR_OF_RELATED:
+        likeness = Likeness.DOUBTFUL
+    elif factor and factor > _max_price_factor(product, likeness, has_code=bool(code)):
+        likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
+    is_plain = split_title(own.title)[0] == NO_TERMS
+    return _Rating(likeness, not wine.is_retired, code, is_plain, factor is not None and factor <= MAX_PRICE_FACTOR)
+
+
+def _is_contradicted(wine: KnownWine, found: list[Likeness]) -> bool:
+    """Returns whether any description of the wine speaks against the product. `found` is the likeness to each.
+
+    An operator may have merged aliases that contradict each other. Then it is enough to be the same as one of them.
+    """
+    pairs = list(zip(wine.descriptions, found, strict=True))
+    same = [alias.name for alias, likeness in pairs[1:] if likeness is Likeness.SAME]
+    return any(
+        likeness is Likeness.CONTRADICTORY and not any(contradict(each.name, name) for name in same)
+        for each, likeness in pairs
+    )
+
+
+def _max_price_factor(product: SoughtWine, likeness: Likeness, *, has_code: bool) -> float:
+    if likeness is not Likeness.SAME:
+        return MAX_PRICE_FACTOR
+    if not product.has_size:
+        return MAX_PRICE_FACTOR_OF_UNTAXED if product.is_untaxed else MAX_PRICE_FACTOR
+    name = product.description.name
+    has_one_word = len((name.words | name.producer) - name.common) < 2
+    return MAX_PRICE_FACTOR_OF_ONE_WORD if has_one_word and not has_code else math.inf
+
+
+def _is_same_family(product: SoughtWine, wine: KnownWine) -> bool:
+    name = product.description.name
+    is_same = any(compare(name, each.name) is Likeness.SAME for each in reversed(wine.descriptions))
+    return is_same and not any(contradict(name, each.name) for each in wine.descriptions)
+
+
+def _shared_code(described: Description, wine: KnownWine) -> MatchedBy | Literal[""]:
+    if described.lwin and any(each.lwin == described.lwin for each in wine.descriptions):
+        return MatchedBy.LWIN
+    if described.gtin and any(each.gtin == described.gtin for each in wine.descriptions):
+        return MatchedBy.GTIN
+    return ""
+
+
+def _have_other_lwins(one: Description, other: Description) -> bool:
+    """Barcodes say nothing against a match: a wine has another one in each market."""
+    return bool(one.lwin and other.lwin) and one.lwin != other.lwin
+
+
+def _is_other_cuvee(one: WineName, other: WineName) -> bool:
+    """Returns whether names differ too much for one code. Shops also copy the barcode of an estate's first wine."""
+    missing, extra = one.words - other.spellings, other.words - one.spellings
+    if missing and extra:
+        return compare(one, other) < Likeness.DOUBTFUL
+    is_second_wine = one.is_second_wine != other.is_second_wine or any(len(word) == 1 for word in missing | extra)
+    return bool((missing or extra) and one.words and other.words and is_second_wine)
+
+
+def _are_named_alike(one: WineName, other: WineName) -> bool:
+    """Returns whether two products of one shop differ only in packaging, punctuation and the order of words."""
+    details = attrgetter("words", "given_names", "places", "grapes", "tiers", "classes", "sweetness", "optional")
+    return details(one) == details(other) and not contradict(one, other)
+
+
+def _price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float | None:
+    """Returns how many times higher or lower the nearest of the prices is, or None if none can be compared."""
+    factors = (
+        max(price / other, other / price)
+        for currency, price in product.prices.items()
+        for other in prices.get(currency, ())
+    )
+    return min(factors, default=None)

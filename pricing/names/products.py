@@ -1,0 +1,74 @@
+"""Decides whether a shop's product is wine, and whether a case holds one wine. Pure."""
+
+from __future__ import annotations
+
+import re
+
+from pricing.names.details import SEVERAL_YEARS, find_years
+from pricing.names.listed import ListingDetails
+from pricing.names.vocabulary import PLACES, WordKind, find_terms, spell_words
+from pricing.names.wine_names import GRAPES, ShopCategory, WineName, read_category
+from pricing.text import fold
+
+SPIRITS_ML = frozenset({50, 330, 350, 355, 440, 473, 568, 700})  # sizes that hardly any wine has
+_NOT_WINE = frozenset({WordKind.ACCESSORY, WordKind.OTHER_DRINK})
+_SIGNS_OF_WINE = frozenset({*GRAPES, WordKind.WINE, WordKind.STYLE, WordKind.CLASS})
+_WEAK_SIGNS = frozenset({WordKind.TIER, WordKind.SWEETNESS, WordKind.ESTATE})  # spirits are called Reserve and Dry too
+_MIXED = re.compile(
+    r"\b(?:mix(?:ed)?|assort\w+|variety|sampler|discovery|tasting|vertical\w*|horizontal\w*|duo|trio|each\s+of|advent\w*"
+    r"|mystery|gemischt\w*|probier\w+|kennenlern\w*|\w*paket|\w*pakket|decouverte|panache\w*|degusta\w+|mist[aoe]"
+    r"|mixt[aoe]|surtid[ao]|variad[ao]|gemengd\w*|proef\w+|bland(?:ad|et|lada|ede)\w*|sma[gk]e?(?:kasse|lada)|je\s+[0-9])\b"
+)
+# These also occur in the names of wines, so they only keep a case from adding a wine.
+_SEVERAL = re.compile(
+    r"\b(?:selec\w+|selezione|collec\w+|collezione|best|top|favou?rites?|lovers?|club|reds|whites|roses|wines|\w*weine"
+    r"|vins|vini|vinos|wijnen|viner|lote?)\b|\s(?:\+|&|and|und|et)\s"
+)
+
+
+def is_mixed_case(listed: ListingDetails) -> bool:
+    """Returns whether a pack says that it has several wines or vintages."""
+    title = fold(listed.title)
+    has_several_years = len({year[1] for year in find_years(title)}) > 1 or bool(SEVERAL_YEARS.search(title))
+    return has_several_years or bool(_MIXED.search(f"{title}, {fold(listed.category.partition(',')[0])}"))
+
+
+def names_one_wine(listed: ListingDetails, name: WineName) -> bool:
+    """Returns whether a case is surely not mixed, although we do not know its wine. “Rioja 2019” may be."""
+    has_vintage = listed.vintage is not None or name.style in ("sparkling", "fortified")
+    return has_vintage and bool((name.words | name.producer) - name.common) and not _SEVERAL.search(fold(listed.name))
+
+
+def is_wine(listed: ListingDetails) -> bool | None:
+    """Returns None if nothing tells. The category comes first; its later parts are often tags, such as “cheese”."""
+    category, product_type = read_category(listed.category), read_category(listed.category.partition(",")[0])
+    if WordKind.ACCESSORY in product_type.kinds:
+        return False
+    if WordKind.OTHER_DRINK in product_type.kinds and WordKind.WINE not in product_type.kinds:
+        return False
+    terms = [term for *_, term in find_terms(spell_words(listed.title)) if term]
+    kinds = {term.kind for term in terms}
+    has_year, has_grape = bool(listed.vintage and listed.vintage.year), not kinds.isdisjoint(GRAPES)
+    has_region = any(term.kind is WordKind.PLACE and PLACES[term.value].kind != "country" for term in terms)
+    has_kind, is_called_wine = _names_kind_of_wine(category, product_type), WordKind.WINE in category.kinds
+    is_spirits_size = listed.packing is not None and listed.packing.size_ml in SPIRITS_ML
+    if WordKind.ACCESSORY in kinds:  # “Looking Glass Merlot 2020”, but not “Brut 2012 gift set”
+        return has_year and has_kind and WordKind.PACKAGING not in kinds
+    if WordKind.OTHER_DRINK in kinds:  # “Bourbon Barrel Cabernet 2020”, but not “Grappa di Moscato”
+        return not is_spirits_size and has_year + has_grape + has_kind + is_called_wine > 1
+    if has_kind or is_called_wine:
+        return is_called_wine or has_year or has_region or has_grape or not is_spirits_size
+    if category.kinds & _NOT_WINE or is_spirits_size:
+        return has_grape and has_year
+    is_filed_elsewhere = bool(listed.category) and not product_type.kinds
+    has_sign = kinds & _SIGNS_OF_WINE or (kinds & _WEAK_SIGNS and not is_filed_elsewhere)
+    return True if has_sign or has_region or listed.vintage or listed.lwin else None
+
+
+def _names_kind_of_wine(category: ShopCategory, product_type: ShopCategory) -> bool:
+    """Returns whether a category has a colour, style, grape or wine region. Beer comes from California too."""
+    return (
+        bool(category.kinds & {WordKind.COLOUR, WordKind.STYLE, *GRAPES})
+        or any(PLACES[place].colour or PLACES[place].style for place in category.places)
+        or any(PLACES[place].kind != "country" for place in product_type.places)
+    )

@@ -1,0 +1,277 @@
+"""Sorts the words of a wine's name, producer and category by their meaning. Pure.
+
+>>> name = read_wine("E. Guigal Côte-Rôtie La Mouline", category="Vin rouge")
+>>> sorted(name.words), sorted(name.given_names), sorted(name.places), name.colour
+(['guigal', 'mouline'], ['e'], ['Côte-Rôtie'], 'red')
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from functools import lru_cache
+from itertools import pairwise
+from typing import NamedTuple
+
+from pricing.names.vocabulary import PLACES, WORD, WordKind, find_terms, spell, spell_words
+
+Words = frozenset[str]
+NOTHING: Words = frozenset()
+GRAPES = (WordKind.RED_GRAPE, WordKind.WHITE_GRAPE)
+# Kinds that are words of a name like any other, if they occur in the name of a wine.
+_AS_WORDS = frozenset(
+    {WordKind.ACCESSORY, WordKind.OTHER_DRINK, WordKind.TRADER, WordKind.PACKAGING, WordKind.PROMOTION}
+)
+_MAY_BE_NAMES = frozenset({WordKind.PLACE, *GRAPES})
+_SILENT = frozenset({WordKind.FILLER, WordKind.PARTICLE, WordKind.WINE})
+_AND = frozenset({"e", "y", "et", "and", "und"})
+_AGE = frozenset({"year", "yr", "yo", "old", "yrs", "ans", "ano", "anni", "jahre", "ar", "vuotta"})
+_INITIALS = re.compile(r"(?<![\w'’`´.])(?:[^\W\d_]\.\s?)+[^\W\d_](?:\.|(?![\w'’`´]))")
+_SEPARATOR = re.compile(r"[,;|(]| [-–/] ")
+
+
+class Part(NamedTuple):
+    """A word or known phrase of a text, and where it is. A word that tells wines apart has no `kind`, or is COMMON."""
+
+    kind: WordKind | None
+    value: str
+    start: int
+    end: int
+
+    @property
+    def is_word(self) -> bool:
+        return self.kind is None or self.kind is WordKind.COMMON
+
+
+class WineName(NamedTuple):
+    """What a name, its producer and its category say about a wine. Words are spelled alike; unknown facts are empty."""
+
+    words: Words  # of the title, that tell wines apart
+    producer: Words  # such words in the field for the producer
+    common: Words  # those of both that many producers use
+    given_names: Words  # and initials
+    optional: Words
+    spellings: Words  # every word of title and producer
+    estates: Words  # château, domaine
+    places: Words  # in the title, without those that contain another one
+    origins: Words  # the same, with the category's
+    producer_places: Words  # Sicily for Vega Sicilia
+    grapes: Words
+    tiers: Words
+    classes: Words
+    sweetness: Words
+    title_colours: Words
+    stated_colour: str  # by the category, or else by the title
+    colour: str  # or else the usual one of its grapes or place
+    style: str  # sparkling, fortified or sweet
+    groups: int  # how often the title's words begin anew after a place, grape or separator
+    is_second_wine: bool  # named like “Echo de Lynch-Bages”
+
+    @property
+    def own_words(self) -> Words:
+        """Returns the words that are not the producer's, as far as we know it."""
+        return self.words - self.producer
+
+
+class ShopCategory(NamedTuple):
+    """What a shop's category says. It has a colour or style only if it names exactly one."""
+
+    places: Words
+    colour: str
+    style: str
+    kinds: frozenset[WordKind | None]
+
+
+@lru_cache(maxsize=20_000)
+def read_wine(name: str, *, producer: str = "", category: str = "") -> WineName:
+    """Reads a name without vintage and size, as `titles.clean_title` returns it."""
+    parts, producer_parts, stated = split_name(name), _split_producer(producer), read_category(category)
+    found: dict[WordKind | None, list[str]] = {}
+    for part in parts:
+        found.setdefault(part.kind, []).append(part.value)
+
+    def values(*kinds: WordKind | None) -> Words:
+        return frozenset(value for kind in kinds for value in found.get(kind, ())) or NOTHING
+
+    def of_producer(*kinds: WordKind | None) -> Words:
+        return frozenset(part.value for part in producer_parts if part.kind in kinds) if producer_parts else NOTHING
+
+    places = _smallest(values(WordKind.PLACE))
+    origins = _smallest(places | stated.places)
+    style = _find_style(values(WordKind.STYLE), values(WordKind.SWEETNESS), origins, stated.style)
+    title_colour = found.get(WordKind.COLOUR, [""])[-1]
+    if title_colour == "red" and (style == "sparkling" or WordKind.WHITE_GRAPE in found):
+        title_colour = ""  # a name, such as “Red Shoulder Ranch Chardonnay”
+    # Shops file rosé Champagne with the white.
+    stated_colour = "rose" if (style, title_colour) == ("sparkling", "rose") else stated.colour or title_colour
+    return WineName(
+        words=values(None, WordKind.COMMON),
+        producer=of_producer(None, WordKind.COMMON),
+        common=values(WordKind.COMMON) | of_producer(WordKind.COMMON),
+        given_names=values(WordKind.GIVEN_NAME) | of_producer(WordKind.GIVEN_NAME),
+        optional=values(WordKind.OPTIONAL),
+        spellings=frozenset(
+            (*map(spell, WORD.findall(f"{name} {producer}")), *(part.value for part in (*parts, *producer_parts)))
+        ),
+        estates=values(WordKind.ESTATE) or of_producer(WordKind.ESTATE),
+        places=places,
+        origins=origins,
+        producer_places=of_producer(WordKind.PLACE),
+        grapes=values(*GRAPES),
+        tiers=values(WordKind.TIER),
+        classes=values(WordKind.CLASS) | {"grand cru" for place in places if PLACES[place].kind == "cru"},
+        sweetness=values(WordKind.SWEETNESS),
+        title_colours=values(WordKind.COLOUR),
+        stated_colour=stated_colour,
+        colour=stated_colour or _usual_colour(found.keys(), origins, style),
+        style=style,
+        groups=len(find_groups(name, parts)),
+        is_second_wine=any(before.is_word and part.kind is WordKind.PARTICLE for before, part in pairwise(parts)),
+    )
+
+
+@lru_cache(maxsize=2_000)
+def read_category(category: str) -> ShopCategory:
+    """Reads a list such as “Red wine, Rioja, Spain”. Its first part beats the others, which are often tags."""
+    first, _, others = category.partition(",")
+    in_first, in_others = ([term for *_, term in find_terms(spell_words(text)) if term] for text in (first, others))
+    terms = [*in_first, *in_others]
+
+    def single(kind: WordKind) -> str:
+        values = {term.value for term in in_first if term.kind is kind} or {t.value for t in terms if t.kind is kind}
+        return values.pop() if len(values) == 1 else ""
+
+    places = frozenset(term.value for term in terms if term.kind is WordKind.PLACE)
+    return ShopCategory(places, single(WordKind.COLOUR), single(WordKind.STYLE), frozenset(term.kind for term in terms))
+
+
+@lru_cache(maxsize=1_000)
+def split_name(text: str) -> tuple[Part, ...]:
+    """Returns the words and known phrases of a text, with the meaning that they have where they are."""
+    text = _INITIALS.sub(_join_initials, text) if "." in text else text
+    found = list(WORD.finditer(text))
+    words = [spell(each[0]) for each in found]
+    parts: list[Part] = []
+    for start, end, term in find_terms(words):
+        span = found[start].start(), found[end - 1].end()
+        if term is None or term.kind in _AS_WORDS:
+            parts.append(Part(None, " ".join(words[start:end]), *span))
+        else:
+            parts.append(Part(None if term.kind is WordKind.NAME else term.kind, term.value, *span))
+    for at in reversed(range(len(parts))):
+        parts[at] = _in_context(text, parts, at)
+    return tuple(parts)
+
+
+def find_groups(text: str, parts: Iterable[Part]) -> list[list[Part]]:
+    """Returns the runs of words between places, grapes and separators, each with its estate and given names."""
+    groups: list[list[Part]] = [[]]
+    for part in parts:
+        group = groups[-1]
+        is_in_name = part.is_word or part.kind in (*_SILENT, WordKind.ESTATE, WordKind.GIVEN_NAME)
+        if group and (not is_in_name or _SEPARATOR.search(text, group[-1].end, part.start)):
+            groups.append([])
+        if is_in_name:
+            groups[-1].append(part)
+    return [group for group in groups if any(part.is_word for part in group)]
+
+
+def _split_producer(producer: str) -> tuple[Part, ...]:
+    """Reads single letters as initials: “W & J Graham”."""
+    return tuple(
+        part._replace(kind=WordKind.GIVEN_NAME) if part.kind is None and len(part.value) == 1 else part
+        for part in split_name(producer)
+    )
+
+
+def _join_initials(found: re.Match[str]) -> str:
+    """Writes “G. D.” as “GD.”, without moving what follows."""
+    return (re.sub(r"[.\s]", "", found[0]) + ".").ljust(len(found[0]))
+
+
+def _in_context(text: str, parts: list[Part], at: int) -> Part:
+    """Corrects the meaning of a part by its neighbours. Those after it are corrected already."""
+    part = parts[at]
+    before = parts[at - 1] if at and not _SEPARATOR.search(text, parts[at - 1].end, part.start) else None
+    after = (
+        parts[at + 1] if at + 1 < len(parts) and not _SEPARATOR.search(text, part.end, parts[at + 1].start) else None
+    )
+    precedes_name = after is not None and after.kind in (None, WordKind.GIVEN_NAME)
+    if len(part.value) <= 2 and part.value.isalpha() and part.kind in (None, *_SILENT):
+        return _read_letters(text, part, before, after)
+    if part.value in _AGE and any(each.value.isdigit() for each in parts[max(at - 2, 0) : at]):
+        return part._replace(kind=WordKind.FILLER)
+    if part.kind is WordKind.GIVEN_NAME:
+        is_cuvee = before is not None and before.value in ("cuvée", "saint", "san", "santa", "clos")
+        return part._replace(
+            kind=WordKind.GIVEN_NAME if precedes_name and not is_cuvee else None, value=spell(part.value)
+        )
+    if _names_second_wine(part, parts[at + 1 : at + 3]):
+        return part._replace(kind=None, value="".join(spell_words(f"{part.value} de")))
+    if part.kind in _MAY_BE_NAMES and _follows_name(parts, at):
+        return part._replace(kind=None, value=" ".join(spell_words(text[part.start : part.end])))
+    return part
+
+
+def _read_letters(text: str, part: Part, before: Part | None, after: Part | None) -> Part:
+    """Tells initials (“E. Guigal”) and particles (“d’Yquem”, “Juvé y Camps”) from names (“Y d’Yquem”, “R.D.”)."""
+    sign = text[part.end : part.end + 1]
+    precedes_name = after is not None and after.kind in (None, WordKind.GIVEN_NAME)
+    if sign == "." and precedes_name and part.value not in ("dr", "no", "nr"):
+        return part._replace(kind=WordKind.GIVEN_NAME)
+    if len(part.value) == 2:
+        return part._replace(kind=WordKind.FILLER) if part.value in _AGE and before and before.value.isdigit() else part
+    if part.value in _AND | {"a"} and before and after and after.kind is not WordKind.PARTICLE and before.kind is None:
+        return (
+            part._replace(kind=WordKind.FILLER)
+            if after.kind in (None, WordKind.FILLER, WordKind.GIVEN_NAME, WordKind.PLACE)
+            else part
+        )
+    if part.kind and (after is None or after.kind is WordKind.PARTICLE):
+        return part._replace(kind=None, value=spell(text[part.start : part.end]))  # “L de La Louvière”
+    return part
+
+
+def _follows_name(parts: list[Part], at: int) -> bool:
+    """Returns whether a place is part of a name: “Château Margaux”, “Produttori del Barbaresco”, “Concha y Toro”."""
+    start = at
+    while start and (parts[start - 1].kind is WordKind.PARTICLE or parts[start - 1].value in ("la", "le", "a", *_AND)):
+        start -= 1
+    if not start:
+        return False
+    is_joined = any(part.value not in ("la", "le") for part in parts[start:at])
+    return parts[start - 1].kind is WordKind.ESTATE or (is_joined and parts[start - 1].kind is None)
+
+
+def _names_second_wine(part: Part, following: list[Part]) -> bool:
+    """Returns whether a place is the name of an estate's lesser wine: “Pauillac de Latour”."""
+    return (
+        part.kind is WordKind.PLACE
+        and "Bordeaux" in (part.value, *PLACES[part.value].within)
+        and [each.kind for each in following] in ([WordKind.PARTICLE, None], [WordKind.PARTICLE, WordKind.ESTATE])
+    )
+
+
+def _smallest(places: Words) -> Words:
+    if len(places) < 2:
+        return places
+    return places - {larger for place in places for larger in PLACES[place].within}
+
+
+def _find_style(in_title: Words, sweetness: Words, origins: Words, stated: str) -> str:
+    styles = {stated, *in_title, *(PLACES[place].style for place in origins)}
+    if any("brut" in each for each in sweetness):
+        styles.add("sparkling")
+    if "still" in styles:
+        return ""
+    return next((style for style in ("sparkling", "fortified", "sweet") if style in styles), "")
+
+
+def _usual_colour(kinds: Iterable[WordKind | None], origins: Words, style: str) -> str:
+    grapes = {*kinds} & {*GRAPES}
+    usual = {PLACES[place].colour for place in origins} - {""}
+    if style == "sparkling":
+        return usual.pop() if len(usual) == 1 else "white"
+    if grapes:
+        return "red" if WordKind.RED_GRAPE in grapes else "white"
+    return usual.pop() if len(usual) == 1 else ""

@@ -1,6 +1,0 @@
-"""Follows one bottle on a shop's page, which a user has pasted. The alerts are in alerts/pages/.
-
-services.py adds a page and the bottle that the user confirms. checks.py reads the page every day with reading/,
-pins.py finds the bottle on it again, and prices.py records its price. That price is private until an operator trusts
-the host: hosts.py, publishing.py, visibility.py.
-"""
