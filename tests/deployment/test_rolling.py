@@ -1,11 +1,13 @@
-"""A released version and this one run side by side: web servers and workers of both, while merchants send prices.
+"""The previous release and this version run side by side: web servers and workers of both, while prices arrive.
 
-The released version is taken from git. A clone without history skips the test.
+The previous release is taken from git, so the clone needs its history.
 """
 
 from __future__ import annotations
 
+import json
 import os
+import random
 import signal
 import socket
 import subprocess
@@ -16,36 +18,40 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from decimal import Decimal
 from pathlib import Path
+from urllib.request import urlopen
 
 import psycopg
 import pytest
 from django.db import connection
 
-from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, database_url, wait_until
-from tests.released import RELEASES
+from tests.processes.conftest import ROOT, WAIT_TIMEOUT, database_url, wait_until
+from tests.released import PREVIOUS_RELEASE
 from winecellar.demo.traffic import FeedClient
 from winecellar.demo.traffic.client import SentPrice, write_body
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.soak]
 NAME = f"rolling_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
-MERCHANT = "mch_082"
+MERCHANT = "mch_rolling"
+TERMS = ["", "case_6", "in_bond", "in_bond,case_6"]
+LIST_OFFERS = f"""
+import json
+from pricing.models import Wine
+from pricing.offers.selectors import load_offers
+
+wine_ids = list(Wine.objects.values_list("pk", flat=True))
+offers = [offer for offer in load_offers(wine_ids).of(*wine_ids) if offer.merchant_id == "{MERCHANT}"]
+print(json.dumps(sorted([offer.wine_id, offer.terms, int(offer.price)] for offer in offers)))
+"""
 
 
-def git(*arguments: str) -> str:
-    done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, check=False)
-    return done.stdout.decode().strip() if done.returncode == 0 else ""
-
-
-@pytest.fixture(params=RELEASES)
-def old(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
-    """Returns a folder with the code of a released version."""
-    if not git("rev-parse", "--verify", "--quiet", request.param):
-        pytest.skip("this clone has no history to take the released version from (git fetch --unshallow)")
+@pytest.fixture
+def old(tmp_path: Path) -> Path:
+    """Returns a folder with the code of the previous release."""
+    archive = subprocess.run(["git", "archive", PREVIOUS_RELEASE], cwd=ROOT, capture_output=True, check=False)
+    assert archive.returncode == 0, f"This clone lacks the commit {PREVIOUS_RELEASE}. Run `git fetch --unshallow`."
     folder = tmp_path / "old"
     folder.mkdir()
-    archive = tmp_path / "old.tar"
-    git("archive", "--output", str(archive), request.param)
-    subprocess.run(["tar", "-xf", archive, "-C", folder], check=True)
+    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     return folder
 
 
@@ -62,13 +68,16 @@ def url() -> Iterator[str]:
 
 
 class Merchant(threading.Thread):
-    """Sends a price after the other to whichever web server answers, and remembers what was promised."""
+    """Sends one price after the other, on all kinds of terms, to any of the web servers. Remembers the answers."""
 
-    def __init__(self, key: str, wines: list[str]) -> None:
+    def __init__(self, key: str) -> None:
         super().__init__(daemon=True)
-        self._key, self._wines = key, wines
+        self._key = key
+        self._random = random.Random(1)
+        self.wines: list[str] = []
         self.ports: list[int] = []
         self.promised: list[str] = []
+        self.last_prices: dict[tuple[str, str], int] = {}
         self.complaints: list[str] = []
         self.done = threading.Event()
 
@@ -76,17 +85,21 @@ class Merchant(threading.Thread):
         number = 0
         while not self.done.is_set():
             number += 1
-            price = SentPrice(self._wines[number % len(self._wines)], Decimal(100 + number % 50), datetime.now(UTC))
-            self._send(write_body([price]), f"{number}")
+            wine, terms = self._random.choice(self.wines), self._random.choice(TERMS)
+            price = 100 + number % 50
+            self._send(write_body([SentPrice(wine, Decimal(price), datetime.now(UTC), terms=terms)]), f"{number}")
+            self.last_prices[wine, terms] = price
             time.sleep(0.01)
 
     def _send(self, body: bytes, idempotency_key: str) -> None:
-        """Until somebody answers, as a merchant does; a new deployment takes its servers away in the middle."""
-        while not self.done.is_set():
-            client = FeedClient(host="127.0.0.1", port=self.ports[-1], key=self._key)
+        """Repeats the request until it has an answer, since a deployment takes servers away in the middle."""
+        deadline = time.monotonic() + WAIT_TIMEOUT
+        while time.monotonic() < deadline:
+            client = FeedClient(host="127.0.0.1", port=self._random.choice(self.ports), key=self._key)
             try:
                 answer = client.post(body, idempotency_key=idempotency_key)
             except OSError:
+                time.sleep(0.01)
                 continue
             finally:
                 client.close()
@@ -96,6 +109,11 @@ class Merchant(threading.Thread):
             if not answer.is_temporary_error:
                 self.complaints.append(answer.error)
                 return
+        self.complaints.append("no server accepted the price")
+
+    def finish(self) -> None:
+        self.done.set()
+        self.join()
 
 
 def free_port() -> int:
@@ -122,6 +140,10 @@ class Release:
         )
         assert done.returncode == 0, done.stderr.decode()
         return done.stdout.decode().strip()
+
+    def list_offers(self) -> list[list[str | int]]:
+        """Returns the wine, terms and price of each offer, as this release reads them."""
+        return json.loads(self.manage("shell", "-v", "0", "-c", LIST_OFFERS))
 
     def start(self, *command: str, **more: str) -> subprocess.Popen[bytes]:
         with (self.logs / f"{self.folder.name}-{len(self.running)}.log").open("wb") as log:
@@ -172,50 +194,58 @@ def releases(old: Path, url: str, tmp_path: Path) -> Iterator[tuple[Release, Rel
             process.wait()
 
 
-def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(
-    releases: tuple[Release, Release], url: str, processes: Processes
-) -> None:
+def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple[Release, Release], url: str) -> None:
     before, after = releases
     before.manage("migrate", "-v", "0")
     before.manage("load_demo_catalogue")
-    key = before.manage("create_feed_key", MERCHANT).split()[-1]
     with psycopg.connect(url, autocommit=True) as database:
-        wines = [wine for (wine,) in database.execute("SELECT id FROM pricing_wine ORDER BY id LIMIT 40")]
-        merchant = Merchant(key, wines)
+        merchant = Merchant(before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines").split()[-1])
+        unsold = [wine for (wine,) in database.execute("SELECT id FROM pricing_wine ORDER BY id")]
+
+        def keep_selling() -> None:
+            """Adds wines, so that each step both creates offers and changes those of the steps before."""
+            merchant.wines += [unsold.pop(), unsold.pop()]
+            goal = len(merchant.promised) + 50
+            wait_until(lambda: len(merchant.promised) >= goal or merchant.complaints, what="50 more prices")
+            assert merchant.complaints == []
+            for port in merchant.ports:
+                with urlopen(f"http://127.0.0.1:{port}/wines/{merchant.wines[-1]}", timeout=WAIT_TIMEOUT) as page:
+                    assert page.status == 200
+
+        def in_history() -> list[str]:
+            query = "SELECT event_id FROM pricing_pricehistory WHERE event_id = ANY(%s)"
+            return sorted(event_id for (event_id,) in database.execute(query, [merchant.promised]))
+
+        def wait_for_history() -> None:
+            promised = set(merchant.promised)
+            wait_until(lambda: promised <= set(in_history()), what="all prices so far are in the history")
+
+        merchant.wines.append(unsold.pop())
         merchant.ports.append(before.serve())
         before.work()
         merchant.start()
+        try:
+            keep_selling()
+            after.manage("migrate", "-v", "0")
+            keep_selling()  # the old code alone, on the new schema
+            wait_for_history()
+            after.work()
+            keep_selling()  # both workers
+            new_port = after.serve()
+            merchant.ports.append(new_port)
+            keep_selling()  # both web servers too
+            assert before.end() == [0, 0]
+            merchant.ports = [new_port]
+            keep_selling()
+        finally:
+            merchant.finish()
 
-        def sent(more: int) -> None:
-            goal = len(merchant.promised) + more
-            wait_until(lambda: len(merchant.promised) >= goal or merchant.complaints, what=f"{more} more prices")
-
-        sent(50)
-        after.manage("migrate", "-v", "0")  # the old code runs on the new schema
-        sent(50)
-        after.work()  # both workers ...
-        sent(50)
-        merchant.ports.append(after.serve())  # ... and both web servers
-        sent(50)
-        assert before.end() == [0, 0]
-        sent(50)
-        merchant.done.set()
-        merchant.join(30)
         assert merchant.complaints == []
-        promised = sorted(merchant.promised)
-        assert len(promised) == len(set(promised)) >= 250
-
-        def kept() -> list[str]:
-            return sorted(
-                event_id
-                for (event_id,) in database.execute(
-                    "SELECT event_id FROM pricing_pricehistory WHERE event_id = ANY(%s)", [merchant.promised]
-                )
-            )
-
-        wait_until(lambda: len(kept()) >= len(promised), what="all are in the history")
-        assert kept() == promised
+        wait_for_history()
+        assert in_history() == sorted(set(merchant.promised)) == sorted(merchant.promised)
         assert database.execute("SELECT count(*) FROM jobs_deadletter").fetchone() == (0,)
     assert after.end() == [0, 0]
+    last_prices = sorted([wine, terms, price] for (wine, terms), price in merchant.last_prices.items())
     for release in releases:
+        assert release.list_offers() == last_prices
         assert "Traceback" not in release.log(), release.log()[-3000:]

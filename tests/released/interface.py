@@ -63,7 +63,7 @@ def _parameters(function: Callable[..., object]) -> Iterator[str]:
     except ValueError:  # an exception without arguments of its own
         return
     for each in parameters:
-        if each.kind not in (each.VAR_POSITIONAL, each.VAR_KEYWORD):
+        if each.kind not in (each.POSITIONAL_ONLY, each.VAR_POSITIONAL, each.VAR_KEYWORD):
             yield "*" * (each.kind is each.KEYWORD_ONLY) + each.name + "=" * (each.default is not each.empty)
 
 

@@ -16,7 +16,7 @@ from tests.released.test_interface import load_project, uses_old_names
 
 LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
 pytestmark = uses_old_names
-SETTINGS = {"2be6da4": ["CASE_FILES", "JOURNEYS"], "beb14174": ["HOOKS"]}
+SETTINGS = {"2be6da4": ["CASE_FILES", "JOURNEYS"], "beb14174": ["HOOKS"], "df7fc0de": ["HOOKS"]}
 
 
 @pytest.fixture(params=SETTINGS)

@@ -14,16 +14,21 @@ from typing import Any
 
 import psycopg
 import pytest
+from django.apps import apps
 from django.core.management import call_command
 from django.db import connection, transaction
 from django.db.models import F
 from django.test import Client
+from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.scheduler.job import load_schedule
+from pricing.corrections.services import undo
 from pricing.history.rebuilding import compare_with_log
-from pricing.models import DailyPrice, Listing, Offer, PriceHistory, SpecialOffer, Wine
+from pricing.models import Correction, DailyPrice, Listing, Offer, PriceHistory, SigningSecret, SpecialOffer, Wine
+from pricing.offers.selectors import load_offers
+from security.encryption import unseal
 from tests import databases
 from tests.feeds.server import database_url
 from tests.released import HERE, RELEASES
@@ -217,6 +222,67 @@ def test_its_cellar_export_imports_to_the_same_cellar(upgraded: Values, request:
 
 def bottles(cellar: Cellar) -> list[dict[str, Any]]:
     """Returns what the owner said of each bottle."""
-    own = {"id", "cellar", "imported_by", "created_at", "changed_at", "linked_by"}
+    own = {"id", "cellar", "imported_by", "created_at", "changed_at", "linked_by", "file_values"}
     names = [field.name for field in Bottle._meta.concrete_fields if field.name not in own]
     return sorted(cellar.bottles.values(*names), key=str)
+
+
+@pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
+def test_its_offers_keep_their_terms_and_currencies(upgraded: Values) -> None:
+    wine_ids = list(Wine.objects.values_list("pk", flat=True))
+    offers = load_offers(wine_ids).of(*wine_ids)
+    assert len(offers) == 366 + 13
+    assert len({offer.stated.currency for offer in offers}) == 5
+    special = {
+        (offer.merchant_id, offer.terms, f"{offer.stated.amount} {offer.stated.currency}")
+        for offer in offers
+        if offer.terms and offer.merchant_id in ("mch_801", "mch_802")
+    }
+    assert special == {
+        ("mch_801", "case_6", "139.00 EUR"),
+        ("mch_801", "gift_box", "69.00 EUR"),
+        ("mch_802", "en_primeur,case_6", "33.00 GBP"),
+        ("mch_802", "ex_vat", "46.00 GBP"),
+        ("mch_802", "in_bond", "108.00 GBP"),
+    }
+
+
+@pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
+def test_its_merge_and_its_moved_listing_can_be_undone(upgraded: Values) -> None:
+    merged = "wn_c9d7acc097c7"
+    for correction in Correction.objects.all():
+        undo(correction_id=correction.pk, now=timezone.now())
+    offers = load_offers([merged, "wn_4405"])
+    assert [offer.merchant_id for offer in offers.of(merged)] == ["mch_802"]
+    assert "mch_801" in [offer.merchant_id for offer in offers.of("wn_4405")]
+    assert Alert.objects.filter(wine=merged).count() == 1
+    assert Bottle.objects.filter(wine=merged).count() == 1  # a row of two bottles
+
+
+@pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
+def test_its_alert_for_any_vintage_stays_and_its_pasted_page_stays_private(upgraded: Values) -> None:
+    assert Alert.objects.get(pk=85).any_vintage
+    pasted = Alert.objects.get(pk=88)
+    client = Client()
+    assert client.get(f"/wines/{pasted.wine_id}").status_code == 404
+    client.force_login(pasted.user)
+    assert client.get(f"/wines/{pasted.wine_id}").status_code == 200
+
+
+@pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
+def test_its_signing_secret_can_be_read(upgraded: Values) -> None:
+    assert unseal(SigningSecret.objects.get(merchant="mch_802").sealed)
+
+
+@pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
+@pytest.mark.parametrize("model", ["jobs.DeadLetter", "pricing.Merchant", "purchases.Purchase"])
+def test_its_operator_finds_dead_letters_merchants_and_orders(upgraded: Values, model: str) -> None:
+    client = Client()
+    client.force_login(User.objects.create_superuser("new.operator@winecellar.example"))
+    rows = apps.get_model(model).objects.all()
+    assert rows
+    for row in rows:
+        address = reverse(f"admin:{row._meta.app_label}_{row._meta.model_name}_change", args=[row.pk])
+        page = client.get(address, follow=True)
+        assert page.status_code == 200
+        assert "login" not in page.request["PATH_INFO"]
