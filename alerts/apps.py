@@ -4,3 +4,15 @@ from django.apps import AppConfig
 class AlertsConfig(AppConfig):
     name = "alerts"
     verbose_name = "Alerts"
+
+    def ready(self) -> None:
+        from alerts import corrections, erasure, hooks
+        from alerts.channels import services as channels
+        from pricing import callbacks as pricing_callbacks
+        from winecellar.accounts import callbacks as account_callbacks
+
+        pricing_callbacks.move_alerts.connect(corrections.move_alerts)
+        pricing_callbacks.wines_with_alerts.connect(hooks.wines_with_alerts)
+        account_callbacks.pause_channels.connect(channels.pause_all)
+        account_callbacks.delete_pending_alerts.connect(erasure.delete_pending_alerts)
+        pricing_callbacks.include_untaxed.connect(corrections.include_untaxed)

@@ -31,7 +31,7 @@ def move_alerts(
     divided_shops: Collection[str],
     now: datetime,
 ) -> list[int]:
-    """Moves the source's alerts with these IDs, or all, and returns the IDs of those moved. The hook MOVE_ALERTS.
+    """Moves the source's alerts with these IDs, or all, and returns the IDs of those moved.
 
     Alerts that were created for the pages `page_ids` move too. `divided_shops` have prices of both wines, which were
     mixed until now. Call it with both wines locked, after their offers have moved.

@@ -6,5 +6,5 @@ from alerts.models import PendingAlert
 
 
 def delete_pending_alerts(*, user_id: int, email: str) -> None:
-    """Deletes the alerts that the person asked for as a visitor and never activated. Listed in ERASURE_STEPS."""
+    """Deletes the alerts that the person asked for as a visitor and never activated."""
     PendingAlert.objects.filter(email__iexact=email).delete()

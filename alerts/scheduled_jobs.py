@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from datetime import datetime, timedelta
-from functools import partial
-from typing import Any, Protocol
+from typing import Any
 
 from django.conf import settings
 from django.db.models import F, QuerySet
@@ -14,28 +13,24 @@ from alerts.email.eligibility import gets_alert_emails
 from alerts.models import Alert, Decision, Digest, PageRequest, PendingAlert
 from alerts.pages.scheduled_jobs import stop_unwatched_pages
 from jobs.lib import database
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks, delete_first
 from jobs.scheduler.job import Run
 from pricing.models import Wine
 from pricing.vintages import vintage_name
+from winecellar.accounts import services as accounts
 
 DELETED_AT_ONCE = 200  # each with some hundred decisions
-HISTORY_AT_ONCE = 2_000
+ROWS_AT_ONCE = 2_000
 LONGEST_MONTH = timedelta(days=31)
 PEOPLE_AT_ONCE = 100
 PENDING_KEPT = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS + 1)
 
 
-class NotifyOfRetirement(Protocol):
-    def __call__(self, *, user_id: int, wine: str) -> None: ...
-
-
 def end_snoozes(run: Run) -> None:
     """Checks alerts whose snooze has ended, and returns to stock that a snooze or a cooldown kept back."""
-    ended = delete_in_chunks(run, lambda: services.end_snoozes(now=database.now()), of="snoozes ended")
-    delete_in_chunks(
-        run, lambda: services.recheck_returns(now=database.now()), of="returns checked again", before=ended
-    )
+    chunks = Chunks(run)
+    chunks.repeat(lambda: services.end_snoozes(now=database.now()), of="snoozes ended")
+    chunks.repeat(lambda: services.recheck_returns(now=database.now()), of="returns checked again")
 
 
 def follow_renamed_wines(run: Run) -> None:
@@ -52,47 +47,39 @@ def purge_deleted(run: Run) -> None:
 
     Also stops reading the pages of bottles that no longer have alerts.
     """
-    before = database.now() - settings.ALERT_UNDO
-    removed = delete_in_chunks(run, lambda: _purge(before), of="alerts removed")
-    old = PendingAlert.objects.filter(created_at__lt=database.now() - PENDING_KEPT)
-    removed += delete_in_chunks(run, lambda: old.delete()[0], of="requests removed", before=removed)
-    pages = PageRequest.objects.filter(created_at__lt=database.now() - PENDING_KEPT)
-    removed += delete_in_chunks(run, lambda: pages.delete()[0], of="requests for pages removed", before=removed)
-    delete_in_chunks(run, lambda: stop_unwatched_pages(now=database.now()), of="pages no longer read", before=removed)
-
-
-def _purge(before: datetime) -> int:
+    now = database.now()
+    chunks = Chunks(run)
     # Skips locked rows: deleting an account also deletes its alerts.
-    expired = Alert.objects.filter(deleted_at__lt=before).order_by("pk").select_for_update(skip_locked=True)
-    ids = list(expired.values_list("pk", flat=True)[:DELETED_AT_ONCE])
-    Alert.objects.filter(pk__in=ids).delete()
-    return len(ids)
+    expired = Alert.objects.filter(deleted_at__lt=now - settings.ALERT_UNDO).select_for_update(skip_locked=True)
+    chunks.delete(expired.order_by("pk"), of="alerts removed", at_once=DELETED_AT_ONCE)
+    alert_requests = PendingAlert.objects.filter(created_at__lt=now - PENDING_KEPT)
+    chunks.delete(alert_requests, of="requests removed", at_once=ROWS_AT_ONCE)
+    page_requests = PageRequest.objects.filter(created_at__lt=now - PENDING_KEPT)
+    chunks.delete(page_requests, of="requests for pages removed", at_once=ROWS_AT_ONCE)
+    chunks.repeat(lambda: stop_unwatched_pages(now=database.now()), of="pages no longer read")
 
 
 def purge_history(run: Run) -> None:
     """Deletes decisions and summaries once the message log has none of their events, so no replay can repeat them."""
     before = database.now() - settings.MESSAGE_RETENTION - LONGEST_MONTH  # the log is dropped by whole months
-    decisions = partial(_delete_oldest, Decision.objects.all(), decided_at__lt=before)
-    removed = delete_in_chunks(run, decisions, of="decisions removed")
-    digests = partial(_delete_oldest, Digest.objects.all(), created_at__lt=before)
-    delete_in_chunks(run, digests, of="summaries removed", before=removed)
+    chunks = Chunks(run)
+    chunks.repeat(lambda: _delete_oldest(Decision.objects.all(), decided_at__lt=before), of="decisions removed")
+    chunks.repeat(lambda: _delete_oldest(Digest.objects.all(), created_at__lt=before), of="summaries removed")
 
 
 def _delete_oldest(rows: QuerySet[Any], **is_old: datetime) -> int:
     """Looks only at the lowest IDs, since the times have no index. Skips rows that an erasure has locked."""
-    lowest = list(rows.order_by("pk").values_list("pk", flat=True)[:HISTORY_AT_ONCE])
+    lowest = list(rows.order_by("pk").values_list("pk", flat=True)[:ROWS_AT_ONCE])
     old = rows.filter(pk__in=lowest, **is_old).select_for_update(skip_locked=True)
-    return rows.filter(pk__in=list(old.values_list("pk", flat=True))).delete()[0]
+    return delete_first(old, ROWS_AT_ONCE)
 
 
-def notify_of_retired_wines(run: Run, *, notify: NotifyOfRetirement) -> None:
-    """Sends one email to each user with alerts for a wine that is no longer listed. `notify` queues the email."""
-    delete_in_chunks(
-        run, lambda: _notify_of_retired_wines(notify, now=database.now()), of="people notified of retired wines"
-    )
+def notify_of_retired_wines(run: Run) -> None:
+    """Sends one email to each user with alerts for a wine that is no longer listed."""
+    Chunks(run).repeat(lambda: _notify_of_retired_wines(now=database.now()), of="people notified of retired wines")
 
 
-def _notify_of_retired_wines(notify: NotifyOfRetirement, *, now: datetime) -> int:
+def _notify_of_retired_wines(*, now: datetime) -> int:
     new = Alert.live.filter(wine__retired_at__isnull=False, wine__merged_into=None, retirement_emailed_at=None)
     pairs = new.order_by("user", "wine").values_list("user", "wine").distinct()[:PEOPLE_AT_ONCE]
     for user_id, wine_id in pairs:
@@ -100,5 +87,5 @@ def _notify_of_retired_wines(notify: NotifyOfRetirement, *, now: datetime) -> in
         ids = [alert.pk for alert in alerts]
         Alert.objects.filter(pk__in=ids).update(retirement_emailed_at=now)
         if Alert.objects.filter(gets_alert_emails("user"), pk__in=ids).exclude(state=Alert.State.PAUSED).exists():
-            notify(user_id=user_id, wine=alerts[0].wine.display_name)
+            accounts.notify_of_retired_wine(user_id=user_id, wine=alerts[0].wine.display_name)
     return len(pairs)

@@ -16,6 +16,7 @@ from typing import Any
 import structlog
 
 from jobs.conf import settings
+from jobs.lib.callbacks import Callback
 from jobs.messages import Message, NewMessage
 
 log = structlog.get_logger(__name__)
@@ -27,9 +28,10 @@ def load_declaration(setting: str, attribute: str, default: Any) -> Any:
     return getattr(import_module(module), attribute, default) if module else default
 
 
-def load_hook(name: str) -> Any:
-    """Returns a required attribute of the HOOKS module, by which an app calls one that it must not import."""
-    return getattr(import_module(settings.HOOKS), name)
+@Callback
+def database_disk_is_full() -> bool:
+    """Asked when the database does not answer. A project that can measure the disk connects its own function."""
+    return False
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ from jobs.metrics import queue_sampler
 from jobs.processes import registry
 from jobs.queue import months, retention
 from jobs.scheduler import store
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import CatchUp, Job, Run
 from jobs.tasks import store as tasks_store
 
@@ -28,40 +29,23 @@ MINUTE, HOUR = timedelta(minutes=1), timedelta(hours=1)
 NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
 
 
-def delete_in_chunks(run: Run, purge: Callable[[], int], *, of: str, before: int = 0) -> int:
-    """Calls `purge`, which deletes one batch and returns its size, until nothing is left. Returns the total.
-
-    `of`: the progress report's name for the total. `before`: the progress that the run had already made.
-    """
-    total = 0
-    while True:
-        with run.fenced():
-            count = purge()
-        total += count
-        run.progress(before + total, **{of: total})
-        if not count:
-            return total
-
-
 def purge_ledger(run: Run) -> None:
     """Deletes records of processed messages that can no longer be delivered again, and their past deliveries."""
     before = database.now() - settings.LEDGER_RETENTION
-    rows = delete_in_chunks(run, lambda: retention.purge_ledger(before, batch=BATCH), of="ledger rows removed")
-    retries = delete_in_chunks(
-        run, lambda: retention.purge_past_deliveries(before, batch=BATCH), of="retries removed", before=rows
-    )
-    run.progress(rows + retries, **{"ledger rows removed": rows, "retries removed": retries})
+    chunks = Chunks(run)
+    chunks.repeat(lambda: retention.purge_ledger(before, batch=BATCH), of="ledger rows removed")
+    chunks.repeat(lambda: retention.purge_past_deliveries(before, batch=BATCH), of="retries removed")
 
 
 def purge_task_results(run: Run) -> None:
     before = database.now() - settings.TASK_RESULT_RETENTION
-    delete_in_chunks(run, lambda: tasks_store.purge(before, batch=BATCH), of="results removed")
+    Chunks(run).repeat(lambda: tasks_store.purge(before, batch=BATCH), of="results removed")
 
 
 def purge_dead_letters(run: Run) -> None:
     """Deletes expired dead letters. An alarm has announced it days before."""
     before = database.now() - settings.DEAD_LETTER_RETENTION
-    delete_in_chunks(run, lambda: retention.purge_dead_letters(before, batch=BATCH), of="dead letters removed")
+    Chunks(run).repeat(lambda: retention.purge_dead_letters(before, batch=BATCH), of="dead letters removed")
 
 
 def maintain_message_partitions(run: Run) -> None:
@@ -94,18 +78,17 @@ def purge_schedule_history(run: Run) -> None:
     """Deletes old runs, closed incidents, and processes that ended long ago without unregistering."""
     before = database.now() - settings.SCHEDULE_RETENTION
     keep = settings.SCHEDULE_RUNS_KEPT
-    runs = delete_in_chunks(run, lambda: store.purge_runs(before, keep=keep, batch=BATCH), of="runs removed")
-    with run.fenced():
-        incidents = incidents_store.purge(before)
-        processes = registry.purge_processes(database.now() - 10 * settings.PROCESS_SILENT_AFTER)
-    counts = {"runs removed": runs, "incidents removed": incidents, "processes removed": processes}
-    run.progress(runs + incidents, **counts)
+    silent_since = database.now() - 10 * settings.PROCESS_SILENT_AFTER
+    chunks = Chunks(run)
+    chunks.repeat(lambda: store.purge_runs(before, keep=keep, batch=BATCH), of="runs removed")
+    chunks.once(lambda: incidents_store.purge(before), of="incidents removed")
+    chunks.once(lambda: registry.purge_processes(silent_since), of="processes removed")
 
 
 def purge_metrics(run: Run) -> None:
     """Deletes minutes that no page and no health check reads any more."""
     before = database.now() - settings.METRICS_RETENTION
-    delete_in_chunks(run, lambda: queue_sampler.purge(before, batch=BATCH), of="minutes removed")
+    Chunks(run).repeat(lambda: queue_sampler.purge(before, batch=BATCH), of="minutes removed")
 
 
 def evaluate_alarms(run: Run) -> None:

@@ -1,6 +1,7 @@
-"""Declares the site's scheduled jobs, each with its cron expression (UTC) and its overlap and catch-up policies.
+"""Declares the site's scheduled jobs, each with its cron expression in UTC.
 
-jobs/scheduler/job.py describes the fields. The queue's own jobs are in jobs/scheduled_jobs.py.
+By default a job is skipped while it still runs, and only its latest missed run is caught up. jobs/scheduler/job.py
+describes the fields. The queue's own jobs are in jobs/scheduled_jobs.py.
 """
 
 from datetime import timedelta
@@ -11,7 +12,7 @@ from django.conf import settings
 from alerts import scheduled_jobs as alerts_scheduled_jobs
 from alerts.digest import generate
 from alerts.pages import scheduled_jobs as pages_scheduled_jobs
-from jobs.scheduler.job import CatchUp, Job, Overlap
+from jobs.scheduler.job import CatchUp, Job
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import handler as sources_handler
@@ -22,7 +23,6 @@ from pricing.offers import release_held_prices
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
-from winecellar.accounts import services as accounts
 from winecellar.cellars import imports, valuation
 from winecellar.cellars.selectors import drink_reminders, weekly_cellar_values
 from winecellar.deployment import scheduled_jobs as deployment_scheduled_jobs
@@ -32,91 +32,88 @@ from winecellar.purchases.payments import cards
 
 MINUTE, HOUR = timedelta(minutes=1), timedelta(hours=1)
 NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
-SKIP = Overlap.SKIP
 
 SCHEDULE = [
     # Finds the week's biggest price drops for the home page.
-    Job("price-drops", "*/15 * * * *", price_drops.refresh, lock_ttl=MINUTE, overlap=SKIP,
+    Job("price-drops", "*/15 * * * *", price_drops.refresh,
         catch_up=CatchUp.skip(), heartbeat=HOUR, time_limit=5 * MINUTE),
     # Rebuilds the search documents that an older release wrote, and converts their prices by the latest rates.
-    Job("search-documents", "50 * * * *", search_index.update_outdated, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=30 * MINUTE),
+    Job("search-documents", "50 * * * *", search_index.update_outdated,
+        heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Values every cellar. Missed nights are caught up for up to a week, each as of its own scheduled time.
-    Job("value-cellars", "0 2 * * *", valuation.run, lock_ttl=MINUTE, overlap=SKIP,
+    Job("value-cellars", "0 2 * * *", valuation.run,
         catch_up=CatchUp.each(7), heartbeat=NIGHTLY, time_limit=60 * MINUTE),
     # Creates the weekly digest for each user with an alert or a cellar. Only the latest missed Monday is caught up,
     # because older digests are out of date.
     Job("weekly-digest", "0 8 * * 1", partial(generate.run, cellar_values=weekly_cellar_values, drinks=drink_reminders),
-        lock_ttl=MINUTE, overlap=SKIP, catch_up=CatchUp.latest(), heartbeat=7 * 24 * HOUR + 2 * HOUR,
-        time_limit=60 * MINUTE),
+        heartbeat=7 * 24 * HOUR + 2 * HOUR, time_limit=60 * MINUTE),
     # Summarizes the last day's alerts for users who chose a daily email, at 8 AM in their time zone.
-    Job("daily-summaries", "0 * * * *", generate.run_daily, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=3 * HOUR, time_limit=30 * MINUTE),
+    Job("daily-summaries", "0 * * * *", generate.run_daily,
+        heartbeat=3 * HOUR, time_limit=30 * MINUTE),
     # Releases expired reservations, and hands payments whose outcome has been unknown for a day to an operator.
-    Job("purchase-upkeep", "* * * * *", purchases_scheduled_jobs.run, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=15 * MINUTE, time_limit=4 * MINUTE, attempts=1),
+    Job("purchase-upkeep", "* * * * *", purchases_scheduled_jobs.run,
+        heartbeat=15 * MINUTE, time_limit=4 * MINUTE, attempts=1),
     # Looks up open disputes, and payments of which a merchant holds more or less than their share.
-    Job("payment-reconciliation", "17 * * * *", purchases_scheduled_jobs.reconcile, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=3 * HOUR, time_limit=4 * MINUTE, attempts=1),
+    Job("payment-reconciliation", "17 * * * *", purchases_scheduled_jobs.reconcile,
+        heartbeat=3 * HOUR, time_limit=4 * MINUTE, attempts=1),
     # Deletes removed cards and the customers of erased accounts at the payment provider.
-    Job("payment-removals", "*/5 * * * *", cards.run_deletions, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE, attempts=1),
+    Job("payment-removals", "*/5 * * * *", cards.run_deletions,
+        heartbeat=30 * MINUTE, time_limit=4 * MINUTE, attempts=1),
     # Rechecks alerts whose snooze has ended, and returns to stock that have not been emailed yet.
-    Job("alert-snoozes", "*/5 * * * *", alerts_scheduled_jobs.end_snoozes, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
+    Job("alert-snoozes", "*/5 * * * *", alerts_scheduled_jobs.end_snoozes,
+        heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
     # Sends one email to each user with an alert for a wine that is no longer listed.
-    Job("retired-wines", "*/5 * * * *",
-        partial(alerts_scheduled_jobs.notify_of_retired_wines, notify=accounts.notify_of_retired_wine), lock_ttl=MINUTE,
-        overlap=SKIP, catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
+    Job("retired-wines", "*/5 * * * *", alerts_scheduled_jobs.notify_of_retired_wines,
+        heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
     # Emails users whose bottle has left its pasted page, and makes the pages of earlier releases private.
-    Job("pasted-pages", "*/5 * * * *", partial(pages_scheduled_jobs.run, notify=accounts.notify_of_missing_bottle),
-        lock_ttl=MINUTE, overlap=SKIP, catch_up=CatchUp.latest(), heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
+    Job("pasted-pages", "*/5 * * * *", pages_scheduled_jobs.run,
+        heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
     # Purges deleted alerts that were not restored in time, with their decisions and notifications.
-    Job("deleted-alerts", "25 3 * * *", alerts_scheduled_jobs.purge_deleted, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("deleted-alerts", "25 3 * * *", alerts_scheduled_jobs.purge_deleted,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes stored responses to feed requests that merchants will no longer retry.
-    Job("feed-answers", "40 3 * * *", idempotency.delete_old_answers, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("feed-answers", "40 3 * * *", idempotency.delete_old_answers,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes old raw request bodies, which are kept for a while so that a fixed adapter can reprocess them.
-    Job("raw-bodies", "45 3 * * *", raw_requests.delete_old_bodies, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("raw-bodies", "45 3 * * *", raw_requests.delete_old_bodies,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes expired sessions, account emails with expired links, and old counts of sign-in attempts.
-    Job("account-leftovers", "55 3 * * *", accounts_scheduled_jobs.purge, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("account-leftovers", "55 3 * * *", accounts_scheduled_jobs.purge,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes cellar files that were uploaded but never confirmed.
-    Job("import-previews", "5 4 * * *", imports.purge_previews, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("import-previews", "5 4 * * *", imports.purge_previews,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Queues downloads of merchants' new and changed pictures.
-    Job("due-pictures", "*/5 * * * *", pictures_scheduled_jobs.queue_due_pictures, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=HOUR, time_limit=4 * MINUTE),
+    Job("due-pictures", "*/5 * * * *", pictures_scheduled_jobs.queue_due_pictures,
+        heartbeat=HOUR, time_limit=4 * MINUTE),
     # After an upgrade, lets the matcher find the existing wines, and gives waiting listings their wine.
-    Job("match-listings", "*/5 * * * *", listings_scheduled_jobs.match_listings, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=4 * HOUR),
+    Job("match-listings", "*/5 * * * *", listings_scheduled_jobs.match_listings,
+        heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # After an upgrade, publishes the prices that the older release held for lack of an exchange rate.
-    Job("waiting-prices", "*/5 * * * *", release_held_prices.release_waiting, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=4 * HOUR),
+    Job("waiting-prices", "*/5 * * * *", release_held_prices.release_waiting,
+        heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # After an upgrade, gives the price history the amounts that the shops stated.
-    Job("history-amounts", "*/5 * * * *", history_upgrading.restore_amounts, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=4 * HOUR),
+    Job("history-amounts", "*/5 * * * *", history_upgrading.restore_amounts,
+        heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # Lets alerts for any vintage follow a wine that was renamed.
-    Job("alert-vintages", "20 * * * *", alerts_scheduled_jobs.follow_renamed_wines, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=6 * HOUR, time_limit=30 * MINUTE),
+    Job("alert-vintages", "20 * * * *", alerts_scheduled_jobs.follow_renamed_wines,
+        heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Queues checks of the shops that we follow, each on its own schedule.
-    Job("due-sources", "*/5 * * * *", sources_handler.queue_due_sources, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=HOUR, time_limit=4 * MINUTE),
+    Job("due-sources", "*/5 * * * *", sources_handler.queue_due_sources,
+        heartbeat=HOUR, time_limit=4 * MINUTE),
     # Deletes pictures that no wine uses any more.
-    Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes old catalogue files and, much later, their reports. Also incomplete uploads and old unmatched listings.
-    Job("catalogue-files", "55 3 * * *", catalogues_scheduled_jobs.purge, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("catalogue-files", "55 3 * * *", catalogues_scheduled_jobs.purge,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Deletes the decisions of alerts and the summaries that are older than the message log.
-    Job("alert-history", "27 3 * * *", alerts_scheduled_jobs.purge_history, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    Job("alert-history", "27 3 * * *", alerts_scheduled_jobs.purge_history,
+        heartbeat=NIGHTLY, time_limit=30 * MINUTE),
     # Saves the database to BACKUP_FOLDER, after the night's deletions.
-    Job(BACKUP_JOB, "33 4 * * *", deployment_scheduled_jobs.back_up, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=NIGHTLY, time_limit=6 * HOUR),
+    Job(BACKUP_JOB, "33 4 * * *", deployment_scheduled_jobs.back_up,
+        heartbeat=NIGHTLY, time_limit=6 * HOUR),
     # Measures the disks of the database and the backups, for their alarms.
-    Job("disk-usage", "*/15 * * * *", deployment_scheduled_jobs.measure_disks, lock_ttl=MINUTE, overlap=SKIP,
-        catch_up=CatchUp.latest(), heartbeat=3 * HOUR, time_limit=4 * MINUTE),
+    Job("disk-usage", "*/15 * * * *", deployment_scheduled_jobs.measure_disks,
+        heartbeat=3 * HOUR, time_limit=4 * MINUTE),
 ]  # fmt: skip

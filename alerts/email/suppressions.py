@@ -17,7 +17,7 @@ from django.db.models import F, Value
 from django.db.models.functions import Greatest
 
 from alerts.models import Suppression
-from jobs.hooks import load_hook
+from winecellar.accounts import mailboxes
 
 log = structlog.get_logger(__name__)
 
@@ -29,7 +29,7 @@ class TooSoonError(Exception):
 def suppress(*, address: str, why: Suppression.Reason, at: datetime, event_id: str = "") -> bool:
     """Stops alert emails and digests to this address. Returns whether this is new. `at` is when it was reported."""
     if why == Suppression.Reason.COMPLAINED:
-        load_hook("BLOCK_MAILBOX")(address=address, now=at)
+        mailboxes.block_address(address=address, now=at)
     person = get_user_model().objects.only("email").filter(email=address.strip().lower()).first()
     if person is None:
         log.info("suppression.unknown_address", why=why.value)
@@ -65,7 +65,7 @@ def unsuppress(*, person: AbstractBaseUser, now: datetime) -> bool:
         Suppression.objects.filter(pk=person.pk).update(
             lifted_at=max(now, known.since), lift_again_at=now + settings.ADDRESS_WORKS_EVERY
         )
-        load_hook("UNBLOCK_MAILBOX")(address=known.address)
+        mailboxes.unblock_address(address=known.address)
     log.info("suppression.ended", user_id=person.pk, by=str(person.pk))
     return True
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime, timedelta
-from typing import Protocol
 
 from django.conf import settings
 from django.db import transaction
@@ -14,27 +13,24 @@ from alerts.email.eligibility import gets_alert_emails
 from alerts.models import Alert, PageRequest
 from alerts.pages import upkeep
 from jobs.lib import database
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.following.pasted import cleanup, old_pages, prices, publishing
 from pricing.following.pasted.services import lock_page
 from pricing.models import FollowedBottle, Listing, PriceSource
+from winecellar.accounts import services as accounts
 
 AT_ONCE = 20
 FIRST_ALERT_WITHIN = timedelta(minutes=5)  # of a page's first reading
 
 
-class NotifyOfMissingBottle(Protocol):
-    def __call__(self, *, user_id: int, wine: str, host: str, reason: str) -> None: ...
+def run(job: Run) -> None:
+    chunks = Chunks(job)
+    chunks.repeat(lambda: adopt_old_pages(now=database.now()), of="pages made private")
+    chunks.repeat(lambda: notify_of_missing(now=database.now()), of="people notified")
 
 
-def run(job: Run, *, notify: NotifyOfMissingBottle) -> None:
-    """`notify` queues the email."""
-    adopted = delete_in_chunks(job, lambda: adopt_old_pages(now=database.now()), of="pages made private")
-    delete_in_chunks(job, lambda: notify_of_missing(notify, now=database.now()), of="people notified", before=adopted)
-
-
-def notify_of_missing(notify: NotifyOfMissingBottle, *, now: datetime) -> int:
+def notify_of_missing(*, now: datetime) -> int:
     """Sends one email for each bottle that has been missing for PAGE_MISSING_NOTICE."""
     due = FollowedBottle.objects.filter(missing_since__lt=now - settings.PAGE_MISSING_NOTICE, missing_emailed_at=None)
     found = list(due.select_for_update(skip_locked=True).order_by("pk")[:AT_ONCE])
@@ -44,7 +40,9 @@ def notify_of_missing(notify: NotifyOfMissingBottle, *, now: datetime) -> int:
         alerts = Alert.live.filter(gets_alert_emails("user"), user=followed.user_id, wine=wine)
         if wine and alerts.exclude(state=Alert.State.PAUSED).exclude(expires_at__lte=now).exists():
             host, reason = followed.host.host, followed.missing_reason
-            notify(user_id=followed.user_id, wine=wine.display_name, host=host, reason=reason)
+            accounts.notify_of_missing_bottle(
+                user_id=followed.user_id, wine=wine.display_name, host=host, reason=reason
+            )
     return len(found)
 
 

@@ -20,7 +20,7 @@ from django.db.models import Max, Min, Sum
 
 from jobs.conf import settings
 from jobs.dead_letters.store import counting
-from jobs.hooks import load_dead_letter_hooks, load_declaration
+from jobs.hooks import database_disk_is_full, load_dead_letter_hooks
 from jobs.incidents import notifications, rules
 from jobs.incidents import store as incidents_store
 from jobs.incidents.alarms import (
@@ -94,7 +94,7 @@ class DatabaseOutage:
                 self._reported = found
 
     def _disk_is_full(self) -> bool:
-        return self._saw_full_disk or bool(load_declaration("HOOKS", "DATABASE_DISK_IS_FULL", lambda: False)())
+        return self._saw_full_disk or database_disk_is_full()
 
     def save(self, now: datetime) -> None:
         """Adds the incident if people were notified. Call it before anything else is checked, which it explains."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from datetime import datetime
 
 from django.conf import settings
-from django.db.models import Q
+from django.db.models import Q, QuerySet
 
 from jobs.lib import database
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.catalogues import staging
 from pricing.listings import scheduled_jobs as listings_jobs
@@ -25,33 +25,23 @@ def purge(run: Run) -> None:
     Files that are not imported yet keep their bytes, however old they are.
     """
     now = database.now()
-    pieces = delete_in_chunks(run, lambda: _delete_pieces(now), of="pieces removed")
-    reports = delete_in_chunks(run, lambda: _delete_files(now), of="files removed", before=pieces)
-    done = pieces + reports
-    listings = delete_in_chunks(
-        run, lambda: listings_jobs.delete_old_unmatched(now), of="listings removed", before=done
-    )
+    chunks = Chunks(run)
+    chunks.delete(_old_pieces(now), of="pieces removed", at_once=PIECES_PER_CHUNK)
+    chunks.delete(_old_files(now), of="files removed", at_once=FILES_PER_CHUNK)
+    chunks.repeat(lambda: listings_jobs.delete_old_unmatched(now), of="listings removed")
     with run.fenced():
         staging.drop_unused()
-    counts = {"pieces removed": pieces, "files removed": reports, "listings removed": listings}
-    run.progress(done + listings, **counts)
 
 
-def _delete_pieces(now: datetime) -> int:
-    old = CataloguePiece.objects.filter(
-        file__status__in=CatalogueFile.FINISHED, file__received_at__lt=now - settings.CATALOGUE_RETENTION
-    )
-    chunk = list(old.order_by("file", "number").values_list("pk", flat=True)[:PIECES_PER_CHUNK])
-    CataloguePiece.objects.filter(pk__in=chunk).delete()
-    return len(chunk)
+def _old_pieces(now: datetime) -> QuerySet[CataloguePiece]:
+    before = now - settings.CATALOGUE_RETENTION
+    old = CataloguePiece.objects.filter(file__status__in=CatalogueFile.FINISHED, file__received_at__lt=before)
+    return old.order_by("file", "number")
 
 
-def _delete_files(now: datetime) -> int:
+def _old_files(now: datetime) -> QuerySet[CatalogueFile]:
     expired = Q(status__in=CatalogueFile.FINISHED, received_at__lt=now - settings.CATALOGUE_REPORT_RETENTION)
     incomplete = Q(status=Status.RECEIVING, received_at__lt=now - settings.CATALOGUE_ABANDONED_AFTER)
     preview = Q(status=Status.UPLOADED, queued=False, settings__has_key="source")
     not_followed = preview & Q(received_at__lt=now - settings.CATALOGUE_RETENTION)
-    old = CatalogueFile.objects.filter(expired | incomplete | not_followed).order_by("received_at")
-    chunk = list(old.values_list("pk", flat=True)[:FILES_PER_CHUNK])
-    CatalogueFile.objects.filter(pk__in=chunk).delete()
-    return len(chunk)
+    return CatalogueFile.objects.filter(expired | incomplete | not_followed).order_by("received_at")

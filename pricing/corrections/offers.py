@@ -15,8 +15,9 @@ from typing import Any, TypedDict
 
 from django.conf import settings
 
-from jobs.hooks import load_hook
 from jobs.models import LoggedMessage
+from pricing import callbacks
+from pricing.callbacks import StockCount
 from pricing.constants import CURRENCIES
 from pricing.corrections import rules
 from pricing.currencies import exchange_rates
@@ -25,7 +26,7 @@ from pricing.history.moved_prices import WinePriceEvent
 from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, offers_on
 from pricing.models.offer_details import UNKNOWN_DETAILS
 from pricing.names.listed import observe
-from pricing.offers.services import StockCount, record_observations
+from pricing.offers.services import record_observations
 from pricing.price_rules import PRICE_FIELDS, PriceObservation
 
 INSTANT = timedelta(microseconds=1)
@@ -205,7 +206,7 @@ class ShopMove:
             currency, price = listed.quoted_price
             assert price is not None  # listings without a price have no observation
             count = StockCount(side.wine_id, listed.quantity, now, price, currency, False, listed.counted_at)
-            load_hook("COUNT_STOCK")(merchant_id=self.merchant.pk, counts={side.wine_id: count})
+            callbacks.count_stock(merchant_id=self.merchant.pk, counts={side.wine_id: count})
 
 
 def record_key(merchant_id: str, terms: str) -> str:

@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from jobs.hooks import load_hook
+from pricing import callbacks
 from pricing.corrections import rules, services
 from pricing.corrections.offers import dump, list_offers, make_offer
 from pricing.corrections.transfer import publish_corrected
@@ -52,7 +52,7 @@ def correct(wine: Wine, known: KnownWines, now: datetime) -> None:
     for merchant_id in {listing.merchant_id for listing in listings}:
         _give_terms(wine, [listing for listing in listings if listing.merchant_id == merchant_id])
     if any(Terms.parse(listing.terms).basis for listing in listings):
-        load_hook("INCLUDE_UNTAXED")(wine_id=wine.pk)
+        callbacks.include_untaxed(wine_id=wine.pk)
     wine_store.save_aliases(identify.find_new_aliases(listings, now=now))
     if real:
         services.merge(wine_id=wine.pk, into_id=real.id, now=now)

@@ -1,8 +1,8 @@
 """Moves listings from one wine to another, with everything that belongs to them. Merges, moves and undos all do this.
 
 A correction is not a price change: offers and their history move as they are, and `wine.corrected` tells the
-subscriptions. Stock, alerts and bottles belong to other apps, and move through the hooks MOVE_STOCK, MOVE_ALERTS and
-MOVE_BOTTLES. The caller holds the locks of the source's pages, and of both wines and their listings.
+subscriptions. Stock, alerts and bottles belong to other apps, and move through pricing/callbacks.py.
+The caller holds the locks of the source's pages, and of both wines and their listings.
 """
 
 from __future__ import annotations
@@ -15,11 +15,10 @@ from typing import Any
 from django.db.models import Q
 
 from jobs import outbox
-from jobs.hooks import load_hook
 from jobs.messages import NewMessage, new_event_id
+from pricing import callbacks
 from pricing.corrections.offers import ShopMove, ShopSide, find_senders, list_offers, record_key
 from pricing.events import WINE_CORRECTED
-from pricing.following.pasted import shop_lists
 from pricing.history import moved_prices
 from pricing.listings import wines
 from pricing.models import (
@@ -60,32 +59,35 @@ class Transfer:
         # An undo takes no stock away from a shop that sells the source too, unless the correction has brought it.
         taking = [shop for shop in shops if shop.takes_offer and not shop.terms]
         with_stock = [shop.merchant.pk for shop in taking if not (self.undoing and shop.is_divided)]
-        moved["stock"] = self._call("MOVE_STOCK", "stock", merchant_ids=with_stock)
+        moved["stock"] = callbacks.move_stock(
+            source_id=self.source.pk, target_id=self.target.pk, ids=self._ids_to_move("stock"), merchant_ids=with_stock
+        )
         moved["shops"] = {s.key: s.apply(correction_id=self.correction.pk, now=self.now) for s in shops}
         moved["picture"] = self._move_picture(shops)
         moved["pages"] = self._move_pages()
         self._close_reports(shops)
         # Before the checks of alerts, which must see the new offers.
         publish_corrected(self.source, self.target, merged=self.everything, now=self.now)
-        moved["alerts"] = self._call(
-            "MOVE_ALERTS",
-            "alerts",
+        moved["alerts"] = callbacks.move_alerts(
+            source_id=self.source.pk,
+            target_id=self.target.pk,
+            ids=self._ids_to_move("alerts"),
             page_ids=moved["pages"],
             divided_shops=[shop.merchant.pk for shop in shops if shop.is_divided],
             now=self.now,
         )
-        moved["bottles"] = self._call("MOVE_BOTTLES", "bottles")
+        moved["bottles"] = callbacks.move_bottles(
+            source_id=self.source.pk, target_id=self.target.pk, ids=self._ids_to_move("bottles")
+        )
         return moved
 
     def _earlier(self, kind: str, default: Any = ()) -> Any:
         """Returns what the correction has moved, if it is being undone."""
         return self.correction.moved[kind] if self.undoing else default
 
-    def _call(self, hook: str, kind: str, **more: Any) -> list[int]:
-        """Lets another app move its rows with these `ids`, or all of the source's for None."""
-        ids = None if self.everything else self._earlier(kind)
-        moved: list[int] = load_hook(hook)(source_id=self.source.pk, target_id=self.target.pk, ids=ids, **more)
-        return moved
+    def _ids_to_move(self, kind: str) -> Sequence[int] | None:
+        """Returns which of the source's rows another app has to move. None means all."""
+        return None if self.everything else self._earlier(kind)
 
     def _move_listings(self) -> dict[str, str]:
         """Returns how each listing was matched before. A match by a person outlasts imports."""
@@ -182,7 +184,7 @@ class Transfer:
         return sorted({*ids, *bottles.values_list("source", flat=True)})
 
     def _shows_target(self, page: PriceSource) -> bool:
-        return self.target in shop_lists.find_wines(page.address)[:1]
+        return self.target in callbacks.find_wines_on_page(page.address)[:1]
 
     def _close_reports(self, shops: Sequence[ShopMove]) -> None:
         """Deletes the reports that the correction answers. Those about a merged wine stay open, at the target."""

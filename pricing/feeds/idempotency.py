@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
-from datetime import datetime
 from typing import Any
 
 from django.conf import settings
@@ -17,7 +16,7 @@ from django.db import transaction
 from jobs.lib import database
 from jobs.lib.database import pipelined, run, wait_for_standby
 from jobs.messages import dumps
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.feeds.errors import FeedError, unavailable
 from pricing.feeds.observations import ObservationBatch
@@ -135,10 +134,5 @@ def _conflict(batch: ObservationBatch) -> FeedError:
 def delete_old_answers(run: Run) -> None:
     """Deletes the answers older than FEED_ANSWER_RETENTION, when retries are no longer expected. A scheduled job."""
     before = database.now() - settings.FEED_ANSWER_RETENTION
-    delete_in_chunks(run, lambda: _delete_chunk(before), of="answers removed")
-
-
-def _delete_chunk(before: datetime) -> int:
-    oldest = FeedAnswer.objects.filter(created_at__lt=before).order_by("created_at").values_list("pk", flat=True)
-    deleted, _by_model = FeedAnswer.objects.filter(pk__in=list(oldest[:ROWS_AT_ONCE])).delete()
-    return deleted
+    old = FeedAnswer.objects.filter(created_at__lt=before).order_by("created_at")
+    Chunks(run).delete(old, of="answers removed", at_once=ROWS_AT_ONCE)

@@ -18,7 +18,7 @@ from django.http.request import HttpRequest, RawPostDataException, UnreadablePos
 from jobs.lib import database
 from jobs.lib.database import execute, run
 from jobs.messages import dumps, replace_unstorable
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.feeds.errors import FeedError
 from pricing.models import Merchant, RawBody
@@ -103,7 +103,7 @@ def _insert_parameters(request: FeedRequest) -> dict[str, Any]:
 def delete_old_bodies(run: Run) -> None:
     """Deletes bodies older than FEED_RAW_BODY_RETENTION. A scheduled job."""
     before = database.now() - settings.FEED_RAW_BODY_RETENTION
-    delete_in_chunks(run, lambda: execute(DELETE_OLD, [before, ROWS_AT_ONCE]), of="raw bodies removed")
+    Chunks(run).repeat(lambda: execute(DELETE_OLD, [before, ROWS_AT_ONCE]), of="raw bodies removed")
 
 
 def masked_body(raw: RawBody) -> str:

@@ -15,11 +15,11 @@ from django.conf import settings
 from django.db import transaction
 
 from jobs import outbox
-from jobs.hooks import load_hook
 from jobs.lib import tracing
 from jobs.lib.database import pipelined
 from jobs.messages import NewMessage, new_event_id
-from pricing import price_rules
+from pricing import callbacks, price_rules
+from pricing.callbacks import StockCount
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.events import (
@@ -48,23 +48,6 @@ class ObservationResult:
     wine_id: str
     verdict: PriceVerdict
     event_id: str | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class StockCount:
-    """How many bottles of a wine a merchant has. `is_new`: the merchant did not offer the wine before.
-
-    A merchant may have several listings of a wine, each with its bottles. `since`: since when the one that is offered
-    now has had this number. A `quantity` of None means that it has none.
-    """
-
-    wine_id: str
-    quantity: int | None
-    at: datetime
-    price: Decimal
-    currency: str
-    is_new: bool
-    since: datetime | None = None
 
 
 class UnknownWineError(Exception):
@@ -96,7 +79,7 @@ def record_observations(
     vouches for the prices: jumps are not held. `locked` is the result of
     `lock_wines` for these wines, or more, if the caller has locked them already.
 
-    The hook COUNT_STOCK gets the numbers of bottles, if there are any.
+    `callbacks.count_stock` gets the numbers of bottles, if there are any.
     """
     with transaction.atomic(savepoint=False):
         if locked is None:
@@ -114,7 +97,7 @@ def record_observations(
             results[index] = changes.add(observations[index], {**attributes, **own})
         changes.write()
         if counts:
-            load_hook("COUNT_STOCK")(merchant_id=merchant.pk, counts=counts)
+            callbacks.count_stock(merchant_id=merchant.pk, counts=counts)
     return [results[index] for index in range(len(observations))]
 
 

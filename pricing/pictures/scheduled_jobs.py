@@ -12,7 +12,7 @@ from jobs.lib.database import execute, fetch_all, fetch_value
 from jobs.messages import NewMessage
 from jobs.models import JobRun
 from jobs.outbox import publish
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.events import FETCH_PICTURE, NO_ATTRIBUTES
 from pricing.offers.store import ALL_OFFERS
@@ -121,9 +121,10 @@ def fetch_command(wine_id: str, url: str, attributes: Mapping[str, str] = NO_ATT
 
 def delete_unused_pictures(run: Run) -> None:
     """Deletes pictures that no wine has had for PICTURE_RETENTION, and hosts that we no longer contact."""
-    marked = delete_in_chunks(run, _mark_unused, of="pictures found unused")
-    removed = delete_in_chunks(run, _delete_old, of="pictures removed", before=marked)
-    delete_in_chunks(run, _delete_hosts, of="hosts removed", before=marked + removed)
+    chunks = Chunks(run)
+    chunks.repeat(_mark_unused, of="pictures found unused")
+    chunks.repeat(_delete_old, of="pictures removed")
+    chunks.repeat(_delete_hosts, of="hosts removed")
 
 
 def _mark_unused() -> int:

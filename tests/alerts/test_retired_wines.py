@@ -1,7 +1,5 @@
 """Alerts for wines that are no longer listed."""
 
-from functools import partial
-
 import pytest
 from django.core import mail
 from django.test import Client
@@ -13,10 +11,9 @@ from jobs.worker.worker import drain
 from pricing.models import Wine
 from tests.alerts.test_alert_kinds import make_run
 from tests.cast import alert, person, wine
-from winecellar.accounts import services as accounts
 
 pytestmark = pytest.mark.django_db(transaction=True)
-run = partial(scheduled_jobs.notify_of_retired_wines, notify=accounts.notify_of_retired_wine)
+run = scheduled_jobs.notify_of_retired_wines
 
 
 def retire() -> None:

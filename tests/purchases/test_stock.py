@@ -8,10 +8,11 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from pricing.callbacks import StockCount
 from pricing.feeds import credentials
 from pricing.listings.services import expect_changes
 from pricing.models import Merchant
-from pricing.offers.services import StockCount, record_observations
+from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests import cast
 from tests.catalogues import importing

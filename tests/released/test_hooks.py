@@ -1,5 +1,6 @@
 """Hooks that were written for a release take effect: by the settings CASE_FILES and JOURNEYS, or by HOOKS."""
 
+from importlib import import_module
 from io import StringIO
 
 import pytest
@@ -11,8 +12,11 @@ from jobs import hooks
 from jobs.dead_letters.selectors import load_details
 from jobs.messages import NewMessage
 from jobs.outbox import publish
+from tests import cast
 from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.released.test_interface import load_project, uses_old_names
+from winecellar.accounts.personal_data.erasing import erase_account
+from winecellar.deployment.models import Erasure
 
 LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
 pytestmark = uses_old_names
@@ -64,3 +68,14 @@ def test_settings_that_repeat_the_released_defaults_get_the_hooks_of_the_site(mo
             JOURNEYS="winecellar.journeys",
         )
     assert (project.ALARM_JUDGES, project.CASE_FILES, project.JOURNEYS) == ("", "", "")
+
+
+def test_accounts_are_erased_with_the_steps_of_the_site_and_its_own(own_hooks, settings, monkeypatch) -> None:
+    erased = []
+    own_steps = [lambda *, user_id, email: erased.append(email)]
+    monkeypatch.setattr(import_module(settings.HOOKS), "ERASURE_STEPS", own_steps, raising=False)
+    alice = cast.person()
+    address = alice.email
+    erase_account(user=alice)
+    assert set(erased) == {address}
+    assert Erasure.objects.count() == 1

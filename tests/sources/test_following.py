@@ -31,7 +31,7 @@ from tests.pictures.shop import Shop
 from tests.pricing.observed import published
 from tests.pricing.test_admin import staff
 from tests.sources.conftest import OpenShop, cuvees
-from tests.sources.following import SUBSCRIPTIONS, check, follow, preview
+from tests.sources.following import SUBSCRIPTIONS, check, follow, preview, run_schedule
 from winecellar.demo.stubs.scripts import EmailScript
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 
@@ -395,6 +395,16 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
     )
     drain(["dead-letter-redrive", *SUBSCRIPTIONS])
     assert len(prices()) == 3
+
+
+def test_shops_are_checked_on_a_site_with_its_own_hooks(open_shop: OpenShop, settings: Any) -> None:
+    source = follow(open_shop())
+    settings.HOOKS = "tests.released.df7fc0de.own_hooks"
+    PriceSource.objects.update(due_at=timezone.now(), succeeded_at=None)
+    FetchHost.objects.update(free_at=timezone.now() - timedelta(days=1), next_start_at=timezone.now())
+    run_schedule()
+    source.refresh_from_db()
+    assert source.succeeded_at is not None
 
 
 def test_an_unexpected_error_is_a_dead_letter_and_the_next_check_is_a_day_later(

@@ -20,7 +20,7 @@ from django.utils import timezone
 from django.utils.http import urlencode
 
 from security import rate_limits
-from winecellar.accounts import address_links, known_devices, labels, services
+from winecellar.accounts import address_links, callbacks, known_devices, labels, services
 from winecellar.accounts.emails import compose
 from winecellar.accounts.models import User
 
@@ -73,7 +73,7 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
                 if not was_confirmed:
                     services.publish_address_confirmed(user_id=user_id)
                     services.end_sessions(user_id=user_id)
-                    services.pause_channels(user_id=user_id, now=timezone.now())
+                    callbacks.pause_channels(user_id=user_id, now=timezone.now())
                     if not is_own_browser:
                         services.forget_previous_owner(user_id=user_id)
         except IntegrityError:  # the address belongs to another account, which never confirmed it

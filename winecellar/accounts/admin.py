@@ -23,7 +23,7 @@ from django.http import HttpRequest
 from django.utils import timezone
 
 from jobs.admin.base import ReadOnlyAdmin
-from winecellar.accounts import mailboxes, services
+from winecellar.accounts import callbacks, mailboxes, services
 from winecellar.accounts.models import BlockedMailbox, User
 from winecellar.accounts.personal_data import erase_account
 
@@ -70,7 +70,7 @@ class PersonPasswordForm(AdminPasswordChangeForm):  # type: ignore[type-arg]
         with transaction.atomic():
             is_usable = self.cleaned_data["set_usable_password"]
             services.set_password(user=user, password=self.cleaned_data["password1"] if is_usable else None)
-            services.pause_channels(user_id=user.pk, now=timezone.now())
+            callbacks.pause_channels(user_id=user.pk, now=timezone.now())
             services.notify_of_changes(user=user, changes=["password"])
         return user
 

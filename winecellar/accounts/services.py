@@ -16,7 +16,6 @@ from django.db import transaction
 from django.utils import timezone
 
 from jobs.dead_letters.store import write_audit
-from jobs.hooks import load_hook
 from jobs.lib import deprecation
 from jobs.messages import NewMessage
 from jobs.outbox import publish
@@ -47,11 +46,6 @@ def set_password(*, user: User, password: str | None) -> None:
         user.set_password(password)
         user.save(update_fields=["password"])
         EmailAddress.objects.filter(user=user, primary=False).delete()
-
-
-def pause_channels(*, user_id: int, now: datetime) -> None:
-    """Pauses the account's channels and feed link until its owner confirms each: an intruder may have added them."""
-    load_hook("PAUSE_CHANNELS")(user_id=user_id, now=now)
 
 
 def forget_previous_owner(*, user_id: int) -> None:

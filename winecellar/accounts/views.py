@@ -27,7 +27,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_http_methods, require_safe
 
-from winecellar.accounts import labels, personal_data, services
+from winecellar.accounts import callbacks, labels, personal_data
 from winecellar.accounts.forms import EraseForm
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
@@ -95,7 +95,7 @@ class SetPasswordView(PasswordResetFromKeyView):
         """Commits the password, what it cancels and pauses, and the email about it together."""
         with transaction.atomic():
             response: HttpResponseBase = super().form_valid(form)
-            services.pause_channels(user_id=self.reset_user.pk, now=timezone.now())
+            callbacks.pause_channels(user_id=self.reset_user.pk, now=timezone.now())
         return response
 
     def render_to_response(self, context: dict[str, Any], **options: Any) -> Any:

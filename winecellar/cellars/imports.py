@@ -14,14 +14,14 @@ from django.conf import settings
 from django.db import connection, transaction
 from django.utils import timezone
 
-from jobs.hooks import load_hook
 from jobs.lib.garbage_collection import gc_disabled
-from jobs.scheduled_jobs import delete_in_chunks
+from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.listings.wines import follow_merges
 from pricing.models import Wine
 from pricing.names.listed import MatchedBy
 from pricing.names.matching import Match
+from winecellar.cellars import wish_lists
 from winecellar.cellars.compare_file import Difference
 from winecellar.cellars.files.parsed_rows import Lot
 from winecellar.cellars.import_plan import DETECT_ALL, STORED_DETAILS, ImportOptions, Plan, make_plan
@@ -136,8 +136,7 @@ def _create_alerts(cellar: Cellar, plan: Plan, now: datetime) -> dict[str, int]:
         for wine_id, wish in wishes
         if wines[wine_id].size_ml == wish.size_ml
     ]
-    results: dict[str, int] = load_hook("CREATE_ALERTS")(user=cellar.owner, wishes=wanted, now=now)
-    return results
+    return wish_lists.create_alerts(user=cellar.owner, wishes=wanted, now=now)
 
 
 def undo(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
@@ -164,11 +163,7 @@ def purge_previews(run: Run) -> None:
     expired = Import.objects.filter(
         state=Import.State.PREVIEW, created_at__lt=timezone.now() - settings.CELLAR_PREVIEW_RETENTION
     )
-
-    def delete_chunk() -> int:
-        return Import.objects.filter(pk__in=list(expired.values_list("pk", flat=True)[:PURGE_CHUNK])).delete()[0]
-
-    delete_in_chunks(run, delete_chunk, of="previews removed")
+    Chunks(run).delete(expired, of="previews removed", at_once=PURGE_CHUNK)
 
 
 def _bottle_row(import_: Import, plan: Plan, lot: Lot, now: datetime) -> tuple[Any, ...]:

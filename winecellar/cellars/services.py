@@ -149,7 +149,7 @@ def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetim
 
 
 def move_to_wine(*, source_id: str, target_id: str, ids: Collection[int] | None) -> list[int]:
-    """Links a wine's bottles with these IDs, or all, to another wine, and returns their IDs. The hook MOVE_BOTTLES."""
+    """Links a wine's bottles with these IDs, or all, to another wine, and returns their IDs."""
     bottles = Bottle.objects.filter(wine=source_id).order_by("pk").select_for_update(no_key=True)
     moved = list((bottles if ids is None else bottles.filter(pk__in=ids)).values_list("pk", flat=True))
     Bottle.objects.filter(pk__in=moved).update(wine=target_id)

@@ -7,8 +7,14 @@ class DeploymentConfig(AppConfig):
     verbose_name = "Deployment"
 
     def ready(self) -> None:
+        from jobs import hooks as queue_hooks
+        from winecellar.accounts import callbacks as account_callbacks
         from winecellar.config import checks  # noqa: F401  (registers the system checks)
+        from winecellar.deployment.backups.erasures import record_erasure
+        from winecellar.deployment.disk.space import database_disk_is_full
         from winecellar.deployment.grants import grant_after_migrate, remember_tables_before_migrate
 
+        account_callbacks.record_erasure.connect(record_erasure)
+        queue_hooks.database_disk_is_full.connect(database_disk_is_full)
         pre_migrate.connect(remember_tables_before_migrate, sender=self)
         post_migrate.connect(grant_after_migrate, sender=self)

@@ -24,7 +24,7 @@ BATCH = 1_000
 
 
 def detach_buyer(*, user_id: int, email: str) -> None:
-    """Cancels a user's unpaid purchases and removes their data from ended ones. Listed in ERASURE_STEPS.
+    """Cancels a user's unpaid purchases and removes their data from ended ones.
 
     Call it in the transaction that erases the user, before the user is locked, and again afterwards. It locks the
     purchases and their stock. Buying locks stock first and then, through the foreign key, the user, so another order

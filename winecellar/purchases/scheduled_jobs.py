@@ -16,6 +16,7 @@ from django.db.models import F, Q
 from django.utils import timezone
 
 from jobs.outbox import publish
+from jobs.scheduler.chunks import delete_first
 from jobs.scheduler.job import Run
 from winecellar.purchases.erasure import forget_buyers
 from winecellar.purchases.events import RECONCILE_PAYMENT
@@ -38,7 +39,7 @@ def run(run: Run) -> None:
         forget_buyers(now=timezone.now())
     with run.fenced():
         old = ProviderReport.objects.filter(received_at__lt=timezone.now() - settings.PAYMENT_REPORT_RETENTION)
-        ProviderReport.objects.filter(pk__in=old.values("pk")[:REPORTS_BATCH]).delete()
+        delete_first(old, REPORTS_BATCH)
 
 
 def due(now: datetime) -> dict[Event, Q]:

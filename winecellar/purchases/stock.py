@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from pricing.offers.services import StockCount
+from pricing.callbacks import StockCount
 from winecellar.purchases.models import StockItem
 from winecellar.purchases.state_machine import StockChange
 

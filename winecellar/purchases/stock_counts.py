@@ -12,9 +12,10 @@ from django.db import transaction
 
 from jobs.lib.database import pipelined, run
 from jobs.messages import dumps
+from pricing.callbacks import StockCount
 from pricing.constants import CURRENCIES, TAX_INCLUDED, TAX_UNKNOWN
 from pricing.models import Merchant, Offer, Wine
-from pricing.offers.services import StockCount, UnknownWineError, record_observations
+from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceObservation
 from winecellar.purchases import labels
 from winecellar.purchases.models import Seller, StockItem
@@ -102,7 +103,7 @@ WHERE purchase.state IN ({", ".join(f"'{state.value}'" for state in sorted(SOLD)
 
 
 def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
-    """Applies a merchant's numbers of bottles, by wine, if the merchant sells here. This is the hook COUNT_STOCK.
+    """Applies a merchant's numbers of bottles, by wine, if the merchant sells here.
 
     Call it in the transaction that records the prices, which has locked the wines.
     """
@@ -129,7 +130,7 @@ def _sold_since(times: Mapping[StockItem, datetime]) -> dict[int, int]:
 def move_stock(
     *, source_id: str, target_id: str, ids: Collection[int] | None, merchant_ids: Collection[str]
 ) -> list[int]:
-    """Moves a wine's stock with these IDs or merchants, or all of it, to another wine. This is the hook MOVE_STOCK.
+    """Moves a wine's stock with these IDs or merchants, or all of it, to another wine.
 
     Returns the IDs of the moved items. A merchant who has stock of both wines keeps both items where they are.
     """

@@ -10,7 +10,7 @@ from datetime import datetime
 from django.conf import settings
 from django.db import transaction
 
-from jobs.hooks import load_hook
+from pricing import callbacks
 from pricing.corrections import services as corrections
 from pricing.currencies import exchange_rates
 from pricing.feeds.errors import FeedError
@@ -75,8 +75,9 @@ def end(followed: FollowedBottle, *, successor: Wine | None = None, now: datetim
         wines = Wine.objects.filter(pk__in=[wine.pk, (successor or wine).pk])
         list(wines.select_for_update(no_key=True).order_by("pk").values_list("pk"))
         if successor:
-            arguments = {"ids": None, "page_ids": (), "divided_shops": (), "now": now}
-            load_hook("MOVE_ALERTS")(source_id=wine.pk, target_id=successor.pk, **arguments)
+            callbacks.move_alerts(
+                source_id=wine.pk, target_id=successor.pk, ids=None, page_ids=(), divided_shops=(), now=now
+            )
             wine.merged_wines.update(merged_into=successor)
         Wine.objects.filter(pk=wine.pk).update(retired_at=now, merged_into=successor)
     followed.delete()

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from django.db.models import QuerySet
 
-from jobs.hooks import load_hook
+from pricing import callbacks
 from pricing.models import Listing
 
 
 def alerted_listings() -> QuerySet[Listing]:
     """Returns the listings of the wines that have an active alert."""
-    return Listing.objects.filter(wine__in=load_hook("WINES_WITH_ALERTS")())
+    return Listing.objects.filter(wine__in=callbacks.wines_with_alerts())

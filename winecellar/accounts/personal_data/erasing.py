@@ -11,8 +11,8 @@ from django.contrib.contenttypes.models import ContentType
 from django.db import transaction
 from django.db.models import Q
 
-from jobs.hooks import load_hook
-from winecellar.accounts import labels
+from jobs.hooks import load_declaration
+from winecellar.accounts import callbacks, labels, unsent_emails
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data.tables import owned_relations, retained_relations
 
@@ -28,7 +28,7 @@ def erase_account(*, user: User) -> None:
 
     Raises EraseRefusedError for staff, and User.DoesNotExist. A person who once worked in the admin stays as a number
     without a name or an address, since the admin's log shows who did what. No email follows, but one that is just being
-    handed to the mail server may still arrive. Locks what the ERASURE_STEPS of other apps lock, then the person, then
+    handed to the mail server may still arrive. Locks what the erasure steps of other apps lock, then the person, then
     their rows in the order of their ids.
     """
     with transaction.atomic():
@@ -56,8 +56,13 @@ def erase_account(*, user: User) -> None:
 
 
 def _run_erasure_steps(person: User) -> None:
-    for step in load_hook("ERASURE_STEPS"):
-        step(user_id=person.pk, email=person.email)
+    """Cleans up what deleting the person's rows would leave behind."""
+    callbacks.detach_buyer(user_id=person.pk, email=person.email)
+    callbacks.delete_pending_alerts(user_id=person.pk, email=person.email)
+    unsent_emails.delete_for_address(user_id=person.pk, email=person.email)
+    callbacks.record_erasure(user_id=person.pk, email=person.email)
+    for own_step in load_declaration("HOOKS", "ERASURE_STEPS", ()):
+        own_step(user_id=person.pk, email=person.email)
 
 
 def _redact_admin_log(person: User) -> None:

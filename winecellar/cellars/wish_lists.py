@@ -1,4 +1,4 @@
-"""Creates alerts for the wish list of an imported cellar. Cellars and alerts may not import each other."""
+"""Creates alerts for the wish list of an imported cellar."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from pricing.models import Wine
 def create_alerts(
     *, user: AbstractBaseUser, wishes: Sequence[tuple[Wine, Decimal | None, str]], now: datetime
 ) -> dict[str, int]:
-    """Creates an alert for each wine, price and currency; without a price, for a new low. The hook CREATE_ALERTS.
+    """Creates an alert for each wine, price and currency; without a price, for a new low.
 
     Returns the number of wishes by the reason why they were refused; "" for those that got an alert.
     """

@@ -1,0 +1,87 @@
+"""Declares what pricing needs from the code above it. Each app connects its functions in its apps.py.
+
+The `move_` functions run in the transaction that merges two wines, moves a listing, or undoes either. They move the
+source wine's rows with these `ids`, or all of them for None, and return the IDs of those that moved.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+
+from django.db.models import QuerySet
+
+from jobs.lib.callbacks import Callback
+from pricing.models import Wine
+
+
+@dataclass(frozen=True, slots=True)
+class StockCount:
+    """How many bottles of a wine a merchant has. `is_new`: the merchant did not offer the wine before.
+
+    A merchant may have several listings of a wine, each with its bottles. `since`: since when the one that is offered
+    now has had this number. A `quantity` of None means that it has none.
+    """
+
+    wine_id: str
+    quantity: int | None
+    at: datetime
+    price: Decimal
+    currency: str
+    is_new: bool
+    since: datetime | None = None
+
+
+@Callback
+def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
+    """Takes the numbers of bottles in a merchant's feed, by wine. Connected by purchases."""
+    raise NotImplementedError
+
+
+@Callback
+def move_stock(
+    *, source_id: str, target_id: str, ids: Collection[int] | None, merchant_ids: Collection[str]
+) -> list[int]:
+    """Also moves the stock of these merchants. Connected by purchases."""
+    raise NotImplementedError
+
+
+@Callback
+def move_alerts(
+    *,
+    source_id: str,
+    target_id: str,
+    ids: Collection[int] | None,
+    page_ids: Collection[int],
+    divided_shops: Collection[str],
+    now: datetime,
+) -> list[int]:
+    """Also moves the alerts for these pasted pages. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
+def move_bottles(*, source_id: str, target_id: str, ids: Collection[int] | None) -> list[int]:
+    """Moves the bottles in people's cellars. Connected by cellars."""
+    raise NotImplementedError
+
+
+@Callback
+def wines_with_alerts() -> QuerySet[Any, Any]:
+    """Returns a query of the IDs of wines with an active alert. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
+def find_wines_on_page(address: str) -> list[Wine]:
+    """Returns the wines that a shop lists at an address, the likeliest first. Connected by pricing, for following/."""
+    raise NotImplementedError
+
+
+@Callback
+def include_untaxed(*, wine_id: str) -> None:
+    """Lets a wine's alerts count its prices without tax. Connected by alerts."""
+    raise NotImplementedError
