@@ -139,7 +139,8 @@ SIZE = Kind(
     is_size,
     by_cells=True,
     unless=split_names(
-        "alcohol, alc, alk, abv, kcal, 100, price, preis, prix, sugar, acid, weight, gewicht, poids, total, base"
+        """alcohol, alc, alk, abv, kcal, 100, price, preis, prix, sugar, acid, weight, gewicht, poids, total, base,
+        serving, barrel, cask, production, sales volume, shipping"""
     ),
     proves=_are_sizes,
 )
@@ -153,7 +154,7 @@ COLOUR = Kind(
     split_names("colour, color, farbe, couleur, kleur"),
     is_colour,
     by_cells=True,
-    unless=split_names("label, capsule, glass, background, text, cap"),
+    unless=split_names("label, capsule, glass, background, text, cap, intensity, food, pairing"),
     proves=_are_colours,
 )
 COUNTRY = Kind(

@@ -101,6 +101,8 @@ def test_a_price_is_for_the_right_number_and_size_of_bottles(header, row, expect
         ("VAT included", ("yes", "no"), "tax", ["included", "excluded"]),
         ("In bond", ("Y", "N"), "terms", ["In Bond", ""]),
         ("MwSt", ("inkl.", "zzgl."), "tax", ["included", "excluded"]),
+        ("TVA", ("comprise", "en sus"), "tax", ["included", "excluded"]),
+        ("MwSt", ("enthalten", "nicht enthalten"), "tax", ["included", "excluded"]),
         ("VAT", ("20%", "0%"), "tax", ["", ""]),
         ("Quantità", ("0.75 l", "1.5 l"), "size", ["0.75 l", "1.5 l"]),
         ("x", ("750", "1500"), "size", ["750", "1500"]),
@@ -130,6 +132,17 @@ def test_a_name_is_made_of_producer_appellation_and_cuvee():
         ("Stock Paris;Stock Lyon", ("0;4", "2;2"), "“Stock Lyon” about stock"),
         ("Colour code", ("R", "W"), "“Colour code” about the colour"),
         ("Duty", ("T1", "T2"), "“Duty” about tax"),
+        ("VAT", ("extra", "extra"), "“VAT” about tax"),
+        ("VAT rate", ("+20%", "+20%"), "“VAT rate” about tax"),
+        ("Tax class", ("Added at checkout", "Standard"), "“Tax class” about tax"),
+        ("VAT", ("Yes", "No"), "“VAT” about tax"),
+        ("Tax included", ("1", "0"), "“Tax included” about tax"),
+        ("Duty status", ("B", "P"), "“Duty status” about tax"),
+        ("Sold by case", ("yes", "no"), "“Sold by case” about cases"),
+        ("Case config", ("6/750", "6/750"), "“Case config” about cases"),
+        ("Packaging", ("Wooden case", "Glass"), "“Packaging” about cases"),
+        ("Price basis", ("per case", "per bottle"), "“Price basis” about cases"),
+        ("Shelf stock;Free stock", ("4;0", "2;2"), "“Free stock” about stock"),
         ("Year;Year", ("2008;2020", "2012;2021"), "Which column is the vintage"),
     ],
 )
@@ -153,11 +166,39 @@ def test_we_ask_about_a_column_that_could_change_an_offer(names, cells, question
         ("Pack", ("1", "6")),
         ("Stock;Low stock amount;Delivery", ("4;2;2-3 days", "0;2;on request")),
         ("Description", ("A case for the cellar", "Red fruit")),
+        ("tax_class_name", ("Taxable Goods", "None")),
+        ("Product Tax Class;Tax Provider Tax Code", ("Default Tax Class;PA201", "Default Tax Class;PA201")),
+        ("tax_id;tax_name", ("0c17372fe6aa;Standard rate", "0c17372fe6aa;GST+PST")),
+        ("Tax;Tax Class", ("Yes;Item", "No;Item")),
+        ("Tax - Sales Tax (8%)", ("Y", "N")),
+        ("VAT code", ("T1", "T0")),
+        ("VAT", ("Standard", "Exempt")),
+        ("Steuerklasse", ("voll", "voll")),
+        ("Duty", ("£2.67", "n/a")),
+        ("Bond location", ("Corsham", "Tilbury")),
+        ("Case deal", ("10% off 12", "6 for 5")),
+        ("Packaging;Case dimensions", ("Glass;30x20x33", "Gift box;30x20x33")),
+        ("Stock Paris;Stock Lyon", ("4;0", "2;2")),
+        ("Track inventory;Stock counted", ("by product;2030-01-02", "none;2030-02-03")),
+        ("Image size;Serving size;Vol", ("800x600;125ml;12.5", "640x480;175ml;14")),
+        ("Capsule colour;Colour code;Food", ("red;#aa0000;Red meat", "white;#ffee00;White fish")),
     ],
 )
 def test_ordinary_further_columns_stop_nothing(names, cells):
     data = table(f"Wine;{names};Price", f"Krug;{cells[0]};200", f"Salon;{cells[1]};900")
     assert fields(data, "price") == ["200", "900"]
+
+
+@pytest.mark.parametrize("setting", ["track_inventory", "Stock Alert Enabled", "Stockable", "Available online only"])
+def test_a_setting_of_the_shop_system_is_not_taken_for_the_stock(setting):
+    data = table(f"Wine;{setting};Inventory Main St;Price", "Krug;0;4;200", "Salon;1;0;900")
+    assert fields(data, "availability") == ["4", "0"]
+
+
+def test_a_tax_class_is_reported_as_not_used_and_leaves_the_tax_open():
+    taken = take(table("Wine;Tax class;Price", "Krug;Taxable Goods;200"))
+    assert [column.name for column in taken.sheets[0].columns if not column.used_as] == ["Tax class"]
+    assert ([row.tax for row in taken.raw], taken.questions) == ([""], [])
 
 
 def test_a_table_without_known_names_gets_a_guess_and_a_question():

@@ -28,6 +28,11 @@ NOT_STOCK = split_names(
     reserved, value, price, code, id, no, nr, number, sku, date, from, ab, location, management, delivery, shipping,
     pickup, manage, policy"""
 )
+# Settings and remarks that shop systems export beside the stock. Their 0 or “no” does not mean sold out.
+ABOUT_STOCK = split_names(
+    """track inventory, track stock, stock track, tracking, tracker, stockable, laststock, enabled, config, alert,
+    notify, threshold, increment, decimal, depends, only, type, note, notes, since, updated"""
+)
 
 
 def _is_terms(cell: str) -> bool:
@@ -35,6 +40,15 @@ def _is_terms(cell: str) -> bool:
     return terms != NO_TERMS and not re.search(r"\w", rest)
 
 
+TAX = Kind(
+    ColumnKind.TAX,
+    "Tax or duty status",
+    split_names("tax, vat, mwst, ust, tva, iva, btw, moms, mva, alv, gst, duty, tax status, duty status"),
+    split_names("tax, vat, mwst, steuer, tva, iva, btw, moms, mva, alv, gst, duty, bond"),
+    lambda cell: read_tax_cell(cell, NO_TERMS) != NO_TERMS,
+    by_cells=True,
+    proves=lambda cells: most(cells, _is_terms),
+)
 KINDS: tuple[Kind, ...] = (
     Kind(
         ColumnKind.SOURCE_ID,
@@ -77,7 +91,8 @@ KINDS: tuple[Kind, ...] = (
         is_pack_cell,
         unless=split_names(
             """price, preis, prix, prezzo, precio, prijs, pris, cost, stock, available, hand, weight, gewicht, height,
-            width, length, upc, ean, barcode, pallet, palette, layer, min, minimum, discount, type, material, typ"""
+            width, length, upc, ean, barcode, pallet, palette, layer, min, minimum, discount, type, material, typ,
+            dimension, location"""
         ),
     ),
     kinds.SIZE,
@@ -115,15 +130,7 @@ KINDS: tuple[Kind, ...] = (
     Kind(ColumnKind.BOTTLE_PRICE, "Price per bottle"),
     Kind(ColumnKind.CASE_PRICE, "Price per case"),
     kinds.CURRENCY,
-    Kind(
-        ColumnKind.TAX,
-        "Tax or duty status",
-        split_names("tax, vat, mwst, ust, tva, iva, btw, moms, mva, alv, gst, duty, tax status, duty status"),
-        split_names("tax, vat, mwst, steuer, tva, iva, btw, moms, mva, alv, gst, duty, bond"),
-        lambda cell: read_tax_cell(cell, NO_TERMS) != NO_TERMS,
-        by_cells=True,
-        proves=lambda cells: most(cells, _is_terms),
-    ),
+    TAX,
     Kind(
         ColumnKind.AVAILABILITY,
         "Availability",
@@ -135,7 +142,7 @@ KINDS: tuple[Kind, ...] = (
         split_names("availab, avail, verfugbar, lieferbar, dispo, beschikbaar, tillganglig, tilgjengelig"),
         is_stock,
         by_cells=True,
-        unless=NOT_STOCK,
+        unless=NOT_STOCK + ABOUT_STOCK,
         proves=lambda cells: most(cells, is_stock_word),
     ),
     Kind(
@@ -151,7 +158,9 @@ KINDS: tuple[Kind, ...] = (
             qta, cantidad, unidades, existencia, giacenz, voorraad, aantal, antal, beholdning, varasto"""
         ),
         is_stock,
-        unless=(*NOT_STOCK, "fullmenge", "lagerung", "lagerfahig", "lagerort", "lagerplatz", "lagerpoten"),
+        unless=NOT_STOCK
+        + ABOUT_STOCK
+        + split_names("fullmenge, lagerung, lagerfahig, lagerort, lagerplatz, lagerpoten"),
     ),
     Kind(
         ColumnKind.PUBLISHED,

@@ -12,9 +12,10 @@ from pricing.terms import Basis
 
 _SHORT = {
     **dict.fromkeys(("i", "inc", "incl", "inkl", "included", "inclusive", "inklusive", "inclus"), TAX_INCLUDED),
-    **dict.fromkeys(("inclusa", "incluso", "incluido", "inclusief"), TAX_INCLUDED),
+    **dict.fromkeys(("inclusa", "incluso", "incluido", "inclusief", "compresa", "comprise", "enthalten"), TAX_INCLUDED),
     **dict.fromkeys(("e", "ex", "exc", "excl", "exkl", "ekskl", "zzgl", "excluded", "exclusive"), TAX_EXCLUDED),
     **dict.fromkeys(("exklusive", "esclusa", "excluido", "exclusief", "not included"), TAX_EXCLUDED),
+    **dict.fromkeys(("en sus", "non comprise", "nicht enthalten"), TAX_EXCLUDED),
 }
 _OPPOSITE = {TAX_INCLUDED: TAX_EXCLUDED, TAX_EXCLUDED: TAX_INCLUDED}
 
