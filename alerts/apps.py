@@ -15,4 +15,3 @@ class AlertsConfig(AppConfig):
         pricing_callbacks.wines_with_alerts.connect(hooks.wines_with_alerts)
         account_callbacks.pause_channels.connect(channels.pause_all)
         account_callbacks.delete_pending_alerts.connect(erasure.delete_pending_alerts)
-        pricing_callbacks.include_untaxed.connect(corrections.include_untaxed)

@@ -52,11 +52,6 @@ def move_alerts(
     return moved
 
 
-def include_untaxed(*, wine_id: str) -> None:
-    """Lets a wine's alerts keep counting its prices, which turned out to be without tax. The hook INCLUDE_UNTAXED."""
-    Alert.objects.filter(wine=wine_id).update(includes_untaxed=True)
-
-
 def _adjust(wine_id: str, divided_shops: Collection[str], now: datetime) -> None:
     alerts = list(Alert.objects.filter(wine=wine_id).order_by("pk"))
     offers = AlertOffers(alerts)

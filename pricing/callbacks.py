@@ -79,9 +79,3 @@ def wines_with_alerts() -> QuerySet[Any, Any]:
 def find_wines_on_page(address: str) -> list[Wine]:
     """Returns the wines that a shop lists at an address, the likeliest first. Connected by pricing, for following/."""
     raise NotImplementedError
-
-
-@Callback
-def include_untaxed(*, wine_id: str) -> None:
-    """Lets a wine's alerts count its prices without tax. Connected by alerts."""
-    raise NotImplementedError

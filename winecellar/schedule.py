@@ -17,9 +17,7 @@ from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import handler as sources_handler
 from pricing.history import price_drops
-from pricing.history import upgrading as history_upgrading
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
-from pricing.offers import release_held_prices
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
@@ -29,6 +27,7 @@ from winecellar.deployment import scheduled_jobs as deployment_scheduled_jobs
 from winecellar.deployment.backups.restoring import BACKUP_JOB
 from winecellar.purchases import scheduled_jobs as purchases_scheduled_jobs
 from winecellar.purchases.payments import cards
+from winecellar.upgrades import CONVERSIONS
 
 MINUTE, HOUR = timedelta(minutes=1), timedelta(hours=1)
 NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
@@ -37,7 +36,7 @@ SCHEDULE = [
     # Finds the week's biggest price drops for the home page.
     Job("price-drops", "*/15 * * * *", price_drops.refresh,
         catch_up=CatchUp.skip(), heartbeat=HOUR, time_limit=5 * MINUTE),
-    # Rebuilds the search documents that an older release wrote, and converts their prices by the latest rates.
+    # Rebuilds the search documents of another VERSION_TAG, and converts their prices by the latest rates.
     Job("search-documents", "50 * * * *", search_index.update_outdated,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Values every cellar. Missed nights are caught up for up to a week, each as of its own scheduled time.
@@ -65,7 +64,7 @@ SCHEDULE = [
     # Sends one email to each user with an alert for a wine that is no longer listed.
     Job("retired-wines", "*/5 * * * *", alerts_scheduled_jobs.notify_of_retired_wines,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
-    # Emails users whose bottle has left its pasted page, and makes the pages of earlier releases private.
+    # Emails users whose bottle has left its pasted page.
     Job("pasted-pages", "*/5 * * * *", pages_scheduled_jobs.run,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
     # Purges deleted alerts that were not restored in time, with their decisions and notifications.
@@ -86,14 +85,8 @@ SCHEDULE = [
     # Queues downloads of merchants' new and changed pictures.
     Job("due-pictures", "*/5 * * * *", pictures_scheduled_jobs.queue_due_pictures,
         heartbeat=HOUR, time_limit=4 * MINUTE),
-    # After an upgrade, lets the matcher find the existing wines, and gives waiting listings their wine.
-    Job("match-listings", "*/5 * * * *", listings_scheduled_jobs.match_listings,
-        heartbeat=6 * HOUR, time_limit=4 * HOUR),
-    # After an upgrade, publishes the prices that the older release held for lack of an exchange rate.
-    Job("waiting-prices", "*/5 * * * *", release_held_prices.release_waiting,
-        heartbeat=6 * HOUR, time_limit=4 * HOUR),
-    # After an upgrade, gives the price history the amounts that the shops stated.
-    Job("history-amounts", "*/5 * * * *", history_upgrading.restore_amounts,
+    # Matches the waiting listings of merchants that an operator has allowed to add wines.
+    Job("waiting-listings", "*/5 * * * *", listings_scheduled_jobs.match_waiting,
         heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # Lets alerts for any vintage follow a wine that was renamed.
     Job("alert-vintages", "20 * * * *", alerts_scheduled_jobs.follow_renamed_wines,
@@ -116,4 +109,6 @@ SCHEDULE = [
     # Measures the disks of the database and the backups, for their alarms.
     Job("disk-usage", "*/15 * * * *", deployment_scheduled_jobs.measure_disks,
         heartbeat=3 * HOUR, time_limit=4 * MINUTE),
+    # Convert the data of earlier releases, and stop when they are done.
+    *CONVERSIONS,
 ]  # fmt: skip

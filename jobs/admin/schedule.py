@@ -6,7 +6,7 @@ from itertools import islice
 
 from django.contrib import admin, messages
 from django.db import transaction
-from django.db.models import QuerySet
+from django.db.models import Q, QuerySet
 from django.http import HttpRequest
 from django.utils.safestring import SafeString
 
@@ -20,6 +20,7 @@ from jobs.scheduler.job import load_schedule
 
 MAX_SLOTS = 5
 MAX_RUNS = 60
+DONE = "none: the job is done"
 
 
 @admin.register(ScheduledJob)
@@ -30,17 +31,21 @@ class ScheduledJobAdmin(QueueAdmin):
     actions = ("pause", "resume", "run_now")
 
     def get_queryset(self, request: HttpRequest) -> QuerySet[ScheduledJob]:
-        return super().get_queryset(request).filter(retired_at=None)
+        return super().get_queryset(request).filter(Q(retired_at=None) | Q(name__in=load_schedule()))
 
     def has_operate_permission(self, request: HttpRequest) -> bool:
         return request.user.has_perm("jobs.change_scheduledjob")
 
     @admin.display(description="next run")
     def next_slot(self, job: ScheduledJob) -> str:
+        if job.retired_at:
+            return DONE
         return utc(cron.next_slot(job.cron, database.now()))
 
     @admin.display(description="next runs")
     def next_slots(self, job: ScheduledJob) -> str:
+        if job.retired_at:
+            return DONE
         return ", ".join(utc(slot) for slot in islice(cron.slots_after(job.cron, database.now()), MAX_SLOTS))
 
     @admin.display(description="last run")
@@ -90,7 +95,9 @@ class ScheduledJobAdmin(QueueAdmin):
                 resumed = control.resume(job=job.name)
                 if resumed:
                     self.log_change(request, job, "Resumed.")
-            if resumed:
+            if resumed and job.retired_at:
+                self.message_user(request, f"{job} is no longer paused. It is done, so no run is planned.")
+            elif resumed:
                 self.message_user(request, f"{job} is active again. Its next run is at {self.next_slot(job)}.")
             else:
                 self.message_user(request, f"{job} is not paused.", messages.WARNING)

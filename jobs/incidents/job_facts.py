@@ -19,7 +19,8 @@ READ_JOBS = f"""
 SELECT j.name, j.cron, j.first_seen_at, j.paused_at, j.noted_until, l.expires_at,
        running.scheduled_for AS running_slot, running.started_at AS running_since,
        last.scheduled_for, last.started_at, last.ended_at, last.outcome, last.origin, last.reason,
-       (SELECT max(ended_at) FROM jobs_run WHERE job = j.name AND outcome = 'ran') AS ran_at,
+       (SELECT max(ended_at) FROM jobs_run
+        WHERE job = j.name AND outcome = 'ran' AND ended_at >= j.first_seen_at) AS ran_at,
        earlier.usual, earlier.samples
 FROM jobs_job j JOIN jobs_lock l ON l.job = j.name
 LEFT JOIN jobs_run running ON running.job = j.name AND running.outcome = 'running'

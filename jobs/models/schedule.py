@@ -23,7 +23,7 @@ class ScheduledJob(models.Model):
     first_seen_at = models.DateTimeField(help_text="Earlier times are not caught up.")
     noted_until = models.DateTimeField("planned until", help_text="All times up to this one are planned.")
     paused_at = models.DateTimeField(null=True)
-    retired_at = models.DateTimeField(null=True, help_text="When the job was removed from the code.")
+    retired_at = models.DateTimeField(null=True, help_text="When the job was removed from the code, or was done.")
 
     class Meta:
         db_table = "jobs_job"

@@ -49,6 +49,8 @@ class Job:
     `time_limit`: an attempt that takes longer is ended and has failed.
     `attempts`: how often one slot is tried, unless it fails with a PermanentError. The delay before a retry is random;
     its maximum starts at settings.SCHEDULE_RETRY_BASE and doubles each time.
+    `until_done`: after a run has completed, the job gets no more slots and no alarms, until the next `migrate` or start
+    of a scheduler.
     """
 
     name: str
@@ -61,6 +63,7 @@ class Job:
     time_limit: timedelta = timedelta(hours=1)
     attempts: int = 3
     zone: Zone = Zone.UTC
+    until_done: bool = False
 
     def __post_init__(self) -> None:
         if self.heartbeat is _FROM_SCHEDULE:

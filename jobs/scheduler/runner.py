@@ -60,6 +60,8 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
         result = _record_failure(job, run, error, last=last)
     else:
         result = RunResult.RAN if store.finish(run.claimed, SlotOutcome.RAN) else RunResult.LOST
+    if result is RunResult.RAN and job.until_done:
+        store.retire_job(job.name)
     seconds = round(time.monotonic() - started, 3)
     match result:
         case RunResult.RAN:

@@ -37,8 +37,9 @@ class Scheduler:
         self._owner = owner
 
     def open(self) -> None:
-        """Adds new jobs, whose slots count from now on."""
+        """Adds new jobs, whose slots count from now on. Jobs that were done run again, since the code may be new."""
         store.insert_missing_jobs(self._jobs.values())
+        store.revive_jobs(job.name for job in self._jobs.values() if job.until_done)
         log.info("scheduler.started", jobs=sorted(self._jobs))
 
     def step(self, now: datetime) -> float:

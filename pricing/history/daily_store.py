@@ -131,7 +131,7 @@ def _read_days(since: Mapping[str, datetime]) -> tuple[Days, set[str]]:
 
 
 def _save(days: Iterable[tuple[str, Day]], outdated: Collection[str] = ()) -> int:
-    """Writes rows. Those of `outdated` wines get no amounts, so that upgrading.py rebuilds them."""
+    """Writes rows. Those of `outdated` wines get no amounts, so that the job `history-amounts` rebuilds them."""
     rows = [
         {
             "wine_id": wine_id,

@@ -1,4 +1,4 @@
-"""Catches up with what an older release has left: wines without keys or named after terms, and unmatched listings."""
+"""Matches the listings that wait for a wine, and deletes those that their shops no longer sell."""
 
 from __future__ import annotations
 
@@ -12,41 +12,29 @@ from django.db.models import F, Q, QuerySet
 
 from jobs.lib import database
 from jobs.scheduler.job import Run
-from pricing.corrections import old_terms
-from pricing.listings import identify, known_wines, services, state, wine_store
-from pricing.listings.wines import describe
-from pricing.models import Listing, Wine
+from pricing.listings import services, state
+from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
-from pricing.terms import PLAIN
 
 CHUNK = 500
-# What only older releases found unclear. They also kept every listing without a vintage waiting.
-OLD_REASONS = Q(unclear="") | Q(unclear__startswith="title: ") | Q(unclear__icontains="vintage")
-OLD_REASONS &= ~Q(unclear__contains="size: ") & ~Q(unclear__contains="different sizes")
 
 
-def match_listings(run: Run) -> None:
-    """Gives wines their keys, and then matches the listings that wait. Does nothing on a site that is up to date."""
-    wines = listings = 0
-    while wine_ids := known_wines.list_without_keys(CHUNK):
-        known = known_wines.KnownWines()
-        for wine in old_terms.find_wines(wine_ids):
-            with run.fenced():
-                old_terms.correct(wine, known, database.now())
-        with run.fenced():
-            _add_keys(wine_ids, database.now())
-        wines += len(wine_ids)
-        run.progress(wines, wines=wines)
-    unmatched = Listing.objects.filter(wine=None, occurred_at__isnull=False)
-    waiting = unmatched.filter(OLD_REASONS, set_aside_at=None, sent_wine_id="", merchant__adds_wines=True)
-    # Older releases set cases aside. Those come last, so that they find the wines of single bottles.
-    for rows in (waiting.exclude(name="").exclude(pack__gt=1), unmatched.filter(pack__gt=1, terms=PLAIN)):
-        for count in _match_in_chunks(rows, run):
-            listings += count
-            run.progress(wines + listings, wines=wines, listings=listings)
+def match_waiting(run: Run) -> None:
+    """Gives the waiting listings of a merchant their wines, once an operator lets it add wines. A scheduled job."""
+    done = 0
+    for count in match_in_chunks(waiting_listings().filter(unclear=""), run):
+        done += count
+        run.progress(done)
 
 
-def _match_in_chunks(rows: QuerySet[Listing], run: Run) -> Iterator[int]:
+def waiting_listings() -> QuerySet[Listing]:
+    """Returns the single bottles without a wine whose merchants may add one."""
+    unmatched = Listing.objects.filter(wine=None, occurred_at__isnull=False, set_aside_at=None, sent_wine_id="")
+    return unmatched.filter(merchant__adds_wines=True).exclude(name="").exclude(pack__gt=1)
+
+
+def match_in_chunks(rows: QuerySet[Listing], run: Run) -> Iterator[int]:
+    """Matches these listings again, and yields the size of each chunk that it has committed."""
     last_id = 0
     while ids := list(rows.filter(pk__gt=last_id).order_by("pk").values_list("pk", "merchant")[:CHUNK]):
         # One merchant at a time, since its transaction holds the lock for new wines.
@@ -70,13 +58,6 @@ def delete_old_unmatched(now: datetime) -> int:
     chunk = list(old.order_by("created_at").values_list("pk", flat=True)[:CHUNK])
     Listing.objects.filter(pk__in=chunk, price=None, wine=None).delete()
     return len(chunk)
-
-
-def _add_keys(wine_ids: Sequence[str], now: datetime) -> None:
-    wines = list(Wine.objects.select_for_update(no_key=True).filter(pk__any_of=wine_ids).order_by("id"))
-    listings = Listing.objects.filter(wine__pk__any_of=wine_ids).select_related("merchant").order_by("pk")
-    wine_store.save_aliases(identify.find_new_aliases(listings, now=now))
-    describe(wines=wines, now=now)
 
 
 def _match(listings: Sequence[Listing], now: datetime) -> None:

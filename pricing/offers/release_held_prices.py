@@ -14,8 +14,6 @@ from typing import Any
 from django.db import transaction
 from django.db.models import Exists, OuterRef
 
-from jobs.lib import database
-from jobs.scheduler.job import Run
 from pricing.currencies import exchange_rates
 from pricing.models import HeldPrice, Listing, Merchant, Wine
 from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
@@ -69,11 +67,6 @@ def release_convertible(*, now: datetime) -> int:
         for start in range(0, len(prices), BATCH_SIZE):
             released += _release_batch(merchant, prices[start : start + BATCH_SIZE], now)
     return released
-
-
-def release_waiting(run: Run) -> None:
-    """Releases the prices that an older release held for lack of a rate. A scheduled job."""
-    run.progress(release_convertible(now=database.now()))
 
 
 def reject(*, held_id: int) -> bool:

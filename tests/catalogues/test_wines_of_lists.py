@@ -152,6 +152,17 @@ def test_the_job_gives_old_wines_keys_and_aliases_and_waiting_listings_their_win
     assert pages()["Château Lestage 2016"] == [50, 55]
 
 
+def test_waiting_listings_get_their_wines_once_their_merchant_may_add_some():
+    send("a", "1,Château Lestage 2016,,,,50")
+    Merchant.objects.update(adds_wines=False)
+    send("a", "1,Château Lestage 2016,,,,50", "2,Hollin Shiraz 2020,,,,12", hours=1)
+    call_command("run_job", "waiting-listings", stdout=StringIO(), stderr=StringIO())
+    assert pages() == {"Château Lestage 2016": [50]}
+    Merchant.objects.update(adds_wines=True)
+    call_command("run_job", "waiting-listings", stdout=StringIO(), stderr=StringIO())
+    assert pages() == {"Château Lestage 2016": [50], "Hollin Shiraz 2020": [12]}
+
+
 def test_the_number_of_statements_does_not_grow_with_the_rows():
     def statements(shop, count):
         rows = [f"{n},Château {shop}{'abcdefghij'[n % 10]}{'klmnop'[n // 10]}ac 2016,,,,50" for n in range(count)]

@@ -12,7 +12,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert, PageRequest
-from alerts.pages.scheduled_jobs import adopt_old_pages, stop_unwatched_pages
+from alerts.pages.scheduled_jobs import stop_unwatched_pages
 from pricing import labels
 from pricing.corrections import services as corrections
 from pricing.feeds import raw_requests
@@ -21,6 +21,7 @@ from pricing.following.pasted import hosts
 from pricing.following.sources import services as sources
 from pricing.following.webhooks import intake
 from pricing.hooks.reparsing import reparse
+from pricing.listings.known_wines import list_without_keys
 from pricing.models import (
     Correction,
     FollowedBottle,
@@ -44,6 +45,7 @@ from tests.pasted_pages.user import follow_page, next_day, paste, signed_in, tex
 from tests.pricing.test_admin import staff
 from tests.sources.following import follow
 from winecellar.accounts.personal_data.erasing import erase_account
+from winecellar.upgrades.from_0_1.pages import adopt_old_pages
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -215,8 +217,14 @@ def test_an_erased_account_leaves_no_price_behind(site):
     assert not PriceSource.objects.filter(stopped_at=None).exists()
 
 
+def test_a_private_wine_does_not_wait_for_keys(site):
+    follow_page(signed_in(), show(site, offer(), name=MONTROSE), name="Mine")
+    assert Wine.objects.filter(visibility="private").exists()
+    assert list_without_keys(10) == []
+
+
 def old_page(site, name, price, *, path="/old"):
-    """Publishes a page as the earlier releases did."""
+    """Publishes a page as 0.1.0 did."""
     now, url = timezone.now(), show(site, offer(price), name=name, path=path)
     merchant = Merchant.objects.filter(name=site.host).first()
     merchant = merchant or sources.create_merchant(website=site.url(""), name="", currency="USD")

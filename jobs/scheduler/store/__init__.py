@@ -17,7 +17,7 @@ from jobs.scheduler.store.claims import (
     request_runs,
     running_slot,
 )
-from jobs.scheduler.store.declared import insert_missing_jobs, set_paused, sync_jobs
+from jobs.scheduler.store.declared import insert_missing_jobs, retire_job, revive_jobs, set_paused, sync_jobs
 from jobs.scheduler.store.locks import hold_lock, owns_run, renew_lock, save_progress
 from jobs.scheduler.store.results import finish, lock_expired_runs, purge_runs, requeue
 from jobs.scheduler.store.slots import lock_for_planning, planned_until, save_planned_slots, supersede_waiting
@@ -39,6 +39,8 @@ __all__ = [
     "renew_lock",
     "request_runs",
     "requeue",
+    "retire_job",
+    "revive_jobs",
     "running_slot",
     "save_planned_slots",
     "save_progress",

@@ -35,11 +35,15 @@ INSERT INTO jobs_lock (job, owner) SELECT name, '' FROM inserted ON CONFLICT DO 
 # A changed schedule starts now: slots that it would have had in the past were not missed. Planned slots stay.
 SYNC_JOBS = """
 UPDATE jobs_job j
-SET cron = d.cron, retired_at = NULL,
-    noted_until = CASE WHEN j.cron <> d.cron OR j.retired_at IS NOT NULL
-                       THEN greatest(j.noted_until, clock_timestamp()) ELSE j.noted_until END
+SET cron = d.cron, noted_until = greatest(j.noted_until, clock_timestamp())
 FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text)
-WHERE j.name = d.name AND (j.cron <> d.cron OR j.retired_at IS NOT NULL)
+WHERE j.name = d.name AND j.cron <> d.cron
+"""
+# A job that returns counts as new: it has missed no slots, and is not overdue.
+REVIVE_JOBS = """
+UPDATE jobs_job SET retired_at = NULL, first_seen_at = clock.now, noted_until = greatest(noted_until, clock.now)
+FROM (SELECT clock_timestamp() AS now) clock
+WHERE name = ANY (%s) AND retired_at IS NOT NULL
 """
 RETIRE_JOBS = "UPDATE jobs_job SET retired_at = clock_timestamp() WHERE retired_at IS NULL AND name <> ALL (%s)"
 
@@ -53,11 +57,21 @@ def insert_missing_jobs(jobs: Iterable[DeclaredJob]) -> None:
 
 
 def sync_jobs(jobs: Collection[DeclaredJob]) -> None:
-    """Inserts new jobs, updates changed schedules, and retires the jobs that the code no longer declares."""
+    """Inserts or revives the declared jobs, updates changed schedules, and retires all other jobs."""
     with transaction.atomic():
         insert_missing_jobs(jobs)
+        revive_jobs(job.name for job in jobs)
         execute(SYNC_JOBS, [_declared(jobs)])
         execute(RETIRE_JOBS, [[job.name for job in jobs]])
+
+
+def retire_job(job: str) -> None:
+    """Stops planning and watching a job. A person can still run it."""
+    execute("UPDATE jobs_job SET retired_at = clock_timestamp() WHERE name = %s AND retired_at IS NULL", [job])
+
+
+def revive_jobs(jobs: Iterable[str]) -> None:
+    execute(REVIVE_JOBS, [list(jobs)])
 
 
 def set_paused(job: str, *, paused: bool) -> bool:
@@ -76,7 +90,7 @@ def job_histories() -> list[tuple[str, datetime, datetime | None, datetime | Non
     return fetch_tuples(
         "SELECT j.name, j.first_seen_at, j.paused_at, ran.ended_at, running.started_at FROM jobs_job j"
         " LEFT JOIN LATERAL (SELECT ended_at FROM jobs_run r WHERE r.job = j.name AND r.outcome = 'ran'"
-        "   ORDER BY ended_at DESC LIMIT 1) ran ON true"
+        "   AND r.ended_at >= j.first_seen_at ORDER BY ended_at DESC LIMIT 1) ran ON true"
         " LEFT JOIN jobs_run running ON running.job = j.name AND running.outcome = 'running'"
         " WHERE j.retired_at IS NULL ORDER BY j.name"
     )

@@ -20,6 +20,7 @@ from pricing.following.sources.services import host_of
 from pricing.following.webhooks import intake
 from pricing.listings import services as listings
 from pricing.models import FollowedBottle, Listing, Merchant, Wine
+from pricing.names import keys
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.offers.store import lock_wines
 from pricing.price_rules import PriceObservation
@@ -45,6 +46,7 @@ def add_private_wine(bottle: PageBottle, *, category: str) -> Wine:
     return Wine.objects.create(
         id=f"wn_{secrets.token_hex(12)}",
         visibility=Wine.Visibility.PRIVATE,
+        keys_version=keys.VERSION,  # it needs no keys
         name=bottle.name,
         producer=bottle.producer,
         vintage=bottle.vintage.year if bottle.vintage else None,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from django.conf import settings
-from django.db.models import Max, Min
+from django.db.models import Max, Min, Q
 
 from jobs.incidents.selectors import open_incidents
 from jobs.lib import database
@@ -84,7 +84,9 @@ def check_processes() -> Iterator[Finding]:
         else:
             yield ok("processes", f"a {name} is running")
     jobs = set(load_schedule())
-    known = set(ScheduledJob.objects.filter(retired_at=None).values_list("name", flat=True))
+    may_be_done = [job.name for job in load_schedule().values() if job.until_done]
+    rows = ScheduledJob.objects.filter(Q(retired_at=None) | Q(name__in=may_be_done))
+    known = set(rows.values_list("name", flat=True))
     if jobs != known:
         differ = ", ".join(sorted(jobs ^ known))
         message = f"Scheduled jobs in the database differ from the code, and do not run as declared: {differ}."

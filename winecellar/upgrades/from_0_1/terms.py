@@ -1,4 +1,4 @@
-"""Turns the wines that an older release has made of titles such as “Montrose 2016 In Bond” into offers on those terms.
+"""Turns the wines that were made of titles such as “Montrose 2016 In Bond” into offers on those terms.
 
 The wine's offers and history get the terms. Then it is merged into the real wine, or renamed if there is none. The job
 `match-listings` does this before it gives a wine its keys, so once for each wine.
@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from pricing import callbacks
+from alerts.models import Alert
 from pricing.corrections import rules, services
 from pricing.corrections.offers import dump, list_offers, make_offer
 from pricing.corrections.transfer import publish_corrected
@@ -29,7 +29,7 @@ _LAST_WORD = re.compile(r" (?=\S+$)")
 
 
 def find_wines(wine_ids: Collection[str]) -> list[Wine]:
-    """Returns those of the wines that are an older release's, and whose names have terms."""
+    """Returns those of the wines that never had keys, and whose names have terms."""
     old = Wine.objects.filter(pk__any_of=wine_ids, keys_version=0, retired_at=None).order_by("created_at", "pk")
     return [wine for wine in old.defer("names", "words") if _bare_name(wine.name) != wine.name]
 
@@ -52,7 +52,8 @@ def correct(wine: Wine, known: KnownWines, now: datetime) -> None:
     for merchant_id in {listing.merchant_id for listing in listings}:
         _give_terms(wine, [listing for listing in listings if listing.merchant_id == merchant_id])
     if any(Terms.parse(listing.terms).basis for listing in listings):
-        callbacks.include_untaxed(wine_id=wine.pk)
+        # The wine's alerts keep counting its prices, which turn out to be without tax.
+        Alert.objects.filter(wine=wine).update(includes_untaxed=True)
     wine_store.save_aliases(identify.find_new_aliases(listings, now=now))
     if real:
         services.merge(wine_id=wine.pk, into_id=real.id, now=now)

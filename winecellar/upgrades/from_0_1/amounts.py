@@ -1,6 +1,6 @@
-"""Gives the history and the daily prices that an earlier release wrote the merchants' own amounts. A scheduled job.
+"""Gives the history and the daily prices the merchants' own amounts, where they have only dollars.
 
-It finds nothing to do once the upgrade is over. A price whose event has left the message log stays in dollars.
+A price whose event has left the message log stays in dollars.
 """
 
 from __future__ import annotations

@@ -1,0 +1,26 @@
+"""Converts the data that earlier releases have stored, where that is too much work for a migration.
+
+Each release whose data needs it has a package here. Those may import everything, and only the schedule imports them.
+
+A conversion is a scheduled job that runs until it has completed. It finds what is left in the data itself and commits
+in chunks, so it resumes after a crash. After each `migrate` and each start of a scheduler it looks once more: a
+restored backup, or a process of the previous release, may have brought old data.
+"""
+
+from collections.abc import Callable
+from datetime import timedelta
+
+from jobs.scheduler.job import Job, Run
+from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages
+
+
+def conversion(name: str, convert: Callable[[Run], None]) -> Job:
+    return Job(name, "*/5 * * * *", convert, until_done=True, time_limit=timedelta(hours=4))
+
+
+CONVERSIONS = [
+    conversion("match-listings", listings.match_listings),
+    conversion("waiting-prices", held_prices.release_waiting),
+    conversion("history-amounts", amounts.restore_amounts),
+    conversion("private-pages", pages.make_pages_private),
+]
