@@ -79,6 +79,11 @@ class AlertSnapshot:
     alert_ids: list[int] = field(default_factory=list)
 
     @property
+    def first_id(self) -> int:
+        """Returns the ID that stands for all these alerts."""
+        return self.alert_ids[0]
+
+    @property
     def shopper(self) -> Shopper:
         return Shopper(self.currency, self.country, self.merchant_id, self.includes_untaxed, self.includes_cases)
 

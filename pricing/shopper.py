@@ -10,7 +10,12 @@ from typing import NamedTuple
 from pricing.constants import PRICE_CURRENCY, TAX_UNKNOWN
 from pricing.terms import PLAIN, Terms
 
-OfferKey = tuple[str, str]  # tells the offers of a wine apart: the ID of the merchant and the key of the terms
+
+class OfferKey(NamedTuple):
+    """Tells the offers of a wine apart."""
+
+    merchant_id: str
+    terms: str  # their key
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,7 +37,7 @@ class OfferConditions:
 
     @property
     def key(self) -> OfferKey:
-        return self.merchant_id, self.terms
+        return OfferKey(self.merchant_id, self.terms)
 
     @property
     def is_case(self) -> bool:

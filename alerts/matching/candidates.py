@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from decimal import Decimal
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.db.backends.utils import CursorWrapper
 
@@ -53,7 +53,7 @@ SELECT id FROM alerts_alert WHERE id = ANY(%(first_checks)s)
 ORDER BY id
 """
 # Looks up each alert and its owner's address by itself: a hundred thousand people need not be read for each chunk.
-# The columns are the fields of AlertSnapshot.
+# The columns are the fields of LockedAlert.
 LOCK = f"""
 SELECT alert.id, kind, state, currency, target, low_days, last_notified_price, last_notified_at, snoozed_until,
        snoozed_until_rise, recheck_at, alert.wine_id, merchant_id, includes_untaxed, includes_cases, vintage_name <> ''
@@ -63,8 +63,49 @@ WHERE alert.id = ANY(%(ids)s::bigint[]) AND NOT (state = 'paused') AND deleted_a
 ORDER BY alert.id FOR NO KEY UPDATE OF alert
 """  # noqa: S608  (constants)
 
-Row = tuple[Any, ...]  # the columns of LOCK
-CURRENCY, LAST_PRICE, WINE = 3, 6, 11  # positions in a row
+
+class LockedAlert(NamedTuple):
+    """A row of LOCK. AlertSnapshot explains the fields."""
+
+    id: int
+    kind: str
+    state: str
+    currency: str
+    target: Decimal | None
+    low_days: int | None
+    last_notified_price: Decimal | None
+    last_notified_at: datetime | None
+    snoozed_until: datetime | None
+    snoozed_until_rise: bool
+    recheck_at: datetime | None
+    wine_id: str
+    merchant_id: str | None
+    includes_untaxed: bool
+    includes_cases: bool
+    any_vintage: bool
+
+    def without_id(self) -> tuple[Any, ...]:
+        return self[1:]
+
+    def to_snapshot(self, alert_ids: list[int]) -> AlertSnapshot:
+        return AlertSnapshot(
+            kind=AlertKind(self.kind),
+            state=AlertState(self.state),
+            currency=self.currency,
+            target=self.target,
+            low_days=self.low_days,
+            last_notified_price=self.last_notified_price,
+            last_notified_at=self.last_notified_at,
+            snoozed_until=self.snoozed_until,
+            snoozed_until_rise=self.snoozed_until_rise,
+            recheck_at=self.recheck_at,
+            wine_id=self.wine_id,
+            merchant_id=self.merchant_id,
+            includes_untaxed=self.includes_untaxed,
+            includes_cases=self.includes_cases,
+            any_vintage=self.any_vintage,
+            alert_ids=alert_ids,
+        )
 
 
 def find_wines_with_alerts(wine_ids: set[str]) -> tuple[set[str], Vintages]:
@@ -73,9 +114,8 @@ def find_wines_with_alerts(wine_ids: set[str]) -> tuple[set[str], Vintages]:
     Makes one round trip, and 2 more queries if there are such alerts.
     """
     with pipelined(), by_index():
-        own, related = (
-            run(query, {"wines": list(wine_ids)}) for query in (WINES_WITH_ALERTS, WINES_WITH_VINTAGE_ALERTS)
-        )
+        own = run(WINES_WITH_ALERTS, {"wines": list(wine_ids)})
+        related = run(WINES_WITH_VINTAGE_ALERTS, {"wines": list(wine_ids)})
     related_ids = [wine_id for (wine_id,) in related.fetchall()]
     vintages = vintage_ids(find_other_vintages(list(Wine.objects.filter(pk__in=related_ids)))) if related_ids else {}
     included = {wine_id for others in vintages.values() for wine_id in others}
@@ -98,21 +138,28 @@ def find_alerts(
     return [alert_id for (alert_id,) in fetch_tuples(FIND, {"prices": dumps(prices), **values})]
 
 
-def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[Row]]:
+def lock_alerts(ids: Sequence[int], *, now: datetime) -> Iterator[list[LockedAlert]]:
     """Yields chunks of locked alerts in id order. In a pipeline, the server locks the next chunk meanwhile.
 
     Skips alerts that are paused, deleted or expired, and those of people who have not confirmed their email address:
     they are checked once it is confirmed.
     """
-    chunks = [ids[start : start + CHUNK] for start in range(0, len(ids), CHUNK)]
-    pending = [_lock(chunk, now) for chunk in chunks[:1]]
-    for number in range(len(chunks)):
-        pending += [_lock(chunk, now) for chunk in chunks[number + 1 : number + 2]]
-        yield pending.pop(0).fetchall()
+    previous = None
+    for start in range(0, len(ids), CHUNK):
+        current = _lock(ids[start : start + CHUNK], now)
+        if previous is not None:
+            yield _fetch_alerts(previous)
+        previous = current
+    if previous is not None:
+        yield _fetch_alerts(previous)
 
 
 def _lock(ids: Sequence[int], now: datetime) -> CursorWrapper:
     return run(LOCK, {"ids": sql_array(ids), "now": now}, keep_plan=False)
+
+
+def _fetch_alerts(cursor: CursorWrapper) -> list[LockedAlert]:
+    return list(map(LockedAlert._make, cursor.fetchall()))
 
 
 def sql_array(ids: Iterable[int]) -> str:
@@ -120,17 +167,12 @@ def sql_array(ids: Iterable[int]) -> str:
     return f"{{{','.join(map(str, ids))}}}"
 
 
-def group_alerts(rows: Iterable[Row], differences: Mapping[int, Hashable]) -> list[AlertSnapshot]:
+def group_alerts(rows: Iterable[LockedAlert], differences: Mapping[int, Hashable]) -> list[AlertSnapshot]:
     """Groups alerts that differ only in their owners, so that they are decided together.
 
     `differences` has, by alert id, what else some alerts differ in.
     """
-    groups: dict[tuple[Row, Hashable], list[int]] = defaultdict(list)
+    groups: dict[Hashable, list[LockedAlert]] = defaultdict(list)
     for row in rows:
-        groups[row[1:], differences.get(row[0])].append(row[0])
-    alerts = []
-    for ((kind, state, *others), _), alert_ids in groups.items():
-        alert = AlertSnapshot(AlertKind(kind), AlertState(state), *others)
-        alert.alert_ids = alert_ids
-        alerts.append(alert)
-    return alerts
+        groups[row.without_id(), differences.get(row.id)].append(row)
+    return [alike[0].to_snapshot([row.id for row in alike]) for alike in groups.values()]

@@ -103,7 +103,7 @@ class MatchingContext:
             of_wines = (each for wine_id in wine_ids for each in self.offer_events.get(wine_id, ()))
             counted = (each for each in of_wines if self._counts(shopper, each.event.wine_id, each.key))
             events = self._offer_events_for[key] = sorted(counted, key=POSITION)
-        if checks := self.first_checks.get(alert.alert_ids[0]):
+        if checks := self.first_checks.get(alert.first_id):
             return sorted([*events, *(each for each in checks if each.event.wine_id == alert.wine_id)], key=POSITION)
         return events
 
@@ -129,7 +129,7 @@ class MatchingContext:
 
     def has_offers(self, context: EventContext, alert: AlertSnapshot) -> bool:
         """Returns whether the alert's shops have the wine after an event, on any terms and for any country."""
-        return any(alert.merchant_id in (None, each.key[0]) for each in self._all_in_stock(context, alert))
+        return any(alert.merchant_id in (None, offer.key.merchant_id) for offer in self._all_in_stock(context, alert))
 
     def _all_in_stock(self, context: EventContext, alert: AlertSnapshot) -> Iterator[WineOffer]:
         for wine_id in self.wine_ids(alert):
@@ -177,7 +177,12 @@ class MatchingContext:
         if context.after is not None:
             return WineOffer(context.event.wine_id, context.key, context.after)
         offers = self.in_stock(context, alert)
-        return min(offers, key=lambda each: (self.price(each.state, alert.currency), each.key[::-1]), default=None)
+
+        def rank(offer: WineOffer) -> tuple[Decimal, str, str]:
+            """At an equal price, an offer without special terms comes first."""
+            return self.price(offer.state, alert.currency), offer.key.terms, offer.key.merchant_id
+
+        return min(offers, key=rank, default=None)
 
     def _view(self, context: EventContext, alert: AlertSnapshot, offer: WineOffer) -> OfferView:
         currency, conditions = alert.currency, self.conditions_of(offer.wine_id, offer.key)
@@ -306,6 +311,8 @@ def _fetch_offers(cursor: CursorWrapper) -> tuple[dict[str, Offers], dict[tuple[
     offers: dict[str, Offers] = defaultdict(dict)
     conditions = {}
     for wine_id, *values in cursor.fetchall():
-        offer = OfferConditions(**dict(zip(CONDITIONS, values, strict=False)))
-        offers[wine_id][offer.key], conditions[wine_id, offer.key] = make_offer(*values[len(CONDITIONS) :]), offer
+        of_conditions, of_state = values[: len(CONDITIONS)], values[len(CONDITIONS) :]
+        offer = OfferConditions(**dict(zip(CONDITIONS, of_conditions, strict=True)))
+        conditions[wine_id, offer.key] = offer
+        offers[wine_id][offer.key] = make_offer(*of_state)
     return offers, conditions

@@ -11,15 +11,13 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from itertools import groupby
+from typing import NamedTuple
 
 from django.utils import timezone
 
 from alerts import services
 from alerts.matching.candidates import (
-    CURRENCY,
-    LAST_PRICE,
-    WINE,
-    Row,
+    LockedAlert,
     find_alerts,
     find_wines_with_alerts,
     group_alerts,
@@ -47,8 +45,12 @@ from jobs.messages import Message
 from pricing.events import CORRECTION_ATTRIBUTE, WINE_CORRECTED, PriceChanged
 from pricing.money.conversion import CurrencyAmount, original_of, stated_price
 
-LastEmail = tuple[str, CurrencyAmount]  # the merchant's name and its own amount
 NO_OFFER = OfferView(price=None, is_current=False, best_price=None)
+
+
+class LastEmail(NamedTuple):
+    merchant_name: str
+    price: CurrencyAmount  # as the merchant stated it
 
 
 def match(messages: Sequence[Message]) -> None:
@@ -111,21 +113,23 @@ def _match_alerts(
 
 
 def _match_chunk(
-    rows: Sequence[Row], context: MatchingContext, writer: DecisionWriter, repeat_rules: RepeatRules
+    rows: Sequence[LockedAlert], context: MatchingContext, writer: DecisionWriter, repeat_rules: RepeatRules
 ) -> None:
-    decided, last_emails = find_decided(rows, context.decided_events), _load_last_emails(rows, context)
-    countries = find_countries([row[0] for row in rows], context.conditions.values())
+    alert_ids = [row.id for row in rows]
+    decided = find_decided(alert_ids, context.decided_events)
+    last_emails = _load_last_emails(rows, context)
+    countries = find_countries(alert_ids, context.conditions.values())
+    differences = _differences(alert_ids, context, decided, last_emails, countries)
     alerts = []
-    for alert in group_alerts(rows, _differences(rows, context, decided, last_emails, countries)):
-        first_id = alert.alert_ids[0]  # the others do not differ from it
-        alert.country = countries.get(first_id, "")
+    for alert in group_alerts(rows, differences):
+        alert.country = countries.get(alert.first_id, "")
         events = context.events_for(alert)
-        if first_id in decided:
-            events = [each for each in events if each.event.event_id not in decided[first_id]]
+        if decided_ids := decided.get(alert.first_id):
+            events = [replayed for replayed in events if replayed.event.event_id not in decided_ids]
         alerts.append((alert, events))
     context.load_lows(alerts)
     for alert, events in alerts:
-        _decide(alert, events, context, writer, last_emails.get(alert.alert_ids[0]), repeat_rules)
+        _decide(alert, events, context, writer, last_emails.get(alert.first_id), repeat_rules)
     writer.write(context.facts_with_lows)
 
 
@@ -138,8 +142,8 @@ def _decide(
     repeat_rules: RepeatRules,
 ) -> None:
     """Decides about an alert for each event in turn. Each decision changes the alert for the next one."""
-    if last_email and alert.last_notified_price is not None and last_email[1].currency != alert.currency:
-        alert.last_notified_price = context.converter.convert(last_email[1], alert.currency)
+    if last_email and alert.last_notified_price is not None and last_email.price.currency != alert.currency:
+        alert.last_notified_price = context.converter.convert(last_email.price, alert.currency)
     for event in events:
         offer = context.view_offer(event, alert)
         decision: AlertDecision | None = None
@@ -163,23 +167,31 @@ def _decide(
 
 def _last_email(offer: OfferView, currency: str) -> LastEmail:
     assert offer.price is not None
-    return offer.merchant_name, original_of(offer.price, currency)
+    return LastEmail(offer.merchant_name, original_of(offer.price, currency))
 
 
 def _differences(
-    rows: Sequence[Row], context: MatchingContext, *by_alert: Mapping[int, Hashable]
+    alert_ids: Sequence[int], context: MatchingContext, *by_alert: Mapping[int, Hashable]
 ) -> dict[int, Hashable]:
-    """Returns what else alerts differ in: their first checks, and these values."""
-    different = set(context.first_checks).union(*by_alert) & {row[0] for row in rows}
-    return {pk: (pk if pk in context.first_checks else None, *(each.get(pk) for each in by_alert)) for pk in different}
+    """Returns what else alerts differ in: these values, and a first check, which no two alerts share."""
+    differences: dict[int, Hashable] = {}
+    for alert_id in set(context.first_checks).union(*by_alert).intersection(alert_ids):
+        first_check = alert_id if alert_id in context.first_checks else None
+        differences[alert_id] = (first_check, *(values.get(alert_id) for values in by_alert))
+    return differences
 
 
-def _load_last_emails(rows: Sequence[Row], context: MatchingContext) -> dict[int, LastEmail]:
+def _load_last_emails(rows: Sequence[LockedAlert], context: MatchingContext) -> dict[int, LastEmail]:
     """Returns the alerts' last emails, if a wine is back in stock or a price is converted. Else it makes no query."""
-    returned = {event.event.wine_id for event in context.events if event.is_return}
-    returned |= {wine_id for wine_id, others in context.vintages.items() if not returned.isdisjoint(others)}
-    currencies = {stated_price(each).currency for offers in context.current_offers.values() for each in offers.values()}
-    alert_ids = [row[0] for row in rows if row[WINE] in returned or (row[LAST_PRICE] and currencies != {row[CURRENCY]})]
+    back_in_stock = {event.event.wine_id for event in context.events if event.is_return}
+    back_in_stock |= {wine_id for wine_id, others in context.vintages.items() if not back_in_stock.isdisjoint(others)}
+    offers = [offer for of_wine in context.current_offers.values() for offer in of_wine.values()]
+    currencies = {stated_price(offer).currency for offer in offers}
+
+    def may_be_converted(alert: LockedAlert) -> bool:
+        return bool(alert.last_notified_price) and currencies != {alert.currency}
+
+    alert_ids = [row.id for row in rows if row.wine_id in back_in_stock or may_be_converted(row)]
     if not alert_ids:
         return {}
     sent = Notification.objects.filter(alert__in=alert_ids, withdrawn=False)
@@ -188,4 +200,4 @@ def _load_last_emails(rows: Sequence[Row], context: MatchingContext) -> dict[int
         .distinct("alert_id")
         .only("alert_id", "merchant_name", "new_price", "currency", "offer")
     )
-    return {row.alert_id: (row.merchant_name, original_of(row.price, row.currency)) for row in newest}
+    return {row.alert_id: LastEmail(row.merchant_name, original_of(row.price, row.currency)) for row in newest}

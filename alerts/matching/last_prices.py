@@ -11,6 +11,7 @@ from alerts.matching.replay import OfferEvent, Offers, key_of, make_offer
 from alerts.models import SeenPrice, SeenSpecialPrice
 from jobs.lib.database import run
 from jobs.messages import dumps
+from pricing.shopper import OfferKey
 
 COLUMNS = ("price_usd", "occurred_at", "event_id", "withdrawn", "native_price", "native_currency")  # of `make_offer`
 LAST_PRICES = f"""
@@ -38,7 +39,7 @@ def fetch_last_prices(cursor: CursorWrapper) -> dict[str, Offers]:
     """Returns the result of LAST_PRICES by wine."""
     last: dict[str, Offers] = defaultdict(dict)
     for wine_id, merchant_id, terms, *offer in cursor.fetchall():
-        last[wine_id][merchant_id, terms] = make_offer(*offer)
+        last[wine_id][OfferKey(merchant_id, terms)] = make_offer(*offer)
     return last
 
 
@@ -47,8 +48,8 @@ def save_last_prices(events: Iterable[OfferEvent], offers: Mapping[str, Offers])
     rows = [
         {
             "wine_id": wine_id,
-            "merchant_id": merchant_id,
-            "terms": terms,
+            "merchant_id": key.merchant_id,
+            "terms": key.terms,
             "price_usd": offer.price_usd,
             "withdrawn": offer.withdrawn_at is not None,
             "occurred_at": offer.occurred_at,
@@ -56,8 +57,8 @@ def save_last_prices(events: Iterable[OfferEvent], offers: Mapping[str, Offers])
             "native_price": offer.native_price,
             "native_currency": offer.native_currency,
         }
-        for wine_id, (merchant_id, terms) in sorted({(event.wine_id, key_of(event)) for event in events})
-        for offer in [offers[wine_id][merchant_id, terms]]
+        for wine_id, key in sorted({(event.wine_id, key_of(event)) for event in events})
+        for offer in [offers[wine_id][key]]
     ]
     if plain := [row for row in rows if not row["terms"]]:
         run(SAVE_PLAIN, {"offers": dumps(plain)})

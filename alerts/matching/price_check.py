@@ -94,7 +94,7 @@ class _CurrentPrices:
         )
         countries = find_countries({row.alert_id for row in notifications}, self._context.conditions.values())
         for alert in self.alerts.values():
-            alert.country = countries.get(alert.alert_ids[0], "")
+            alert.country = countries.get(alert.first_id, "")
         self._events: dict[int, EventContext] = dict(zip(self.alerts, self._context.events, strict=True))
         self._context.load_lows((alert, [self._events[pk]]) for pk, alert in self.alerts.items())
 
@@ -120,7 +120,7 @@ class _CurrentPrices:
             return False
         return any(
             context.conditions_of(wine_id, key).merchant_name == notification.merchant_name
-            and (wine_id, key[1]) == (notification.wine_id, notification.facts.terms)
+            and (wine_id, key.terms) == (notification.wine_id, notification.facts.terms)
             and (offer.event_id == notification.event_id or context.price(offer, alert.currency) == price)
             for wine_id, key, offer in context.in_stock(self._events[notification.pk], alert)
         )

@@ -19,10 +19,11 @@ OfferEvent = PriceChanged | AvailabilityChanged
 BEFORE_ALL_EVENTS = datetime(1970, 1, 1, tzinfo=UTC)
 # Of one wine. Matching learns of an offer only through events, so `seen_at` is the time of the last.
 Offers = dict[OfferKey, OfferState]
+NO_KEY = OfferKey(merchant_id="", terms="")
 
 
 def key_of(event: OfferEvent) -> OfferKey:
-    return event.merchant_id, event.terms
+    return OfferKey(event.merchant_id, event.terms)
 
 
 def make_offer(
@@ -67,7 +68,11 @@ def old_offer(event: PriceChanged) -> OfferState:
     """Returns the offer before a price event, which must have an old price."""
     assert event.old_price_usd is not None
     return make_offer(
-        event.old_price_usd, event.occurred_at, "", False, event.old_native_price, event.old_native_currency
+        event.old_price_usd,
+        event.occurred_at,
+        event_id="",
+        native_price=event.old_native_price,
+        native_currency=event.old_native_currency,
     )
 
 
@@ -147,7 +152,7 @@ class EventContext:
     offers: Offers
     before: OfferState | None = None
     after: OfferState | None = None
-    key: OfferKey = ("", "")
+    key: OfferKey = NO_KEY
 
     @property
     def is_return(self) -> bool:

@@ -13,11 +13,10 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from alerts.channels.deliveries import insert_deliveries, publish_deliveries
 from alerts.events import SEND_ALERT_EMAIL
-from alerts.matching.candidates import Row
 from alerts.matching.replay import EventContext
 from alerts.offer_facts import OfferFacts, original
 from alerts.rules import AlertDecision, AlertSnapshot, AlertState, DecisionOutcome, OfferView
@@ -69,27 +68,40 @@ WHERE alerts_alert.id = alert.id
 """
 
 
-def find_decided(rows: Sequence[Row], event_ids: Sequence[str]) -> dict[int, frozenset[str]]:
+def find_decided(alert_ids: Sequence[int], event_ids: Sequence[str]) -> dict[int, frozenset[str]]:
     """Returns which of these events were decided before, by alert. Makes no query without events."""
     decided: dict[int, set[str]] = defaultdict(set)
     if event_ids:
-        query = {"alerts": [row[0] for row in rows], "events": list(event_ids)}
+        query = {"alerts": list(alert_ids), "events": list(event_ids)}
         for alert_id, event_id in run(FIND_DECIDED, query, keep_plan=False).fetchall():
             decided[alert_id].add(event_id)
     return {alert_id: frozenset(events) for alert_id, events in decided.items()}
 
 
-# Rows for a table, by what their alerts share. A key begins with the position of the event in its batch.
-SharedRows = dict[tuple[Any, ...], dict[str, Any]]
+class RowKey(NamedTuple):
+    event_position: int  # in its batch
+    shared: tuple[Any, ...]  # the values that the row's alerts have in common
 
 
-def _add_alerts(rows: SharedRows, key: tuple[Any, ...], row: dict[str, Any], alert: AlertSnapshot) -> None:
+SharedRows = dict[RowKey, dict[str, Any]]
+
+
+class NewNotification(NamedTuple):
+    """A row of NOTIFICATIONS."""
+
+    id: int
+    alert_id: int
+    event_id: str
+    user_id: int
+
+
+def _add_alerts(rows: SharedRows, key: RowKey, row: dict[str, Any], alert: AlertSnapshot) -> None:
     rows.setdefault(key, row).setdefault("alerts", []).extend(alert.alert_ids)
 
 
 def _in_event_order(rows: SharedRows) -> str:
     """Returns the rows as JSON, so that an alert's rows are written in the order of its events."""
-    return dumps([row for _, row in sorted(rows.items(), key=lambda item: item[0][0])])
+    return dumps([rows[key] for key in sorted(rows, key=lambda key: key.event_position)])
 
 
 @dataclass
@@ -109,13 +121,14 @@ class DecisionWriter:
     def add(self, alert: AlertSnapshot, context: EventContext, decision: AlertDecision, offer: OfferView) -> None:
         """Adds a decision and applies it to the alert, which the next event sees as changed."""
         is_notified = decision.outcome is DecisionOutcome.EMAILED
-        key = (context.position, offer, decision.outcome, decision.reason)
+        shared = (offer, decision.outcome, decision.reason)
         row = {
             "event_id": context.event.event_id,
             "reason": decision.reason,
             "price": offer.price,
             "merchant_name": offer.merchant_name,
         }
+        key = RowKey(context.position, shared)
         _add_alerts(self._decisions, key, row | {"outcome": decision.outcome.value, "offer": offer}, alert)
         if is_notified:
             details = {
@@ -130,16 +143,17 @@ class DecisionWriter:
             }
             if offer.wine_id != alert.wine_id:
                 details["vintage_id"] = offer.wine_id
-            _add_alerts(self._notifications, (*key, *details.values()), row | details, alert)
+            key = RowKey(context.position, (*shared, *details.values()))
+            _add_alerts(self._notifications, key, row | details, alert)
             alert.last_notified_price, alert.last_notified_at = offer.price, self.now
         if is_notified or decision.state is not alert.state or decision.recheck_at != alert.recheck_at:
             alert.state, alert.recheck_at = decision.state, decision.recheck_at
             alert.snoozed_until_rise = alert.snoozed_until_rise and decision.state is AlertState.FIRED
-            self._changed[alert.alert_ids[0]] = alert
+            self._changed[alert.first_id] = alert
 
     def write(self, describe: Callable[[Collection[OfferView]], Mapping[OfferView, OfferFacts]]) -> None:
         """Makes at most five statements and two that publish. `describe` has what emails say about their offers."""
-        notifications: list[tuple[int, int, str, int]] = []
+        notifications: list[NewNotification] = []
         described = describe({row["offer"] for row in self._notifications.values()})
         as_json = cache(OfferFacts.to_json)
         for row in self._decisions.values():
@@ -152,12 +166,13 @@ class DecisionWriter:
             run(DECISIONS, {"now": self.now, "decisions": _in_event_order(self._decisions)})
         if self._notifications:
             rows = _in_event_order(self._notifications)
-            notifications = run(NOTIFICATIONS, {"now": self.now, "decisions": rows}, keep_plan=False).fetchall()
-            deliveries = insert_deliveries({pk: user_id for pk, _, _, user_id in notifications})
+            inserted = run(NOTIFICATIONS, {"now": self.now, "decisions": rows}, keep_plan=False)
+            notifications = list(map(NewNotification._make, inserted.fetchall()))
+            deliveries = insert_deliveries({new.id: new.user_id for new in notifications})
         if self._changed:
             run(ALERTS, {"now": self.now, "alerts": dumps(self._alert_rows())}, keep_plan=False)
         if notifications:  # the server updates the alerts while these are made
-            events = {pk: event_id for pk, _, event_id, _ in notifications}
+            events = {new.id: new.event_id for new in notifications}
             attributes = {id_: follow_up(self.attributes.get(id_, {}), caused_by=id_) for id_ in set(events.values())}
             publish(_email_commands(notifications, attributes))
             publish_deliveries(deliveries, events=events, attributes=attributes)
@@ -180,19 +195,17 @@ class DecisionWriter:
 
 
 def _email_commands(
-    notifications: Sequence[tuple[int, int, str, int]], attributes: Mapping[str, Mapping[str, str]]
+    notifications: Sequence[NewNotification], attributes: Mapping[str, Mapping[str, str]]
 ) -> list[NewMessage]:
     """Returns one command for each person and event; `also` has the notifications of the person's other alerts."""
-    emails: dict[tuple[int, str], list[tuple[int, int]]] = defaultdict(list)
-    for pk, alert_id, event_id, user_id in notifications:
-        emails[user_id, event_id].append((pk, alert_id))
-    return [
-        NewMessage(
-            type=SEND_ALERT_EMAIL,
-            key=f"alert:{alert_id}",
-            body={"notification_id": pk, "alert_id": alert_id, "event_id": event_id}
-            | ({"also": [other for other, _ in others]} if others else {}),
-            attributes=attributes[event_id],
-        )
-        for (_, event_id), [(pk, alert_id), *others] in emails.items()
-    ]
+    by_email: dict[tuple[int, str], list[NewNotification]] = defaultdict(list)
+    for notification in notifications:
+        by_email[notification.user_id, notification.event_id].append(notification)
+    commands = []
+    for first, *others in by_email.values():
+        body: dict[str, Any] = {"notification_id": first.id, "alert_id": first.alert_id, "event_id": first.event_id}
+        if others:
+            body["also"] = [other.id for other in others]
+        key = f"alert:{first.alert_id}"
+        commands.append(NewMessage(type=SEND_ALERT_EMAIL, key=key, body=body, attributes=attributes[first.event_id]))
+    return commands

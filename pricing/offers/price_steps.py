@@ -25,7 +25,7 @@ class ObservedPrice:
 
     @property
     def key(self) -> OfferKey:
-        return self.merchant_id, self.terms
+        return OfferKey(self.merchant_id, self.terms)
 
 
 PriceOf = Callable[[ObservedPrice], Decimal | None]  # None: withdrawn, or the offer does not count
@@ -76,7 +76,7 @@ def best_price_steps(
         if steps and steps[-1].until == at:  # withdrawn and returned at the same time
             steps[-1] = replace(steps[-1], until=None)
         last = steps[-1] if steps and steps[-1].until is None else None
-        if last and last.price == lowest and current.get((last.merchant_id, last.terms)) == lowest:
+        if last and last.price == lowest and current.get(OfferKey(last.merchant_id, last.terms)) == lowest:
             continue
         if last and last.at == at:
             steps.pop()  # replaced at the same time, so nobody could buy at this price
