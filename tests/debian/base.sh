@@ -6,5 +6,5 @@ read -r mirror suite < <(apt-get indextargets --format '$(SITE) $(RELEASE)' 'Cre
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 debootstrap --variant=minbase "$suite" "$folder/root" "$mirror" >&2
-tar --create --file "$file.new" --directory "$folder/root" --exclude './var/cache/apt/archives/*.deb' .
-mv "$file.new" "$file"
+tar --create --file "$file.$$" --directory "$folder/root" --exclude './var/cache/apt/archives/*.deb' .
+mv "$file.$$" "$file"

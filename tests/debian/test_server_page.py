@@ -19,6 +19,7 @@ from tempfile import mkdtemp
 import pytest
 
 from tests.processes.conftest import children, wait_until
+from tests.released import PREVIOUS_RELEASE
 from winecellar.embedded_postgres import ROOT, data_folder
 
 PAGE = ROOT / "docs" / "server.md"
@@ -58,7 +59,6 @@ for ((n = 0; ; n++)); do
 done > /root/answers 2>&1
 touch /root/stopped
 """  # noqa: E501
-RELEASE = "beb14174"
 
 
 def blocks(page: str) -> dict[str, list[str]]:
@@ -90,7 +90,7 @@ class Machine:
         # pip's settings are those of this machine, which may know another way to the packages.
         download = [sys.executable, "-m", "pip", "download", "-qq", "--require-hashes", "-d", wheels]
         subprocess.run([*download, "-r", ROOT / "requirements.txt"], check=True)
-        if released := git("show", f"{RELEASE}:requirements.txt"):
+        if released := git("show", f"{PREVIOUS_RELEASE}:requirements.txt"):
             subprocess.run([*download, "-r", "/dev/stdin"], input=released, text=True, check=True)
         (self.root / "wheels").mkdir()
         (self.root / "etc/pip.conf").write_text("[global]\nno-index = true\nfind-links = /wheels\n")
@@ -219,11 +219,10 @@ def test_the_page_leads_from_an_empty_machine_to_an_alert_email_and_a_restore(ma
 
 @pytest.mark.soak(minutes=6)
 @pytest.mark.processes
-@pytest.mark.skipif(not git("rev-parse", "--verify", "--quiet", RELEASE), reason="this clone has no history")
 def test_the_upgrade_from_the_last_release_loses_no_price_and_leaves_no_old_file(machine: Machine) -> None:
-    released = sections(git("show", f"{RELEASE}:docs/server.md"))
-    machine.install(released, RELEASE)
-    machine.run(released["10. Send a price"])
+    released = sections(git("show", f"{PREVIOUS_RELEASE}:docs/server.md"))
+    machine.install(released, PREVIOUS_RELEASE)
+    machine.run(f"WINE={machine.ask('SELECT id FROM pricing_wine')[0]}")
     machine.run(f"({MERCHANT}) < /dev/null > /dev/null 2>&1 &")
 
     def accepted() -> list[str]:
