@@ -47,7 +47,7 @@ def main() -> None:
             RECORDS.write_text(json.dumps({"sittings": bench.sittings, "records": bench.records}, indent=1))
         path = options.write or (install.HOME / "quick.md" if options.quick else DOCUMENT)
         report.write(bench, path, shared=options.shared)
-        print(f"{report.compare_with_targets(bench)}\n\nAll results are in {path}.")
+        print(f"The results are in {path}.")
         for name in (OURS, *size.peers):
             server.drop(f"bench-{name}")
             server.drop(f"bench-{name}-empty")

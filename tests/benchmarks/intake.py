@@ -152,7 +152,7 @@ def burst(times: float, scale: float, *, together: int = 1) -> float:
     print(
         f"burst, {times * PER_SECOND:,.0f} a second for {BURST_SECONDS * scale:.0f} s, {together} in a request: "
         f"{found['count'] * together:,.0f} prices, "
-        f"p50 {found['p50']:.1f} ms, p99 {found['p99']:.1f} ms (bar: 100), longest {found['longest']:.0f} ms; "
+        f"p50 {found['p50']:.1f} ms, p99 {found['p99']:.1f} ms, longest {found['longest']:.0f} ms; "
         f"drained {time.monotonic() - ended:.1f} s after the last; the host kept {share:.0%} of the machine",
         flush=True,
     )
@@ -245,7 +245,7 @@ def promise(scale: float) -> float:
         f"{due} mails due, {len({mail['message_id'] for mail in mails})} came, "
         f"{dead_lettered} dead-lettered; from 202 to mail "
         f"p50 {percentile(waits, 0.5):.1f} s, p99 {percentile(waits, 0.99):.1f} s, longest {max(waits):.1f} s "
-        f"(bar: {PROMISE_SECONDS:.0f}); the feed's p99 {found['p99']:.1f} ms\n",
+        f"(promised: {PROMISE_SECONDS:.0f}); the feed's p99 {found['p99']:.1f} ms\n",
         flush=True,
     )
     if dead_lettered or due != len({mail["message_id"] for mail in mails}):

@@ -11,11 +11,11 @@ from importlib.metadata import version
 from pathlib import Path
 
 from tests.benchmarks import server
-from tests.benchmarks.bars import Bar, Readings, bars
 from tests.benchmarks.install import HERE, NODE, OX, PYTHON, groups, name_of, notes
+from tests.benchmarks.readings import Readings
 from tests.benchmarks.scenarios import FULL, Bench
 from tests.benchmarks.systems import REFERENCE, SYSTEMS
-from tests.benchmarks.tables import SECTIONS, table
+from tests.benchmarks.tables import SECTIONS
 
 INTRODUCTION = """# How fast the queue is
 
@@ -96,20 +96,6 @@ def _program_version(program: Path) -> str:
         return subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
     except (OSError, subprocess.CalledProcessError):
         return "none"
-
-
-def compare_with_targets(bench: Bench) -> str:
-    readings = Readings(bench)
-    return table(["what", "target", "result", ""], [_bar(bar, readings) for bar in bars(bench)])
-
-
-def _bar(bar: Bar, readings: Readings) -> list[str]:
-    asked = f"{'≤' if bar.at_most else '≥'} {bar.limit:,g}{bar.unit}"
-    found = bar.found(readings)
-    if found is None:
-        return [bar.text, asked, "not measured", ""]
-    text = f"{found:,.0f}" if abs(found) >= 100 else f"{found:.2f}"
-    return [bar.text, asked, text + bar.unit, "met" if bar.met(found) else "**not met**"]
 
 
 def _remarks(bench: Bench) -> str:

@@ -1,13 +1,11 @@
 """Routes for the benchmarks: a no-op, the product's price history, and three subscriptions for one event."""
 
-import os
 from collections.abc import Sequence
 
 from jobs.messages import Message
 from jobs.subscriptions import Route
 from pricing.events import PRICE_CHANGED
 from pricing.history import price_history
-from tests.benchmarks import stopwatch
 from tests.benchmarks.peers.counting import seen_many
 
 
@@ -20,9 +18,6 @@ def append(messages: Sequence[Message]) -> None:
     seen_many(len(messages), ())
     price_history.append(messages)
 
-
-if "BENCH_STAGES" in os.environ:
-    stopwatch.watch_worker()
 
 ROUTES = [
     Route("noop", ("bench.noop",), nothing, ordered=True, batch=500),

@@ -1,4 +1,4 @@
-"""Defines the scenarios in order. A scenario takes a Bench and records its results for targets and report."""
+"""Defines the scenarios in order. A scenario takes a Bench and records its results for the report."""
 
 from __future__ import annotations
 
@@ -24,8 +24,7 @@ class Size:
     add: int
     pace: int
     peers: tuple[str, ...]
-    # Where ours is compared with itself. Its drains are short, and on a virtual machine they vary by more than the
-    # tenth that the targets allow.
+    # Where ours is compared with itself. Its drains are short, and on a virtual machine they vary a lot.
     own_runs: int = 1
 
     def runs_of(self, system: System) -> range:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from statistics import median
 
-from tests.benchmarks.bars import Readings
+from tests.benchmarks.readings import Readings
 from tests.benchmarks.scenarios import Bench
 from tests.benchmarks.systems import OURS, PLAIN_SQL, REFERENCE, SYSTEMS
 

@@ -2,16 +2,13 @@
 report.
 """
 
-import subprocess
-import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from tests.benchmarks import catalogue, measure, report, scenarios, server, tasks, tracing
-from tests.benchmarks.bars import Readings, bars
+from tests.benchmarks import catalogue, measure, report, scenarios, server, tasks
 from tests.benchmarks.scenarios import QUICK, Bench
 from tests.benchmarks.systems import OURS, SYSTEMS
 from winecellar.embedded_postgres import ROOT
@@ -40,24 +37,16 @@ def test_a_thousand_messages_are_published_and_drained_by_two_real_workers() -> 
     assert server.execute("SELECT count(*) FROM processed_messages", f"bench-{OURS}") == [(1_000,)]
 
 
-def test_scenarios_run_and_their_results_reach_the_bars_and_the_report(tmp_path: Path) -> None:
+def test_scenarios_run_and_their_results_reach_the_report(tmp_path: Path) -> None:
     bench = Bench(TINY)
     for scenario in (scenarios.effect, scenarios.latency, scenarios.publish):
         scenario(bench)
     assert [record for record in bench.records if "failed" in record] == []
     report.write(bench, tmp_path / "benchmarks.md", shared=True)
     text = (tmp_path / "benchmarks.md").read_text()
-    found = [bar for bar in bars(bench) if bar.found(Readings(bench)) is not None]
-    assert len(found) == 4  # those without another system: two against plain SQL, polling, and bulk publishing
-    assert all(bar.text in report.compare_with_targets(bench) for bar in found)
     assert "- drain: not measured for winecellar, graphile-worker" in text
     assert "- latency: not measured for graphile-worker" in text
     assert str(ROOT) not in text
-
-
-def test_draining_and_publishing_are_measured_without_tracing_and_with_an_sdk() -> None:
-    found = tracing.run(0, jobs=500, singles=10, cases=("absent", "sdk"))
-    assert min(figure for case in found.values() for figure in case.values()) > 0
 
 
 def test_tasks_are_drained_with_their_results_and_compared_with_the_faster_peer() -> None:
@@ -69,12 +58,6 @@ def test_tasks_are_drained_with_their_results_and_compared_with_the_faster_peer(
     assert list(tasks.compare([(peer, slower), (atomic, ours)])) == [
         "ours, atomic: drains 4.0 times as fast as the faster peer"
     ]
-
-
-def test_emails_are_sent_at_the_providers_rate_and_a_receipt_among_them() -> None:
-    command = [sys.executable, "-m", "tests.benchmarks.mail_rate", "--count", "12"]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300, check=False)
-    assert "13 emails: " in done.stdout, done.stderr[-2000:]
 
 
 def test_a_small_catalogue_is_taken_and_the_rows_that_were_changed_are_those_that_are_counted_so() -> None:

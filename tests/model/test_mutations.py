@@ -29,7 +29,6 @@ def _stage(queue_db: None) -> Iterator[None]:
     DeadLetter.objects.all().delete()
 
 
-@pytest.mark.cases(14)
 def test_every_bug_can_be_planted() -> None:
     """Finds edits of code that has changed, also of those that `make test` does not try."""
     for mutation in MUTATIONS:

@@ -1,4 +1,4 @@
-"""Tests bugs that the model found in the queue. Each of these tests failed before its fix."""
+"""Tests rare orders of events in which the queue has failed before."""
 
 import select
 from datetime import timedelta
