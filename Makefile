@@ -16,6 +16,8 @@ DEMO   := $(VENV)/.installed-demo
 JOBS   ?= 4
 # Let processes share bytecode. Otherwise each one would recompile all libraries.
 unexport PYTHONDONTWRITEBYTECODE
+# Where .ci/install unpacks promtool.
+export PATH := $(PATH):$(CURDIR)/var/promtool/usr/bin
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 16
@@ -51,11 +53,25 @@ demo: $(DEMO)  ## run the demo of prices, alerts and emails; SECONDS=30 limits i
 demo-incident: $(DEMO)  ## replay the incident with 341 dead letters, from alarm to redrive; PORT=8010 sets the port
 	@$(BIN)/python -m winecellar.demo.incident --port $(or $(PORT),8010)
 
-test: $(STAMP)  ## run all checks and tests; ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
-	@JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
+RUN_TESTS = JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
 
-soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area
-	@JOBS=$(JOBS) ONLY="$(ONLY)" MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) $(BIN)/python -m tests.run --soak
+test: $(STAMP)  ## run all checks and the quick tests; ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
+	@SUITE=test $(RUN_TESTS)
+
+test-ci: $(STAMP)  ## the same with all ordinary cases and the long tests that guard a promise, as in each run of CI
+	@SUITE=ci $(RUN_TESTS)
+
+soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area, TURN=0 one of 7 shares
+	@SUITE=soak MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) TURN=$(TURN) $(RUN_TESTS)
+
+test-all: $(STAMP)  ## run everything on Django 5.2 and 6.1, or on DJANGO= alone, without a deadline; a skip fails
+ifeq ($(DJANGO),)
+	@$(MAKE) --no-print-directory test-all DJANGO=5.2; first=$$?; \
+	  $(MAKE) --no-print-directory test-all DJANGO=6.1 && exit $$first
+else
+	@echo "Running everything on Django $(DJANGO) …"
+	@SUITE=all $(RUN_TESTS) $(if $(OTHER_DJANGO),-m "not own_django")
+endif
 
 check: $(STAMP)  ## run only the static checks: format, lint, types, imports, migrations
 	@$(BIN)/python -m tests.run --checks-only
@@ -90,4 +106,4 @@ stop: $(DEMO)  ## stop the embedded Postgres servers
 clean: stop  ## remove the virtualenv and all local data
 	rm -rf $(VENV) var staticfiles
 
-.PHONY: help install demo demo-incident test soak check format requirements audit fuzz bench chaos pictures stop clean
+.PHONY: help install demo demo-incident test test-ci test-all soak check format requirements audit fuzz bench chaos pictures stop clean

@@ -12,6 +12,7 @@ from hypothesis import settings as hypothesis_settings
 
 from tests import offline, soak
 
+pytest_plugins = ["tests.outcomes"]
 hypothesis_settings.register_profile("tests", max_examples=soak.number(30, 200))
 hypothesis_settings.load_profile("tests")
 offline.refuse_other_hosts()
@@ -19,13 +20,8 @@ gc.disable()  # until all tests are collected: it would take a quarter of that t
 
 # Folders whose tests share a server, a browser or a build. One process runs all of them.
 SHARED = ("browser", "replicas", "hosts", "benchmarks", "package")
-# Slow folders start first, so that no process runs them alone at the end.
-LONG = ("faults", "processes", "browser", "replicas", "chaos", "demo", "hosts", "package", "deployment")
-
-
-def folder(path: str) -> str:
-    """Returns the name of a test file's folder."""
-    return path.split("::", maxsplit=1)[0].split("/")[-2]
+# Folders whose tests take minutes each, and go to any process.
+SPREAD = ("debian",)
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -35,16 +31,18 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> Any:
 
     class ByFile(LoadScopeScheduling):
         def _split_scope(self, nodeid: str) -> str:
-            return folder(nodeid) if folder(nodeid) in SHARED else nodeid.split("::", maxsplit=1)[0]
+            folder = soak.folder_of(nodeid)
+            if folder in SHARED:
+                return folder
+            return nodeid if folder in SPREAD else nodeid.partition("::")[0]
 
     return ByFile(config, log)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    items[:], left_out = soak.select(items)
-    if not soak.SOAK:
-        items.sort(key=lambda item: LONG.index(name) if (name := folder(item.nodeid)) in LONG else len(LONG))
-    config.hook.pytest_deselected(items=left_out)
+    selected = soak.select(items)
+    config.hook.pytest_deselected(items=list(set(items) - set(selected)))
+    items[:] = selected
 
 
 def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
@@ -55,7 +53,7 @@ def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
 def pytest_runtest_setup(item: pytest.Item) -> None:
     from jobs.lib.database import outage
 
-    soak.skip_after_deadline(item)
+    soak.skip_unless_due(item)
     outage.forget()  # or the next request would look whether it is over
 
 

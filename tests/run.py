@@ -1,10 +1,10 @@
-"""Runs the static checks and the tests: `make test`, `make check` and `make soak`.
+"""Runs the static checks and the tests, for `make check` and the suites of tests/soak.py.
 
 Stops the Postgres that it started, and exits non-zero if anything failed.
 
 Environment: PG=18|16 selects the embedded server, DATABASE_URL another one; JOBS is the number of test processes;
 ONLY="pricing alerts" or ONLY=tests/feeds/test_docs.py runs the tests of these folders or files alone. For the soak,
-MINUTES is its time budget and SEED its order (tests/soak.py).
+MINUTES is its time budget, SEED its order and TURN its share. Other arguments go to pytest.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ CHECKS: list[tuple[str, list[str], dict[str, str]]] = [
     ("deploy", [sys.executable, "manage.py", "check", "--deploy", "--fail-level", "WARNING"], PRODUCTION),
 ]
 
-# Only the soak uses it, and each process would take a second to load it.
+# Only a long test uses it, and each process would take a second to load it.
 WITHOUT_SCHEMATHESIS = ["-p", "no:schemathesis", "--ignore=tests/feeds/test_schemathesis.py"]
 
 
@@ -46,10 +46,8 @@ def main(arguments: list[str]) -> int:
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # else each of some hundred processes compiles all code anew
     if "PG" in os.environ:
         os.environ["WINECELLAR_PG_MAJOR"] = os.environ["PG"]
-    soak = "--soak" in arguments
-    if soak:
-        arguments.remove("--soak")
-        os.environ["SOAK"] = "1"
+    suite = os.environ.setdefault("SUITE", "test")
+    if suite == "soak":
         os.environ["SOAK_DEADLINE"] = str(time.time() + 60 * float(os.environ.get("MINUTES") or 30))
     only = os.environ.get("ONLY", "").split()
     from tests import environment  # starts Postgres
@@ -57,13 +55,14 @@ def main(arguments: list[str]) -> int:
     try:
         if "--checks-only" in arguments:
             failed = _failed_checks()
-        elif soak or only:
+        elif suite == "soak" or only:
             failed = _failed_tests([*map(_path, only), *arguments])
         else:
+            left_out = [] if suite == "all" else WITHOUT_SCHEMATHESIS
             # Type checking keeps one core busy for half a minute, while the test processes are still starting.
             with ThreadPoolExecutor() as pool:
                 checks = pool.submit(_failed_checks)
-                failed = [*_failed_tests([*WITHOUT_SCHEMATHESIS, *arguments]), *checks.result()]
+                failed = [*_failed_tests([*left_out, *arguments]), *checks.result()]
     finally:
         if environment.started:
             environment.embedded_postgres.default().stop()
@@ -79,7 +78,7 @@ def _path(area: str) -> str:
 
 
 def _failed_tests(arguments: list[str]) -> list[str]:
-    # tests/conftest.py decides which test runs where, and when.
+    # tests/soak.py decides which tests run and when, tests/conftest.py in which process.
     processes = ["-n", os.environ.get("JOBS", "3"), "--no-loadscope-reorder"]
     command = [sys.executable, "-m", "pytest", "--durations=10", *processes, *arguments]
     status = subprocess.run(command, check=False).returncode

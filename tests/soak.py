@@ -1,13 +1,13 @@
-"""Splits long-running tests between `make test` and `make soak`.
+"""Decides which tests a run has, in which order, and how many examples they try. SUITE names the run.
 
-`make test` runs a small sample that SEED chooses; `make soak` runs everything, module by module in an order that SEED
-chooses, until its time budget is used up. How to use it:
+| SUITE | command         | runs                                                                                    |
+| test  | `make test`     | the quick tests                                                                         |
+| ci    | `make test-ci`  | those, the tests that guard a promise, and all cases of tests that start no processes   |
+| soak  | `make soak`     | the long tests at full size, until the time is up; with TURN, one share of them         |
+| all   | `make test-all` | everything at full size                                                                 |
 
-- `@pytest.mark.soak`: the test runs in the soak only. With `soak(minutes=5)`, it starts only if that much is left.
-- `@pytest.mark.cases(5)`: five of the test's cases run in `make test`, all of them in the soak.
-- A property test (Hypothesis) tries 30 examples in `make test` and 200 in the soak, unless it sets a number.
-- `@pytest.mark.sampled`, with `choose(points, 5)` or `number(5, 100)` for its size: `make test` tries five, the soak
-  all or a hundred.
+The markers are described in pyproject.toml. A property test (Hypothesis) counts as `sampled`: it tries 30 examples, or
+200 at full size, unless it sets a number.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from __future__ import annotations
 import os
 import random
 import time
+import zlib
 from collections.abc import Sequence
 from typing import TypeVar
 
@@ -22,18 +23,23 @@ import pytest
 
 T = TypeVar("T")
 
-SOAK = os.environ.get("SOAK") == "1"
+SUITE = os.environ.get("SUITE") or ("soak" if os.environ.get("SOAK") == "1" else "test")
+# Whether `sampled` tests have their full size.
+SOAK = SUITE in ("soak", "all")
 SEED = int(os.environ.get("SEED") or 1)
 # Seconds since the epoch at which no further test of the soak starts.
 DEADLINE = float(os.environ.get("SOAK_DEADLINE") or "inf")
+# Each long test belongs to one of these turns. CI takes the next one each day.
+TURNS = 7
+TURN = int(os.environ["TURN"]) % TURNS if os.environ.get("TURN") else None
+NO_TIME, OTHER_TURN = "the time is used up", "another turn"
+# Slow folders start first, so that no process runs them alone at the end.
+SLOW_FOLDERS = ("faults", "processes", "browser", "replicas", "chaos", "demo", "hosts", "package", "deployment")
 
 
 def choose(items: Sequence[T], count: int) -> list[T]:
-    """Returns all items in the soak, otherwise `count` of them, in their order."""
-    if SOAK or len(items) <= count:
-        return list(items)
-    chosen = sorted(random.Random(SEED).sample(range(len(items)), count))
-    return [items[index] for index in chosen]
+    """Returns all items at full size, otherwise `count` of them, in their order."""
+    return list(items) if SOAK else _sample(items, count)
 
 
 def number(in_test: int, in_soak: int) -> int:
@@ -41,40 +47,92 @@ def number(in_test: int, in_soak: int) -> int:
     return in_soak if SOAK else in_test
 
 
-def select(items: list[pytest.Item]) -> tuple[list[pytest.Item], list[pytest.Item]]:
-    """Returns the tests of this run, in their order, and those left out."""
-    if not SOAK:
-        long = {item for item in items if item.get_closest_marker("soak")} | _further_cases(items)
-        return [item for item in items if item not in long], [item for item in items if item in long]
-    wanted = [item for item in items if _is_for_soak(item)]
-    left_out = [item for item in items if item not in set(wanted)]
-    modules = list(dict.fromkeys(item.path for item in wanted))
-    random.Random(SEED).shuffle(modules)
-    place = {path: index for index, path in enumerate(modules)}
-    return sorted(wanted, key=lambda item: place[item.path]), left_out
+def select(items: list[pytest.Item]) -> list[pytest.Item]:
+    """Returns the tests of this run, in their order."""
+    quick = {item for item in items if not _has(item, "soak")} - _further_cases(items)
+    if SUITE == "test":
+        return _slow_folders_first([item for item in items if item in quick])
+    if SUITE == "ci":
+        return _slow_folders_first([item for item in items if item in quick or _is_always_in_ci(item)])
+    if SUITE == "all":
+        return _longest_first(_slow_folders_first(items))
+    if TURN is None:
+        return _shuffle_files([item for item in items if _has(item, "soak", "cases") or _is_sampled(item)])
+    return _longest_first(_shuffle_files([item for item in items if _takes_turns(item)]))
 
 
-def _is_for_soak(item: pytest.Item) -> bool:
-    has_marker = any(map(item.get_closest_marker, ("soak", "sampled", "cases")))
-    return has_marker or getattr(getattr(item, "obj", None), "is_hypothesis_test", False)
+def skip_unless_due(item: pytest.Item) -> None:
+    """Skips a test that belongs to another turn, or that could not end before the deadline."""
+    if SUITE != "soak":
+        return
+    if TURN is not None and turn_of(item.nodeid) != TURN:
+        pytest.skip(OTHER_TURN)
+    if time.time() + 60 * _minutes(item) > DEADLINE:
+        pytest.skip(NO_TIME)
+
+
+def turn_of(test_id: str) -> int:
+    """Depends on the name alone, so a test keeps its turn when others are added."""
+    return zlib.crc32(test_id.encode()) % TURNS
+
+
+def folder_of(test_id: str) -> str:
+    """Returns the name of the folder with the test's file."""
+    return test_id.partition("::")[0].split("/")[-2]
+
+
+def _has(item: pytest.Item, *markers: str) -> bool:
+    return any(item.get_closest_marker(name) for name in markers)
+
+
+def _is_always_in_ci(item: pytest.Item) -> bool:
+    has_slow_cases = _has(item, "cases") and _has(item, "processes")
+    return _has(item, "promise") or not (_has(item, "soak") or has_slow_cases)
+
+
+def _takes_turns(item: pytest.Item) -> bool:
+    return _is_sampled(item) or not _is_always_in_ci(item)
+
+
+def _is_sampled(item: pytest.Item) -> bool:
+    return _has(item, "sampled") or getattr(getattr(item, "obj", None), "is_hypothesis_test", False)
+
+
+def _minutes(item: pytest.Item) -> int:
+    marker = item.get_closest_marker("soak")
+    return marker.kwargs.get("minutes", 0) if marker else 0
+
+
+def _sample(items: Sequence[T], count: int) -> list[T]:
+    chosen = random.Random(SEED).sample(range(len(items)), min(count, len(items)))
+    return [items[index] for index in sorted(chosen)]
 
 
 def _further_cases(items: list[pytest.Item]) -> set[pytest.Item]:
-    """Returns the cases that `cases` leaves to the soak."""
+    """Returns the cases that `cases` keeps out of `make test`."""
     of_test: dict[str, list[pytest.Item]] = {}
     for item in items:
-        if item.get_closest_marker("cases"):
+        if _has(item, "cases"):
             of_test.setdefault(item.nodeid.partition("[")[0], []).append(item)
     further: set[pytest.Item] = set()
     for cases in of_test.values():
         marker = cases[0].get_closest_marker("cases")
         assert marker is not None
-        further |= {*cases} - {*choose(cases, *marker.args)}
+        further |= {*cases} - {*_sample(cases, *marker.args)}
     return further
 
 
-def skip_after_deadline(item: pytest.Item) -> None:
-    marker = item.get_closest_marker("soak")
-    minutes = marker.kwargs.get("minutes", 0) if marker else 0
-    if time.time() + 60 * minutes > DEADLINE:
-        pytest.skip("the time budget of the soak is used up")
+def _slow_folders_first(items: list[pytest.Item]) -> list[pytest.Item]:
+    place = {name: index for index, name in enumerate(SLOW_FOLDERS)}
+    return sorted(items, key=lambda item: place.get(folder_of(item.nodeid), len(place)))
+
+
+def _longest_first(items: list[pytest.Item]) -> list[pytest.Item]:
+    return sorted(items, key=_minutes, reverse=True)
+
+
+def _shuffle_files(items: list[pytest.Item]) -> list[pytest.Item]:
+    files = list(dict.fromkeys(item.path for item in items))
+    random.Random(SEED).shuffle(files)
+    place = {path: index for index, path in enumerate(files)}
+    return sorted(items, key=lambda item: place[item.path])

@@ -221,7 +221,7 @@ def test_one_price_fires_every_alert_it_meets_and_no_other() -> None:
 
 
 @pytest.mark.publishes_malformed_events
-def test_the_courses_malformed_event_is_a_dead_letter_that_says_what_is_wrong() -> None:
+def test_a_malformed_event_is_a_dead_letter_that_says_what_is_wrong() -> None:
     """The seed's poison message: no new_price_usd, and a currency with a trailing space."""
     body = json.loads(
         '{"event_id": "evt_9f31", "type": "wine.price_changed", "occurred_at": "2026-03-14T09:12:04Z",'

@@ -7,12 +7,15 @@ from typing import Any
 import pytest
 from django.core.management import call_command
 
-from jobs.models.schedule import JobRun
+from jobs.incidents import monitor
+from jobs.lib import database
+from jobs.models import Incident
+from jobs.models.schedule import JobRun, ScheduledJob
 from tests.cast import wine
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, offered
 from winecellar.cellars.models import Valuation
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.promise]
 
 
 @pytest.fixture(autouse=True)
@@ -45,3 +48,19 @@ def test_running_a_night_again_changes_nothing() -> None:
     for _ in range(2):
         call_command("run_job", "value-cellars", "--for", str(NIGHT), stdout=io.StringIO())
     assert Valuation.objects.count() == 1
+
+
+def test_an_alarm_opens_if_no_night_is_valued_for_26_hours(monkeypatch: pytest.MonkeyPatch) -> None:
+    now = database.now()
+    ScheduledJob.objects.filter(name="value-cellars").update(first_seen_at=now - timedelta(days=30))
+    running = dict.fromkeys(("scheduler", "watchman", "worker"), now + timedelta(days=2))
+    monkeypatch.setattr(monitor, "last_heartbeats", lambda: running)
+    overdue = Incident.objects.filter(alarm="job-overdue", subject="value-cellars")
+    offered("100.00")
+    bottle(wine())
+    call_command("run_job", "value-cellars", "--for", str(NIGHT), stdout=io.StringIO())
+
+    monitor.evaluate(now + timedelta(hours=25, minutes=50))
+    assert not overdue.exists()
+    monitor.evaluate(now + timedelta(hours=26, minutes=10))
+    assert overdue.get().summary.startswith("The job last completed 26 h")

@@ -26,7 +26,7 @@ from winecellar.cellars.value_changes import ValuationLine
 D = Decimal
 RATES = {"USD": D(1), "EUR": D("0.8123456789"), "JPY": D("151.3")}
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.promise]
 
 
 @pytest.fixture

@@ -193,6 +193,7 @@ def machine() -> Iterator[Machine]:
     shutil.rmtree(folder)
 
 
+@pytest.mark.own_django
 @pytest.mark.soak(minutes=6)
 @pytest.mark.processes
 def test_the_page_leads_from_an_empty_machine_to_an_alert_email_and_a_restore(machine: Machine) -> None:
@@ -217,6 +218,7 @@ def test_the_page_leads_from_an_empty_machine_to_an_alert_email_and_a_restore(ma
     wait_until(lambda: not problems(machine), what=f"the doctor is content: {problems(machine)}")
 
 
+@pytest.mark.own_django
 @pytest.mark.soak(minutes=6)
 @pytest.mark.processes
 def test_the_upgrade_from_the_last_release_loses_no_price_and_leaves_no_old_file(machine: Machine) -> None:
@@ -262,6 +264,7 @@ def test_the_steps_are_numbered_in_order_and_name_each_value_once() -> None:
     assert all(PAGE.read_text().count(value) == 1 for value in VALUES)
 
 
+@pytest.mark.own_django
 @pytest.mark.soak(minutes=6)
 @pytest.mark.processes
 def test_the_container_image_is_built_and_runs() -> None:

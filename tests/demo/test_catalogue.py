@@ -45,7 +45,7 @@ def test_wines_have_many_countries_colours_and_sizes():
     assert any(wine.vintage is None for wine in wines())
 
 
-def test_contains_the_wine_and_the_merchant_of_the_course():
+def test_contains_the_wine_and_the_merchant_of_the_examples():
     (montrose,) = [wine for wine in wines() if wine.id == "wn_4417"]
     assert (montrose.name, montrose.vintage, montrose.price_usd) == ("Ch. Montrose", 2016, Decimal("189.00"))
     assert "mch_082" in montrose.sold_by

@@ -20,7 +20,7 @@ from winecellar.demo.incident.broken_release import BROKEN
 from winecellar.demo.incident.walkthrough import FAILING, Walkthrough
 from winecellar.demo.report.terminal import TerminalOutput
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events, pytest.mark.promise]
 
 
 class Workers:

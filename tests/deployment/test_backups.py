@@ -30,6 +30,7 @@ from winecellar.deployment.doctor.finding import FindingLevel
 from winecellar.deployment.doctor.storage import check_backup
 from winecellar.deployment.models import Erasure
 
+pytestmark = pytest.mark.promise
 NOW = datetime(2026, 3, 20, 4, 33, tzinfo=UTC)
 
 

@@ -22,7 +22,7 @@ from security.encryption import seal
 from tests import databases, loaded
 from tests.cast import person
 from tests.deployment.test_doctor import assert_names
-from tests.deployment.test_rolling import Release, old
+from tests.released import RELEASES, dumps
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data import erase_account
 from winecellar.deployment.backups import erasures, folder, restoring
@@ -32,7 +32,7 @@ from winecellar.deployment.doctor.finding import FindingLevel
 from winecellar.deployment.doctor.storage import check_secret_key
 from winecellar.deployment.models import Erasure
 
-__all__ = ["old"]
+pytestmark = pytest.mark.promise
 NAME = f"restore_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
 # Every object with its owner and rights.
 OBJECTS = """
@@ -162,20 +162,21 @@ def test_an_empty_or_damaged_database_does_not_block_a_restore(site: Site, state
 
 
 @pytest.mark.soak
-def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, old: Path, tmp_path: Path) -> None:
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, tmp_path: Path) -> None:
     site.make_roles()
     before = site.ask(OBJECTS)
     with psycopg.connect(databases.url(), autocommit=True) as session:
         session.execute(f"CREATE DATABASE {NAME}_old")
     try:
-        release = Release(old, databases.url(f"{NAME}_old"), tmp_path)
-        release.manage("migrate", "-v", "0")
-        release.manage("load_demo_catalogue")
-        with psycopg.connect(release.url) as session:
+        url = databases.url(f"{NAME}_old")
+        dumps.restore(release, url)
+        with psycopg.connect(url) as session:
             merchants = session.execute(f"{MERCHANTS} ORDER BY id").fetchall()
             version = session.info.server_version // 10_000
+        # Dumped again, since the server of the tests may be older than the one that wrote the release's dump.
         path = tmp_path / "old.dump"
-        subprocess.run([find_pg_dump(version), "-Fc", "--no-owner", "--no-acl", f"-f{path}", release.url], check=True)
+        subprocess.run([find_pg_dump(version), "-Fc", "--no-owner", "--no-acl", f"-f{path}", url], check=True)
     finally:
         databases.drop(f"{NAME}_old")
     site.run("restore", str(path), "--no-input", role="owner")

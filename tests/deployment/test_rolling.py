@@ -29,7 +29,7 @@ from tests.released import PREVIOUS_RELEASE
 from winecellar.demo.traffic import FeedClient
 from winecellar.demo.traffic.client import SentPrice, write_body
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.soak]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.soak, pytest.mark.promise]
 NAME = f"rolling_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
 MERCHANT = "mch_rolling"
 TERMS = ["", "case_6", "in_bond", "in_bond,case_6"]

@@ -62,7 +62,7 @@ def test_a_price_becomes_history_an_alert_and_a_mail() -> None:
     assert not Delivery.objects.exists()
 
 
-def test_the_event_on_the_wire_is_the_courses_with_its_digits_and_its_trace_in_the_attributes() -> None:
+def test_the_event_on_the_wire_has_the_released_form_with_its_digits_and_its_trace_in_the_attributes() -> None:
     wine()
     shop = Shop()
     shop.ask("189.00")

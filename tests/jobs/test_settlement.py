@@ -215,6 +215,7 @@ def test_an_effect_that_the_database_refuses_only_at_the_commit_is_found_among_i
     ) == [(ids[1], 1)]
 
 
+@pytest.mark.may_skip
 def test_a_worker_that_is_suspended_while_it_sends_statements_loses_its_partition(send: Any, settings: Any) -> None:
     settings.HANDLER_TIME_LIMIT = timedelta(milliseconds=50)
     send("a")

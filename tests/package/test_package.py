@@ -184,6 +184,7 @@ def test_a_missing_extra_is_named_by_what_needs_it(
     assert f"pip install 'winecellar[{extra}]'" in refused.stdout
 
 
+@pytest.mark.own_django
 @pytest.mark.soak
 @pytest.mark.processes
 def test_a_fresh_virtualenv_runs_the_demo_and_keeps_its_data_in_the_given_folder(wheel: Path, elsewhere: Path) -> None:
@@ -201,6 +202,7 @@ def test_a_fresh_virtualenv_runs_the_demo_and_keeps_its_data_in_the_given_folder
     assert status.stdout == "stopped\n"
 
 
+@pytest.mark.own_django
 @pytest.mark.soak
 def test_pip_installs_the_last_commit_from_git(elsewhere: Path) -> None:
     folder = elsewhere / "from-git"

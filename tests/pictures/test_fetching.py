@@ -67,16 +67,16 @@ def test_those_who_wait_come_back_one_after_another(shop: Shop, settings: Any) -
 
 
 def test_the_pause_grows_while_a_host_fails(shop: Shop, settings: Any) -> None:
-    settings.FETCH_PAUSE, settings.FETCH_LONGEST_PAUSE = timedelta(hours=1), timedelta(hours=5)
+    settings.FETCH_PAUSE, settings.FETCH_LONGEST_PAUSE = timedelta(hours=1), timedelta(hours=10)
     url = shop.shows("/", status=503)
     pauses = []
     for _ in range(4):
         FetchHost.objects.update(free_at="2026-01-01T00:00Z", next_start_at="2026-01-01T00:00Z")
         with pytest.raises(FetchError, match="HTTP 503"):
             get(url)
-        pauses.append(wait_for(url) > timedelta(hours=1.9) and round(wait_for(url) / timedelta(hours=1)))
+        pauses.append(round(wait_for(url) / timedelta(hours=1)))
     assert FetchHost.objects.get().failures == 4
-    assert pauses == sorted(pauses)
+    assert pauses == [2, 4, 8, 10]
     shop.shows("/", b"well again")
     FetchHost.objects.update(free_at="2026-01-01T00:00Z", next_start_at="2026-01-01T00:00Z")
     get(url)

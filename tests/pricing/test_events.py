@@ -64,7 +64,7 @@ def test_the_convenience_fields_may_be_missing_or_odd():
     assert (parsed.wine_name, parsed.merchant_id, parsed.old_price_usd) == ("", "", None)
 
 
-def test_the_error_for_the_courses_malformed_event_names_every_problem():
+def test_the_error_for_a_malformed_event_names_every_problem():
     body = {**BODY, "currency": "USD "}
     del body["new_price_usd"]
     with pytest.raises(PermanentError) as refusal:

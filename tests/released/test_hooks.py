@@ -19,7 +19,7 @@ from winecellar.accounts.personal_data.erasing import erase_account
 from winecellar.deployment.models import Erasure
 
 LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
-pytestmark = uses_old_names
+pytestmark = [uses_old_names, pytest.mark.promise]
 SETTINGS = {"2be6da4": ["CASE_FILES", "JOURNEYS"], "beb14174": ["HOOKS"], "df7fc0de": ["HOOKS"]}
 
 

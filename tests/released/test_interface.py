@@ -23,6 +23,7 @@ from pricing.feeds.errors import FeedError
 from tests.released import HERE, RELEASES
 from tests.released.interface import list_interface
 
+pytestmark = pytest.mark.promise
 ROOT = HERE.parents[1]
 uses_old_names = pytest.mark.filterwarnings("ignore:.* is a name of an earlier release:DeprecationWarning")
 

@@ -6,9 +6,7 @@ Each folder beside this file is named after the commit of a release and holds wh
 from __future__ import annotations
 
 import json
-import subprocess
 from collections.abc import Iterator
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -31,13 +29,12 @@ from pricing.offers.selectors import load_offers
 from security.encryption import unseal
 from tests import databases
 from tests.feeds.server import database_url
-from tests.released import HERE, RELEASES
+from tests.released import HERE, RELEASES, dumps
 from winecellar.accounts.models import Session, User
 from winecellar.cellars import imports
 from winecellar.cellars.models import Bottle, Cellar
-from winecellar.embedded_postgres import Cluster
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.promise]
 PERSON = "demo@winecellar.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
@@ -72,7 +69,7 @@ def upgraded(request: pytest.FixtureRequest, django_db_setup: None, django_db_bl
         with connection.cursor() as cursor:
             cursor.execute(f'DROP DATABASE IF EXISTS "{name}" WITH (FORCE)')
             cursor.execute(f'CREATE DATABASE "{name}"')
-        restore(HERE / request.param / "database.dump", url)
+        dumps.restore(request.param, url)
         with psycopg.connect(url) as session:
             before = {column: content(session, *column) for column in columns(session)}
         connection.close()
@@ -85,15 +82,6 @@ def upgraded(request: pytest.FixtureRequest, django_db_setup: None, django_db_bl
             connection.settings_dict["NAME"] = tests
             with connection.cursor() as cursor:
                 cursor.execute(f'DROP DATABASE "{name}" WITH (FORCE)')
-
-
-def restore(dump: Path, url: str) -> None:
-    """Restores the dump with the newest pg_restore there is, past the settings that an older server does not know."""
-    command = [Cluster(major=18).bin / "pg_restore", "--no-owner", "--no-privileges", "--file=-", dump]
-    script = subprocess.run(command, check=True, capture_output=True, text=True).stdout
-    script = script.replace("SET transaction_timeout = 0;\n", "")
-    command = [Cluster(major=18).bin / "psql", "--quiet", "--output=/dev/null", "--set=ON_ERROR_STOP=1", url]
-    subprocess.run(command, check=True, input=script, text=True)
 
 
 def columns(session: psycopg.Connection[Any]) -> list[tuple[str, str]]:

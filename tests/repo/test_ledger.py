@@ -1,11 +1,11 @@
-"""The ledger is the course's table, to the column."""
+"""The ledger keeps its released columns and key."""
 
 import pytest
 from django.db import connection
 
 
 @pytest.mark.django_db
-def test_processed_messages_has_exactly_the_courses_columns_and_key() -> None:
+def test_processed_messages_has_exactly_the_released_columns_and_key() -> None:
     with connection.cursor() as cursor:
         cursor.execute(
             "SELECT column_name, data_type, is_nullable, column_default FROM information_schema.columns"
