@@ -6,10 +6,9 @@ from alerts import hooks as alert_hooks
 from alerts.currencies import list_alert_currencies
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
+from pricing import missing_prices
 from pricing.currencies import old_rates
 from pricing.feeds import raw_requests
-from pricing.following.sources import handler as sources_handler
-from pricing.following.webhooks import silence
 from winecellar.deployment.disk import alarms as disk_alarms
 from winecellar.event_schemas import MESSAGES
 from winecellar.purchases import incident_checks
@@ -42,7 +41,6 @@ EVENT_HISTORY = EventHistoryHooks(
 HEALTH_CHECKS = [
     disk_alarms.HEALTH_CHECK,
     incident_checks.HEALTH_CHECK,
-    silence.HEALTH_CHECK,
-    sources_handler.HEALTH_CHECK,
+    missing_prices.HEALTH_CHECK,
     old_rates.health_check(alert_currencies=list_alert_currencies),
 ]

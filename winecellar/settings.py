@@ -131,7 +131,7 @@ EXCHANGE_RATES_URL = env.read("EXCHANGE_RATES_URL", parsers.parse_http_url, defa
 # How much of a body is stored so that a fixed adapter can reprocess it: 1,000 observations of 200 bytes, plus a margin.
 FEED_RAW_BODY_BYTES = 250_000
 FEED_RAW_BODY_RETENTION = timedelta(days=14)  # as long as the dead letters created from the body
-# A shop's longest gap between webhooks covers this period and the previous one, so holidays are remembered for a while.
+# A merchant's longest pause covers this period and the previous one, so holidays are remembered for a while.
 SHOP_RHYTHM_PERIOD = timedelta(days=28)
 SHOP_RHYTHM_KNOWN_AFTER = timedelta(days=7)  # one week includes all of a shop's regular gaps
 SHOP_SILENT_AFTER = timedelta(days=1)  # a shorter silence raises no alarm, however busy the shop is

@@ -252,18 +252,24 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/purchases.md
+      - alert: PricesMissing
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="prices-missing"})'
+        labels: {severity: warn}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/missing-prices.md
       - alert: ShopSilent
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="shop-silent"})'
         labels: {severity: warn}
         annotations:
           summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/silent-shop.md
+          runbook: docs/runbooks/missing-prices.md
       - alert: SourceFailing
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="source-failing"})'
-        labels: {severity: page}
+        labels: {severity: warn}
         annotations:
           summary: '{{ $labels.title }}'
-          runbook: docs/runbooks/followed-shops.md
+          runbook: docs/runbooks/missing-prices.md
       - alert: RatesOld
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="rates-old"})'
         labels: {severity: warn}

@@ -87,6 +87,8 @@ class SubscriptionAdmin(QueueAdmin):
     def runbook_view(self, request: HttpRequest, name: str) -> HttpResponse:
         """Shows a runbook of the running version to all staff."""
         try:
+            if successor := runbook_pages.moved_to(name):
+                return redirect("admin:jobs_runbook", successor)
             runbook = runbook_pages.render(name)
         except OSError:
             raise Http404 from None

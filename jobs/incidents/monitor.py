@@ -195,7 +195,7 @@ def run_health_checks(now: datetime) -> tuple[list[Condition], list[str]]:
             )
         else:
             conditions += found
-            checked += check.alarms
+            checked += check.names
     return conditions, checked
 
 

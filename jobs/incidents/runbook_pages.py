@@ -23,6 +23,7 @@ from jobs.conf import settings
 QUEUE_RUNBOOKS = Path(__file__).resolve().parent.parent / "runbooks"
 _COMMAND = re.compile(r"^( *)manage\.py(?= )", re.MULTILINE)
 _INCLUDE = re.compile(r"^\[[^]]+\]\(\S*jobs/runbooks/(?P<file>[\w-]+\.md)\)\.?$", re.MULTILINE)
+_MOVED = re.compile(r"This runbook is now \[[^]]+\]\((?P<name>[\w-]+)\.md\)\.\s*")  # the whole of a page
 _NAMED_BLOCK = re.compile(r"^```sh (?P<name>[\w-]+)\n(?P<general>.*?)\n```", re.MULTILINE | re.DOTALL)
 _COMPLETE_COMMAND = re.compile(r"manage\.py [a-z0-9_ -]+")
 _RUNBOOK_LINK = re.compile(r"(?P<name>[\w-]+)\.md(?P<anchor>#[\w-]+)?")
@@ -40,7 +41,13 @@ class RunbookPage:
 def list_titles() -> dict[str, str]:
     """Returns the title of each runbook by its name."""
     names = sorted({path.stem for folder in _folders() for path in folder.glob("*.md")})
-    return {name: _title(read(name).partition("\n")[0].lstrip("# ")) for name in names}
+    return {name: _title(read(name).partition("\n")[0].lstrip("# ")) for name in names if not moved_to(name)}
+
+
+def moved_to(name: str) -> str | None:
+    """Returns the runbook that has replaced this one, whose address old emails have. Raises OSError."""
+    moved = _MOVED.fullmatch(read(name))
+    return moved["name"] if moved else None
 
 
 def read(name: str) -> str:

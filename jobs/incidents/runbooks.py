@@ -33,7 +33,21 @@ def all_alarms() -> dict[str, Alarm]:
         for name in check.alarms:
             declared = check.alarms[name] if isinstance(check.alarms, Mapping) else None
             found[name] = declared or Alarm(UNKNOWN_ALARM.title, Severity.PAGE, check.runbook)
+        if check.replaces:
+            found |= dict.fromkeys(check.replaces.alarms, found[check.replaces.successor])
     return found
+
+
+def _find_check(alarm: str) -> HealthCheck | None:
+    return next((check for check in product_checks() if alarm in check.names), None)
+
+
+def released_name(alarm: str, subject: str) -> tuple[str, str]:
+    """Returns the alarm and the subject under which other programs know a problem. See ReplacedAlarms."""
+    check = _find_check(alarm)
+    if check and check.replaces and check.replaces.successor == alarm:
+        return check.replaces.name_of(subject) or (alarm, subject)
+    return alarm, subject
 
 
 def default_title(alarm: str, subject: str) -> str:
@@ -79,16 +93,22 @@ def runbook_text(alarm: str) -> str:
 
 
 def next_page(incident: Incident) -> tuple[str, str]:
-    """Returns the label and the path of the page to continue on: the dead letters to decide about, or the runbook."""
+    """Returns the label and the path of the page to continue on: the dead letters, a remedy, or the runbook."""
     if incident.alarm in DEAD_LETTER_ALARMS:
         return "Show dead letters", related_pages(incident)[0]
+    check = _find_check(incident.alarm)
+    if check and check.remedy:
+        return check.remedy(incident.subject)
     return "Open runbook", runbook_url(incident.alarm)
 
 
 def related_pages(incident: Incident) -> list[str]:
     """Returns the admin's pages of what the incident is about, apart from its own."""
-    check = next((check for check in product_checks() if incident.alarm in check.alarms), None)
-    if check is not None:
+    check = _find_check(incident.alarm)
+    if check and check.remedy:
+        _, address = check.remedy(incident.subject)
+        return [address]
+    if check:
         return [check.page(incident.subject)] if check.page else []
     if incident.alarm in DEAD_LETTER_ALARMS:
         query = {**select_dead_letters(incident).as_query(), "decision": "open"}

@@ -43,11 +43,12 @@ def post_webhook(notification: IncidentNotification) -> None:
 
 def _webhook_body(notification: IncidentNotification) -> bytes:
     incident = notification.incident
+    alarm, subject = runbooks.released_name(incident.alarm, incident.subject)
     data = {
         "incident": incident.pk,
-        "alarm": incident.alarm,
+        "alarm": alarm,
         "title": str(incident),
-        "subject": incident.subject,
+        "subject": subject,
         "severity": incident.severity,
         "summary": incident.summary,
         "since": utc(incident.since),

@@ -14,7 +14,7 @@ import structlog
 
 from jobs.lib import tracing
 from pricing.events import SENT_WINE_ATTRIBUTE
-from pricing.feeds import idempotency, raw_requests
+from pricing.feeds import arrivals, idempotency, raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
@@ -68,7 +68,10 @@ def _accept(request: FeedRequest, batches: Sequence[ObservationBatch], merged: M
         if (merged or not wine_ids <= wine_names.keys()) and (found := follow_merges(wine_ids)) != merged:
             raise _MergesChangedError(found)
         chosen = [batches[index] for index in new]
-        return _record_batches(request, chosen, raw_body(), lambda: (wine_names, offers), merged)
+        answers = _record_batches(request, chosen, raw_body(), lambda: (wine_names, offers), merged)
+        # Last, so that the request waits for no wine while it has the merchant's row.
+        arrivals.record_arrival(merchant=request.merchant, system=arrivals.API, now=request.received_at)
+        return answers
 
     return _merge(idempotency.once(request, batches, record, prepare))
 

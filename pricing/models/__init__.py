@@ -16,6 +16,7 @@ from pricing.models.feeds import (
     FeedRate,
     IgnoredWebhook,
     RawBody,
+    RefusedRequests,
     ShopRhythm,
     SigningSecret,
     VariableProduct,
@@ -41,7 +42,7 @@ from pricing.models.projections import (
     SearchWord,
     WineDocument,
 )
-from pricing.models.sources import PriceSource, SitemapPage
+from pricing.models.sources import PastedPage, PriceSource, RatesFile, SitemapPage
 from pricing.names.display_names import missing_producer, with_producer
 
 __all__ = [
@@ -70,10 +71,13 @@ __all__ = [
     "MovedPrice",
     "Offer",
     "PageHost",
+    "PastedPage",
     "Picture",
     "PriceHistory",
     "PriceSource",
+    "RatesFile",
     "RawBody",
+    "RefusedRequests",
     "RemovedPrice",
     "SearchWord",
     "ShopRhythm",

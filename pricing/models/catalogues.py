@@ -166,7 +166,10 @@ class CatalogueFile(models.Model):
 
     class Meta:
         ordering = ("-id",)
-        indexes = (models.Index(name="pricing_catalogue_age", fields=["received_at"]),)
+        indexes = (
+            models.Index(name="pricing_catalogue_age", fields=["received_at"]),
+            models.Index(name="pricing_catalogue_last", fields=["merchant", "id"]),  # for the monitor
+        )
         constraints = (
             models.UniqueConstraint(
                 name="pricing_catalogue_one_at_a_time",

@@ -138,7 +138,7 @@ class VariableProduct(models.Model):
 
 
 class ShopRhythm(models.Model):
-    """The longest pauses between a shop's webhooks, in this period and the one before."""
+    """The longest pauses between a merchant's webhooks or requests, in this period and the one before."""
 
     merchant = models.ForeignKey("pricing.Merchant", on_delete=models.CASCADE, db_index=False)
     system = models.CharField(max_length=12)
@@ -153,6 +153,25 @@ class ShopRhythm(models.Model):
 
     def __str__(self) -> str:
         return f"{self.merchant_id}, {self.system}"
+
+
+class RefusedRequests(models.Model):
+    """Counts the requests of a merchant that the API has refused since it last accepted one."""
+
+    # No constraint, since the previous release deletes merchants without knowing this table.
+    merchant = models.OneToOneField(
+        "pricing.Merchant", on_delete=models.CASCADE, primary_key=True, related_name="+", db_constraint=False
+    )
+    count = models.PositiveBigIntegerField()
+    since = models.DateTimeField()
+    last_at = models.DateTimeField()
+    reason = models.TextField(help_text="Why the last one was refused.")
+
+    class Meta:
+        verbose_name_plural = "refused requests"
+
+    def __str__(self) -> str:
+        return f"{self.merchant_id}: {self.count}"
 
 
 class FeedRate(models.Model):

@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 from datetime import timedelta
+from typing import ClassVar
 
 from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
 
-class PriceSource(models.Model):
-    """A shop, a product feed, a bottle's page or a file of exchange rates that we check on a schedule.
+class ShopManager(models.Manager["PriceSource"]):
+    """Has shops and product feeds, and the addresses of which we do not know yet what they are."""
 
-    A shop is read once for a preview, and then only after an operator has confirmed it (`followed_at`). Users add
-    a bottle's page when they create an alert for it.
+    def get_queryset(self) -> models.QuerySet[PriceSource]:
+        return super().get_queryset().exclude(kind__in=[PriceSource.Kind.PAGE, PriceSource.Kind.RATES])
+
+
+class PriceSource(models.Model):
+    """An address that we check on a schedule: one of `shops`, a PastedPage or a RatesFile.
+
+    A shop is read once for a preview, and then only after an operator has confirmed it (`followed_at`).
     """
 
     class Kind(models.TextChoices):
@@ -80,6 +87,9 @@ class PriceSource(models.Model):
         default=False, db_default=False, editable=False, help_text="An operator has stopped this bottle’s page."
     )
 
+    objects = models.Manager()
+    shops = ShopManager()
+
     class Meta:
         verbose_name = "followed shop"
         ordering = ("address",)
@@ -97,6 +107,36 @@ class PriceSource(models.Model):
 
     def __str__(self) -> str:
         return self.address
+
+
+class PastedPageManager(models.Manager["PastedPage"]):
+    def get_queryset(self) -> models.QuerySet[PastedPage]:
+        return super().get_queryset().filter(kind=PriceSource.Kind.PAGE)
+
+
+class PastedPage(PriceSource):
+    """A bottle's page, which a user has pasted to create an alert. See pricing/following/pasted/."""
+
+    objects: ClassVar[PastedPageManager] = PastedPageManager()
+
+    class Meta:
+        proxy = True
+        default_permissions = ()  # those of PriceSource apply
+
+
+class RatesFileManager(models.Manager["RatesFile"]):
+    def get_queryset(self) -> models.QuerySet[RatesFile]:
+        return super().get_queryset().filter(kind=PriceSource.Kind.RATES)
+
+
+class RatesFile(PriceSource):
+    """The European Central Bank's file of exchange rates, or a copy of it. See pricing/following/rates/."""
+
+    objects: ClassVar[RatesFileManager] = RatesFileManager()
+
+    class Meta:
+        proxy = True
+        default_permissions = ()  # those of PriceSource apply
 
 
 class SitemapPage(models.Model):

@@ -4,8 +4,8 @@ from datetime import timedelta
 
 import pytest
 
-from pricing.feeds import credentials
-from pricing.following.webhooks import silence
+from pricing.feeds import arrivals, credentials
+from pricing.missing_prices import find_missing_prices
 from pricing.models import ShopRhythm
 from tests.cast import NOW
 from tests.feeds.shops import SECRET, send, woo_product
@@ -22,11 +22,11 @@ def shop(merchant):
 
 def heard(merchant, *times):
     for time in times:
-        silence.record_webhook(merchant=merchant, system="woocommerce", now=time)
+        arrivals.record_arrival(merchant=merchant, system="woocommerce", now=time)
 
 
 def alarms(now):
-    return [condition.summary for condition in silence.find_silent_shops(now)]
+    return [condition.summary for condition in find_missing_prices(now)]
 
 
 def test_a_shop_is_silent_after_twice_its_longest_pause(shop):

@@ -23,7 +23,7 @@ from pricing.feeds.credentials import create_key
 from pricing.following.pasted import hosts
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
-from pricing.following.sources.handler import find_failing_sources
+from pricing.missing_prices import find_missing_prices
 from pricing.models import CatalogueFile, FetchHost, Merchant, Offer, PriceSource
 from tests.catalogues.importing import csv, prices, row, shelf, taken
 from tests.catalogues.reading import workbook
@@ -284,8 +284,8 @@ def test_a_shop_that_disappears_raises_an_alarm_after_a_while(open_shop: OpenSho
     shop.script = EmailScript("404*9")
     check(source)
     now = timezone.now()
-    assert list(find_failing_sources(now + timedelta(days=2))) == []
-    [condition] = find_failing_sources(now + timedelta(days=4))
+    assert list(find_missing_prices(now + timedelta(days=2))) == []
+    [condition] = find_missing_prices(now + timedelta(days=4))
     assert f"{shop.address} has had no complete price list for 4 d" in condition.summary
     assert "HTTP 404" in condition.summary
     assert len(prices()) == 3
@@ -384,7 +384,7 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
     raw = load_details(dead_letter, now=timezone.now()).raw
     assert raw is not None
     assert "Cuvée 1 2019" in raw.text
-    [condition] = find_failing_sources(timezone.now() + timedelta(days=4))
+    [condition] = find_missing_prices(timezone.now() + timedelta(days=4))
     assert "See the dead letters" in condition.summary
     dead_letters.redrive(
         selection=Selection(ids=(dead_letter.pk,)),

@@ -16,7 +16,8 @@ from django.utils import timezone
 from jobs.lib.database import fetch_tuples
 from jobs.worker.worker import drain
 from pricing.following.sources.checks import check_source
-from pricing.following.sources.handler import CLAIM_DUE, find_failing_sources
+from pricing.following.sources.handler import CLAIM_DUE
+from pricing.missing_prices import find_missing_prices
 from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
 from tests import cast
 from tests.catalogues.importing import prices, shelf
@@ -137,7 +138,7 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     assert fetch_tuples(CLAIM_DUE, {"give_up_after": timedelta(0), "limit": 1}) == []
     check_source(source.pk)  # one that was queued before
     assert (shop.paths, list(prices().values())) == ([], ["20.00"])
-    assert not list(find_failing_sources(timezone.now() + timedelta(days=9)))
+    assert not list(find_missing_prices(timezone.now() + timedelta(days=9)))
     client.post(url, {"act": "resume"})
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["18.00"]

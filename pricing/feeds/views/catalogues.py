@@ -12,6 +12,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from pricing.catalogues import files, report
+from pricing.feeds import arrivals
 from pricing.feeds.authentication import authenticate
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
@@ -33,17 +34,19 @@ def upload_catalogue(request: HttpRequest) -> Answer:
     now = timezone.now()
     length = check_length(request, limit=settings.CATALOGUE_MAX_BYTES)
     merchant, _ = authenticate(request, None, length, now)
-    check_media_type(request, {}, allowed=FILE_MEDIA_TYPES, any_charset=True)
-    file = files.receive(
-        merchant=merchant,
-        name=_file_name(request),
-        data=_read_chunks(request, length),
-        as_of=_prices_at(request, now),
-        send=True,
-        by="feed key",
-        now=now,
-        charset=(request.content_params or {}).get("charset", ""),
-    )
+    with arrivals.counting_refusal(merchant, now):
+        check_media_type(request, {}, allowed=FILE_MEDIA_TYPES, any_charset=True)
+        file = files.receive(
+            merchant=merchant,
+            name=_file_name(request),
+            data=_read_chunks(request, length),
+            as_of=_prices_at(request, now),
+            send=True,
+            by="feed key",
+            now=now,
+            charset=(request.content_params or {}).get("charset", ""),
+        )
+    arrivals.forget_refusals(merchant=merchant)
     report_url = request.build_absolute_uri(reverse("feed-catalogue", args=[file.pk]))
     return {"id": file.pk, "status": file.status, "sha256": file.sha256, "report": report_url}
 

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from datetime import datetime
+
 import structlog
 from django.http import HttpRequest
 from django.utils import timezone
 
-from pricing.feeds import fields, formats, intake, observations, raw_requests
+from pricing.feeds import arrivals, fields, formats, intake, observations, raw_requests
 from pricing.feeds.authentication import authenticate
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.views.base import check_length, check_media_type, feed_view, get_request_id, read_headers
+from pricing.models import Merchant
 
 log = structlog.get_logger(__name__)
 
@@ -21,6 +24,11 @@ def price_changes(request: HttpRequest, merchant_id: str | None = None) -> Answe
     now = timezone.now()
     length = check_length(request)
     merchant, webhook_id = authenticate(request, merchant_id, length, now)
+    with arrivals.counting_refusal(merchant, now):
+        return _accept(request, merchant, webhook_id, length, now)
+
+
+def _accept(request: HttpRequest, merchant: Merchant, webhook_id: str | None, length: int, now: datetime) -> Answer:
     headers = read_headers(request)
     media_type = check_media_type(request, headers)
     feed_request = FeedRequest(

@@ -6,20 +6,16 @@ attempt. An error in our code creates one, since only a release can correct it.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from django.conf import settings
 from django.db import DatabaseError, connection
 from django.db.models import Exists, F, OuterRef
-from django.db.models.functions import Coalesce
-from django.urls import reverse
 
-from jobs.incidents.alarms import Condition, HealthCheck, Severity
 from jobs.lib import database
 from jobs.lib.database import fetch_tuples
-from jobs.lib.time_format import span
 from jobs.messages import Message, NewMessage
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
@@ -31,7 +27,6 @@ from pricing.following.sources.services import check_command, discard, save_fail
 from pricing.models import PriceSource
 
 Kind = PriceSource.Kind
-ALARM = "source-failing"
 CLAIM_DUE = """
 UPDATE pricing_pricesource SET due_at = now() + %(give_up_after)s, early_at = NULL WHERE id IN (
     SELECT id FROM pricing_pricesource
@@ -90,21 +85,3 @@ def queue_due_sources(run: Run) -> None:
         with run.fenced():
             discard(source=expired)
     run.progress(len(due))
-
-
-def find_failing_sources(now: datetime) -> Iterator[Condition]:
-    """Finds the sources whose list was not imported completely for SOURCE_ALARM_AFTER: 1 query."""
-    followed = PriceSource.objects.filter(followed_at__isnull=False, stopped_at=None, paused_at=None)
-    since = followed.exclude(kind=Kind.PAGE).annotate(since=Coalesce("succeeded_at", "followed_at")).order_by("address")
-    for source in since.filter(since__lt=now - settings.SOURCE_ALARM_AFTER):
-        reason = source.error or labels.NOT_CHECKED
-        summary = labels.SOURCE_FAILING.format(address=source.address, duration=span(now - source.since), reason=reason)
-        yield Condition(ALARM, str(source.pk), Severity.WARN, summary)
-
-
-def source_url(subject: str) -> str:
-    """Returns the page of the source that an incident is about."""
-    return reverse("followed-shop", args=[subject])
-
-
-HEALTH_CHECK = HealthCheck((ALARM,), find_failing_sources, runbook="followed-shops", page=source_url)

@@ -18,7 +18,7 @@ from jobs.lib import tracing
 from jobs.lib.database import execute
 from jobs.messages import NewMessage, replace_unstorable
 from jobs.worker.failures import dead_letter_unpublished
-from pricing.feeds import idempotency, intake, raw_requests
+from pricing.feeds import arrivals, idempotency, intake, raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
@@ -28,7 +28,6 @@ from pricing.following.pasted import documents as page_documents
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.woocommerce.variations import apply_product_state
-from pricing.following.webhooks import silence
 from pricing.following.webhooks.common import ShopUpdate
 from pricing.listings import services as listings_services
 from pricing.listings.services import ListingResult
@@ -68,7 +67,7 @@ def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) ->
         attributes = {**request.attributes, **raw_requests.save_body(request)()}
         if not request.merchant.website and shopify.DOMAIN in request.headers:
             request.merchant.website = f"https://{request.headers[shopify.DOMAIN]}"  # for links; not saved
-        silence.record_webhook(merchant=request.merchant, system=request.source, now=request.received_at)
+        arrivals.record_arrival(merchant=request.merchant, system=request.source, now=request.received_at)
         if isinstance(update, FeedError):
             return [_dead_letter(request, update, attributes)]
         results = record_update(request.merchant, update, attributes, request.received_at)

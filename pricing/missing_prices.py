@@ -1,0 +1,211 @@
+"""Raises an alarm if a merchant's prices no longer arrive, so that its offers do not become outdated unnoticed.
+
+There is an incident for each way by which prices have stopped. Its subject says which:
+
+    source 12        a shop that we follow
+    mch_082 lists    the price lists that a merchant sends, or that an operator imports for it
+    mch_082 api      its requests to the feeds API
+    mch_082 shopify  the webhooks of its shop system
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta
+from itertools import pairwise
+
+from django.conf import settings
+from django.db.models import Exists, F, OuterRef, Q, QuerySet, Subquery
+from django.db.models.functions import Coalesce
+from django.urls import reverse
+
+from jobs.admin.base import change_url
+from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck, ReplacedAlarms
+from jobs.lib.time_format import span
+from pricing import labels
+from pricing.feeds import arrivals
+from pricing.models import (
+    CatalogueFile,
+    CatalogueSettings,
+    Merchant,
+    PriceSource,
+    RefusedRequests,
+    ShopRhythm,
+    SigningSecret,
+)
+
+Status = CatalogueFile.Status
+NAME = "prices-missing"
+RELEASED_FOR_SOURCES, RELEASED_FOR_WEBHOOKS = "source-failing", "shop-silent"
+ALARM = Alarm("Prices no longer arrive: {subject}", WARN, "missing-prices")
+SOURCE, LISTS, API = "source", "lists", "api"  # in subjects
+REGULAR_LISTS = 3  # on this many days, before we expect another
+# Fewer refusals, or those of a shorter time, may be one wrong price or a programmer's experiments.
+REFUSALS, REFUSED_FOR = 3, timedelta(hours=1)
+
+
+def find_missing_prices(now: datetime) -> list[Condition]:
+    """Returns one condition for each subject. A refusal explains a silence, so it takes its place."""
+    silences = [*_find_silent_senders(now), *_find_overdue_lists(now)]
+    failures = [*_find_refused_requests(now), *_find_failed_lists(now), *_find_failing_sources(now)]
+    by_subject = {condition.subject: condition for condition in silences + failures}
+    return [by_subject[subject] for subject in sorted(by_subject)]
+
+
+def _condition(merchant: Merchant, way: str, summary: str) -> Condition:
+    return Condition(NAME, f"{merchant.pk} {way}", WARN, summary, labels.PRICES_MISSING.format(shop=merchant.name))
+
+
+def _find_silent_senders(now: datetime) -> Iterator[Condition]:
+    """WooCommerce does not repeat a failed webhook, and both shop systems disable webhooks after several failures."""
+    quiet = ShopRhythm.objects.filter(
+        last_at__lt=now - settings.SHOP_SILENT_AFTER, last_at__gt=now - settings.SHOP_GONE_AFTER
+    )
+    for rhythm in quiet.select_related("merchant"):
+        pause = max(rhythm.longest, rhythm.longest_before)
+        if not _is_overdue(first_at=rhythm.since, last_at=rhythm.last_at, longest_pause=pause, now=now):
+            continue
+        facts = {"shop": rhythm.merchant.name, "duration": span(now - rhythm.last_at), "pause": span(pause)}
+        if rhythm.system == arrivals.API:
+            yield _condition(rhythm.merchant, API, labels.API_SILENT.format(**facts))
+        else:
+            system = SigningSecret.Kind(rhythm.system).label
+            yield _condition(rhythm.merchant, rhythm.system, labels.WEBHOOKS_SILENT.format(system=system, **facts))
+
+
+def _find_overdue_lists(now: datetime) -> Iterator[Condition]:
+    quiet = _with_last_list(now).filter(
+        last_list_at__lt=now - settings.SHOP_SILENT_AFTER, last_list_at__gt=now - settings.SHOP_GONE_AFTER
+    )
+    last_lists = _sent_lists().filter(pk__in=quiet.values("last_list_id"))
+    merchants = {file.merchant_id: file.merchant for file in last_lists.select_related("merchant")}
+    recent = _sent_lists().filter(merchant__in=merchants, received_at__gt=now - 2 * settings.SHOP_GONE_AFTER)
+    times: dict[str, list[datetime]] = defaultdict(list)
+    for merchant_id, received_at in recent.order_by("received_at").values_list("merchant", "received_at"):
+        times[merchant_id].append(received_at)
+
+    for merchant_id, received in times.items():
+        if len({time.date() for time in received}) < REGULAR_LISTS:
+            continue
+        merchant, pause = merchants[merchant_id], _longest_pause(received)
+        if _is_overdue(first_at=received[0], last_at=received[-1], longest_pause=pause, now=now):
+            duration = span(now - received[-1])
+            summary = labels.LISTS_SILENT.format(shop=merchant.name, duration=duration, pause=span(pause))
+            yield _condition(merchant, LISTS, summary)
+
+
+def _longest_pause(times: Sequence[datetime]) -> timedelta:
+    """Forgets a pause after two periods, as ShopRhythm does."""
+    forgotten_before = times[-1] - 2 * settings.SHOP_RHYTHM_PERIOD
+    return max(later - earlier for earlier, later in pairwise(times) if later > forgotten_before)
+
+
+def _is_overdue(*, first_at: datetime, last_at: datetime, longest_pause: timedelta, now: datetime) -> bool:
+    is_rhythm_known = last_at - first_at >= settings.SHOP_RHYTHM_KNOWN_AFTER
+    return bool(is_rhythm_known and now - last_at > 2 * longest_pause)
+
+
+def _find_refused_requests(now: datetime) -> Iterator[Condition]:
+    lasting = RefusedRequests.objects.filter(
+        count__gte=REFUSALS, since__lt=now - REFUSED_FOR, last_at__gt=now - settings.SHOP_GONE_AFTER
+    )
+    # The merchant may have given up its program, and handed an operator its list.
+    for refused in lasting.exclude(merchant__catalogue_settings__as_of__gt=F("last_at")).select_related("merchant"):
+        summary = labels.REQUESTS_REFUSED.format(
+            shop=refused.merchant.name, count=refused.count, duration=span(now - refused.since), reason=refused.reason
+        )
+        yield _condition(refused.merchant, API, summary)
+
+
+def _find_failed_lists(now: datetime) -> Iterator[Condition]:
+    last_lists = _sent_lists().filter(
+        pk__in=_with_last_list(now).values("last_list_id"), received_at__gt=now - settings.SHOP_GONE_AFTER
+    )
+    failed = last_lists.exclude(status=Status.DONE, rows__gt=F("rejected"))
+    # A merchant that has never had a list imported does not depend on one, if its prices arrive in another way.
+    sends_prices = ShopRhythm.objects.filter(merchant=OuterRef("merchant"), last_at__gt=OuterRef("received_at"))
+    imported = _sent_lists().filter(merchant=OuterRef("merchant"), status=Status.DONE, rows__gt=F("rejected"))
+    for file in failed.filter(Exists(imported) | ~Exists(sends_prices)).select_related("merchant"):
+        summary = labels.LIST_FAILED.format(shop=file.merchant.name, name=file.name, reason=_failure_of(file))
+        yield _condition(file.merchant, LISTS, summary)
+
+
+def _failure_of(file: CatalogueFile) -> str:
+    if file.status == Status.REFUSED:
+        return file.error
+    return labels.NO_USABLE_ROW if file.status == Status.DONE else labels.IMPORT_UNFINISHED
+
+
+def _sent_lists() -> QuerySet[CatalogueFile]:
+    """Returns the files that we have not downloaded from a followed shop."""
+    return CatalogueFile.objects.filter(Q(settings__isnull=True) | ~Q(settings__has_key="source"))
+
+
+def _with_last_list(now: datetime) -> QuerySet[CatalogueSettings]:
+    """Adds to each merchant's settings its last file whose import has ended, or should have.
+
+    A file with older prices than the last complete one does not count, since nothing is lost with it.
+    """
+    is_started = Q(queued=True) | Q(status__in=CatalogueFile.RUNNING)
+    is_stuck = is_started & Q(received_at__lt=now - settings.CATALOGUE_ORDER_TIMEOUT)
+    files = CatalogueFile.objects.filter(
+        Q(status__in=CatalogueFile.FINISHED) | is_stuck,
+        merchant=OuterRef("merchant"),
+        as_of__gte=Coalesce(OuterRef("as_of"), "as_of"),
+    )
+    last = files.order_by("-pk")[:1]
+    return CatalogueSettings.objects.annotate(
+        last_list_id=Subquery(last.values("pk")), last_list_at=Subquery(last.values("received_at"))
+    )
+
+
+def _find_failing_sources(now: datetime) -> Iterator[Condition]:
+    sources = PriceSource.objects.exclude(kind=PriceSource.Kind.PAGE)  # their users are emailed instead
+    followed = sources.filter(followed_at__isnull=False, stopped_at=None, paused_at=None)
+    failing = followed.annotate(since=Coalesce("succeeded_at", "followed_at")).filter(
+        since__lt=now - settings.SOURCE_ALARM_AFTER
+    )
+    for source in failing.select_related("merchant").defer("cached_pages"):
+        reason = source.error or labels.NOT_CHECKED
+        summary = labels.SOURCE_FAILING.format(address=source.address, duration=span(now - source.since), reason=reason)
+        title = labels.PRICES_MISSING.format(shop=source.merchant.name) if source.merchant else labels.RATES_MISSING
+        yield Condition(NAME, f"{SOURCE} {source.pk}", WARN, summary, title)
+
+
+def find_remedy(subject: str) -> tuple[str, str]:
+    """Returns the label and the address of the page on which an operator gets the prices back, or finds out how."""
+    if subject.isdigit() or subject.startswith(f"{SOURCE} "):  # the first in incidents of earlier releases
+        return "Show shop", reverse("followed-shop", args=[subject.removeprefix(f"{SOURCE} ")])
+    merchant_id, _, way = subject.partition(" ")
+    file = _sent_lists().filter(merchant=merchant_id).order_by("-pk").first() if way == LISTS else None
+    if file is None:
+        return "Show merchant", change_url(Merchant, merchant_id)
+    if _needs_columns(file):
+        return "Choose columns", reverse("admin:pricing_cataloguefile_columns", args=[file.pk])
+    return "Show price list", change_url(CatalogueFile, file.pk)
+
+
+def _needs_columns(file: CatalogueFile) -> bool:
+    sheets = file.sheets or []
+    has_questions = any(sheet["questions"] for sheet in sheets)
+    is_all_skipped = bool(sheets) and all(sheet["skipped"] for sheet in sheets)
+    return file.status == Status.REFUSED and (has_questions or is_all_skipped)
+
+
+def find_released_name(subject: str) -> tuple[str, str] | None:
+    """Returns the alarm and the subject under which earlier releases reported this problem, if they did."""
+    owner, _, way = subject.partition(" ")
+    if owner == SOURCE:
+        return RELEASED_FOR_SOURCES, way
+    if way in (LISTS, API):
+        return None
+    return RELEASED_FOR_WEBHOOKS, subject
+
+
+HEALTH_CHECK = HealthCheck(
+    {NAME: ALARM},
+    find_missing_prices,
+    remedy=find_remedy,
+    replaces=ReplacedAlarms(NAME, (RELEASED_FOR_WEBHOOKS, RELEASED_FOR_SOURCES), find_released_name),
+)
