@@ -20,6 +20,7 @@ services:
       BEHIND_TLS_PROXY: "true"
       TRUSTED_PROXY_COUNT: "1"
       NIGHTLY_BACKUP: ${NIGHTLY_BACKUP:-true}
+      BACKUPS_KEPT: ${BACKUPS_KEPT:-14}
       DATABASE_DISK: /var/lib/winecellar  # the engine keeps all volumes on one disk
     volumes: ["backups:/var/lib/winecellar"]
     depends_on:

@@ -39,9 +39,24 @@ def _nightly(settings: Any, tmp_path: Path) -> None:
     settings.NIGHTLY_BACKUP, settings.BACKUP_FOLDER = True, tmp_path
 
 
-def write(tmp_path: Path, *days_old: float, size: int = 0, name: str = folder.BACKUP_NAME) -> None:
-    for days in days_old:
-        (tmp_path / f"{NOW - timedelta(days=days):{name}}").write_bytes(b"x" * size)
+def write(tmp_path: Path, *days_old: float, size: int = 0, name: str = folder.BACKUP_NAME) -> list[Path]:
+    """Writes files as an earlier release or `backup --keep` leaves them."""
+    paths = [tmp_path / f"{NOW - timedelta(days=days):{name}}" for days in days_old]
+    for path in paths:
+        path.write_bytes(b"x" * size)
+    return paths
+
+
+def write_rotating(tmp_path: Path, *days_old: float, size: int = 0) -> list[Path]:
+    paths = write(tmp_path, *days_old, size=size)
+    folder.mark_as_rotating(path.name for path in paths)
+    return paths
+
+
+def run(*command: str) -> str:
+    output = StringIO()
+    call_command(*command, stdout=output, stderr=output)
+    return output.getvalue()
 
 
 def ages(name: str = folder.BACKUP_NAME) -> list[float]:
@@ -52,10 +67,10 @@ def ages(name: str = folder.BACKUP_NAME) -> list[float]:
 def test_the_job_saves_a_backup_and_the_doctor_of_another_host_knows_it(settings: Any, tmp_path: Path) -> None:
     person("alice")
     call_command("run_job", "backup", stdout=StringIO(), stderr=StringIO())
-    (path,) = tmp_path.iterdir()
+    (path,) = tmp_path.glob("*.dump")
     assert open_archive(path).saved_at == folder.find_backups()[path]
     assert path.stat().st_mode & 0o077 == 0, "nobody else may read it"
-    assert JobRun.objects.get(job="backup").counts == {"file": str(path)}
+    assert JobRun.objects.get(job="backup").counts == {"file": str(path), "deleted": "nothing"}
     settings.BACKUP_FOLDER = tmp_path / "elsewhere"
     assert_names(check_backup, FindingLevel.NOTE, "is not on this host")
 
@@ -130,9 +145,54 @@ def test_an_interrupted_backup_leaves_nothing_and_deletes_nothing(
         monkeypatch.setattr(saving, "measure_folder", lambda path: Space(used=99 * 10**8, free=10**8))
 
     with pytest.raises((BackupError, StoppedError), match=r"too full for a backup: only 100 MB|the scheduler stops"):
-        saving.save_backup(keep=1, on_progress=interrupt)
+        saving.save_backup(keep=1, on_progress=interrupt, on_delete=print)
     assert ages() == [2, 1]
     assert not list(tmp_path.glob(".*"))
+
+
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("command", [("run_job", "backup"), ("backup",)], ids=" ".join)
+def test_nightly_backups_replace_only_each_other_and_say_so(
+    command: tuple[str, ...], settings: Any, tmp_path: Path
+) -> None:
+    settings.BACKUPS_KEPT = 2
+    person("alice")
+    kept = write(tmp_path, *range(60))
+    older, newer = write_rotating(tmp_path, 1.5, 0.5)
+    output = run(*command)
+    assert f"{older.name} (more than 2)" in output
+    assert set(folder.find_kept()) == set(kept)
+    first, _new = folder.find_rotating()
+    assert first == newer
+
+
+@pytest.mark.django_db(transaction=True)
+def test_the_job_replaces_the_backups_that_it_made_under_an_earlier_release(settings: Any, tmp_path: Path) -> None:
+    settings.BACKUPS_KEPT = 1
+    person("alice")
+    run("run_job", "backup", "--for", f"{timezone.now() - timedelta(days=3):%Y-%m-%d}")
+    (earlier,) = folder.find_backups()
+    (tmp_path / folder.ROTATING_LIST).unlink()
+    run("run_job", "backup")
+    assert not earlier.exists()
+
+
+@pytest.mark.django_db(transaction=True)
+def test_nightly_backups_take_no_places_of_those_that_the_operator_keeps(tmp_path: Path) -> None:
+    *younger, oldest = write(tmp_path, *range(60))
+    nightly = write_rotating(tmp_path, 4.9, 3.9)
+    output = run("backup", "--keep", "60")
+    assert [line for line in output.splitlines() if "Deleted" in line] == [f"Deleted {oldest} (more than 60)."]
+    assert all(path.exists() for path in [*younger, *nightly])
+    assert len(folder.find_kept()) == 60
+
+
+def test_a_full_disk_costs_no_backup_that_the_operator_keeps(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(folder, "measure_folder", lambda path: Space(used=970, free=30))
+    write(tmp_path, 9, 8, 7, size=50)
+    write_rotating(tmp_path, 3, 2, 1, 0, size=50)
+    folder.thin_out(on_delete=print)
+    assert ages() == [9, 8, 7, 1, 0]
 
 
 def test_surplus_backups_go_and_other_files_stay(tmp_path: Path) -> None:
@@ -141,9 +201,10 @@ def test_surplus_backups_go_and_other_files_stay(tmp_path: Path) -> None:
     mine = [tmp_path / "mine.dump", tmp_path / "winecellar-before-upgrade.dump"]
     for path in mine:
         path.touch()
-    folder.delete_old_files(keep=6, now=NOW)
+    folder.delete_surplus(folder.find_kept(), keep=6, now=NOW, on_delete=print)
     assert ages() == [5, 4, 3, 1.125, 1, 0], "the second backup of an earlier day goes first"
-    folder.delete_old_files(keep=3, now=NOW)
+    folder.delete_surplus(folder.find_kept(), keep=3, now=NOW, on_delete=print)
+    folder.delete_old_safety_copies(now=NOW, on_delete=print)
     assert ages() == [1.125, 1, 0]
     assert ages(folder.SAFETY_COPY_NAME) == [13]
     assert all(path.exists() for path in mine)
@@ -163,12 +224,12 @@ def test_backups_thin_out_until_a_fifth_of_the_disk_is_free(
     others: int, size: int, room_for: int, left: list[int], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def measure(path: Path) -> Space:
-        used = others + sum(folder.list_sizes())
+        used = others + sum(folder.list_sizes(folder.find_backups()))
         return Space(used, 1000 - used)
 
     monkeypatch.setattr(folder, "measure_folder", measure)
-    write(tmp_path, *range(14), size=size)
-    folder.thin_out(room_for=room_for)
+    write_rotating(tmp_path, *range(14), size=size)
+    folder.thin_out(room_for=room_for, on_delete=print)
     assert ages() == left
 
 
@@ -176,7 +237,8 @@ def test_backups_thin_out_until_a_fifth_of_the_disk_is_free(
 @pytest.mark.django_db(transaction=True)
 def test_backups_at_the_same_time_are_all_complete(tmp_path: Path) -> None:
     with ThreadPoolExecutor(3) as threads:
-        paths = list(threads.map(lambda _: saving.save_backup(keep=14, on_progress=print), range(3)))
+        paths = list(threads.map(lambda _: saving.save_backup(keep=14, on_progress=print, on_delete=print), range(3)))
+    assert len(set(paths)) == 3
     for path in paths:
         subprocess.run([open_archive(path).programs / "pg_restore", "--file=/dev/null", path], check=True)
     assert not list(tmp_path.glob(".*"))

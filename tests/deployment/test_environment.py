@@ -28,6 +28,7 @@ WRONG = {
     "ALLOWED_HOSTS": ("https://cellar.example/", "without https://"),
     "BACKUP_DATABASE_URL": ("db.example:5432", "postgres://"),
     "BACKUP_FOLDER": (str(PROGRAM), "folder"),
+    "BACKUPS_KEPT": ("0", "1 or more"),
     "BEHIND_TLS_PROXY": ("ture", "true or false"),
     "BIND": ("8000", "host and a port"),
     "DATABASE_DISK": ("100", "size in GB"),

@@ -145,6 +145,21 @@ def test_a_restore_that_fails_half_way_leaves_the_site_as_it_was(site: Site, dam
         site.run("restore", "--no-input")
     assert site.ask(MERCHANTS) == [("later",)]
     assert site.ask(OBJECTS) == before
+    has_changed_data = damage == "not migratable"
+    assert bool(list(site.backups.glob("before-restore-*"))) == has_changed_data
+
+
+def test_the_safety_copy_stays_if_a_restore_loses_its_connection(site: Site) -> None:
+    site.back_up()
+    site.ask(
+        "CREATE SCHEMA other;"
+        " CREATE FUNCTION other.leave() RETURNS event_trigger LANGUAGE plpgsql"
+        " AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); END';"
+        " CREATE EVENT TRIGGER leave ON sql_drop EXECUTE FUNCTION other.leave()"
+    )
+    with pytest.raises(AssertionError, match="The restore was interrupted"):
+        site.run("restore", "--no-input")
+    assert list(site.backups.glob("before-restore-*"))
 
 
 @pytest.mark.soak
@@ -193,7 +208,7 @@ def test_the_check_restores_into_a_temporary_database_and_says_what_to_grant(sit
     site.make_roles()
     site.run("shell", "-c", "User.objects.create_user(email='a@cellar.example')")
     site.run("run_job", "backup", NIGHTLY_BACKUP="true")  # its run is in the backup, unfinished
-    (path,) = site.backups.iterdir()
+    (path,) = site.backups.glob("*.dump")
     site.ask("UPDATE pricing_merchant SET name = 'later'")
     with pytest.raises(AssertionError, match="cannot replace the tables"):
         site.run("restore", "--no-input", role="web")

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import time
+from pathlib import Path
 
 from django.conf import settings
 
 from jobs.errors import TransientError
 from jobs.lib import database
+from jobs.models import JobRun
 from jobs.scheduler.job import Run
 from pricing.models import Wine
 from winecellar.accounts.models import User
 from winecellar.deployment.backups.programs import BackupError
+from winecellar.deployment.backups.restoring import BACKUP_JOB
 from winecellar.deployment.backups.saving import save_backup
 from winecellar.deployment.disk.alarms import record_samples
 from winecellar.deployment.models import Erasure
@@ -34,11 +37,22 @@ def back_up(run: Run) -> None:
             saved_at = time.monotonic()
             run.progress(size)
 
+    deleted: list[str] = []
+
+    def note_deletion(path: Path, reason: str) -> None:
+        deleted.append(f"{path.name} ({reason})")
+
     try:
-        path = save_backup(keep=settings.BACKUPS_KEPT, on_progress=report)
+        path = save_backup(adopt=_list_own_backups(), on_progress=report, on_delete=note_deletion)
     except BackupError as error:
         raise TransientError(f"{error} See docs/runbooks/backups.md.") from None
-    run.progress(path.stat().st_size, file=str(path))
+    run.progress(path.stat().st_size, file=str(path), deleted=", ".join(deleted) or "nothing")
+
+
+def _list_own_backups() -> list[str]:
+    """Returns the names of the files that this job has written, also under an earlier release or on another machine."""
+    files = JobRun.objects.filter(job=BACKUP_JOB, counts__has_key="file").values_list("counts__file", flat=True)
+    return [Path(file).name for file in files]
 
 
 def measure_disks(run: Run) -> None:

@@ -63,6 +63,11 @@ END $$;
 """
 # pg_restore 17 and later begin with this setting, which older servers refuse.
 TRANSACTION_TIMEOUT = b"\nSET transaction_timeout = 0;\n"
+PSQL_STOPPED_AT_ERROR = 3  # its exit code with ON_ERROR_STOP
+
+
+class InterruptedRestoreError(CommandError):
+    """psql or its connection ended, so the transaction may have been committed."""
 
 
 def refuse_running_site() -> None:
@@ -93,7 +98,10 @@ def find_damaged_tables() -> list[str]:
 
 
 def load(archive: Archive, rights: SiteRights, on_progress: OnProgress) -> None:
-    """Replaces everything in the schema with the content of the archive, owned by the same role as before."""
+    """Replaces everything in the schema with the content of the archive, owned by the same role as before.
+
+    After a BackupError, nothing has changed.
+    """
     as_owner = sql.SQL("SET LOCAL ROLE {};\n").format(sql.Identifier(rights.owner)).as_string()
     if fetch_value("SELECT to_regnamespace('public')") is None:
         as_owner += "CREATE SCHEMA public;\n"
@@ -112,9 +120,13 @@ def load(archive: Archive, rights: SiteRights, on_progress: OnProgress) -> None:
             with archive.read_sql() as script:
                 _copy(script, psql.stdin, on_progress)
             psql.stdin.write(b"COMMIT;\n")
-        if psql.wait():
-            errors.seek(0)
+        code = psql.wait()
+        errors.seek(0)
+        if code == PSQL_STOPPED_AT_ERROR:
             raise BackupError(f"The database refused the backup: {errors.read().strip()}")
+        if code:
+            reason = errors.read().strip() or f"psql ended with status {code}."
+            raise InterruptedRestoreError(f"{reason}\nThe restore was interrupted. Run the command again.")
 
 
 def _copy(script: IO[bytes], psql: IO[bytes], on_progress: OnProgress) -> None:

@@ -39,14 +39,28 @@ SELECT current_setting('server_version_num')::int / 10000, current_user, NOT EXI
 """
 
 
-def save_backup(*, keep: int, on_progress: OnProgress) -> Path:
-    """Writes a new backup, and keeps at most `keep`. Roles and rights are not in it."""
+def save_backup(
+    *, keep: int | None = None, adopt: Sequence[str] = (), on_progress: OnProgress, on_delete: folder.OnDelete
+) -> Path:
+    """Writes a new backup, and deletes the surplus of its series (see folder.py). Roles and rights are not in it.
+
+    With `keep`, it is one of so many kept backups; otherwise it rotates. `adopt`: names of files that rotate too.
+    """
     with closing(connect_for_backup()) as database, _locked_folder(on_progress) as lock:
         pg_dump = check_access(database)
-        folder.thin_out(room_for=sum(folder.list_sizes()[-1:]))
+        if adopt:
+            folder.mark_as_rotating(adopt)
+        last_size = sum(folder.list_sizes(folder.find_backups())[-1:])
+        folder.thin_out(room_for=last_size, on_delete=on_delete)
         path = _dump(database, [pg_dump], folder.BACKUP_NAME, lock, on_progress)
-        folder.delete_old_files(keep=keep, now=datetime.now(UTC))
-        folder.thin_out()
+        now = datetime.now(UTC)
+        if keep is None:
+            folder.mark_as_rotating([path.name])
+            folder.delete_surplus(folder.find_rotating(), keep=settings.BACKUPS_KEPT, now=now, on_delete=on_delete)
+        else:
+            folder.delete_surplus(folder.find_kept(), keep=keep, now=now, on_delete=on_delete)
+        folder.delete_old_safety_copies(now=now, on_delete=on_delete)
+        folder.thin_out(on_delete=on_delete)
     return path
 
 
@@ -119,7 +133,9 @@ def _dump(
     database: BaseDatabaseWrapper, pg_dump: Sequence[Path | str], name: str, lock: int, on_progress: OnProgress
 ) -> Path:
     unfinished = _unfinished()
-    path = unfinished.with_name(f"{datetime.now(UTC):{name}}")  # pg_dump saves the data as it is at its start
+    # The time of the start, since pg_dump saves the data as it is then. A backup of the same second must stay.
+    while (path := unfinished.with_name(f"{datetime.now(UTC):{name}}")).exists():
+        time.sleep(POLL_SECONDS)
     options = ["--format=custom", "--no-owner", "--no-acl", "--no-password", f"--exclude-table={STAGING_TABLES}"]
     _check_room()
     unfinished.touch(mode=0o600)  # it contains people's data

@@ -10,7 +10,7 @@ from django.conf import settings
 
 from jobs.incidents.alarms import PAGE, WARN, Alarm, Condition, HealthCheck
 from jobs.lib.plurals import count_of
-from winecellar.deployment.backups.folder import list_sizes
+from winecellar.deployment.backups.folder import find_backups, list_sizes
 from winecellar.deployment.disk import forecast
 from winecellar.deployment.disk.space import database_disk_is_full, format_bytes, measure_database_disk, measure_folder
 from winecellar.deployment.models import DiskSample
@@ -36,7 +36,7 @@ def take_samples(now: datetime) -> list[DiskSample]:
         disks[f"the backups on {socket.gethostname()}"] = backups
     samples = []
     for name, space in disks.items():
-        sizes = list_sizes() if space.device == backups.device else []
+        sizes = list_sizes(find_backups()) if space.device == backups.device else []
         sample = DiskSample(disk=name, at=now, total=space.total, free=space.free, used=space.used - sum(sizes))
         sample.next_backup = sum(sizes[-1:])
         earlier = DiskSample.objects.filter(disk=name, at__range=(now - HISTORY, now)).order_by("at")

@@ -1,7 +1,7 @@
 from argparse import ArgumentParser
+from pathlib import Path
 from typing import Any
 
-from django.conf import settings
 from django.core.management.base import CommandError
 
 from winecellar.deployment.backups.commands import BackupCommand
@@ -15,12 +15,15 @@ class Command(BackupCommand):
         parser.add_argument(
             "--keep",
             type=int,
-            default=settings.BACKUPS_KEPT,
-            help="how many backups to keep at most (default: %(default)s)",
+            help="keep so many backups apart from the nightly ones, and delete older ones; nothing else deletes them"
+            " (default: count this backup among the nightly ones, of which BACKUPS_KEPT stay)",
         )
 
-    def handle(self, *, keep: int, **_: Any) -> None:
-        if keep < 1:
+    def handle(self, *, keep: int | None, **_: Any) -> None:
+        if keep is not None and keep < 1:
             raise CommandError("--keep must be 1 or more.")
-        path = save_backup(keep=keep, on_progress=self.show_progress)
+        path = save_backup(keep=keep, on_progress=self.show_progress, on_delete=self._show_deletion)
         self.say(f"Saved {path} ({path.stat().st_size / 1_000_000:.1f} MB).")
+
+    def _show_deletion(self, path: Path, reason: str) -> None:
+        self.say(f"Deleted {path} ({reason}).")

@@ -1,6 +1,7 @@
 import sys
 from argparse import ArgumentParser
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +19,12 @@ from winecellar.deployment.backups.rights import read_rights
 from winecellar.deployment.backups.saving import save_safety_copy
 
 
+@dataclass(frozen=True)
+class SafetyCopy:
+    path: Path
+    is_complete: bool  # False: it lacks the rows of damaged tables
+
+
 class Command(BackupCommand):
     help = "Replace everything in the database with a backup, after saving the present state. Stop the site first."
 
@@ -30,6 +37,7 @@ class Command(BackupCommand):
     def handle(
         self, *, file: Path | None, no_input: bool, no_safety_copy: bool, lost_secret_key: bool, **_: Any
     ) -> None:
+        safety_copy = None
         try:
             archive = self.open(file)
             self._check_secret_key(archive, is_lost=lost_secret_key)
@@ -38,19 +46,23 @@ class Command(BackupCommand):
             if not no_input:
                 _confirm()
             known = erasures.read_erasures()
-            safety_copy = self._save_present_state() if restoring.has_tables() and not no_safety_copy else None
+            if restoring.has_tables() and not no_safety_copy:
+                safety_copy = self._save_present_state()
             restoring.refuse_running_site()  # it may have started meanwhile
             self.say("Restoring …")
             restoring.load(archive, rights, self.show_progress)
         except BackupError as error:
+            if safety_copy:
+                safety_copy.path.unlink(missing_ok=True)
+                self.say(f"Deleted {safety_copy.path}, since the database has not changed.")
             raise BackupError(f"{error}\nNothing was restored.") from None
         try:
             restoring.prepare_for_use(rights)
         except BackupError as error:
-            if safety_copy is None:
+            if safety_copy is None or not safety_copy.is_complete:
                 raise BackupError(f"{error}\nThe database has the backup's data, but cannot be used yet.") from None
-            self.stderr.write(f"{error}\nGoing back to {safety_copy} …")
-            restoring.load(open_archive(safety_copy), rights, self.show_progress)
+            self.stderr.write(f"{error}\nGoing back to {safety_copy.path} …")
+            restoring.load(open_archive(safety_copy.path), rights, self.show_progress)
             restoring.prepare_for_use(rights)
             raise BackupError("Nothing was restored.") from None
         self.say(f"Restored {archive.path}.")
@@ -66,8 +78,7 @@ class Command(BackupCommand):
             raise BackupError(f"{problem} If the key is lost, add --lost-secret-key.")
         self.say(f"Warning: {problem}")
 
-    def _save_present_state(self) -> Path | None:
-        """Returns the file if it has everything."""
+    def _save_present_state(self) -> SafetyCopy:
         self.say("Saving the present state …")
         damaged: list[str] = []
         try:
@@ -81,9 +92,9 @@ class Command(BackupCommand):
             raise BackupError(f"{error}\nTo restore without saving the present state, add --no-safety-copy.") from None
         if damaged:
             self.say(f"Saved {path}, without the rows of these damaged tables: {', '.join(damaged)}.")
-            return None
-        self.say(f"Saved {path}. To undo the restore, restore that file.")
-        return path
+        else:
+            self.say(f"Saved {path}. To undo the restore, restore that file.")
+        return SafetyCopy(path, is_complete=not damaged)
 
     def _list_erasures(self, archive: Archive, known: erasures.KnownErasures) -> None:
         returned = erasures.find_returned_accounts(known)
