@@ -7,6 +7,7 @@ from decimal import Decimal
 import pytest
 from django.core import mail
 from django.core.management import call_command
+from django.db import transaction
 from django.utils import timezone
 
 from jobs.models import DeadLetter
@@ -116,10 +117,47 @@ def test_the_buyer_is_refunded_even_if_the_merchant_cannot_return_the_money(prov
     assert alarms() == {}
     assert alarms(LATER)["transfer-unsettled"].details == purchase.reference
     provider.bank.accounts.clear()
-    provider.keys.clear()  # as Stripe does after a day
     call_command("run_job", "payment-reconciliation")
     work()
     assert (merchant_holds(provider, purchase), alarms(LATER)) == (0, {})
+
+
+def reconcile() -> None:
+    call_command("run_job", "payment-reconciliation")
+    work(waits=True)
+
+
+@pytest.mark.parametrize("lost", ["ok", "reset", "taken-reset", "500", "taken-error"])
+def test_a_refused_reversal_is_tried_anew_each_hour_and_made_once(provider: PaymentServer, lost: str) -> None:
+    purchase = paid(provider)
+    provider.bank.accounts[ACCOUNT] = "empty"
+    provider.bank.refund(purchase.intent_id, amount=1000)
+    report(provider)
+    reconcile()
+    provider.bank.refund(purchase.intent_id, amount=1000)  # the next try is for another amount
+    reconcile()
+    keys = [key for kind, key in provider.requests if kind == "reverse"]
+    assert len(set(keys)) == len(keys) >= 3
+    provider.bank.accounts.clear()
+    provider.script = PaymentScript(f"reverse: {lost}")
+    reconcile()
+    assert merchant_holds(provider, purchase) == 25920
+
+
+def test_workers_from_before_and_after_a_refusal_reverse_a_transfer_once(provider: PaymentServer) -> None:
+    purchase = paid(provider)
+    provider.bank.accounts[ACCOUNT] = "empty"
+    provider.bank.refund(purchase.intent_id, amount=1000)
+    message = as_message(purchase, RECONCILE_PAYMENT)
+    (before,) = handler.prepare([message])
+    refusal = handler.perform(before)
+    with transaction.atomic():
+        handler.record([(message, refusal)])
+    (after,) = handler.prepare([message])
+    provider.bank.accounts.clear()
+    for task in (before, after, after, before):
+        handler.payments.get_provider().reverse_transfer(task.payment, refusal)
+    assert [transfer["amount_reversed"] for transfer in provider.bank.transfers.values()] == [1000]
 
 
 @pytest.mark.parametrize(("problem", "script"), [("unknown", ""), ("restricted", ""), ("restricted", "confirm: reset")])

@@ -243,6 +243,8 @@ class Purchase(models.Model):
     unsettled_since = models.DateTimeField(
         null=True, help_text="Since when the merchant’s account is not known to hold its share of the payment."
     )
+    # The provider repeats its refusal under this idempotency key, so the next try needs another.
+    refused_reversal_key = models.TextField(blank=True, default="", db_default="")
     dispute = models.CharField(max_length=10, blank=True, default="", db_default="")  # a DisputeState
     attempts = models.PositiveIntegerField(
         default=0, db_default=0, help_text="The number of requests to the payment provider."

@@ -135,6 +135,10 @@ def record(results: Sequence[tuple[Message, PaymentStatus | None]]) -> None:
         if status is not None and (event := event_of(message.type, status)) is not None
     ]
     apply(step_results, now=timezone.now())
+    for message, status in results:
+        if status is not None and status.refused_reversal_key:
+            purchase = Purchase.objects.filter(pk=message.number("purchase_id"))
+            purchase.update(refused_reversal_key=status.refused_reversal_key)
 
 
 def _describe(status: PaymentStatus) -> str:
@@ -159,4 +163,5 @@ def _payment_of(purchase: Purchase, *, is_disputed: bool) -> Payment:
         seller_account=purchase.seller_account,
         commission=purchase.commission,
         is_disputed=is_disputed,
+        refused_reversal_key=purchase.refused_reversal_key,
     )

@@ -35,6 +35,7 @@ class Payment:
     seller_account: str = ""  # the merchant's account at the provider, which gets the money less `commission`
     commission: Decimal = Decimal(0)
     is_disputed: bool = False  # whether a dispute was ever reported
+    refused_reversal_key: str = ""  # the idempotency key of the last reversal that the provider refused
 
 
 @dataclass(frozen=True)
@@ -84,6 +85,7 @@ class PaymentStatus:
 
     `reason` is shown to the buyer. `bank_url` is the page on which the buyer's bank asks for a confirmation.
     `seller_error` is the provider's reason for refusing to pay the merchant's account.
+    `refused_reversal_key` is the idempotency key of a reversal that it has just refused.
     """
 
     charge: Charge
@@ -98,6 +100,7 @@ class PaymentStatus:
     transfer: SellerTransfer | None = None
     movements: tuple[Movement, ...] = ()
     seller_error: str = ""
+    refused_reversal_key: str = ""
 
     @property
     def given_back(self) -> Decimal:

@@ -28,7 +28,7 @@ from jobs.lib.http.sessions import limit_session
 from winecellar.config.payments_url import Account
 from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import to_minor_units
-from winecellar.purchases.payments.status import Charge, Payment, PaymentStatus, ProviderCard
+from winecellar.purchases.payments.status import Charge, Payment, PaymentStatus, ProviderCard, SellerTransfer
 from winecellar.purchases.payments.stripe_errors import (
     KeyReusedError,
     MissingResourceError,
@@ -161,7 +161,7 @@ class StripePayments:
         return self._retrieve(payment, intent_id)
 
     def reverse_transfer(self, payment: Payment, status: PaymentStatus) -> PaymentStatus:
-        """Uses a key without the amount, so that of two workers who saw the same transfer only one reverses it."""
+        """Takes back what the merchant holds beyond their share."""
         transfer = status.transfer
         assert transfer is not None, "only a transfer has an excess"
         request: Any = {"amount": status.excess_units, "refund_application_fee": transfer.has_commission}
@@ -173,10 +173,14 @@ class StripePayments:
             after = self._retrieve(payment, status.intent_id)
             return after if after.transfer != transfer else None
 
+        key = _reversal_key(payment, transfer)
         try:
-            self._send_with_key(f"{payment.reference}-reverse-after-{transfer.reversed_units}", create, find_outcome)
-        except RefusedRequestError as error:
+            self._send_with_key(key, create, find_outcome)
+        except KeyReusedError as error:  # no refusal: a request for another amount may succeed under this key
             return replace(self._retrieve(payment, status.intent_id), seller_error=error.reason)
+        except RefusedRequestError as error:
+            after = self._retrieve(payment, status.intent_id)
+            return replace(after, seller_error=error.reason, refused_reversal_key=key)
         return self._retrieve(payment, status.intent_id)
 
     def begin_card(self, *, reference: str, customer_id: str, back_to: str) -> tuple[str, str]:
@@ -287,6 +291,19 @@ def _intent_request(payment: Payment) -> Any:
         if payment.commission:
             request["application_fee_amount"] = to_minor_units(payment.commission, payment.currency)
     return request
+
+
+def _reversal_key(payment: Payment, transfer: SellerTransfer) -> str:
+    """Returns the same key to all workers who saw the same transfer, whatever the amount, so only one reverses it.
+
+    Stripe repeats a refusal under its key for a day. So the key changes after a refusal that we have recorded, and only
+    then: a request whose answer was lost may have succeeded.
+    """
+    first_key = f"{payment.reference}-reverse-after-{transfer.reversed_units}"
+    refused_first_key, _, refused_try = payment.refused_reversal_key.partition("-try-")
+    if refused_first_key != first_key:
+        return first_key
+    return f"{first_key}-try-{int(refused_try or 1) + 1}"
 
 
 def _expand(payment: Payment) -> list[str]:
