@@ -22,6 +22,19 @@ SENDER_NOT_ACCEPTED = {"400", "401", "405", "412", "413", "invalid_from_address"
 GATEWAY_LOST_ANSWER = {502, 504}  # the provider’s own servers may have accepted the email behind the gateway
 LONGEST_PAUSE = 5.0  # seconds of Retry-After that are a pause between requests; more is an outage
 LONGEST_QUOTE = 400  # characters
+SERVER_LACKS = {
+    "STARTTLS extension not supported": (
+        "The mail server does not offer STARTTLS on this port. Use a port with encryption, usually 587."
+    ),
+    "AUTH extension not supported": (
+        "The mail server does not offer sign-in (AUTH) on this connection. Turn on TLS, which many servers require"
+        " first, or remove the user name and password."
+    ),
+    "No suitable authentication method": (
+        "The mail server offers no sign-in with a password (PLAIN, LOGIN or CRAM-MD5). Turn on TLS, or allow passwords"
+        " for SMTP at your provider."
+    ),
+}
 
 
 class SenderRejectedError(RejectedError):
@@ -68,8 +81,15 @@ def error_from_smtp(error: smtplib.SMTPException | OSError) -> Exception:
             return _error_from_reply(SmtpCommand.DATA, code, text)
         case smtplib.SMTPResponseException(smtp_code=code, smtp_error=text):
             return _error_from_reply(SmtpCommand.SESSION, code, text)
+        case smtplib.SMTPException() if lack := _describe_lack(error):
+            return AwayError(lack)
         case _:
             return AwayError(f"The email provider cannot be reached ({type(error).__name__}).")
+
+
+def _describe_lack(error: smtplib.SMTPException) -> str:
+    """Returns what the server does not offer, if that is the error. smtplib tells these apart only by their texts."""
+    return next((sentence for words, sentence in SERVER_LACKS.items() if words in str(error)), "")
 
 
 def _error_from_reply(command: SmtpCommand, code: int, reply: bytes | str) -> Exception:
