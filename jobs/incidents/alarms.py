@@ -98,6 +98,8 @@ WARN, PAGE = Severity.WARN, Severity.PAGE
 DATABASE, SCHEDULER, WORKER = "database", "scheduler", "worker"
 # Explains every other alarm: what the monitor finds after an outage is its consequence.
 DATABASE_UNAVAILABLE = "database-away"
+# The title of that alarm if the cause is a full disk, and the runbook for it if the project has one.
+FULL_DISK_TITLE, FULL_DISK_RUNBOOK = "The database's disk is full", "disk#the-disk-is-full"
 # Explains what is late after everything was switched off, for as long as the site may take to catch up.
 SITE_WAS_OFF = "site-was-off"
 OUTAGE_ALARMS = (DATABASE_UNAVAILABLE, SITE_WAS_OFF)

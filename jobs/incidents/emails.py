@@ -12,6 +12,7 @@ from django.template.loader import render_to_string
 
 from jobs.conf import settings
 from jobs.dead_letters.selectors import username
+from jobs.email.headers import verbatim_headers
 from jobs.email.message_ids import stable_message_id
 from jobs.incidents import runbooks, selectors
 from jobs.incidents.alarms import SITE_WAS_OFF
@@ -42,7 +43,7 @@ def compose_email(incident: Incident, change: str = IncidentNotification.Change.
         to=list(settings.ALARM_MAIL_TO),
         headers={
             "Message-ID": stable_message_id(incident_reference(incident, change)),
-            **thread,
+            **verbatim_headers(thread),
             "Auto-Submitted": "auto-generated",
             "Importance": "high" if is_page and not is_closed else "normal",
         },
@@ -68,9 +69,14 @@ def incident_reference(incident: Incident, change: str) -> str:
 
 
 def _open_context(incident: Incident) -> dict[str, Any]:
-    symptoms, commands = incident.details.splitlines(), indent(runbooks.first_commands(incident.alarm), "    ")
+    symptoms = incident.details.splitlines()
+    commands = indent(runbooks.first_commands(incident.alarm, incident.title), "    ")
     if incident.pk is None:  # the database is unavailable
-        return {"symptoms": symptoms, "commands": commands, "runbook": runbooks.runbook_text(incident.alarm)}
+        return {
+            "symptoms": symptoms,
+            "commands": commands,
+            "runbook": runbooks.runbook_text(incident.alarm, incident.title),
+        }
     symptoms += [
         f"{selectors.name_symptom(each, of=incident)}: {each.summary}"
         for each in selectors.list_symptoms(incident)
@@ -91,8 +97,11 @@ def _open_context(incident: Incident) -> dict[str, Any]:
 
 def _guidance(incident: Incident) -> dict[str, Any]:
     if runbooks.incident_url(incident) is None:
-        return {"runbook": runbooks.runbook_text(incident.alarm)}
-    return {"related_pages": runbooks.related_pages(incident), "runbook_url": runbooks.runbook_url(incident.alarm)}
+        return {"runbook": runbooks.runbook_text(incident.alarm, incident.title)}
+    return {
+        "related_pages": runbooks.related_pages(incident),
+        "runbook_url": runbooks.runbook_url(incident.alarm, incident.title),
+    }
 
 
 def _closed_context(incident: Incident) -> dict[str, Any]:

@@ -12,7 +12,15 @@ from jobs.conf import settings
 from jobs.dead_letters.filters import Selection
 from jobs.hooks import load_declaration
 from jobs.incidents import runbook_pages
-from jobs.incidents.alarms import ALARMS, DEAD_LETTER_ALARMS, Alarm, HealthCheck, Severity
+from jobs.incidents.alarms import (
+    ALARMS,
+    DEAD_LETTER_ALARMS,
+    FULL_DISK_RUNBOOK,
+    FULL_DISK_TITLE,
+    Alarm,
+    HealthCheck,
+    Severity,
+)
 from jobs.models import Incident
 from jobs.subscriptions import load_routes
 
@@ -54,15 +62,18 @@ def default_title(alarm: str, subject: str) -> str:
     return all_alarms().get(alarm, UNKNOWN_ALARM).title.format(alarm=alarm, subject=subject)
 
 
-def _runbook(alarm: str) -> tuple[str, str]:
-    """Returns the name of the runbook, and the anchor of its section or an empty text."""
+def _runbook(alarm: str, title: str) -> tuple[str, str]:
+    """Returns the name of the runbook, and the anchor of its section or an empty text. `title` is the incident's."""
+    name, _, section = FULL_DISK_RUNBOOK.partition("#")
+    if title == FULL_DISK_TITLE and runbook_pages.find_file(name).is_file():
+        return name, section
     name, _, section = all_alarms().get(alarm, UNKNOWN_ALARM).runbook.partition("#")
     return name, section
 
 
-def runbook_path(alarm: str) -> str:
+def runbook_path(alarm: str, title: str = "") -> str:
     """Returns the runbook's path in the repository, or in the installed package if it is the queue's."""
-    path = runbook_pages.find_file(_runbook(alarm)[0])
+    path = runbook_pages.find_file(_runbook(alarm, title)[0])
     return f"{'jobs' if path.parent == runbook_pages.QUEUE_RUNBOOKS else 'docs'}/runbooks/{path.name}"
 
 
@@ -76,20 +87,20 @@ def incident_url(incident: Incident) -> str | None:
         return None
 
 
-def runbook_url(alarm: str) -> str:
+def runbook_url(alarm: str, title: str = "") -> str:
     """Returns the path of the runbook's page in the admin."""
-    name, section = _runbook(alarm)
+    name, section = _runbook(alarm, title)
     return reverse("admin:jobs_runbook", args=[name]) + (f"#{section}" if section else "")
 
 
-def first_commands(alarm: str) -> str:
+def first_commands(alarm: str, title: str = "") -> str:
     """Returns the first commands of the alarm's runbook, ready to be run."""
-    name, section = _runbook(alarm)
+    name, section = _runbook(alarm, title)
     return runbook_pages.first_commands(name, section)
 
 
-def runbook_text(alarm: str) -> str:
-    return runbook_pages.read(_runbook(alarm)[0])
+def runbook_text(alarm: str, title: str = "") -> str:
+    return runbook_pages.read(_runbook(alarm, title)[0])
 
 
 def next_page(incident: Incident) -> tuple[str, str]:
@@ -99,7 +110,7 @@ def next_page(incident: Incident) -> tuple[str, str]:
     check = _find_check(incident.alarm)
     if check and check.remedy:
         return check.remedy(incident.subject)
-    return "Open runbook", runbook_url(incident.alarm)
+    return "Open runbook", runbook_url(incident.alarm, incident.title)
 
 
 def related_pages(incident: Incident) -> list[str]:

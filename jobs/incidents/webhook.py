@@ -54,7 +54,7 @@ def _webhook_body(notification: IncidentNotification) -> bytes:
         "since": utc(incident.since),
         "acknowledged_by": incident.acknowledged_by,
         "url": runbooks.incident_url(incident),
-        "runbook": runbooks.runbook_path(incident.alarm),
+        "runbook": runbooks.runbook_path(incident.alarm, incident.title),
     }
     timestamp = notification.at.isoformat(timespec="seconds").replace("+00:00", "Z")
     return dumps({"type": f"incident.{notification.change}", "timestamp": timestamp, "data": data}).encode()

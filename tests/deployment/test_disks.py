@@ -162,3 +162,5 @@ def test_the_email_about_an_outage_names_a_full_disk(
     (email,) = mail.outbox
     assert title in email.subject
     assert ("Free some space" in email.body) == (title == "disk is full")
+    assert ("`/readyz` answers `disk-full`" in email.body) == (title == "disk is full")
+    assert ("`/readyz` says `database-away`" in email.body) == (title == "is unavailable")

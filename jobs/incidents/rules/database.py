@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from jobs.incidents.alarms import DATABASE, DATABASE_UNAVAILABLE, Condition, condition
+from jobs.incidents.alarms import DATABASE, DATABASE_UNAVAILABLE, FULL_DISK_TITLE, Condition, condition
 from jobs.lib.time_format import span
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ def check_database(server: Server, settings: LazySettings) -> Iterator[Condition
 
 OUTAGES = {
     "25006": "The database is read-only",
-    "53100": "The database's disk is full",
+    "53100": FULL_DISK_TITLE,
     "53300": "The database has no free connections",
 }
 
