@@ -132,6 +132,15 @@ class Cluster:
         )
         return done.returncode == 0
 
+    def has_process(self) -> bool:
+        """Returns whether the server's main process exists, also while it recovers. Cheaper than `is_running`."""
+        try:
+            pid = int((self.data / "postmaster.pid").read_text().partition("\n")[0])
+            os.kill(pid, 0)
+        except (OSError, ValueError):
+            return False
+        return True
+
     def start(self) -> bool:
         """Starts the server unless it is running. Returns whether this call started it."""
         if self.is_running():

@@ -6,7 +6,11 @@ import os
 import re
 import signal
 import socket
+import subprocess
+import sys
+import tempfile
 import urllib.request
+from collections.abc import Iterator
 from contextlib import suppress
 from io import StringIO
 from pathlib import Path
@@ -17,8 +21,8 @@ from django.core.management import CommandError
 
 from jobs.models import Process
 from jobs.processes.supervisor import Heartbeat
-from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
-from winecellar import gunicorn_conf
+from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, children, is_running, wait_until
+from winecellar import embedded_postgres, gunicorn_conf
 from winecellar.config.published_key import PUBLISHED_KEY
 from winecellar.deployment import serve as serving
 from winecellar.deployment.management.commands import serve
@@ -90,6 +94,39 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
     assert not any(map(is_running, last))
     ended = re.findall(r"monitor\.stopped|scheduler\.stopped|worker\.stopped", processes.log(site))
     assert ended == ["monitor.stopped", "scheduler.stopped", "worker.stopped"]
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[embedded_postgres.Cluster]:
+    """A new embedded Postgres. Not in `tmp_path`, which pytest closes to the user that runs it for root."""
+    with tempfile.TemporaryDirectory() as folder:
+        monkeypatch.setenv("WINECELLAR_DIR", folder)
+        monkeypatch.delenv("DATABASE_URL", raising=False)
+        yield embedded_postgres.default()
+        embedded_postgres.default().stop("immediate")
+
+
+def test_the_embedded_postgres_is_restarted_too_and_stops_with_the_site(
+    address: str, cluster: embedded_postgres.Cluster
+) -> None:
+    command = [sys.executable, "manage.py", "serve", "web"]
+    site = subprocess.Popen(command, cwd=ROOT, env={**os.environ, "BIND": address})
+
+    def server_pid() -> int:
+        return int((cluster.data / "postmaster.pid").read_text().split()[0])
+
+    try:
+        wait_until(lambda: "migrate" in running(site), what="Postgres runs")
+        killed = server_pid()
+        os.kill(killed, signal.SIGKILL)
+        wait_until(lambda: not is_running(killed) and cluster.is_running(), what="Postgres runs again")
+        restarted = server_pid()
+        site.terminate()
+        site.wait(WAIT_TIMEOUT)
+        wait_until(lambda: not is_running(restarted), what="Postgres ends")
+    finally:
+        site.kill()
+        site.wait()
 
 
 @pytest.mark.soak

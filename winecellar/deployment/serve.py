@@ -18,8 +18,8 @@ from gunicorn.app.base import BaseApplication  # type: ignore[import-untyped]
 from gunicorn.arbiter import Arbiter  # type: ignore[import-untyped]
 
 from jobs.management.commands import run_scheduler, run_watchman, run_worker
-from jobs.processes.loops import retry_until_database_answers
-from jobs.processes.supervisor import Heartbeat, Program, Supervisor
+from jobs.processes.loops import StopSignal, retry_until_database_answers
+from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat, Program, Supervisor
 from winecellar import embedded_postgres, gunicorn_conf
 from winecellar.config.log_config import show_only_problems
 from winecellar.deployment.database_roles import Role, role_name
@@ -27,19 +27,21 @@ from winecellar.deployment.grants import make_roles
 from winecellar.operators.greeting import announce_start, greet
 
 log = structlog.get_logger(__name__)
+POSTGRES_RETRY_SECONDS = 5
 
 
 def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifeline: int | None = None) -> int:
     """Runs the named programs, by default all, until a signal stops them. Returns the exit code.
 
-    Migrates first. Starts and stops the embedded Postgres, unless it runs or DATABASE_URL names another.
+    Migrates first. Without DATABASE_URL, keeps the embedded Postgres running, and stops it unless it ran before.
     `first` are other programs, which start before those of the site and stop after them.
     """
     if settings.SERVE_IS_QUIET:
         show_only_problems()
     announce_start()
     programs = [Program(name, run) for name, run in PROGRAMS.items() if name in names or not names]
-    supervisor = Supervisor(*first, Program("migrate", _migrate, once=True), *programs, lifeline=lifeline)
+    postgres = [] if os.environ.get("DATABASE_URL") else [Program("keep-postgres", _keep_postgres_running)]
+    supervisor = Supervisor(*postgres, *first, Program("migrate", _migrate, once=True), *programs, lifeline=lifeline)
     started_postgres = embedded_postgres.start_unless_external()
     for module in ("winecellar.wsgi", settings.ROOT_URLCONF, settings.QUEUE_ROUTES, settings.SCHEDULE, settings.HOOKS):
         import_module(module)  # so that the processes share it
@@ -47,6 +49,23 @@ def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifel
     if started_postgres:
         embedded_postgres.default().stop()
     return code
+
+
+def _keep_postgres_running(heartbeat: Heartbeat) -> int:
+    """Restarts the embedded Postgres. It is not a child of the supervisor, since other commands share it."""
+    stop = StopSignal()
+    heartbeat.beat_in_background()
+    cluster = embedded_postgres.default()
+    while not stop.wait(BEAT_SECONDS):
+        if cluster.has_process():
+            continue
+        log.error("postgres.died", log=str(cluster.log))
+        try:
+            cluster.start()
+        except (OSError, RuntimeError) as error:  # its disk is full, or its other processes have not ended yet
+            log.warning("postgres.not_started", reason=str(error).strip().splitlines()[-1])
+            stop.wait(POSTGRES_RETRY_SECONDS)
+    return 0
 
 
 def _migrate(heartbeat: Heartbeat) -> int:
