@@ -48,6 +48,8 @@ def sandbox() -> Iterator[Sandbox]:
 def pooled(sandbox: Sandbox, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[tuple[Sandbox, str]]:
     """Returns an empty sandbox and the DATABASE_URL of its pool. The pool has two connections by default."""
     size = getattr(request, "param", 2)
+    # Only the test of a leak has one connection. In the others, this would cut off a worker on a busy machine.
+    idle_limit = LEAK_SECONDS if size == 1 else 0
     sandbox.execute("TRUNCATE test_effect, jobs_message, jobs_delivery, processed_messages")
     port = free_port()
     config = tmp_path / "pgbouncer.ini"
@@ -55,7 +57,7 @@ def pooled(sandbox: Sandbox, tmp_path: Path, request: pytest.FixtureRequest) -> 
         f"[databases]\nsandbox = host={sandbox.cluster.socket_dir} user=postgres\n"
         f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\n"
         f"pool_mode = transaction\ndefault_pool_size = {size}\nserver_reset_query_always = 0\n"
-        f"idle_transaction_timeout = {LEAK_SECONDS}\nadmin_users = postgres\n"
+        f"idle_transaction_timeout = {idle_limit}\nadmin_users = postgres\n"
     )
     # PgBouncer refuses to run as root, and its user must be one that the server's socket accepts.
     user = "postgres" if os.geteuid() == 0 else None
