@@ -58,8 +58,8 @@ RUN_TESTS = JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
 test: $(STAMP)  ## run all checks and the quick tests; ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
 	@SUITE=test $(RUN_TESTS)
 
-test-ci: $(STAMP)  ## the same with all ordinary cases and the long tests that guard a promise, as in each run of CI
-	@SUITE=ci $(RUN_TESTS)
+test-ci: $(STAMP)  ## the same with real servers, all ordinary cases and the tests that guard a promise, as in CI
+	@SUITE=ci TURN=$(TURN) $(RUN_TESTS)
 
 soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area, TURN=0 one of 7 shares
 	@SUITE=soak MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) TURN=$(TURN) $(RUN_TESTS)

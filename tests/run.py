@@ -39,6 +39,23 @@ CHECKS: list[tuple[str, list[str], dict[str, str]]] = [
 
 # Only a long test uses it, and each process would take a second to load it.
 WITHOUT_SCHEMATHESIS = ["-p", "no:schemathesis", "--ignore=tests/feeds/test_schemathesis.py"]
+# These start servers or build packages. `make test` has them only if ONLY names them; each run of CI has them.
+SLOW = [
+    "tests/chaos/test_chaos.py",
+    "tests/demo/test_demo_runs.py",
+    "tests/deployment/test_restore.py",
+    "tests/failover",
+    "tests/hosts",
+    "tests/package",
+    "tests/processes",
+    "tests/replicas",
+    "tests/standalone",
+]
+LEFT_OUT = {
+    "test": [*WITHOUT_SCHEMATHESIS, *(f"--ignore={path}" for path in SLOW)],
+    "ci": WITHOUT_SCHEMATHESIS,
+    "all": [],
+}
 
 
 def main(arguments: list[str]) -> int:
@@ -58,11 +75,10 @@ def main(arguments: list[str]) -> int:
         elif suite == "soak" or only:
             failed = _failed_tests([*map(_path, only), *arguments])
         else:
-            left_out = [] if suite == "all" else WITHOUT_SCHEMATHESIS
             # Type checking keeps one core busy for half a minute, while the test processes are still starting.
             with ThreadPoolExecutor() as pool:
                 checks = pool.submit(_failed_checks)
-                failed = [*_failed_tests([*left_out, *arguments]), *checks.result()]
+                failed = [*_failed_tests([*LEFT_OUT[suite], *arguments]), *checks.result()]
     finally:
         if environment.started:
             environment.embedded_postgres.default().stop()

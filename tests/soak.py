@@ -1,10 +1,9 @@
 """Decides which tests a run has, in which order, and how many examples they try. SUITE names the run.
 
-| SUITE | command         | runs                                                                                    |
-| test  | `make test`     | the quick tests                                                                         |
-| ci    | `make test-ci`  | those, the tests that guard a promise, and all cases of tests that start no processes   |
-| soak  | `make soak`     | the long tests at full size, until the time is up; with TURN, one share of them         |
-| all   | `make test-all` | everything at full size                                                                 |
+test   `make test`: the quick tests
+ci     `make test-ci`: also those that guard a promise, all ordinary cases and, with TURN, its tests that take minutes
+soak   `make soak`: the long tests at full size until the time is up; with TURN, the rest of that turn
+all    `make test-all`: everything at full size
 
 The markers are described in pyproject.toml. A property test (Hypothesis) counts as `sampled`: it tries 30 examples, or
 200 at full size, unless it sets a number.
@@ -53,19 +52,19 @@ def select(items: list[pytest.Item]) -> list[pytest.Item]:
     if SUITE == "test":
         return _slow_folders_first([item for item in items if item in quick])
     if SUITE == "ci":
-        return _slow_folders_first([item for item in items if item in quick or _is_always_in_ci(item)])
+        in_ci = [item for item in items if item in quick or _is_always_in_ci(item) or _starts_with_ci(item)]
+        return _longest_first(_slow_folders_first(in_ci))
     if SUITE == "all":
         return _longest_first(_slow_folders_first(items))
     if TURN is None:
         return _shuffle_files([item for item in items if _has(item, "soak", "cases") or _is_sampled(item)])
-    return _longest_first(_shuffle_files([item for item in items if _takes_turns(item)]))
+    return _shuffle_files([item for item in items if _takes_turns(item) and not _starts_with_ci(item)])
 
 
 def skip_unless_due(item: pytest.Item) -> None:
     """Skips a test that belongs to another turn, or that could not end before the deadline."""
-    if SUITE != "soak":
-        return
-    if TURN is not None and turn_of(item.nodeid) != TURN:
+    needs_its_turn = SUITE == "soak" or (SUITE == "ci" and _starts_with_ci(item))
+    if needs_its_turn and TURN not in (None, turn_of(item.nodeid)):
         pytest.skip(OTHER_TURN)
     if time.time() + 60 * _minutes(item) > DEADLINE:
         pytest.skip(NO_TIME)
@@ -88,6 +87,11 @@ def _has(item: pytest.Item, *markers: str) -> bool:
 def _is_always_in_ci(item: pytest.Item) -> bool:
     has_slow_cases = _has(item, "cases") and _has(item, "processes")
     return _has(item, "promise") or not (_has(item, "soak") or has_slow_cases)
+
+
+def _starts_with_ci(item: pytest.Item) -> bool:
+    """In its turn, a test that takes minutes runs beside the others, since no time may be left after them."""
+    return TURN is not None and _minutes(item) > 0
 
 
 def _takes_turns(item: pytest.Item) -> bool:

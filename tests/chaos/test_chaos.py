@@ -59,7 +59,6 @@ def run_chaos(folder: Path, *options: str) -> dict[str, Any]:
 
 
 @pytest.mark.promise
-@pytest.mark.soak
 def test_the_site_keeps_its_promises_through_the_most_important_faults(tmp_path: Path) -> None:
     report = run_chaos(tmp_path, "--quick", "--seconds", "10", "--rate", "25")
     assert set(QUICK_FAULTS) <= set(report["struck"])

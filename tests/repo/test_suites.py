@@ -57,7 +57,7 @@ def test_optional(): skip("needs a newer server")
 
 
 def run(folder: Path, source: str, **environment: str) -> str:
-    (folder / "area").mkdir()
+    (folder / "area").mkdir(exist_ok=True)
     (folder / "conftest.py").write_text(CONFTEST)
     (folder / "area/test_it.py").write_text(source)
     environment |= {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PATH": os.environ["PATH"]}
@@ -82,11 +82,12 @@ def test_each_suite_has_its_tests(tmp_path: Path, suite: str, expected: list[str
     assert with_outcome("PASSED", run(tmp_path, PASSING, SUITE=suite)) == expected
 
 
-def test_a_long_test_runs_in_its_turn_and_is_named_in_the_others(tmp_path: Path) -> None:
-    next_week = turn_of("area/test_it.py::test_longest") + TURNS
-    output = run(tmp_path, PASSING, SUITE="soak", TURN=str(next_week))
-    assert with_outcome("PASSED", output) == ["longest"]
-    assert "another turn: area/test_it.py::test_long\n" in output
+@pytest.mark.parametrize(("suite", "name"), [("soak", "long"), ("ci", "longest")])
+def test_a_long_test_runs_in_its_turn_and_is_named_in_the_others(tmp_path: Path, suite: str, name: str) -> None:
+    test_id = f"area/test_it.py::test_{name}"
+    a_week_later = turn_of(test_id) + TURNS
+    assert name in with_outcome("PASSED", run(tmp_path, PASSING, SUITE=suite, TURN=str(a_week_later)))
+    assert f"another turn: {test_id}\n" in run(tmp_path, PASSING, SUITE=suite, TURN=str(a_week_later + 1))
 
 
 def test_a_test_that_cannot_end_in_time_does_not_start_and_is_named(tmp_path: Path) -> None:
