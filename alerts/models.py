@@ -177,7 +177,7 @@ class PendingAlert(models.Model):
     fields = models.JSONField(help_text="The fields of the form, as the visitor filled them in.")
     time_zone = models.CharField(max_length=60, blank=True)
     nonce = models.CharField(
-        max_length=32, db_default="", help_text="Binds the link to this row. Empty in earlier releases."
+        max_length=32, db_default="", help_text="Binds the link to this row. Empty if the link is not bound."
     )
     created_at = models.DateTimeField(db_index=True)
 

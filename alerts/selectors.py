@@ -42,7 +42,7 @@ FILTERS = {
     "expired": "Expired",
     "deleted": "Deleted",
 }
-OLD_FILTERS = {"checking": "watching", "snoozed": "paused"}  # in the links of earlier releases
+OLD_FILTERS = {"checking": "watching", "snoozed": "paused"}  # in bookmarks and sent links
 SORTS = {"newest": "Newest first", "told": "Latest email first", "wine": "Wine name"}
 
 

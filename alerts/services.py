@@ -187,7 +187,7 @@ def apply_delete(alert: Alert, now: datetime) -> bool:
 
 
 def apply_snooze(alert: Alert, now: datetime, *, period: timedelta | None) -> bool:
-    """Pauses for a period, or a met alert until the price rises. Only pages of earlier releases offer this."""
+    """Pauses for a period, or a met alert until the price rises. No page offers this released action."""
     if period and alert.state != Alert.State.PAUSED:
         _update(alert, snoozed_until=now + period, snoozed_until_rise=False)
     elif alert.state == Alert.State.FIRED and alert.kind != Alert.Kind.BACK:

@@ -15,7 +15,7 @@ from winecellar.web.views import home, security_txt
 admin.site.site_header = admin.site.site_title = "Winecellar"
 handler429 = "winecellar.accounts.views.too_many_requests"  # allauth asks for it by this name
 
-# Addresses of earlier releases, and the names of the pages that they lead to.
+# Released addresses, and the names of the pages that they lead to.
 OLD_ADDRESSES = {
     "sign-up/look-into-your-mail": "account_email_verification_sent",
     "sign-in/closed": "account_inactive",

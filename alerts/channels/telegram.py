@@ -102,7 +102,7 @@ def _read_key(key: str) -> int | None:
     user = get_user_model().objects.filter(pk=found[1], is_active=True).first() if found else None
     if found is None or user is None:
         return None
-    signers = [_signer(user)] if user.random_id else [_signer(user), SIGNER]  # earlier releases did not bind keys
+    signers = [_signer(user)] if user.random_id else [_signer(user), SIGNER]  # its keys may be unbound
     return user.pk if any(signer.read(":".join(found.groups())) for signer in signers) else None
 
 

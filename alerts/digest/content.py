@@ -79,7 +79,7 @@ class CellarChange:
 class Week:
     """The content of a digest. Each list has the first few entries. `fired_count` and `drop_count` count all of them.
 
-    `notifications` are the ids of those that it covers. None for a week of an earlier release.
+    `notifications` are the ids of those that it covers. None if a stored week does not say.
     `drink` has wines to drink next, for those who want to be reminded.
     """
 
@@ -119,12 +119,8 @@ def select_content(
 
 
 def to_json(week: Week) -> dict[str, Any]:
-    """Returns the week as JSON values, with amounts as strings.
-
-    The lists are under `lines`, because `beb14174` would take their amounts for dollars and fail at their new fields.
-    """
-    values = {each.name: _as_json(getattr(week, each.name)) for each in fields(week)}
-    return {"lines": {name: values.pop(name) for name in ("drops", "fired", "close")}, **values}
+    """Returns the week as JSON values, with amounts as strings."""
+    return {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
 
 
 def _as_json(value: Any) -> Any:
@@ -141,7 +137,8 @@ def from_json(stored: dict[str, Any]) -> Week:
     def load(entry: dict[str, Any]) -> dict[str, Any]:
         return {n: load_amount(value) if n in amounts and value is not None else value for n, value in entry.items()}
 
-    cellar, lines = stored.get("cellar"), stored.get("lines", stored)
+    cellar = stored.get("cellar")
+    lines = stored.get("lines", stored)  # some stored weeks have their lists under this key
     return Week(
         drops=[DigestDrop(**load(entry)) for entry in lines.get("drops", [])],
         drop_count=stored.get("drop_count", 0),

@@ -88,7 +88,7 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
             drop_count=week.drop_count - len(week.drops) + len(drops),
             close=sorted((line for line in nearest if line and line.now > line.target), key=lambda line: line.percent),
         )
-        if week.notifications is not None:  # None: created by an earlier release
+        if week.notifications is not None:
             of_person = fired.get(digest.user_id, FiredAlerts())
             if digest.days == 1 and not of_person.is_only_email:
                 of_person = FiredAlerts()
@@ -105,7 +105,7 @@ def _refresh_drop(
     drop: content.DigestDrop, user_id: int, alerts: Mapping[int, Alert], offers: AlertOffers
 ) -> content.DigestDrop | None:
     """Updates a price drop with the current best price. Returns None if that is no longer lower."""
-    if drop.alert_id is None:  # an earlier release made it
+    if drop.alert_id is None:  # the stored drop names only its wine
         alert = next(
             (each for each in alerts.values() if (each.user_id, each.wine_id) == (user_id, drop.wine_id)), None
         )

@@ -4,7 +4,7 @@ A link is signed, so that nobody has to sign in. The same request always gives t
 send an email has the same bytes. A link contains no address, and works as long as the email is kept.
 
 After a restore, another account or alert can get the numbers in a link. So it also has a stamp of its own rows.
-Links of earlier releases have none; a migration of accounts keeps their numbers from being used again.
+Links without one work too; a migration of accounts keeps their numbers from being used again.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ COLUMNS = {Scope.ALERTS: "alerts_off_at", Scope.DIGEST: "digest_off_at"}
 class UnsubscribeRequest:
     """Which emails a person unsubscribes from. Only Scope.ALERT has an `alert_id`.
 
-    `stamp` is empty in the links of earlier releases. None stands for the rows that have these numbers now.
+    `stamp` is empty if the link has none. None stands for the rows that have these numbers now.
     """
 
     scope: Scope

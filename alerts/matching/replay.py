@@ -59,7 +59,7 @@ def offer_after(event: OfferEvent, before: OfferState | None = None) -> OfferSta
     # A return at another price has a price event of its own, and the offer in the database names that one.
     event_id = event.price_event_id or event.event_id
     offer = make_offer(event.price_usd, event.occurred_at, event_id, withdrawn=not event.offered)
-    # The events of earlier releases have only the dollars.
+    # Some logged events have only the dollars.
     stated = before if before and before.price_usd == event.price_usd and not event.native_price else event
     return replace(offer, native_price=stated.native_price, native_currency=stated.native_currency)
 

@@ -24,7 +24,7 @@ from alerts.services import AlertAction
 from alerts.views.alerts import LONGEST_ID, UNDO, find_alert
 from alerts.views.person import is_confirmed, user_id
 
-# Pages of earlier releases, which may still be open, send these to snooze an alert.
+# Released values that snooze an alert. No page offers them.
 SNOOZES = {"day": timedelta(days=1), "week": timedelta(days=7), "rise": None}
 # By name in the form: the action, and the one that undoes it. Deleted alerts are restored instead.
 BULK: dict[str, tuple[AlertAction, AlertAction | None]] = {
@@ -123,7 +123,7 @@ def alerts_undo(request: HttpRequest) -> HttpResponse:
     if not last:
         messages.info(request, labels.NOTHING_TO_UNDO)
         return redirect("alerts")
-    undo = BULK.get(last["act"], BULK["pause"])[1]  # or a snooze of an earlier release
+    undo = BULK.get(last["act"], BULK["pause"])[1]  # or the snooze of one alert
     if undo is not None:
         services.apply_to_alerts(user_id=user_id(request), ids=last["ids"], action=undo, now=now)
         messages.success(request, labels.UNDONE)

@@ -34,8 +34,7 @@ ID_MASK = 2**40 - 1
 _LAST_ID = f"""(SELECT newest - ((newest - (nullif(attempt, 0) >> {WORKER_BITS})) & {ID_MASK})
     FROM pg_sequence_last_value('jobs_delivery_id') AS newest)"""  # noqa: S608
 
-# Claims a partition until the transaction ends, unless another worker has it. Workers of the second release know only
-# the advisory lock. It can go when no upgrade starts from that release any more.
+# Claims a partition until the transaction ends, unless another worker has it.
 #
 # Locking a row gives the transaction its id. `newest` is read before that, so that all delivery ids up to it were drawn
 # by older transactions, as the low-water mark needs it.
@@ -43,11 +42,9 @@ _LAST_ID = f"""(SELECT newest - ((newest - (nullif(attempt, 0) >> {WORKER_BITS})
 # The timeouts end a handler that hangs. A worker that is suspended while it sends statements is neither idle nor
 # running one; only the timeout for the whole transaction (Postgres 17 and later) ends its session.
 _LOCK = f"""
-SELECT (SELECT pg_try_advisory_xact_lock(%(space)s, %(number)s) FROM (
-            SELECT FROM jobs_partition
-            WHERE subscription_id = %(subscription)s AND part = %(part)s AND newest IS NOT NULL
-            FOR UPDATE SKIP LOCKED
-        ) free),
+SELECT (SELECT true FROM jobs_partition
+        WHERE subscription_id = %(subscription)s AND part = %(part)s AND newest IS NOT NULL
+        FOR UPDATE SKIP LOCKED),
        {ATTEMPT_SEQUENCE}, newest, {SERVER},
        set_config('statement_timeout', %(limit)s, true),
        set_config('idle_in_transaction_session_timeout', %(limit)s, true),
@@ -57,7 +54,6 @@ FROM coalesce(pg_sequence_last_value('jobs_delivery_id'), 0) AS newest
 """  # noqa: S608
 LOCK = _LOCK.format(planner="")
 LOCK_TO_TAKE = _LOCK.format(planner=f", {INDEX_SETTINGS}")  # for the plan of TAKE, which restores the defaults
-LOCK_SPACE = 0x77696E65  # the first half of the advisory lock's key, which keeps it apart from others
 
 # Taking a batch is one statement of four steps: READY, CHOOSE, ACKNOWLEDGE and RESULT.
 #
@@ -262,8 +258,6 @@ def _lock_parameters(partition: Partition) -> dict[str, Any]:
     limit = int(settings.HANDLER_TIME_LIMIT.total_seconds() * 1000)
     return {
         **partition._asdict(),
-        "space": LOCK_SPACE,
-        "number": partition.number,
         "limit": f"{limit}ms",
         "longest": f"{4 * limit}ms",  # of many short statements
     }

@@ -2,7 +2,7 @@
 
 A delivery that is published with a delay, or put back with one, is `delayed`. Claims read an index without those. A
 poll finds the delayed ones that are due in an index by time, and releases them. They keep their ids, and so their
-order. `visible_at` still decides what is due, because workers of the second release know nothing else.
+order. `visible_at` still decides what is due, because a leased delivery waits without being `delayed`.
 """
 
 from __future__ import annotations

@@ -9,7 +9,6 @@ from jobs.lib.database import pipelined, prefer_indexes, run_prepared
 from jobs.messages import dumps
 from jobs.models import Subscription
 from jobs.queue import SERVER, Partition, delays
-from jobs.queue.declared import create_partition_rows
 
 LIMITS = ("paused_at", "batch", "concurrency", "rate_per_second")
 # Returns at least one row, for the server's identity.
@@ -18,8 +17,7 @@ SELECT {SERVER}, id, {", ".join(LIMITS)}
 FROM (SELECT) server LEFT JOIN jobs_subscription ON num_nonnulls({", ".join(LIMITS)}) > 0
 """  # noqa: S608
 READY_PARTITIONS = f"""
-SELECT id, part, has_due_delayed,
-       (SELECT true FROM jobs_partition p WHERE (p.subscription_id, p.part) = (found.id, found.part))
+SELECT id, part, has_due_delayed
 FROM (
     SELECT s.id, p.part, {delays.FIRST_DUE.format(number="n.number")} <= clock_timestamp() AS has_due_delayed, (
         SELECT id FROM jobs_delivery
@@ -62,10 +60,8 @@ def poll_queue(subscriptions: Sequence[int], marks: dict[Partition, int]) -> Pol
         with prefer_indexes():
             read_ready = run_prepared(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
     limited, found = read_limits.fetchall(), read_ready.fetchall()
-    for subscription, part, has_due_delayed, _ in found:
+    for subscription, part, has_due_delayed in found:
         if has_due_delayed:
             delays.release_due(Partition(subscription, part))
-    if not all(has_row for *_, has_row in found):  # the second release adds partitions without rows
-        create_partition_rows()
     limits = {pk: Subscription(**dict(zip(LIMITS, values, strict=True))) for _, pk, *values in limited if pk}
-    return Poll(limited[0][0], limits, {Partition(subscription, part) for subscription, part, *_ in found})
+    return Poll(limited[0][0], limits, {Partition(subscription, part) for subscription, part, _ in found})

@@ -27,7 +27,7 @@ class HeldDeliveries:
 # one has charged this receive then.
 EARLIER = """jsonb_path_query_array(coalesce({failures}, '[]'), '$[*] ? (!(@.receive >= $receive))',
                                       jsonb_build_object('receive', {receive}))"""
-# Without a token: a worker of an earlier release may have leased the delivery, although we have locked its partition.
+# Without a token: although we have locked its partition, a worker whose code declares it as external may lease it.
 OURS = "CASE WHEN %(token)s::bigint IS NULL THEN d.visible_at <= clock_timestamp() ELSE d.lease_token = %(token)s END"
 PUT_BACK = """
 UPDATE jobs_delivery d

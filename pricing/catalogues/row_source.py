@@ -63,7 +63,7 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
         raise FileRefusedError(f"The merchant's catalogue settings are not valid. {error}") from None
     values["encoding"] = encoding_named(charset) or values["encoding"]
     values["open_end"] = values["open_end"] or _has_open_end(stored.merchant_id)
-    chosen = values.pop("chosen_columns")  # apart, since the previous release refuses unknown settings in "file"
+    chosen = values.pop("chosen_columns")
     return {
         "file": {**values, "columns": dict(values["columns"])},
         "chosen_columns": chosen,

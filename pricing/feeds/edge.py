@@ -1,4 +1,4 @@
-"""Provides `answered` for views that were written for the first release."""
+"""Provides the released name `answered`, for a site's own views."""
 
 from collections.abc import Callable
 

@@ -94,7 +94,7 @@ def read_observation(item: dict[str, Any], path: str, now: datetime) -> PriceObs
 
 
 def _terms(value: Any, field: str) -> Terms:
-    """Reads the object `terms`, or a text such as “In Bond”. Anything else is ignored, as by earlier releases."""
+    """Reads the object `terms`, or a text such as “In Bond”. Anything else is ignored."""
     if not isinstance(value, dict):
         text = value.replace("_", " ")[:LONGEST_TERMS] if isinstance(value, str) else ""
         return replace(read_listing("", size=text).terms, bottles=1) if text else NO_TERMS

@@ -116,7 +116,7 @@ def _changed_days(observations: Observations, days: Days) -> Iterator[tuple[str,
 
 
 def _read_days(since: Mapping[str, datetime]) -> tuple[Days, set[str]]:
-    """Locks the table. Returns the rows of each wine since a time, and the wines with rows of an earlier release."""
+    """Locks the table. Returns the rows of each wine since a time, and the wines with rows that lack amounts."""
     wanted = [{"wine_id": wine_id, "day": at.astimezone(UTC).date()} for wine_id, at in since.items()]
     days: Days = defaultdict(list)
     outdated = set()
@@ -147,7 +147,7 @@ def _save(days: Iterable[tuple[str, Day]], outdated: Collection[str] = ()) -> in
 
 
 def _dump_amounts(day: Day) -> dict[str, list[list[Any]]]:
-    """Returns what `asked` does not say: it has the closes of plain offers in dollars, for earlier releases too."""
+    """Returns what `asked` does not say: it has the closes of plain offers in dollars."""
     closes = [each for each in day.closes.values() if each.terms or each.native_currency]
     parts = {"closes": closes, "lows": day.lows.values(), "highs": day.highs.values()}
     return {
@@ -164,7 +164,7 @@ def _parse_offers(asked: str, amounts: str | None) -> dict[str, Any]:
     """Returns the closes, lows and highs of a row."""
     plain = [[at, merchant_id, price] for merchant_id, (at, price) in json.loads(asked, parse_float=Decimal).items()]
     parts = json.loads(amounts or "{}", parse_float=Decimal)
-    # An earlier release changes only `asked`, so an amount counts only for the price that is there.
+    # In stored rows `asked` can be newer, so an amount counts only for the price that is there.
     parts["closes"] = [*plain, *(row for row in parts.get("closes", ()) if row[-1] or row[:3] in plain)]
     return {name: _by_offer(rows) for name, rows in parts.items()}
 

@@ -128,7 +128,7 @@ def refresh_keys(wine_ids: Sequence[str]) -> None:
 
 
 def list_without_keys(limit: int) -> list[str]:
-    """Returns wines that an older release or other code has added, or whose keys another vocabulary has made."""
+    """Returns wines that were stored without keys, or whose keys another vocabulary has made."""
     return [wine_id for (wine_id,) in fetch_by_index(FIND_WITHOUT_KEYS, {"version": keys.VERSION, "limit": limit})]
 
 

@@ -206,7 +206,7 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
         if mismatch := matching.find_mismatch(details, wine):
             raise MismatchError(mismatch)
         listing.wine, listing.matched_by, listing.set_aside_at = wine, MatchedBy.PERSON.value, None
-        listing.terms = details.terms.key  # an older release has stored none for a case
+        listing.terms = details.terms.key  # a case may be stored without them
         listing.save(update_fields=["wine", "matched_by", "set_aside_at", "terms"])
         wine_store.remember(identify.find_new_aliases([listing], now=now), now=now)
         if listing.occurred_at is None:

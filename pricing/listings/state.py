@@ -29,8 +29,7 @@ COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS),
     *("matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
 )
-# The stored name of a case ends with its number of bottles. So `beb14174`, which may run beside this release, sees
-# other details than it reads, and does not record the price of the case for a bottle.
+# The stored name of a case ends with its number of bottles. Without that, its details would count as changed.
 BEFORE_PACK, MAX_NAME_OF_CASE = " | ", 490
 ColumnValues = dict[str, Any]
 

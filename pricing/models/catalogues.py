@@ -300,7 +300,7 @@ class Listing(OfferDetails):
                 fields=["created_at"],
                 condition=Q(wine__isnull=True, set_aside_at__isnull=True),
             ),
-            # Those that an older release has stored, for the job `match-listings`.
+            # Cases that are stored without terms, for the job `match-listings`.
             models.Index(name="pricing_listing_old_case", fields=["id"], condition=Q(pack__gt=1, terms="")),
         )
 

@@ -36,7 +36,7 @@ class Correction(models.Model):
 class MovedPrice(models.Model):
     """A price event that belongs to another wine than the message log says. The history and its rebuilds follow it.
 
-    It has `terms` if an older release has published it without them.
+    It has `terms` if it was published without them.
     """
 
     event_id = models.TextField(primary_key=True)
@@ -51,7 +51,7 @@ class MovedPrice(models.Model):
 class WrongWineReport(models.Model):
     """A user's report that a shop's price is for a different wine. It is deleted when an operator has decided."""
 
-    # The migration adds a constraint with ON DELETE CASCADE, so that the previous release can erase accounts too.
+    # The migration adds the constraint itself, with ON DELETE CASCADE.
     user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False)
     wine = models.ForeignKey(
         "pricing.Wine", on_delete=models.CASCADE, related_name="+", db_constraint=False, db_index=False

@@ -34,7 +34,7 @@ class FollowedBottle(models.Model):
     Its price goes either to a wine that only this user sees, or to a listing of the shop, which is public.
     """
 
-    # The migration adds a constraint with ON DELETE CASCADE, so that the previous release can erase accounts too.
+    # The migration adds the constraint itself, with ON DELETE CASCADE.
     user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False)
     source = models.ForeignKey(
         "pricing.PriceSource", on_delete=models.CASCADE, related_name="bottles", db_constraint=False

@@ -22,7 +22,7 @@ def native_currency_field() -> "models.CharField[str | None, str | None]":
         max_length=3,
         null=True,
         default="",
-        help_text="Empty for USD. Null if an earlier release wrote the row and its event has not been looked up yet.",
+        help_text="Empty for USD. Null until the job history-amounts has looked up the row's event.",
     )
 
 
@@ -92,7 +92,7 @@ class DailyPrice(models.Model):
     )
     amounts = models.JSONField(
         null=True,
-        help_text="The prices of each offer as the merchant stated them. Null if an earlier release wrote it.",
+        help_text="The prices of each offer as the merchant stated them. Null until history-amounts has run.",
     )
 
     class Meta:

@@ -159,7 +159,7 @@ def read_listing(
 
 
 def with_terms_of_title(listed: ListingDetails) -> ListingDetails:
-    """Adds the terms that an older release has not read from the title of a stored listing."""
+    """Adds the terms that a stored listing has only in its title."""
     read = read_listing(listed.title, category=listed.category)
     gift_box = listed.gift_box or read.gift_box
     return replace(listed, basis=listed.basis or read.basis, tax=listed.tax or read.tax, gift_box=gift_box)

@@ -249,7 +249,7 @@ class _Rating(NamedTuple):
     likeness: Likeness
     is_listed: bool = True
     code: MatchedBy | Literal[""] = ""
-    is_plain: bool = True  # not a wine such as “Montrose In Bond”, which an older release has added
+    is_plain: bool = True  # not a wine such as “Montrose In Bond”, which is named after terms
     has_near_price: bool = False
 
 

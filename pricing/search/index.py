@@ -111,7 +111,7 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
 
 
 def update_outdated(job: Run) -> None:
-    """Rebuilds the documents that an older release wrote, and converts prices by the latest rates. A scheduled job."""
+    """Rebuilds the documents of another VERSION_TAG, and converts prices by the latest rates. A scheduled job."""
     wine_ids = [wine_id for (wine_id,) in fetch_tuples(FIND_OUTDATED, [documents.VERSION_TAG])]
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         batch = wine_ids[start : start + WINES_PER_TRANSACTION]

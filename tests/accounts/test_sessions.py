@@ -8,20 +8,19 @@ from typing import Any
 import pytest
 from django.conf import settings
 from django.contrib.sessions.backends.db import SessionStore as DatabaseStore
-from django.core.cache import cache
 from django.core.management import call_command
 from django.test import Client
 from django.utils import timezone
 
 from tests.accounts.conftest import PASSWORD
 from winecellar.accounts.models import Session, User
-from winecellar.accounts.sessions import READABLE_BY_PREVIOUS_RELEASE, SessionStore, hash_key
+from winecellar.accounts.sessions import SessionStore, hash_key
 
 pytestmark = pytest.mark.django_db
 
 
 class PreviousStore(DatabaseStore):
-    """Stores sessions as the previous release did, under the browser's own key."""
+    """Stores sessions as 0.1.0 did, under the browser's own key."""
 
     key_salt = "django.contrib.sessions.SessionStore"  # from the class name in that release
 
@@ -83,13 +82,13 @@ def test_signing_out_ends_the_session(alice: User) -> None:
 
 
 def as_before(client: Client) -> str:
-    """Changes a client's session to one that the previous release wrote."""
+    """Changes a client's session to one that 0.1.0 wrote."""
     key = cookie(client)
     Session.objects.update(session_key=key)
     return key
 
 
-def test_a_session_of_the_previous_release_keeps_working(alice: User) -> None:
+def test_a_session_under_its_plain_key_keeps_working(alice: User) -> None:
     key = as_before(signed_in(alice))
     assert opens_the_account(key)
     session = SessionStore(key)
@@ -99,21 +98,10 @@ def test_a_session_of_the_previous_release_keeps_working(alice: User) -> None:
     assert Session.objects.count() == 1
 
 
-def test_for_a_day_after_an_upgrade_the_previous_release_reads_new_sessions(alice: User) -> None:
-    cache.set(READABLE_BY_PREVIOUS_RELEASE, True, 60)
-    key = cookie(signed_in(alice))
-    assert PreviousStore(key).load()["_auth_user_id"] == str(alice.pk)
-    call_command("run_job", "account-leftovers")
-    assert PreviousStore(key).load() != {}, "not hashed while the previous release may run"
-    assert opens_the_account(key)
-
-
-def test_the_nightly_job_hashes_plain_keys_and_signs_nobody_out(alice: User) -> None:
+def test_the_conversion_hashes_plain_keys_and_signs_nobody_out(alice: User) -> None:
     key = as_before(signed_in(alice))
-    expired = Session.objects.create(session_key="x" * 32, session_data="", expire_date=timezone.now())
-    call_command("run_job", "account-leftovers")
+    call_command("run_job", "session-keys")
     assert list(Session.objects.values_list("session_key", flat=True)) == [hash_key(key)]
-    assert not Session.objects.filter(pk=expired.pk).exists()
     assert opens_the_account(key)
 
 

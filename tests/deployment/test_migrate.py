@@ -121,7 +121,7 @@ def test_a_migration_that_lost_a_deadlock_is_tried_again(run: Callable[..., str]
 def test_a_database_between_two_releases_is_refused_with_the_remedy() -> None:
     with transaction.atomic(), connection.cursor() as cursor:
         cursor.execute("DELETE FROM django_migrations WHERE app = 'pricing' AND name >= '0020'")
-        with pytest.raises(CommandError, match=r"pricing\.0027_second_release.*migrate with release beb14174"):
+        with pytest.raises(CommandError, match=r"pricing\.0027_second_release.*with the second 0.1.0"):
             call_command("migrate", skip_checks=True, verbosity=0)
         transaction.set_rollback(True)
 

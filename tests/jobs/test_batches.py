@@ -192,7 +192,7 @@ def test_in_a_subscription_without_order_what_waits_stops_nothing(send: Any, one
     assert events(take(name="loose")) == ids[1:]
 
 
-def test_what_an_earlier_release_has_leased_is_left_to_it_and_its_key_waits(send: Any, one_partition: None) -> None:
+def test_what_another_worker_has_leased_is_left_to_it_and_its_key_waits(send: Any, one_partition: None) -> None:
     ids = send("a", "b", "a")
     with connection.cursor() as cursor:
         cursor.execute(
@@ -373,27 +373,6 @@ def test_a_partition_is_claimed_as_a_row_and_skipped_while_that_is_locked(send: 
         assert rows(lock, *partition()) == []
         batch.end()
     assert (len(ids), waiting()) == (1, [])
-
-
-def test_workers_of_the_second_release_and_ours_keep_each_other_out(send: Any, one_partition: None) -> None:
-    send("a")
-    theirs = f"SELECT pg_try_advisory_xact_lock({0x77696E65}, {partition().subscription << 15})"
-    with elsewhere() as other:
-        held = Open(other, lambda: rows(theirs))
-        assert take().messages == []
-        held.end()
-        batch = Open(other, lambda: batches.take(scan(), 1))
-        assert rows(theirs) == [(False,)]
-        batch.end()
-
-
-def test_partitions_that_the_second_release_has_added_get_their_rows(send: Any) -> None:
-    consumer = make_consumer("strict")
-    database.execute("DELETE FROM jobs_partition")
-    ids = send("a")
-    consumer.poller.poll(now=True)
-    consumer.run_once()
-    assert effects() == ids
 
 
 @pytest.mark.parametrize("first", [2**40 - 2, 2**41 - 3, 2**62])

@@ -71,7 +71,7 @@ def test_a_shorter_delay_does_not_overtake_a_longer_one_of_its_key():
     assert effects() == ids
 
 
-def test_what_the_second_release_has_delayed_hides_nothing_either(send):
+def test_a_delivery_that_waits_without_the_mark_hides_nothing_either(send):
     delay("loose", "k" * 100)
     Delivery.objects.update(delayed=False)
     due = send("k", type_="do_loosely")

@@ -56,7 +56,7 @@ def no_worker_waits_for_a_locked_partition() -> None:
 
 
 def a_batch_with_missing_deliveries_is_not_applied() -> None:
-    """A worker of an earlier release, which does not know the lock, leases the first message meanwhile."""
+    """A worker whose code declares the subscription as external leases the first message meanwhile."""
     first, second = send("a", "a", type_="thing.happened")
     with a_turn_stalled_after_its_snapshot("strict") as go_on:
         with connection.cursor() as cursor:

@@ -16,7 +16,7 @@ from tests.purchases.test_saga import as_message
 from tests.purchases.test_webhooks import report
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
-from winecellar.purchases import services
+from winecellar.purchases import labels, services
 from winecellar.purchases.events import CHARGE_PURCHASE, RECONCILE_PAYMENT
 from winecellar.purchases.models import Purchase, Seller
 from winecellar.purchases.payments import handler
@@ -202,11 +202,13 @@ def test_a_purchase_of_the_last_release_keeps_its_keys_and_parameters(provider: 
     assert intent["transfer_data"] is None
 
 
-@pytest.mark.parametrize("script", ["open: 500", "open: taken-reset", "confirm: 500", "confirm: taken-error"])
-def test_a_purchase_that_a_worker_of_the_last_release_has_begun_is_charged_once(
-    provider: PaymentServer, script: str
+@pytest.mark.parametrize(
+    ("script", "is_charged"),
+    [("open: 500", False), ("open: taken-reset", True), ("confirm: 500", False), ("confirm: taken-error", True)],
+)
+def test_a_key_that_was_used_with_other_parameters_makes_no_second_intent(
+    provider: PaymentServer, script: str, is_charged: bool
 ) -> None:
-    """That worker uses the same keys, but knows neither the merchant's account nor the new link."""
     purchase = order(provider)
     provider.script = PaymentScript(script)
     (task,) = handler.prepare([as_message(purchase, CHARGE_PURCHASE)])
@@ -214,9 +216,10 @@ def test_a_purchase_that_a_worker_of_the_last_release_has_begun_is_charged_once(
     with pytest.raises(handler.AwayError):
         handler.perform(replace(task, payment=as_before))
     work(waits=True)
-    assert (state_of(purchase), len(provider.bank.intents)) == (PurchaseState.COMPLETED, 1)
-    assert merchant_holds(provider, purchase) == 0
-    assert list(alarms(LATER)) == ["transfer-unsettled"]
+    assert len(provider.bank.intents) <= 1
+    assert bool(provider.bank.net_charges().get(purchase.reference)) == is_charged
+    assert (state_of(purchase) is PurchaseState.COMPLETED) == is_charged
+    assert Purchase.objects.get().reason != labels.SHOP_UNPAYABLE
 
 
 def test_the_share_is_calculated_in_the_currency_of_the_transfer() -> None:

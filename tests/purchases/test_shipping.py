@@ -12,9 +12,10 @@ from django.db import connection
 from django.test import Client
 from django.utils import timezone
 
+from jobs.testing import run_job
 from jobs.worker.worker import drain
 from tests.cast import person, wine
-from tests.purchases.cast import buy, buyer, check_books, state_of, stock, upkeep_now, work
+from tests.purchases.cast import buy, buyer, check_books, state_of, stock, work
 from tests.purchases.test_pages import read, signed_in
 from tests.purchases.test_webhooks import send
 from winecellar.cellars.models import Bottle
@@ -149,14 +150,15 @@ def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider:
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-def test_a_cancellation_that_a_worker_of_the_previous_release_ignored_is_carried_out(provider: PaymentServer) -> None:
+def test_a_cancellation_of_a_completed_sale_is_carried_out(provider: PaymentServer) -> None:
     purchase = paid(provider)
-    assert upkeep_now()[Event.COMPENSATE] == 0
+    run_job("cancelled-sales")
+    assert state_of(purchase) is PurchaseState.COMPLETED
     Purchase.objects.filter(pk=purchase.pk).update(canceled_at=timezone.now())
-    assert upkeep_now()[Event.COMPENSATE] == 1
+    run_job("cancelled-sales")
     work()
     assert state_of(purchase) is PurchaseState.REFUNDED
-    assert upkeep_now()[Event.COMPENSATE] == 0
+    run_job("cancelled-sales")
     check_books(provider, bottles={purchase.item_id: 12})
 
 

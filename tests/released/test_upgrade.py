@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from io import StringIO
 from types import SimpleNamespace
 from typing import Any
 
@@ -21,7 +22,10 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert
+from jobs.models import ScheduledJob, Subscription
+from jobs.queue import Partition, batches
 from jobs.scheduler.job import load_schedule
+from jobs.testing import run_job
 from pricing.corrections.services import undo
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import Correction, DailyPrice, Listing, Offer, PriceHistory, SigningSecret, SpecialOffer, Wine
@@ -31,8 +35,10 @@ from tests import databases
 from tests.feeds.server import database_url
 from tests.released import HERE, RELEASES, dumps
 from winecellar.accounts.models import Session, User
+from winecellar.accounts.sessions import HASH_LENGTH
 from winecellar.cellars import imports
 from winecellar.cellars.models import Bottle, Cellar
+from winecellar.upgrades import CONVERSIONS
 
 pytestmark = [pytest.mark.django_db, pytest.mark.promise]
 PERSON = "demo@winecellar.example"
@@ -188,12 +194,25 @@ def test_its_history_regains_the_shops_own_amounts(upgraded: Values) -> None:
     assert not Alert.objects.filter(includes_cases=True).exists()
 
 
-def test_for_a_day_the_first_release_can_read_new_sessions(upgraded: Values, request: pytest.FixtureRequest) -> None:
-    """It may still run beside this one, and does not look for the hashes of their keys as later releases do."""
+def test_no_session_is_stored_under_the_browsers_key(upgraded: Values) -> None:
     client = Client()
     client.force_login(User.objects.get(email=PERSON))
-    is_readable = Session.objects.filter(session_key=client.session.session_key).exists()
-    assert is_readable == (request.node.callspec.params["upgraded"] == "2be6da4")
+    assert not Session.objects.filter(session_key=client.session.session_key).exists()
+    run_job("session-keys")
+    assert {len(key) for key in Session.objects.values_list("session_key", flat=True)} == {HASH_LENGTH}
+
+
+def test_each_of_its_partitions_can_be_claimed(upgraded: Values) -> None:
+    for subscription in Subscription.objects.all():
+        assert all(batches.lock(Partition(subscription.pk, part)) for part in range(subscription.partitions))
+
+
+def test_each_conversion_is_planned_and_stops_after_one_run(upgraded: Values) -> None:
+    planned = ScheduledJob.objects.filter(name__in=[job.name for job in CONVERSIONS], retired_at=None)
+    assert planned.count() == len(CONVERSIONS)
+    for job in CONVERSIONS:
+        call_command("run_job", job.name, stdout=StringIO(), stderr=StringIO())
+    assert not planned.exists()
 
 
 def test_its_cellar_export_imports_to_the_same_cellar(upgraded: Values, request: pytest.FixtureRequest) -> None:

@@ -35,7 +35,7 @@ def _signer(address: EmailAddress) -> LinkSigner:
 
 
 def _find_by_earlier_key(key: str) -> EmailAddress | None:
-    """Reads a key of allauth, as earlier releases sent them. A link cannot be older than its account."""
+    """Reads a key of allauth, as sent links may have it. A link cannot be older than its account."""
     confirmation = EmailConfirmationHMAC.from_key(key)
     if confirmation is None:
         return None

@@ -59,7 +59,7 @@ class User(AbstractBaseUser, PermissionsMixin):
     currency = models.CharField(
         max_length=3, blank=True, db_default="", default="", help_text="Of prices on pages. Empty: the time zone's."
     )
-    random_id = models.UUIDField(null=True, default=uuid4, editable=False)  # empty if an earlier release created it
+    random_id = models.UUIDField(null=True, default=uuid4, editable=False)  # null in accounts older than the column
     country = models.CharField(
         max_length=2,
         blank=True,
@@ -138,7 +138,7 @@ class AccountMail(models.Model):
 class UnsentEmail(models.Model):
     """An email of a site without a provider (unsent_emails.py). Its text is encrypted, like that of AccountMail."""
 
-    # The migration adds a constraint with ON DELETE CASCADE, so that the previous release can erase accounts too.
+    # The migration adds the constraint itself, with ON DELETE CASCADE.
     user = models.ForeignKey(User, on_delete=models.CASCADE, null=True, related_name="+", db_constraint=False)
     to = models.TextField()
     message_id = models.TextField()

@@ -9,7 +9,7 @@ from django.conf import settings
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
-from winecellar.accounts import cache, sessions, unsent_emails
+from winecellar.accounts import cache, unsent_emails
 from winecellar.accounts.models import AccountMail, BlockedMailbox, Session
 
 BATCH = 5_000
@@ -19,7 +19,6 @@ def purge(run: Run) -> None:
     now = database.now()
     chunks = Chunks(run)
     chunks.repeat(lambda: _delete_expired_sessions(now), of="sessions removed")
-    chunks.repeat(lambda: sessions.hash_plain_keys(limit=BATCH), of="session keys hashed")
     expired_emails = AccountMail.objects.filter(wanted_until__lt=now)
     chunks.delete(expired_emails, of="mails removed", at_once=BATCH)
     chunks.once(lambda: unsent_emails.delete_old(now), of="unsent emails removed")

@@ -1,7 +1,7 @@
 """Stores sessions in the database, each with its user, under a hash of the browser's key. SESSION_ENGINE names it.
 
-Nobody who reads the table can sign in with it. Sessions that the previous release wrote keep working, and for a day
-after the upgrade new ones are written so that it can read them (see the migration).
+Nobody who reads the table can sign in with it. Rows under the key itself are found too, until the job `session-keys`
+has hashed them.
 """
 
 from __future__ import annotations
@@ -13,14 +13,10 @@ from django.conf import settings
 from django.contrib.auth import SESSION_KEY
 from django.contrib.sessions.backends.db import SessionStore as DatabaseStore
 from django.contrib.sessions.base_session import AbstractBaseSession
-from django.core.cache import cache
 from django.db import models
 from django.utils import timezone
 
-from jobs.lib.database import fetch_value
-
 HASH_LENGTH = 40  # of the column; a browser's key has 32 characters, so the two cannot be confused
-READABLE_BY_PREVIOUS_RELEASE = "sessions-readable-by-previous-release"  # in the cache while that release may run
 
 
 class Session(AbstractBaseSession):
@@ -39,13 +35,6 @@ class Session(AbstractBaseSession):
 def hash_key(session_key: str) -> str:
     """Returns the primary key of the row for a browser's key."""
     return hashlib.sha256(session_key.encode()).hexdigest()[:HASH_LENGTH]
-
-
-def hash_plain_keys(*, limit: int) -> int:
-    """Hashes keys that the previous release stored as they are; returns how many. The cookies stay valid."""
-    if cache.get(READABLE_BY_PREVIOUS_RELEASE):
-        return 0
-    return int(fetch_value("SELECT accounts_hash_sessions(%s)", [limit]))
 
 
 class SessionStore(DatabaseStore):
@@ -77,8 +66,7 @@ class SessionStore(DatabaseStore):
 
     def save(self, must_create: bool = False) -> None:
         if must_create and self.session_key:
-            is_plain = cache.get(READABLE_BY_PREVIOUS_RELEASE)
-            self._row_key = self.session_key if is_plain else hash_key(self.session_key)
+            self._row_key = hash_key(self.session_key)
         super().save(must_create)
 
     def create_model_instance(self, data: dict[str, Any]) -> Session:

@@ -255,7 +255,7 @@ class Valuation(models.Model):
         help_text="Bottles without a known value. They are not part of the total."
     )
     is_converted = models.BooleanField(
-        null=True, help_text="Whether a part of the value was in another currency. Null in earlier releases."
+        null=True, help_text="Whether a part of the value was in another currency. Null if it was valued in dollars."
     )
     valued_at = models.DateTimeField(db_default=Now())
     factor = Decimal(1)  # not a column: the conversion factor, if selectors changed the currency
@@ -291,7 +291,7 @@ class ValuationLines(models.Model):
     currencies = ArrayField(
         models.CharField(max_length=3, null=True),
         null=True,
-        help_text="In which the prices or estimates were stated. Null if an earlier release wrote the row.",
+        help_text="In which the prices or estimates were stated. Null if that was not recorded.",
     )
 
     def __str__(self) -> str:

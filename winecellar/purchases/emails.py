@@ -131,7 +131,7 @@ class PurchaseEmail:
     def message_name(self) -> str:
         if self.nonce:
             return f"{self.reference}-{self.nonce}-{self.kind}"
-        # An earlier release has queued this one, and may have sent it under this name.
+        # One without a nonce may already have been sent under this name.
         return f"{self.reference}-{self.id}-tracking" if self.kind == Kind.TRACKING else f"{self.reference}-{self.kind}"
 
 

@@ -1,7 +1,7 @@
 """Defines the commands of a purchase. Their bodies hold ids only, no addresses or amounts.
 
-The subscription `purchase-payment` handles the first five, `purchase-mail` the others. Work that earlier releases do
-not know has a command of its own, which waits for a newer worker.
+The subscription `purchase-payment` handles the first five, `purchase-mail` the others. Give new work a command of its
+own, so that it waits for a worker that knows it.
 """
 
 from pricing.event_schemas import Schema, contract, event

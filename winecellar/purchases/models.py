@@ -39,7 +39,7 @@ def new_reference() -> str:
 
 
 def order_url(reference: str) -> str:
-    """Returns the link to a purchase for emails and banks. An earlier release shows the list of purchases there."""
+    """Returns the link to a purchase for emails and banks."""
     return f"{settings.SITE_URL}{reverse('purchases')}?order={reference}"
 
 
@@ -48,7 +48,7 @@ class Seller(models.Model):
 
     merchant = models.OneToOneField(Merchant, on_delete=models.CASCADE, primary_key=True, related_name="seller")
     orders_to = models.EmailField("email address for orders", help_text="Receives an email for each paid purchase.")
-    # Sellers of earlier releases sell only what an operator has entered.
+    # Off for sellers that are older than the column: they sell only what an operator has entered.
     stock_from_feed = models.BooleanField(
         "use stock from feeds",
         default=True,
@@ -212,7 +212,7 @@ class Purchase(models.Model):
     shipping = models.DecimalField(max_digits=AMOUNT_DIGITS, decimal_places=PRICE_DECIMALS, default=0, db_default=0)
     amount = models.DecimalField(max_digits=AMOUNT_DIGITS, decimal_places=PRICE_DECIMALS)
     currency = models.CharField(max_length=3)
-    # Empty in purchases of earlier releases, whose merchants ask for it.
+    # Empty in purchases that are older than the column. Their merchants ask for it.
     ship_to = models.TextField("delivery address", blank=True, default="", db_default="")
     is_address_erased = models.BooleanField(default=False, db_default=False)
     shipped_at = models.DateTimeField(null=True, help_text="When the merchant confirmed that the bottles were sent.")
@@ -277,7 +277,7 @@ class Purchase(models.Model):
                 fields=["changed_at"],
                 condition=~HAS_ENDED,
             ),
-            # Purchases that were completed despite a cancellation, for the scheduled job. Very rare.
+            # Purchases that were completed despite a cancellation, for the job `cancelled-sales`.
             models.Index(
                 name="purchases_canceled",
                 fields=["id"],
@@ -309,7 +309,7 @@ class Purchase(models.Model):
 
     @property
     def is_unshipped(self) -> bool:
-        """Returns whether the merchant still has the bottles. False for earlier releases, which did not track it."""
+        """Returns whether the merchant still has the bottles. False for a purchase without a delivery address."""
         return (bool(self.ship_to) or self.is_address_erased) and self.shipped_at is None and self.arrived_at is None
 
     @property

@@ -20,7 +20,7 @@ from jobs.scheduler.chunks import delete_first
 from jobs.scheduler.job import Run
 from winecellar.purchases.erasure import forget_buyers
 from winecellar.purchases.events import RECONCILE_PAYMENT
-from winecellar.purchases.models import AWAITS_SHIPPING, UNSETTLED, Dispute, ProviderReport, Purchase
+from winecellar.purchases.models import UNSETTLED, Dispute, ProviderReport, Purchase
 from winecellar.purchases.state_machine import RESERVES, DisputeState, Event, PurchaseState
 from winecellar.purchases.transitions import StepResult, apply, lock_purchases, purchase_command
 
@@ -47,8 +47,6 @@ def due(now: datetime) -> dict[Event, Q]:
     unanswered = [PurchaseState.LAPSED.value, PurchaseState.CALLING_OFF.value, PurchaseState.REFUNDING.value]
     return {
         Event.RESERVATION_EXPIRED: Q(state__in=[state.value for state in RESERVES], reserved_until__lte=now),
-        # A worker of the previous release, which does not know this kind of cancellation, has completed these.
-        Event.COMPENSATE: AWAITS_SHIPPING & Q(canceled_at__isnull=False),
         Event.ESCALATED: Q(state__in=unanswered, changed_at__lte=now - settings.PAYMENT_ESCALATE_AFTER)
         & ~Q(dispute=DisputeState.OPEN.value),
     }
@@ -64,7 +62,7 @@ def apply_due(event: Event, is_due: Q, *, now: datetime) -> int:
 def reconcile(run: Run) -> None:
     """Has unsettled payments and unfinished disputes looked up, in case a webhook was lost or a reversal refused."""
     unsettled = Purchase.objects.filter(UNSETTLED)
-    # Workers of beb14174 store a dispute without booking it.
+    # A dispute can be stored without having been booked.
     is_unbooked = Q(checked_at=None) | Q(checked_at__lt=F("reported_at"))
     disputes = Dispute.objects.filter(is_unbooked | Q(purchase__dispute=DisputeState.OPEN.value))
     with run.fenced():

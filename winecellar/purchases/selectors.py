@@ -265,7 +265,7 @@ def list_purchases(*, user_id: int, before: int | None) -> PurchaseHistory:
 def list_deliveries(user_id: int | None) -> list[tuple[Purchase, str]]:
     """Returns a person's paid purchases that have not arrived, with their state. One query.
 
-    Purchases of earlier releases are left out: their arrival was not recorded.
+    Those without a delivery address are left out: their arrival is not recorded.
     """
     sold = Purchase.objects.filter(buyer_id=user_id, state__in=[state.value for state in SOLD], canceled_at=None)
     on_the_way = sold.filter(arrived_at=None).exclude(ship_to="", shipped_at=None).order_by("pk")

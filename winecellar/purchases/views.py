@@ -102,7 +102,7 @@ def purchase_page(request: HttpRequest, pk: int) -> HttpResponse:
         status = selectors.get_purchase_status(user_id=request.user.pk, pk=pk)
     except Purchase.DoesNotExist as error:
         raise Http404("Purchase not found") from error
-    if "payment_intent" in request.GET:  # back from the bank, for an order of an earlier release
+    if "payment_intent" in request.GET:  # back from the bank, for an order without a `return_url`
         services.check_payment_now(purchase=status.purchase)
         return redirect("purchase", pk=pk)
     page = "purchases/_status.html" if "standing" in request.GET else "purchases/detail.html"
@@ -201,7 +201,7 @@ def card_begin(request: HttpRequest) -> HttpResponse:
         return redirect(_next_page(request))
     if "redirect" in request.POST and settings.PAYMENTS and address.startswith(f"{settings.PAYMENTS.card_origin}/"):
         return redirect(address)
-    # The form's CSP would block a redirect: its page is of an earlier release, or the provider uses another domain.
+    # The form's CSP would block a redirect: its page does not allow the provider, or the provider uses another domain.
     return HttpResponse(headers={"Refresh": f"0; url={address}"})
 
 

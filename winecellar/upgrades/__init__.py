@@ -11,7 +11,7 @@ from collections.abc import Callable
 from datetime import timedelta
 
 from jobs.scheduler.job import Job, Run
-from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages
+from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
@@ -23,4 +23,6 @@ CONVERSIONS = [
     conversion("waiting-prices", held_prices.release_waiting),
     conversion("history-amounts", amounts.restore_amounts),
     conversion("private-pages", pages.make_pages_private),
+    conversion("session-keys", sessions.hash_keys),
+    conversion("cancelled-sales", purchases.cancel_sales),
 ]

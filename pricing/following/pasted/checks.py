@@ -82,7 +82,7 @@ def last_variant(followed: FollowedBottle) -> Variant | None:
 def _download(source: PriceSource) -> tuple[Reading, str]:
     if hosts.is_blocked(source.address):
         raise UnreadablePageError(labels.PAGE_BLOCKED)
-    etag = source.etag if source.product and not source.cached_pages else ""  # an older release keeps whole pages
+    etag = source.etag if source.product and not source.cached_pages else ""  # else the ETag is the cached page's
     page = fetch(source.address, accept="text/html", max_bytes=MAX_BYTES, etag=etag, obeys_robots=True, priority=True)
     if (host := sources.host_of(page.url)) != sources.host_of(source.address):
         raise UnreadablePageError(labels.LEADS_ELSEWHERE.format(host=host))

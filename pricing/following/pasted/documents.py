@@ -28,7 +28,7 @@ _TEXTS = {"title": "name"} | {name: name for name in _SAME_NAMES}  # fields of R
 
 
 def source_id(page_id: int | str, variant: str = "") -> str:
-    """Earlier releases had one listing for a page, without a `variant`."""
+    """Without a `variant`, it is the ID of a listing for the whole page."""
     return f"{PREFIX}{page_id}/{variant}".rstrip("/")
 
 

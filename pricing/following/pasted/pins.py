@@ -36,7 +36,7 @@ class Pin:
 
     reading: Reading
     variant: Variant
-    is_provisional: bool = False  # it was made from a listing of an earlier release
+    is_provisional: bool = False  # it was made from a listing, without reading the page
     has_met_rivals: bool = False  # since then, the page has had offers that only their prices told apart
 
 

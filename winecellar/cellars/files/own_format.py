@@ -15,7 +15,7 @@ from pricing.exports.formulas import escape_formula
 from winecellar.cellars.files.parsed_rows import BottleDetails, Lot
 
 KEYS = "Winecellar keys"
-# Each column with its kind, and the field of BottleDetails that it holds. The first release lacked the last five.
+# Each column with its kind, and the field of BottleDetails that it holds. An export may lack the last five.
 COLUMNS = {
     KEYS: ("keys", ""),
     "Quantity": ("quantity", ""),

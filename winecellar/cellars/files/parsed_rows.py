@@ -25,7 +25,7 @@ MAX_LENGTHS = {
 MAX_NOTE_LENGTH = 10_000
 MAX_RATING = 100
 
-# The prefixes of keys. Earlier releases also wrote “list:” and “bottles:”, which now count like LISTED_KEY.
+# The prefixes of keys. Stored and exported keys may also have “list:” and “bottles:”, which count like LISTED_KEY.
 BARCODE_KEY, PURCHASE_KEY = "inventory:", "purchase:"  # a bottle with a number in its file
 LISTED_KEY = "row:"  # any other bottle of a file
 CONSUMED_KEY = "consumed:"  # a bottle that was consumed before it was imported

@@ -69,7 +69,7 @@ def convert_valuations(valuations: Iterable[Valuation], currency: str) -> list[V
             rate = Decimal(nights[row.day].rates[currency])
             row.factor = rate / row.usd_rate
             row.currency, row.usd_rate, row.value = currency, rate, Converted(_round(row.value * row.factor))
-        elif row.is_converted or (row.is_converted is None and currency != USD):  # earlier releases valued in dollars
+        elif row.is_converted or (row.is_converted is None and currency != USD):  # None: valued in dollars
             row.value = Converted(row.value)
         converted.append(row)
     return converted

@@ -174,7 +174,7 @@ def current_listings() -> list[MarketListing]:
     offers = (offer for model in (Offer, SpecialOffer) for offer in model.objects.filter(wine__retired_at=None))
     prices = {(offer.wine_id, offer.merchant_id, offer.terms): stated_price(offer) for offer in offers}
     return [
-        # The demo of an earlier release had all prices in dollars.
+        # A stored demo may have all prices in dollars.
         replace(listing, current_price=price.amount if price.currency == listing.currency else None)
         for listing in catalogue.listings()
         if (price := prices.get(listing.key))

@@ -158,7 +158,7 @@ def _payment_of(purchase: Purchase, *, is_disputed: bool) -> Payment:
         method_id=purchase.method_id,
         description=f"{purchase.quantity} × {purchase.wine_name}, {purchase.merchant_name}",
         intent_id=purchase.intent_id,
-        # A request that an earlier release has begun must be repeated as it was.
+        # Without a stored URL, the request may have been sent with this one, and must be repeated as it was.
         return_url=purchase.return_url or settings.SITE_URL + reverse("purchase", args=[purchase.pk]),
         seller_account=purchase.seller_account,
         commission=purchase.commission,

@@ -40,7 +40,7 @@ from winecellar.purchases.payments.stripe_errors import (
 from winecellar.purchases.payments.stripe_objects import explain, is_disputed, to_status
 
 stripe.enable_telemetry = False  # would send the duration of each request with the next one
-# Includes the fee and the refunds in the answer. Earlier releases confirm with the same list under the same key.
+# Includes the fee and the refunds in the answer. A request that is repeated under its key must have the same list.
 _EXPAND = ["latest_charge.balance_transaction", "latest_charge.refunds"]
 _EXPAND_TRANSFER = [*_EXPAND, "latest_charge.transfer", "latest_charge.application_fee"]
 
@@ -79,10 +79,7 @@ class StripePayments:
         except MissingResourceError:
             return PaymentStatus(Charge.DECLINED, "", reason=labels.UNKNOWN_CARD)
         except KeyReusedError:
-            if not payment.seller_account:
-                raise
-            # A worker of beb14174 has begun, without the merchant's account. Another key could make a second intent.
-            return self.open(replace(payment, seller_account=""))
+            raise  # an intent may exist, so the purchase must not count as cancelled
         except RefusedRequestError as error:
             if not payment.seller_account:
                 raise
@@ -92,13 +89,7 @@ class StripePayments:
         def confirm(key: str) -> Any:
             # The buyer may have to confirm with their bank, which then returns them to `return_url`.
             request: Any = {"return_url": payment.return_url, "expand": _expand(payment)}
-            try:
-                return to_status(self._client.v1.payment_intents.confirm(intent_id, request, {"idempotency_key": key}))
-            except stripe.IdempotencyError as error:
-                if error.http_status == 409:
-                    raise
-                # A worker of beb14174 has used the key with its own `return_url`. Confirming with the next is safe.
-                raise ReplayedError from error
+            return to_status(self._client.v1.payment_intents.confirm(intent_id, request, {"idempotency_key": key}))
 
         def find_outcome() -> PaymentStatus | None:
             status = self._retrieve(payment, intent_id)
@@ -112,6 +103,8 @@ class StripePayments:
             return self._retrieve(payment, intent_id)
         except MissingResourceError:
             return PaymentStatus(Charge.DECLINED, intent_id, reason=labels.UNKNOWN_CARD)
+        except KeyReusedError:
+            raise  # no fault of the merchant's account
         except RefusedRequestError as error:
             if not payment.seller_account:
                 raise
