@@ -12,7 +12,6 @@ from alerts import labels
 from alerts.labels import CheckInterval
 from alerts.models import Alert, EmailPreference
 from jobs.lib.database import fetch_tuples
-from pricing.offers.store import ALL_OFFERS
 
 IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
 # How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
@@ -21,7 +20,7 @@ INTERVALS = f"""
 WITH wanted (wine_id, merchant_id, any_vintage) AS ({{wanted}})
 SELECT CASE WHEN is_followed THEN 'daily' WHEN has_page THEN 'page'
             WHEN is_paused OR stopped_at >= seen_at THEN 'never' ELSE 'continuous' END
-FROM wanted JOIN {ALL_OFFERS} offer
+FROM wanted JOIN pricing_anyoffer offer
   ON offer.wine_id = wanted.wine_id AND offer.merchant_id = coalesce(wanted.merchant_id, offer.merchant_id)
 CROSS JOIN LATERAL (
     SELECT bool_or({IS_CHECKED} AND kind <> 'page') AS is_followed, bool_or({IS_CHECKED}) AS has_page,
@@ -30,7 +29,7 @@ CROSS JOIN LATERAL (
 ) source
 UNION
 SELECT 'daily' FROM wanted
-WHERE (any_vintage OR NOT EXISTS (SELECT FROM {ALL_OFFERS} offer WHERE offer.wine_id = wanted.wine_id))
+WHERE (any_vintage OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))
   AND EXISTS (SELECT FROM pricing_pricesource
               WHERE merchant_id = coalesce(wanted.merchant_id, merchant_id) AND kind <> 'page'
                 AND followed_at IS NOT NULL AND {IS_CHECKED})

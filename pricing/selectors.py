@@ -10,7 +10,7 @@ from django.db.models.functions import Coalesce
 
 from pricing.currencies.display_currency import current_reader
 from pricing.history.observations import load_observations
-from pricing.models import Wine, offers_on
+from pricing.models import AnyOffer, Wine
 from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps
 from pricing.offers.selectors import CurrentOffer, load_offers
 from pricing.shopper import Shopper
@@ -114,5 +114,6 @@ def wine_prices(
 def shop_url(*, wine_id: str, merchant_name: str, terms: str = PLAIN) -> str:
     """Returns the address of an offer's page at a merchant, or of its website; "" without either: 1 query."""
     wine = Wine.objects.filter(pk=wine_id).values(current=Coalesce("merged_into", "pk", output_field=CharField()))
-    offer = offers_on(terms).filter(wine__in=wine, merchant__name=merchant_name).select_related("merchant").first()
+    offers = AnyOffer.objects.filter(wine__in=wine, merchant__name=merchant_name, terms=terms)
+    offer = offers.select_related("merchant").first()
     return (offer.url or offer.merchant.website) if offer else ""

@@ -99,7 +99,14 @@ MANAGE_COMMAND = setups.manage_command(SETUP)
 RUNBOOK_COMMANDS = setups.runbook_commands(SETUP)
 RUNBOOKS = BASE_DIR / ("docs/runbooks" if embedded_postgres.is_checkout() else "winecellar/runbooks")
 BACKUP_APPLICATIONS = ["winecellar-backup"]  # the nightly dump
-HOT_TABLES = ["jobs_delivery", "processed_messages", "pricing_offer", "pricing_wine", "alerts_alert"]
+HOT_TABLES = [
+    "jobs_delivery",
+    "processed_messages",
+    "pricing_offer",
+    "pricing_specialoffer",
+    "pricing_wine",
+    "alerts_alert",
+]
 # Servers, as host:port, that requests to users' and merchants' URLs may reach although their addresses are not public.
 # Only for tests and demos: in production it would open our own network to everybody who can enter a URL.
 ALLOWED_PRIVATE_SERVERS = env.parts("ALLOWED_PRIVATE_SERVERS", list, default=[], example="127.0.0.1:8026")

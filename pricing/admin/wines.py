@@ -24,7 +24,7 @@ from pricing import labels
 from pricing.catalogues import wine_tables
 from pricing.countries import COUNTRIES
 from pricing.listings import wines
-from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, Offer, PriceHistory, SpecialOffer, Wine
+from pricing.models import Availability, HeldPrice, LikelyDuplicate, Merchant, PriceHistory, Wine
 from pricing.names import codes
 from pricing.offers import release_held_prices
 from pricing.offers.services import UnknownWineError
@@ -123,22 +123,6 @@ class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     def save_model(self, request: HttpRequest, obj: Wine, form: forms.ModelForm, change: bool) -> None:  # type: ignore[type-arg]
         super().save_model(request, obj, form, change)
         wines.describe(wines=[obj], now=timezone.now())
-
-
-@admin.register(Offer)
-class OfferAdmin(ReadOnlyAdmin):
-    list_display = (
-        *("wine", "merchant", "price_usd", "native_price", "native_currency"),
-        *("occurred_at", "seen_at", "withdrawn_at"),
-    )
-    list_filter = ("merchant",)
-    list_select_related = ("wine", "merchant")
-    search_fields = ("wine__id", "wine__name")
-
-
-@admin.register(SpecialOffer)
-class SpecialOfferAdmin(OfferAdmin):
-    list_display = ("wine", "merchant", "terms", *OfferAdmin.list_display[2:], "case_price")  # type: ignore[assignment]
 
 
 @admin.display(description="event", ordering="event_id")

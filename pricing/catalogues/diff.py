@@ -51,12 +51,8 @@ hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability,
 # The offer on a listing's terms, with the amount that the merchant asks for the listing.
 CURRENCY = f"CASE native_currency WHEN '' THEN '{PRICE_CURRENCY}' ELSE native_currency END AS currency"
 OFFER = f"""
-SELECT ctid, id, wine_id, seen_at, withdrawn_at, coalesce(native_price, price_usd) AS price, {CURRENCY}
-FROM pricing_offer WHERE l.terms = '' AND wine_id = l.wine_id AND merchant_id = l.merchant_id
-UNION ALL
-SELECT ctid, id, wine_id, seen_at, withdrawn_at, coalesce(case_price, native_price, price_usd), {CURRENCY}
-FROM pricing_specialoffer
-WHERE l.terms <> '' AND wine_id = l.wine_id AND merchant_id = l.merchant_id AND terms = l.terms
+SELECT ctid, wine_id, seen_at, withdrawn_at, coalesce(case_price, native_price, price_usd) AS price, {CURRENCY}
+FROM pricing_anyoffer WHERE wine_id = l.wine_id AND merchant_id = l.merchant_id AND terms = l.terms
 """  # noqa: S608  (constants)
 # If several listings in the file have the same offer, the cheapest sets it. If they have several currencies, it is
 # the one that was cheapest when one of them last changed, since exchange rates move every day.
@@ -90,21 +86,15 @@ OR l.unclear = '' AND EXISTS (
               AND names @> ARRAY[split_part(l.name, '{BEFORE_PACK}', 1)]
       )))
 """  # noqa: S608  (constants)
-CONFIRM = """
-UPDATE {table} o SET seen_at = %(as_of)s
-FROM compared c
-WHERE o.ctid = c.offer_ctid AND {terms} AND c.state = 'same' AND o.seen_at = c.seen_at AND o.seen_at < %(as_of)s
-  AND (SELECT count(*) FROM locked) >= 0
-RETURNING o.id
-"""
 #   compared   the window's rows with their listings, offers and states. The LIMIT 1 on unique rows keeps the planner
 #              from joining by a scan of all listings for each window.
 #   locked     the wines whose offers are confirmed, locked in the same order everywhere
-#   confirmed  those offers in both tables, except the ones that changed while we waited for a lock
+#   confirmed  those offers, except the ones that changed while we waited for a lock. A ctid is unique only in the
+#              partition of its terms
 # The result has all rows that are not simply unchanged, and those whose offer could not be confirmed.
 COMPARE = f"""
 WITH compared AS MATERIALIZED (
-    SELECT s.n, s.details, s.price_digest, o.id AS offer_id, o.ctid AS offer_ctid, o.wine_id, o.seen_at, l.terms,
+    SELECT s.n, s.details, s.price_digest, o.ctid AS offer_ctid, o.wine_id, o.seen_at, l.terms,
            l.file_said IS NOT DISTINCT FROM s.details AS same_details,
            CASE WHEN l.file_said IS DISTINCT FROM s.details OR l.file_asked IS DISTINCT FROM s.price_digest
                     THEN 'differs'
@@ -124,15 +114,19 @@ locked AS MATERIALIZED (
         SELECT wine_id FROM compared WHERE state = 'same' AND seen_at < %(as_of)s))
     ORDER BY id FOR NO KEY UPDATE
 ),
-confirmed AS ({CONFIRM.format(table="pricing_offer", terms="c.terms = ''")}),
-confirmed_special AS ({CONFIRM.format(table="pricing_specialoffer", terms="c.terms <> ''")})
+confirmed AS (
+    UPDATE pricing_anyoffer o SET seen_at = %(as_of)s
+    FROM compared c
+    WHERE o.terms = c.terms AND o.ctid = c.offer_ctid AND c.state = 'same' AND o.seen_at = c.seen_at
+      AND o.seen_at < %(as_of)s AND (SELECT count(*) FROM locked) >= 0
+    RETURNING o.wine_id, o.terms
+)
 SELECT n, CASE state WHEN 'same' THEN 'differs' ELSE state END, same_details, details, price_digest,
        CASE state WHEN 'unmatched' THEN reason ELSE '' END
 FROM compared
 WHERE state <> 'same'
-   OR (seen_at < %(as_of)s AND CASE terms
-       WHEN '' THEN NOT EXISTS (SELECT FROM confirmed c WHERE c.id = compared.offer_id)
-       ELSE NOT EXISTS (SELECT FROM confirmed_special c WHERE c.id = compared.offer_id) END)
+   OR (seen_at < %(as_of)s AND NOT EXISTS (
+       SELECT FROM confirmed c WHERE c.wine_id = compared.wine_id AND c.terms = compared.terms))
 ORDER BY n
 """  # noqa: S608  (constants)
 PREVIEW = f"""

@@ -8,7 +8,6 @@ holds the locks of listings and wines.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any, TypedDict
@@ -23,14 +22,15 @@ from pricing.corrections import rules
 from pricing.currencies import exchange_rates
 from pricing.events import CORRECTION_ATTRIBUTE, SENT_WINE_ATTRIBUTE
 from pricing.history.moved_prices import WinePriceEvent
-from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, offers_on
+from pricing.models import AnyOffer, HeldPrice, Listing, Merchant
 from pricing.models.offer_details import UNKNOWN_DETAILS
 from pricing.names.listed import observe
 from pricing.offers.services import record_observations
 from pricing.price_rules import PRICE_FIELDS, PriceObservation
 
 INSTANT = timedelta(microseconds=1)
-AnyOffer = Offer | SpecialOffer
+# What a correction's record keeps of an offer.
+OFFER_FIELDS = [field for field in AnyOffer._meta.concrete_fields if field.name != "id_in_partition"]
 
 
 class ShopRecord(TypedDict):
@@ -110,7 +110,9 @@ class ShopMove:
             held=self._move_held_prices(),
             offers={side.wine_id: dump(side.offer) for side in (source, target) if side.offer},
         )
-        offers = offers_on(self.terms).filter(merchant=self.merchant, wine__in=[source.wine_id, target.wine_id])
+        offers = AnyOffer.objects.filter(
+            merchant=self.merchant, terms=self.terms, wine__in=[source.wine_id, target.wine_id]
+        )
         if not self.is_divided and target.offer is None:
             offers.update(wine=target.wine_id)
             return record
@@ -170,8 +172,8 @@ class ShopMove:
         self, offer: AnyOffer, wine_id: str, events: Sequence[WinePriceEvent], correction_id: int, now: datetime
     ) -> list[str]:
         """Saves an offer, and publishes what its wine's history needs to end with it. Returns the events' IDs."""
-        offer = copy(offer)
-        offer.pk, offer.merchant, offer.wine_id = None, self.merchant, wine_id
+        offer = AnyOffer(**{field.attname: getattr(offer, field.attname) for field in OFFER_FIELDS})
+        offer.merchant, offer.wine_id = self.merchant, wine_id
         last_at = max((each.at for each in events), default=offer.occurred_at)
         if offer.withdrawn_at:
             offer.withdrawn_at, offer.seen_at = max(offer.withdrawn_at, last_at), max(offer.seen_at, last_at)
@@ -195,7 +197,7 @@ class ShopMove:
             offer.save()
         availability = max((each for each in events if each.is_availability), key=lambda each: each.at, default=None)
         if availability and availability.price_usd is None:  # it was the other listing that went out of stock
-            saved = offers_on(self.terms).filter(merchant=self.merchant, wine=wine_id)
+            saved = AnyOffer.objects.filter(merchant=self.merchant, terms=self.terms, wine=wine_id)
             saved.update(withdrawn_at=since, seen_at=since)
             published += publish(since + INSTANT)
         return published
@@ -215,9 +217,8 @@ def record_key(merchant_id: str, terms: str) -> str:
 
 
 def list_offers(wine_ids: Collection[str]) -> list[AnyOffer]:
-    """Returns the wines' offers on any terms, with their merchants: 2 queries."""
-    plain = Offer.objects.filter(wine__in=wine_ids).select_related("merchant")
-    return [*plain, *SpecialOffer.objects.filter(wine__in=wine_ids).select_related("merchant")]
+    """Returns the wines' offers with their merchants, those on plain terms first: 1 query."""
+    return list(AnyOffer.objects.filter(wine__in=wine_ids).select_related("merchant").order_by("terms"))
 
 
 def find_senders(events: Sequence[WinePriceEvent]) -> dict[str, str]:
@@ -266,13 +267,11 @@ def _observe(offer: AnyOffer) -> PriceObservation:
 
 
 def make_offer(terms: str, values: Mapping[str, Any]) -> AnyOffer:
-    """Returns an unsaved offer in the table for these terms, with those of the values that it has columns for."""
-    model = SpecialOffer if terms else Offer
-    values = {**values, "terms": terms}
-    fields = [field for field in model._meta.concrete_fields if field.attname in values]
-    return model(**{field.attname: field.to_python(values[field.attname]) for field in fields})
+    """Returns an unsaved offer with those of the values that it has fields for."""
+    known = {field.attname: field.to_python(values[field.attname]) for field in OFFER_FIELDS if field.attname in values}
+    return AnyOffer(**known | {"terms": terms})
 
 
 def dump(offer: AnyOffer) -> dict[str, str | None]:
-    values = {field.attname: getattr(offer, field.attname) for field in offer._meta.concrete_fields}
+    values = {field.attname: getattr(offer, field.attname) for field in OFFER_FIELDS}
     return {name: None if value is None else str(value) for name, value in values.items()}

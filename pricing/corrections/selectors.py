@@ -9,8 +9,8 @@ from urllib.parse import urlsplit
 
 from django.db.models import Count, Min, Q, QuerySet
 
-from pricing.corrections.offers import AnyOffer, list_offers
-from pricing.models import Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
+from pricing.corrections.offers import list_offers
+from pricing.models import AnyOffer, Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from pricing.search import query as search_query
 
 MAX_REPORTS = 50

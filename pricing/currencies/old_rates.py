@@ -19,7 +19,8 @@ ALARM = "rates-old"
 OFFERS_PER_MERCHANT = 100  # nearly every merchant has one currency, and the monitor must not read all offers
 OFFER_CURRENCIES = """
 SELECT DISTINCT offer.native_currency FROM pricing_merchant merchant CROSS JOIN LATERAL (
-    SELECT native_currency FROM pricing_offer WHERE merchant_id = merchant.id AND withdrawn_at IS NULL LIMIT %(limit)s
+    SELECT native_currency FROM pricing_anyoffer WHERE merchant_id = merchant.id AND withdrawn_at IS NULL
+    LIMIT %(limit)s
 ) offer
 """
 ListCurrencies = Callable[[], Iterable[str]]

@@ -16,7 +16,6 @@ from pricing.constants import LARGEST_PRICE
 from pricing.currencies.display_currency import current_reader
 from pricing.models import BiggestDrop
 from pricing.offers.selectors import EARLIER_PRICE, CurrentOffer, load_offers
-from pricing.offers.store import ALL_OFFERS
 from pricing.shopper import Shopper
 from pricing.times import WEEK
 
@@ -26,7 +25,7 @@ NOTABLE_PERCENT = 1  # among a person's own
 WINES_AT_ONCE = 2_000
 # A best price can have fallen only where an offer is new or cheaper than it was, and the wine had a price before.
 CANDIDATES = f"""
-SELECT DISTINCT offer.wine_id FROM {ALL_OFFERS} offer JOIN pricing_wine wine ON wine.id = offer.wine_id
+SELECT DISTINCT offer.wine_id FROM pricing_anyoffer offer JOIN pricing_wine wine ON wine.id = offer.wine_id
 LEFT JOIN {EARLIER_PRICE} ON true
 WHERE offer.occurred_at > %(earlier)s AND offer.withdrawn_at IS NULL AND wine.retired_at IS NULL {{condition}}
   AND CASE WHEN earlier.native_currency = offer.native_currency

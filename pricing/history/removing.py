@@ -6,11 +6,10 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from django.db import transaction
-from django.db.models import Q
 
 from pricing.history import daily_store
 from pricing.history.price_history import PRICE_COLUMNS
-from pricing.models import Offer, PriceHistory, RemovedPrice, SpecialOffer
+from pricing.models import AnyOffer, PriceHistory, RemovedPrice
 
 REMOVED_FIELDS = PRICE_COLUMNS.split(", ")
 
@@ -29,8 +28,7 @@ def remove_prices(*, wine_id: str, event_ids: Sequence[str], now: datetime) -> l
         removed = [RemovedPrice(removed_at=now, **row) for row in found.order_by("observed_at").values(*REMOVED_FIELDS)]
         if missing := set(event_ids) - {row.event_id for row in removed}:
             raise NotRemovedError(f"The history of {wine_id} has no price with the event ID {min(missing)}.")
-        is_current = Q(wine=wine_id, event_id__in=event_ids, withdrawn_at=None)
-        current = Offer.objects.filter(is_current).first() or SpecialOffer.objects.filter(is_current).first()
+        current = AnyOffer.objects.filter(wine=wine_id, event_id__in=event_ids, withdrawn_at=None).first()
         if current is not None:
             raise NotRemovedError(
                 f"{current.event_id} is the current price of {current.merchant_id}. "

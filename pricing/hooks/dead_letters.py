@@ -12,13 +12,13 @@ from jobs.hooks import DeadLetterMessage, RawSource
 from jobs.lib.time_format import utc
 from pricing import labels
 from pricing.catalogues.row_source import read_excerpt
-from pricing.corrections.offers import AnyOffer, list_offers
+from pricing.corrections.offers import list_offers
 from pricing.events import AVAILABILITY_TYPES, LATE_TYPES
 from pricing.feeds import raw_requests
 from pricing.following.webhooks import intake
 from pricing.hooks.event_history import catalogue_file_fact
 from pricing.hooks.fields import PRICES, raw_body_id, read_id, read_time_of, terms_of
-from pricing.models import CatalogueFile, RawBody
+from pricing.models import AnyOffer, CatalogueFile, RawBody
 
 MAX_SHOWN_LENGTH = 20_000
 FROM_MERCHANTS = (*PRICES, *AVAILABILITY_TYPES, intake.UNREADABLE)

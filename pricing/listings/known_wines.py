@@ -39,8 +39,7 @@ FROM pricing_winealias WHERE wine_id = ANY (%(ids)s) ORDER BY id
 LOAD_PRICES = f"""
 SELECT wine_id, currency, price::float / coalesce(pack, 1) FROM pricing_listing
 WHERE wine_id = ANY (%(ids)s) AND price IS NOT NULL
-UNION SELECT wine_id, '{PRICE_CURRENCY}', price_usd::float FROM pricing_specialoffer WHERE wine_id = ANY (%(ids)s)
-UNION SELECT wine_id, '{PRICE_CURRENCY}', price_usd::float FROM pricing_offer WHERE wine_id = ANY (%(ids)s)
+UNION SELECT wine_id, '{PRICE_CURRENCY}', price_usd::float FROM pricing_anyoffer WHERE wine_id = ANY (%(ids)s)
 """  # noqa: S608
 INSERT_KEYS = """
 INSERT INTO pricing_winekey (key, wine_id) SELECT * FROM unnest(%s::bigint[], %s::text[]) ON CONFLICT DO NOTHING

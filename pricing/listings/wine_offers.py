@@ -12,16 +12,16 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from django.db.models import Q, QuerySet, Value
+from django.db.models import QuerySet
 
 from pricing.constants import CURRENCIES, TAX_EXCLUDED
 from pricing.currencies import exchange_rates
-from pricing.models import Listing, Merchant, Offer, SpecialOffer, Wine
+from pricing.models import AnyOffer, Listing, Merchant, Wine
 from pricing.models.offer_details import OFFER_DETAILS
 from pricing.names.listed import observe
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation, WineTerms
-from pricing.terms import PLAIN, Basis, Terms
+from pricing.terms import Basis, Terms
 
 
 class _LowestPrice(NamedTuple):
@@ -70,11 +70,8 @@ def order_observations(
         return list(observations)
     wine_ids = {observed.wine_id for observed in observations}
     lowest = _lowest_in_file(merchant, wine_ids)
-    newer = Q(merchant=merchant, wine__pk__any_of=wine_ids, seen_at__gt=min(times))
-    offers = list(Offer.objects.filter(newer).values_list("wine_id", Value(PLAIN), "seen_at"))
-    if any(observed.terms for observed in observations):
-        offers += SpecialOffer.objects.filter(newer).values_list("wine_id", "terms", "seen_at")
-    seen_at = {(wine_id, terms): at for wine_id, terms, at in offers}
+    newer = AnyOffer.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, seen_at__gt=min(times))
+    seen_at = {(wine_id, terms): at for wine_id, terms, at in newer.values_list("wine_id", "terms", "seen_at")}
     return [
         observed
         if n is None

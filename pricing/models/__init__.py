@@ -30,7 +30,8 @@ from pricing.models.fields import (
     validate_currency,
 )
 from pricing.models.matching import LikelyDuplicate, WineAlias, WineKey
-from pricing.models.offers import HeldPrice, Offer, SpecialOffer, offers_on
+from pricing.models.offer_partitions import Offer, SpecialOffer
+from pricing.models.offers import AnyOffer, HeldPrice
 from pricing.models.pages import FollowedBottle, PageHost
 from pricing.models.pictures import FetchHost, Picture, WinePicture
 from pricing.models.projections import (
@@ -49,6 +50,7 @@ __all__ = [
     "IN_CATALOGUE",
     "PRICE_DECIMALS",
     "PRICE_DIGITS",
+    "AnyOffer",
     "Availability",
     "BiggestDrop",
     "CatalogueFile",
@@ -91,7 +93,6 @@ __all__ = [
     "WineKey",
     "WinePicture",
     "WrongWineReport",
-    "offers_on",
     "validate_currency",
 ]
 

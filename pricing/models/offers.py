@@ -1,7 +1,7 @@
 """Defines merchants' current prices, and the prices that wait before they are published."""
 
 from django.db import models
-from django.db.models import Q
+from django.db.models import Func, Q, Value
 from django.db.models.functions import Now
 
 from pricing.models.fields import (
@@ -14,18 +14,13 @@ from pricing.models.fields import (
     terms_field,
 )
 from pricing.models.offer_details import OfferDetails
-from pricing.terms import KEY_PATTERN, PLAIN
 
 CASE_PRICE = "What the merchant asks for the whole case, in the merchant's currency."
+NEXT_OFFER_ID = Func(Value("pricing_offer_id_seq"), function="nextval", output_field=models.BigIntegerField())
 
 
 class BaseOffer(OfferDetails):
-    """A merchant's current price of a bottle of a wine on one set of terms, and the source of truth for it.
-
-    `occurred_at` is the merchant's time. An older price never replaces a newer one; it only enters the history.
-    There are two tables, because `beb14174` needs a merchant to have one row for a wine. `offers.store.ALL_OFFERS`
-    reads both.
-    """
+    """The fields that AnyOffer shares with the models of its partitions."""
 
     price_usd = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS)
     occurred_at = models.DateTimeField(help_text="The time of the price, according to the merchant.")
@@ -45,54 +40,31 @@ class BaseOffer(OfferDetails):
         abstract = True
 
 
-class Offer(BaseOffer):
-    """An offer on plain terms: a single bottle at an ordinary price."""
+class AnyOffer(BaseOffer):
+    """A merchant's current price of a bottle of a wine on one set of terms, and the source of truth for it.
 
-    merchant = models.ForeignKey("pricing.Merchant", on_delete=models.PROTECT, related_name="offers")
-    wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="offers", db_index=False)
-    terms = PLAIN
-    case_price = None
+    `occurred_at` is the merchant's time. An older price never replaces a newer one; it only enters the history.
+    The table is partitioned by `terms`. Foreign keys, checks and further indexes are those of offer_partitions.py.
+    """
 
-    class Meta:
-        constraints = (
-            tax_constraint("pricing_offer_tax"),
-            models.UniqueConstraint(name="pricing_offer_identity", fields=["wine", "merchant"]),
-            models.CheckConstraint(name="pricing_offer_price", condition=Q(price_usd__gt=0)),
-            native_price_constraint("pricing_offer_native"),
-        )
-
-    def __str__(self) -> str:
-        return f"{self.wine_id} at {self.merchant_id}: ${self.price_usd}"
-
-
-class SpecialOffer(BaseOffer):
-    """An offer on any other terms, such as in bond or by the case."""
-
-    merchant = models.ForeignKey("pricing.Merchant", on_delete=models.PROTECT, related_name="special_offers")
-    wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="special_offers", db_index=False)
+    pk = models.CompositePrimaryKey("wine", "merchant", "terms")
+    wine = models.ForeignKey(
+        "pricing.Wine", on_delete=models.DO_NOTHING, related_name="all_offers", db_constraint=False, db_index=False
+    )
+    merchant = models.ForeignKey(
+        "pricing.Merchant", on_delete=models.DO_NOTHING, related_name="all_offers", db_constraint=False, db_index=False
+    )
     terms = terms_field()
     case_price = native_price_field(CASE_PRICE)
+    # No key: offers in different partitions can have the same number. One that moves to the other needs a new one.
+    id_in_partition = models.BigIntegerField(db_column="id", db_default=NEXT_OFFER_ID, editable=False)
 
     class Meta:
-        verbose_name = "offer on special terms"
-        verbose_name_plural = "offers on special terms"
-        constraints = (
-            tax_constraint("pricing_specialoffer_tax"),
-            models.UniqueConstraint(name="pricing_specialoffer_identity", fields=["wine", "merchant", "terms"]),
-            models.CheckConstraint(name="pricing_specialoffer_price", condition=Q(price_usd__gt=0)),
-            models.CheckConstraint(
-                name="pricing_specialoffer_terms", condition=Q(terms__regex=KEY_PATTERN) & ~Q(terms=PLAIN)
-            ),
-            native_price_constraint("pricing_specialoffer_native"),
-        )
+        default_permissions = ()  # the admin shows the partitions
 
     def __str__(self) -> str:
-        return f"{self.wine_id} at {self.merchant_id} ({self.terms}): ${self.price_usd}"
-
-
-def offers_on(terms: str) -> "models.QuerySet[Offer] | models.QuerySet[SpecialOffer]":
-    """Returns all offers on these terms."""
-    return SpecialOffer.objects.filter(terms=terms) if terms else Offer.objects.all()
+        terms = f" ({self.terms})" if self.terms else ""
+        return f"{self.wine_id} at {self.merchant_id}{terms}: ${self.price_usd}"
 
 
 class HeldPrice(OfferDetails):

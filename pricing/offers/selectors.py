@@ -14,7 +14,7 @@ from django.db import router
 
 from jobs.lib.database import fetch_all
 from pricing.currencies.display_currency import latest_converter
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from pricing.models.offer_details import OFFER_DETAILS
 from pricing.money.conversion import CurrencyAmount, stated_price
 from pricing.offers import labels
@@ -134,7 +134,7 @@ def load_offers(wine_ids: Iterable[str], *, earlier: datetime | None = None) -> 
     """Loads the offers of these wines, with their prices at `earlier`: 1 query, or none without wines."""
     wanted = list(wine_ids)
     values = {"wine_ids": wanted, "earlier": earlier}
-    rows = fetch_all(OFFERS, values, using=router.db_for_read(Offer)) if wanted else []
+    rows = fetch_all(OFFERS, values, using=router.db_for_read(AnyOffer)) if wanted else []
     return WineOffers(_current_offer(row, earlier) for row in rows)
 
 

@@ -19,24 +19,20 @@ from pricing.terms import Basis
 
 STATE_COLUMNS = tuple(each.name for each in fields(OfferState) if each.name != "details")
 COLUMNS = (*STATE_COLUMNS, *OFFER_DETAILS)
-PLAIN_COLUMNS = tuple(name for name in COLUMNS if name != "case_price")
-# The offers of both tables, for a FROM clause. Postgres applies conditions to each table by its own indexes.
+# A released name for a FROM clause, with the columns in their released order. New code reads pricing_anyoffer.
 ALL_OFFERS = f"""(
-    SELECT wine_id, merchant_id, ''::varchar(40) AS terms, NULL::numeric(14, 2) AS case_price,
-           {", ".join(PLAIN_COLUMNS)}
-    FROM pricing_offer
-    UNION ALL
-    SELECT wine_id, merchant_id, terms, case_price, {", ".join(PLAIN_COLUMNS)} FROM pricing_specialoffer
+    SELECT wine_id, merchant_id, terms, case_price, {", ".join(name for name in COLUMNS if name != "case_price")}
+    FROM pricing_anyoffer
 )"""  # noqa: S608 (the names are those of our own columns)
-# The same with the merchants. Prices are stated without sales tax in the United States and Canada, and Hong Kong has
-# none. Elsewhere, a price without tax is one for the trade.
+# The offers with their merchants. Prices are stated without sales tax in the United States and Canada, and Hong Kong
+# has none. Elsewhere, a price without tax is one for the trade.
 SHOP_OFFERS = f"""(
     SELECT offer.*, merchant.name AS merchant_name, merchant.website, merchant.country, merchant.delivers_to,
            split_part(terms, ',', 1) IN ({", ".join(f"'{basis}'" for basis in Basis if basis)})
            OR offer.tax = '{TAX_EXCLUDED}' AND CASE WHEN merchant.country = ''
                THEN native_currency NOT IN ('', 'CAD', 'HKD') ELSE merchant.country NOT IN ('US', 'CA', 'HK') END
            AS is_untaxed
-    FROM {ALL_OFFERS} offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
+    FROM pricing_anyoffer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 )"""  # noqa: S608
 LOCK_WINES = """
 SELECT id, name, vintage, vintage_unknown FROM pricing_wine
@@ -45,21 +41,15 @@ ORDER BY id FOR NO KEY UPDATE
 """
 # `|| ''` keeps a plan from the merchant's index, by which it would read all its offers for each batch.
 READ_OFFERS = f"""
-SELECT wine_id, terms, {", ".join(COLUMNS)} FROM {ALL_OFFERS} offer WHERE merchant_id || '' = %s AND wine_id = ANY(%s)
+SELECT wine_id, terms, {", ".join(COLUMNS)} FROM pricing_anyoffer WHERE merchant_id || '' = %s AND wine_id = ANY(%s)
 """  # noqa: S608
-
-
-def _upsert(table: str, key: str, columns: Sequence[str]) -> str:
-    # One JSON parameter: a thousand rows with a parameter per column take the client longer than the server.
-    return f"""
-INSERT INTO {table} (merchant_id, {key}, {", ".join(columns)})
-SELECT %(merchant)s, {key}, {", ".join(columns)} FROM jsonb_populate_recordset(null::{table}, %(offers)s::jsonb)
-ON CONFLICT (merchant_id, {key}) DO UPDATE SET {", ".join(f"{name} = excluded.{name}" for name in columns)}
+# One JSON parameter: a thousand rows with a parameter per column take the client longer than the server.
+UPSERT_OFFERS = f"""
+INSERT INTO pricing_anyoffer (merchant_id, wine_id, terms, {", ".join(COLUMNS)})
+SELECT %(merchant)s, wine_id, terms, {", ".join(COLUMNS)}
+FROM jsonb_populate_recordset(null::pricing_anyoffer, %(offers)s::jsonb)
+ON CONFLICT (wine_id, merchant_id, terms) DO UPDATE SET {", ".join(f"{name} = excluded.{name}" for name in COLUMNS)}
 """  # noqa: S608
-
-
-UPSERT_PLAIN_OFFERS = _upsert("pricing_offer", "wine_id", PLAIN_COLUMNS)
-UPSERT_SPECIAL_OFFERS = _upsert("pricing_specialoffer", "wine_id, terms", COLUMNS)
 LockedOffers = Callable[[], tuple[dict[str, str], dict[WineTerms, OfferState]]]
 
 
@@ -109,10 +99,8 @@ def _offer_row(offer: OfferState) -> dict[str, Any]:
 def write_offers(merchant: Merchant, offers: Mapping[WineTerms, OfferState]) -> None:
     """Writes these offers of the merchant; the others stay as they are."""
     rows = [{"wine_id": wine_id, "terms": terms, **_offer_row(offer)} for (wine_id, terms), offer in offers.items()]
-    if plain := [row for row in rows if not row["terms"]]:
-        run(UPSERT_PLAIN_OFFERS, {"merchant": merchant.pk, "offers": dumps(plain)})
-    if special := [row for row in rows if row["terms"]]:
-        run(UPSERT_SPECIAL_OFFERS, {"merchant": merchant.pk, "offers": dumps(special)})
+    if rows:
+        run(UPSERT_OFFERS, {"merchant": merchant.pk, "offers": dumps(rows)})
 
 
 def write_held_prices(merchant: Merchant, prices: Sequence[HeldPrice]) -> None:

@@ -20,7 +20,7 @@ from jobs.messages import Message
 from jobs.outbox import follow_up, publish
 from pricing.fetching.client import FetchError, fetch
 from pricing.fetching.hosts import HostBusyError
-from pricing.models import Offer, Picture, PriceSource, SpecialOffer, WinePicture
+from pricing.models import AnyOffer, Picture, PriceSource, WinePicture
 from pricing.pictures.convert import ConvertedPicture, UnusablePictureError, convert_capped
 from pricing.pictures.scheduled_jobs import fetch_command
 
@@ -61,8 +61,8 @@ def prepare(messages: Sequence[Message]) -> list[PictureTask | None]:
         check(message)
     wines = WinePicture.objects.in_bulk([message.body["wine_id"] for message in messages])
     followed = PriceSource.objects.filter(merchant__isnull=False).values("merchant")
-    offers = (model.objects.filter(wine__in=wines, merchant__in=followed) for model in (Offer, SpecialOffer))
-    found_by_us = {found for rows in offers for found in rows.values_list("wine_id", "image_url")}
+    offers = AnyOffer.objects.filter(wine__in=wines, merchant__in=followed)
+    found_by_us = set(offers.values_list("wine_id", "image_url"))
     tasks: list[PictureTask | None] = []
     for message in messages:
         wine = wines.get(message.body["wine_id"])

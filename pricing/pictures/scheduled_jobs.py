@@ -15,7 +15,6 @@ from jobs.outbox import publish
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.events import FETCH_PICTURE, NO_ATTRIBUTES
-from pricing.offers.store import ALL_OFFERS
 
 WINES_AT_ONCE = 5_000  # wines checked per transaction
 CHUNKS = 20  # a run takes a second or two, and a million wines are all checked within an hour
@@ -30,7 +29,7 @@ BUSY_HOSTS = "SELECT host FROM pricing_fetchhost WHERE greatest(free_at, next_st
 # A wine is due if merchants have a picture of it, and it was never tried, its `due_at` is past, or none of them has the
 # picture that it shows. Of several merchants the cheapest counts, but a picture stays while it is offered, and after a
 # failure another merchant has its turn. Each table is limited to the chunk, or Postgres would read the whole of it.
-QUEUE_DUE = f"""
+QUEUE_DUE = """
 INSERT INTO pricing_winepicture AS stored (wine_id, url, due_at, failures, etag, last_modified)
 SELECT wine_id, url, now() + %(timeout)s, failures, etag, last_modified
 FROM (
@@ -41,7 +40,7 @@ FROM (
            CASE WHEN chosen.url = p.url THEN p.last_modified ELSE '' END AS last_modified
     FROM (
         SELECT o.wine_id, bool_or(o.image_url = p.url) AS has_last
-        FROM {ALL_OFFERS} o LEFT JOIN (
+        FROM pricing_anyoffer o LEFT JOIN (
             SELECT wine_id, url, due_at FROM pricing_winepicture WHERE wine_id > %(after)s AND wine_id <= %(last)s
         ) p ON p.wine_id = o.wine_id
         WHERE o.wine_id > %(after)s AND o.wine_id <= %(last)s AND o.withdrawn_at IS NULL AND o.image_url <> ''
@@ -51,7 +50,7 @@ FROM (
     JOIN pricing_wine w ON w.id = due.wine_id AND w.id > %(after)s AND w.id <= %(last)s AND w.retired_at IS NULL
     LEFT JOIN pricing_winepicture p ON p.wine_id = due.wine_id AND p.wine_id > %(after)s AND p.wine_id <= %(last)s
     CROSS JOIN LATERAL (
-        SELECT o.image_url AS url FROM {ALL_OFFERS} o
+        SELECT o.image_url AS url FROM pricing_anyoffer o
         WHERE o.wine_id = due.wine_id AND o.withdrawn_at IS NULL AND o.image_url <> ''
         ORDER BY (o.image_url = p.url) = (p.failures > 0), o.price_usd, o.merchant_id LIMIT 1
     ) chosen
@@ -63,7 +62,7 @@ ON CONFLICT (wine_id) DO UPDATE SET
     url = excluded.url, due_at = excluded.due_at, failures = excluded.failures, etag = excluded.etag,
     last_modified = excluded.last_modified
 RETURNING wine_id, url, lower(split_part(url, '/', 3)) AS host
-"""  # noqa: S608  (constants)
+"""
 MARK_UNUSED = """
 UPDATE pricing_picture SET unused_since = now() WHERE hash IN (
     SELECT hash FROM pricing_picture p

@@ -18,7 +18,7 @@ from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
 from pricing.currencies.exchange_rates import latest_rates
 from pricing.events import WINE_DESCRIBED
 from pricing.models import IN_CATALOGUE, Wine, WineAlias, WineDocument
-from pricing.offers.store import ALL_OFFERS, SHOP_OFFERS
+from pricing.offers.store import SHOP_OFFERS
 from pricing.search import documents, spelling
 from pricing.search.documents import AliasFacts, WineFacts
 
@@ -61,9 +61,9 @@ updated AS (
 )
 SELECT wine_id FROM pricing_winedocument WHERE wine_id IN (SELECT id FROM current)
 """  # noqa: S608
-FIND_CONVERTED = f"""
-SELECT DISTINCT wine_id FROM {ALL_OFFERS} offer WHERE native_currency <> '' AND withdrawn_at IS NULL ORDER BY 1
-"""  # noqa: S608
+FIND_CONVERTED = """
+SELECT DISTINCT wine_id FROM pricing_anyoffer offer WHERE native_currency <> '' AND withdrawn_at IS NULL ORDER BY 1
+"""
 FIND_OUTDATED = "SELECT wine_id FROM pricing_winedocument WHERE NOT words @@ quote_literal(%s)::tsquery ORDER BY 1"
 DELETE_UNUSED_WORDS = """
 DELETE FROM pricing_searchword w

@@ -207,6 +207,14 @@ def test_a_dump_of_a_release_is_restored_and_migrated(site: Site, release: str, 
 def test_the_check_restores_into_a_temporary_database_and_says_what_to_grant(site: Site) -> None:
     site.make_roles()
     site.run("shell", "-c", "User.objects.create_user(email='a@cellar.example')")
+    site.ask(
+        "INSERT INTO pricing_wine (id, name, producer, size_ml, colour, country, region, gtin, lwin)"
+        " VALUES ('wn_1', 'Montrose', '', 750, '', '', '', '', '')"
+    )
+    site.ask(
+        "INSERT INTO pricing_anyoffer (wine_id, merchant_id, terms, price_usd, occurred_at, seen_at, event_id)"
+        " SELECT 'wn_1', id, unnest(ARRAY['', 'in_bond']), 100, now(), now(), 'evt_1' FROM pricing_merchant"
+    )
     site.run("run_job", "backup", NIGHTLY_BACKUP="true")  # its run is in the backup, unfinished
     (path,) = site.backups.glob("*.dump")
     site.ask("UPDATE pricing_merchant SET name = 'later'")
@@ -216,7 +224,7 @@ def test_the_check_restores_into_a_temporary_database_and_says_what_to_grant(sit
         site.run("check_backup", role="owner")
     site.ask(re.findall(r"ALTER ROLE \w+ CREATEDB;", str(refused.value))[0])
     with psycopg.connect(site.url):  # the site keeps running
-        assert "The backup restores: 1 account, 0 alerts, 0 wines, 0 offers." in site.run("check_backup", role="owner")
+        assert "The backup restores: 1 account, 0 alerts, 1 wine, 2 offers." in site.run("check_backup", role="owner")
     path.write_bytes(path.read_bytes()[:-300])
     with pytest.raises(AssertionError, match="is damaged"):
         site.run("check_backup", role="owner")

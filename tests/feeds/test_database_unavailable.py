@@ -67,7 +67,7 @@ CODES = ["53100", "53200", "53300", "57P01", "57014", "08006", "58030", "40001",
 @pytest.mark.cases(18)
 @pytest.mark.parametrize("code", CODES)
 @pytest.mark.parametrize(
-    "at", ["WITH found", "WITH lock_timeout", "INSERT INTO pricing_offer", "INSERT INTO pricing_feedanswer"]
+    "at", ["WITH found", "WITH lock_timeout", "INSERT INTO pricing_anyoffer", "INSERT INTO pricing_feedanswer"]
 )
 def test_disk_full_shutdown_deadlock_and_their_like_at_any_statement(feed, wine, code, at):
     refused_whole(feed, {"observations": [observation(), observation()]}, failing(server_error(code), at=at))
@@ -105,6 +105,6 @@ def test_a_connection_that_may_not_write_is_replaced_since_a_new_one_may_reach_t
 
 
 def test_a_bug_is_not_reported_as_a_database_outage(feed, wine):
-    with pytest.raises(DataError), failing(DataError("22003"), at="INSERT INTO pricing_offer"):
+    with pytest.raises(DataError), failing(DataError("22003"), at="INSERT INTO pricing_anyoffer"):
         feed.post(observation())
     assert nothing_written()

@@ -7,7 +7,7 @@ from tests.feeds.conftest import observation
 
 pytestmark = pytest.mark.django_db
 
-GROWING = ["pricing_wine", "pricing_offer", "pricing_feedanswer"]
+GROWING = ["pricing_wine", "pricing_offer", "pricing_specialoffer", "pricing_feedanswer"]
 SCANS = "SELECT relname, seq_scan FROM pg_stat_xact_user_tables WHERE relname = ANY(%s) ORDER BY relname"
 
 

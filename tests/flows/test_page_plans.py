@@ -23,7 +23,7 @@ OTHERS = 1_000
 COPIES = {
     "pricing_wine": {"id": "'wn_o' || n"},
     "pricing_winedocument": {"wine_id": "'wn_o' || n", "place": "'o' || n", "words": "('w' || n)::tsvector"},
-    "pricing_offer": {"wine_id": "'wn_o' || n"},
+    "pricing_offer": {"id": "1000000 + n", "wine_id": "'wn_o' || n"},
     "pricing_pricehistory": {"wine_id": "'wn_o' || n % 100"},
     "pricing_availability": {"wine_id": "'wn_o' || n % 100"},
     "pricing_dailyprice": {"wine_id": "'wn_o' || n"},
@@ -55,7 +55,7 @@ NEEDED = {
     "pricing_document_price",
     "pricing_document_words",
     "pricing_history_of_wine",
-    "pricing_offer_identity",
+    "pricing_offer_key",
     "purchases_entries_of",
     "purchases_of_buyer",
 }

@@ -82,7 +82,7 @@ def test_a_page_falls_back_to_the_primary_when_the_replica_dies(
     page = look(client, "/wines/wn_4417", kill_at_the_second_statement)
     assert len(done) == 2, "it was in the middle"
     assert "$160.00" in page.text
-    assert any("pricing_offer" in sql for sql in page.on_primary)
+    assert any("pricing_anyoffer" in sql for sql in page.on_primary)
 
 
 @pytest.mark.soak

@@ -122,3 +122,13 @@ def test_old_rates_raise_an_alarm_only_if_a_site_has_several_currencies(shops, a
     assert [code for code in ("CHF", "EUR", "GBP", "USD") if code in str(summaries)] == old
     load_rates(str(now.date()), USD="1.1", GBP="0.85", CHF="0.9")
     assert not list(find_old_rates(now, alert_currencies=list_alert_currencies))
+
+
+@pytest.mark.parametrize("terms", ["case_6", "in_bond"])
+def test_old_rates_raise_an_alarm_for_a_shop_without_plain_offers(terms):
+    now = cast.NOW + (reference_rates()["GBP"].day - cast.NOW.date()) + timedelta(days=8)
+    seen = [PriceObservation.of(cast.wine().pk, Decimal(50), "GBP", now, terms=terms)]
+    record_observations(merchant=cast.merchant(), observations=seen, attributes={}, now=now)
+    cast.alert(currency="EUR")
+    [alarm] = find_old_rates(now, alert_currencies=list_alert_currencies)
+    assert "GBP" in alarm.summary

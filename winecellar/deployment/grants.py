@@ -28,22 +28,24 @@ OWNERS_FUNCTIONS = {
     "accounts_hash_sessions(integer)": (Role.WORKER,),
     "pricing_move_history(text[])": PROCESSES,
     "pricing_restore_amounts(text[])": (Role.WORKER,),
-    "pricing_stage_create(text)": PROCESSES,
     "pricing_stage_create(text, text[])": PROCESSES,
     "pricing_stage_finish(text)": PROCESSES,
     "pricing_stage_drop(text)": PROCESSES,
 }
 
 
-TABLES = """
+# The months of the message log are used only through their parent. The partitions of offers have rights of their own.
+IS_MONTH = "oid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = to_regclass('jobs_message'))"
+TABLES = f"""
 SELECT relname FROM pg_class
-WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'm') AND NOT relispartition ORDER BY 1
-"""
+WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'm') AND NOT {IS_MONTH} ORDER BY 1
+"""  # noqa: S608
+MONTHS = f"SELECT relname FROM pg_class WHERE {IS_MONTH}"  # noqa: S608
+# `migrate` and `make_roles` of 0.2.0 would revoke the rights on all partitions, and so on its own offers. They change
+# no rights if this function is missing, which only the first 0.1.0 called. Needed while 0.2.0 can run beside us.
+KEEP_OLD_RELEASE_FROM_REVOKING = "DROP FUNCTION IF EXISTS pricing_stage_create(text)"
 # Workers record their current messages there with setval.
 ATTEMPT_SEQUENCES = r"SELECT relname FROM pg_class WHERE relkind = 'S' AND relname LIKE 'jobs\_attempt\_%'"
-PARTITIONS = (
-    "SELECT relname FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND relispartition"
-)
 # Sequences of a column change their owner with the table.
 NOT_YET_OWNED = """
 SELECT 'TABLE', relname, '' FROM pg_class c
@@ -100,12 +102,13 @@ def grant_rights(prefix: str, *, only_add_to: Collection[str] = ()) -> None:
             _run("GRANT UPDATE ON SEQUENCE {} TO {}", sequence, role_name(prefix, Role.WORKER))
         for (table,) in fetch_tuples(TABLES):
             _grant_table(prefix, table, only_add=table in only_add_to)
-        for (partition,) in fetch_tuples(PARTITIONS):
+        for (month,) in fetch_tuples(MONTHS):
             for role in (*PROCESSES, Role.ADMIN, Role.READ):
-                _run("REVOKE ALL ON {} FROM {}", partition, role_name(prefix, role))
+                _run("REVOKE ALL ON {} FROM {}", month, role_name(prefix, role))
         for function, roles in OWNERS_FUNCTIONS.items():
             for role in roles:
                 _run(f"GRANT EXECUTE ON FUNCTION {function} TO {{}}", role_name(prefix, role))
+        execute(KEEP_OLD_RELEASE_FROM_REVOKING)
 
 
 _tables_before_migrate: set[str] = set()

@@ -11,7 +11,8 @@ from django.conf import settings
 from django.db.models import F
 
 from pricing.constants import PRICE_CURRENCY, TAX_EXCLUDED
-from pricing.models import Offer
+from pricing.models import AnyOffer
+from pricing.terms import PLAIN
 from winecellar.purchases import labels
 from winecellar.purchases.delivery import add_tax, countries, format_address, shipping_cost
 from winecellar.purchases.models import Card, Entry, Money, Purchase, Seller, StockItem
@@ -40,7 +41,8 @@ def get_item(pk: int) -> StockItem:
     Raises StockItem.DoesNotExist.
     """
     item = StockItem.objects.select_related("wine", "merchant__seller").get(pk=pk)
-    offer = Offer.objects.filter(wine=item.wine_id, merchant=item.merchant_id, withdrawn_at=None).first()
+    in_stock = AnyOffer.objects.filter(wine=item.wine_id, merchant=item.merchant_id, withdrawn_at=None)
+    offer = in_stock.filter(terms=PLAIN).first()
     if offer and offer.native_price is not None:
         item.price, item.currency = offer.native_price, offer.native_currency
     elif offer:

@@ -65,9 +65,9 @@ class NotEnoughStockError(BuyRefusedError):
 LOCK_BUYER = "SELECT pg_advisory_xact_lock(hashtextextended('buyer ' || %(buyer)s::text, 0))"
 # A statement of its own: one that waits for a lock still reads the other tables as they were before it waited.
 LOCK_ITEM = "SELECT FROM purchases_stockitem WHERE id = %(item)s FOR NO KEY UPDATE"
-# The price is the merchant's offer of the wine: there is one price, wherever it is shown. Only stock without an offer
-# has a price of its own. Draws the next purchase's id too, so that the statements that write the purchase can be sent
-# together.
+# The price is the merchant's offer of a single bottle: there is one price, wherever it is shown. Only stock without an
+# offer has a price of its own. Draws the next purchase's id too, so that the statements that write the purchase can be
+# sent together.
 READ_ORDER = """
 SELECT CASE WHEN item.counted IS NOT NULL AND offer.id IS NULL THEN 0 ELSE item.on_hand - item.reserved END,
     CASE WHEN offer.id IS NULL THEN item.price WHEN offer.native_currency = '' THEN offer.price_usd
@@ -87,8 +87,8 @@ SELECT CASE WHEN item.counted IS NOT NULL AND offer.id IS NULL THEN 0 ELSE item.
 FROM purchases_stockitem item
 JOIN pricing_wine wine ON wine.id = item.wine_id
 JOIN pricing_merchant merchant ON merchant.id = item.merchant_id
-LEFT JOIN pricing_offer offer
-    ON offer.wine_id = item.wine_id AND offer.merchant_id = item.merchant_id AND offer.withdrawn_at IS NULL
+LEFT JOIN pricing_anyoffer offer ON offer.wine_id = item.wine_id AND offer.merchant_id = item.merchant_id
+    AND offer.terms = '' AND offer.withdrawn_at IS NULL
 LEFT JOIN purchases_seller seller ON seller.merchant_id = item.merchant_id
 LEFT JOIN purchases_card card ON card.user_id = %(buyer)s
 CROSS JOIN (

@@ -14,9 +14,10 @@ from jobs.lib.database import pipelined, run
 from jobs.messages import dumps
 from pricing.callbacks import StockCount
 from pricing.constants import CURRENCIES, TAX_INCLUDED, TAX_UNKNOWN
-from pricing.models import Merchant, Offer, Wine
+from pricing.models import AnyOffer, Merchant, Wine
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceObservation
+from pricing.terms import PLAIN
 from winecellar.purchases import labels
 from winecellar.purchases.models import Seller, StockItem
 from winecellar.purchases.selectors import get_item
@@ -62,7 +63,8 @@ def _record_price(merchant: Merchant, wine: Wine, price: Decimal, currency: str,
 def _is_offered_at(merchant: Merchant, wine: Wine, price: Decimal, currency: str) -> bool:
     """Returns whether buyers pay this price already, with tax."""
     item = StockItem.objects.filter(merchant=merchant, wine=wine).first()
-    if item is None or not Offer.objects.filter(merchant=merchant, wine=wine, withdrawn_at=None).exists():
+    offer = AnyOffer.objects.filter(merchant=merchant, wine=wine, terms=PLAIN, withdrawn_at=None)
+    if item is None or not offer.exists():
         return False
     present = get_item(item.pk)
     return (present.price, present.currency) == (price, currency)

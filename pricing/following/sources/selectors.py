@@ -15,15 +15,14 @@ from pricing import labels
 from pricing.fetching.hosts import host_key
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.sources.services import is_importing
-from pricing.models import CatalogueFile, FetchHost, Offer, PriceSource
-from pricing.offers.store import ALL_OFFERS
+from pricing.models import AnyOffer, CatalogueFile, FetchHost, PriceSource
 
 Kind = PriceSource.Kind
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
-COUNT_WINES = f"""
-SELECT merchant_id, count(DISTINCT wine_id) FROM {ALL_OFFERS} offer
+COUNT_WINES = """
+SELECT merchant_id, count(DISTINCT wine_id) FROM pricing_anyoffer offer
 WHERE merchant_id = ANY(%s) AND withdrawn_at IS NULL GROUP BY merchant_id
-"""  # noqa: S608
+"""
 
 
 class ShopState(StrEnum):
@@ -110,5 +109,5 @@ def are_wines_coming(source: PriceSource, now: datetime) -> bool:
         return False
     if source.file.finished_at is None:
         return is_importing(source, now)
-    unindexed = Offer.objects.filter(merchant=source.merchant_id, withdrawn_at=None, wine__document=None)
+    unindexed = AnyOffer.objects.filter(merchant=source.merchant_id, withdrawn_at=None, wine__document=None)
     return now - source.file.finished_at < INDEXING_TIME and unindexed.exists()

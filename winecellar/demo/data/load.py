@@ -24,11 +24,11 @@ from pricing.currencies.exchange_rates import latest_rates
 from pricing.feeds.credentials import create_key, is_active, revoke
 from pricing.history import daily_store, price_drops
 from pricing.listings.wines import describe
-from pricing.models import ExchangeRate, FeedKey, Merchant, Offer, PriceHistory, SpecialOffer, Wine
+from pricing.models import AnyOffer, ExchangeRate, FeedKey, Merchant, PriceHistory, Wine
 from pricing.money.conversion import stated_price
 from pricing.money.reference_rates import reference_rates
 from pricing.search import index as search_index
-from pricing.terms import Terms
+from pricing.terms import PLAIN, Terms
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.catalogue import DemoAlert
 from winecellar.demo.data.cellar import add_cellar
@@ -119,10 +119,7 @@ def _add_wines(now: datetime) -> int:
 def _add_offers(now: datetime) -> tuple[int, int]:
     """Returns how many offers and past prices were added."""
     listings = catalogue.listings()
-    existing = {
-        *((*ids, "") for ids in Offer.objects.values_list("wine_id", "merchant_id")),
-        *SpecialOffer.objects.values_list("wine_id", "merchant_id", "terms"),
-    }
+    existing = set(AnyOffer.objects.values_list("wine_id", "merchant_id", "terms"))
     missing = {listing.key for listing in listings} - existing
     history = [
         _history_row(price)
@@ -130,12 +127,7 @@ def _add_offers(now: datetime) -> tuple[int, int]:
         if price.listing.key in missing
     ]
     last_prices = {(row.wine_id, row.merchant_id, row.terms): row for row in history}.values()  # in order of time
-    Offer.objects.bulk_create(Offer(**_offer_fields(row, now)) for row in last_prices if not row.terms)
-    SpecialOffer.objects.bulk_create(
-        SpecialOffer(**_offer_fields(row, now), terms=row.terms, case_price=_case_price(row))
-        for row in last_prices
-        if row.terms
-    )
+    AnyOffer.objects.bulk_create(AnyOffer(**_offer_fields(row, now)) for row in last_prices)
     PriceHistory.objects.bulk_create(history, batch_size=1_000)
     # No events were published for these prices, so the projections are built here.
     changed = sorted({wine_id for wine_id, *_ in missing})
@@ -162,9 +154,9 @@ def _history_row(past: PastPrice) -> PriceHistory:
 
 
 def _offer_fields(row: PriceHistory, now: datetime) -> dict[str, Any]:
-    copied = ("wine_id", "merchant_id", "price_usd", "native_price", "native_currency", "event_id")
+    copied = ("wine_id", "merchant_id", "terms", "price_usd", "native_price", "native_currency", "event_id")
     times = {"occurred_at": row.observed_at, "updated_at": row.observed_at, "seen_at": now}
-    return {name: getattr(row, name) for name in copied} | times
+    return {name: getattr(row, name) for name in copied} | times | {"case_price": _case_price(row)}
 
 
 def _case_price(row: PriceHistory) -> Decimal | None:
@@ -197,7 +189,7 @@ def _add_people(now: datetime) -> tuple[int, int]:
 
 def _target_price(alert: DemoAlert) -> Decimal:
     """Returns a target price as people type it: rounded down to $1, or to $0.50 below $100."""
-    offers = Offer.objects.filter(wine_id=alert.wine_id)
+    offers = AnyOffer.objects.filter(wine_id=alert.wine_id, terms=PLAIN)
     if alert.merchant_id:
         offers = offers.filter(merchant_id=alert.merchant_id)
     target: Decimal = offers.aggregate(best=Min("price_usd"))["best"] * alert.fraction
@@ -225,7 +217,7 @@ def _add_stock(now: datetime) -> None:
         )
         for merchant in catalogue.MERCHANTS
         for number, offer in enumerate(
-            Offer.objects.filter(merchant_id=merchant.id).order_by("wine_id")[:STOCKED_WINES]
+            AnyOffer.objects.filter(merchant_id=merchant.id, terms=PLAIN).order_by("wine_id")[:STOCKED_WINES]
         )
         if (offer.wine_id, merchant.id) not in existing
     )

@@ -14,7 +14,7 @@ from jobs.outbox import publish
 from pricing.events import PRICE_CHANGED
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.models import Merchant, Offer, RawBody, Wine
+from pricing.models import AnyOffer, Merchant, RawBody, Wine
 
 # A release of a feed adapter loses new_price_usd and pads the currency. The merchant's requests were valid and are
 # stored; the 341 events made of them within twenty minutes break the contract. Three of the requests cannot repair
@@ -43,7 +43,7 @@ def publish_broken_events(merchant: Merchant, *, count: int = MESSAGES, broken: 
         if number == broken - 1:
             RawBody.objects.filter(pk=attributes["raw_body"]).delete()
         event_id = new_event_id()
-        Offer.objects.create(
+        AnyOffer.objects.create(
             merchant=merchant, wine=wine, price_usd=NEW_PRICE, occurred_at=at, seen_at=at, event_id=event_id
         )
         event = {

@@ -16,8 +16,9 @@ from jobs.lib.database import now
 from jobs.models import DeadLetter, Delivery, LoggedMessage, Process, ProcessedMessage
 from pricing.constants import PRICE_CURRENCY
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED, on_any_terms
-from pricing.models import Merchant, Offer, SpecialOffer
+from pricing.models import AnyOffer, Merchant
 from pricing.money.conversion import stated_price
+from pricing.terms import PLAIN
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import MarketListing
 from winecellar.demo.report.alert_model import NEVER, AlertModel, ExpectedEmail, PriceEvent, RecordedNotification
@@ -55,10 +56,11 @@ def take_snapshot() -> SiteSnapshot:
         email.alert_id: (merchant_ids.get(email.merchant_name, ""), email.new_price)
         for email in Notification.objects.filter(withdrawn=False).order_by("alert_id", "-id").distinct("alert_id")
     }
+    plain_offers = AnyOffer.objects.filter(terms=PLAIN, withdrawn_at=None)
     at = now()
     return SiteSnapshot(
         at=at,
-        prices={(o.wine_id, o.merchant_id): o.price_usd for o in Offer.objects.filter(withdrawn_at__isnull=True)},
+        prices={(offer.wine_id, offer.merchant_id): offer.price_usd for offer in plain_offers},
         alerts=[
             AlertModel(
                 id=alert.pk,
@@ -171,7 +173,7 @@ def dead_letters_since(since: datetime) -> list[str]:
 
 def current_listings() -> list[MarketListing]:
     """Returns the demo's offers with their usual and current prices."""
-    offers = (offer for model in (Offer, SpecialOffer) for offer in model.objects.filter(wine__retired_at=None))
+    offers = AnyOffer.objects.filter(wine__retired_at=None)
     prices = {(offer.wine_id, offer.merchant_id, offer.terms): stated_price(offer) for offer in offers}
     return [
         # A stored demo may have all prices in dollars.

@@ -63,7 +63,7 @@ def check_columns() -> Iterator[Finding]:
         columns.setdefault(table, set()).add(column)
     has_problem = False
     for model in apps.get_models(include_auto_created=True):
-        if getattr(model, "TABLELESS", False):
+        if model._meta.proxy or getattr(model, "TABLELESS", False):
             continue
         table = model._meta.db_table
         expected = {field.column for field in model._meta.local_concrete_fields if field.column}
@@ -95,7 +95,6 @@ def check_indexes_and_constraints() -> Iterator[Finding]:
     missing = sorted(
         f"{each.name} on {model._meta.db_table}"
         for model in apps.get_models()
-        if model._meta.managed
         for each in (*model._meta.indexes, *model._meta.constraints)
         if each.name not in existing
     )

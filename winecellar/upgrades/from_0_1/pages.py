@@ -72,7 +72,7 @@ def _page_of(listing: Listing) -> PriceSource | None:
 
 def _came_from_pages(wine: Wine, pages: Sequence[PriceSource]) -> bool:
     """Returns whether one of these pages added the wine, and nothing else has priced it since."""
-    others = Merchant.objects.filter(offers__wine=wine).exclude(sources__in=pages)
+    others = Merchant.objects.filter(all_offers__wine=wine).exclude(sources__in=pages)
     is_new = any(wine.created_at >= page.created_at for page in pages)
     return is_new and not others.exists() and not wine.listings.exclude(WHOLE_PAGE_ID).exists()
 

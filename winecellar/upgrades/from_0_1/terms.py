@@ -13,12 +13,13 @@ from datetime import datetime
 
 from alerts.models import Alert
 from pricing.corrections import rules, services
-from pricing.corrections.offers import dump, list_offers, make_offer
+from pricing.corrections.offers import list_offers
 from pricing.corrections.transfer import publish_corrected
 from pricing.history import moved_prices
 from pricing.listings import identify, state, wine_store
 from pricing.listings.known_wines import KnownWines
-from pricing.models import HeldPrice, Listing, Offer, Wine, offers_on
+from pricing.models import AnyOffer, HeldPrice, Listing, Wine
+from pricing.models.offers import NEXT_OFFER_ID
 from pricing.names import matching
 from pricing.names.listed import MatchedBy, with_terms_of_title
 from pricing.names.matching import KnownWine, SoughtWine
@@ -99,7 +100,7 @@ def _give_terms(wine: Wine, listings: Sequence[Listing]) -> None:
     """
     listing = min(listings, key=lambda each: (each.price is None, each.price))
     merchant, terms = listing.merchant, listing.terms
-    plain = Offer.objects.filter(wine=wine, merchant=merchant)
+    plain = AnyOffer.objects.filter(wine=wine, merchant=merchant, terms=PLAIN)
     if terms == PLAIN:
         if listing.tax:
             plain.update(tax=listing.tax)
@@ -109,8 +110,7 @@ def _give_terms(wine: Wine, listings: Sequence[Listing]) -> None:
     ]
     moved_prices.set_terms([each.event_id for each in events], wine_id=wine.pk, terms=terms)
     HeldPrice.objects.filter(wine=wine, merchant=merchant, terms=PLAIN).update(terms=terms, tax=listing.tax)
-    offer = plain.first()
     # An import may have been here first, and published the offer on its terms.
-    if offer and not offers_on(terms).filter(wine=wine, merchant=merchant).exists():
-        make_offer(terms, {**dump(offer), "id": None, "tax": listing.tax}).save()
+    if not AnyOffer.objects.filter(wine=wine, merchant=merchant, terms=terms).exists():
+        plain.update(terms=terms, tax=listing.tax, id_in_partition=NEXT_OFFER_ID)
     plain.delete()

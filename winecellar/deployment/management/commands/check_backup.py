@@ -4,7 +4,7 @@ from typing import Any
 
 from alerts.models import Alert
 from jobs.lib.plurals import count_of
-from pricing.models import Offer, Wine
+from pricing.models import AnyOffer, Wine
 from winecellar.accounts.models import User
 from winecellar.deployment import stored_secrets
 from winecellar.deployment.backups import restoring
@@ -12,7 +12,7 @@ from winecellar.deployment.backups.commands import BackupCommand
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.backups.rights import read_rights
 
-COUNTED = {"account": User, "alert": Alert, "wine": Wine, "offer": Offer}
+COUNTED = {"account": User, "alert": Alert, "wine": Wine, "offer": AnyOffer}
 
 
 class Command(BackupCommand):
