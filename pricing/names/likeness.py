@@ -2,11 +2,14 @@
 
 Every word that tells wines apart must be on both sides. Places, grapes and the like may be missing on one side if the
 rest names the wine by itself, but must never conflict.
+
+Above each rule are two titles that it is for, with their verdict. “by” gives the field for the producer, and “in” the
+category. tests/pricing/test_likeness_examples.py checks the verdict, and that it would be another without the rule.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Set
+from collections.abc import Set
 from enum import IntEnum
 from functools import lru_cache
 
@@ -16,6 +19,7 @@ from pricing.names.vocabulary import PLACES, Place
 from pricing.names.wine_names import WineName, Words
 
 MIN_MISSPELLED = 5  # letters of a word that may be a misspelling of another
+MAX_RESPELLED = 3  # words on both sides together: one for another, or one for two
 MIN_SURELY_MISSPELLED = 9  # shorter names often differ by one letter: Lafite and Lafitte
 # Sparkling and fortified wines are dry unless they say otherwise, and most are called Réserve.
 USUAL_SWEETNESS = frozenset({"brut", "dry"})
@@ -37,40 +41,54 @@ class Likeness(IntEnum):
 
 
 def compare(one: WineName, other: WineName) -> Likeness:
-    """Returns how alike two names are. Their order does not matter."""
+    """Returns how alike two names are. Their order does not matter, and the most cautious rule decides."""
     if contradict(one, other):
         return Likeness.CONTRADICTORY
-    missing, extra = _unexplained(one, other), _unexplained(other, one)
-    spelling = Likeness.SAME
-    if missing and extra:
-        if (spelling := _compare_spelling(missing, extra)) is Likeness.DIFFERENT:
-            return spelling
-    elif missing or extra:
-        return _compare_extra_words(missing or extra, one if missing else other, other if missing else one)
+    only_in_one, only_in_other = _unexplained(one, other), _unexplained(other, one)
+    if only_in_one and not only_in_other:
+        return _compare_extra_words(only_in_one, longer=one, shorter=other)
+    if only_in_other and not only_in_one:
+        return _compare_extra_words(only_in_other, longer=other, shorter=one)
+    spelling = _compare_spelling(only_in_one, only_in_other) if only_in_one else Likeness.SAME
+    if spelling is Likeness.DIFFERENT:
+        return spelling
     has_cuvee = _has_cuvee(one, other)
     return min(
         spelling,
-        _compare_identity(one, other, is_misspelled=bool(missing)),
-        *_compare_producers(one, other, has_cuvee=has_cuvee),
-        *_compare_producers(other, one, has_cuvee=has_cuvee),
-        *_compare_details(one, other, has_cuvee=has_cuvee),
-        *_compare_details(other, one, has_cuvee=has_cuvee),
+        _compare_identity(one, other, is_misspelled=bool(only_in_one)),
+        _compare_producers(one, other, has_cuvee=has_cuvee),
+        _compare_producers(other, one, has_cuvee=has_cuvee),
+        _compare_details(one, other, has_cuvee=has_cuvee),
+        _compare_details(other, one, has_cuvee=has_cuvee),
     )
 
 
 def contradict(one: WineName, other: WineName) -> bool:
     """Returns whether both names state something, and not the same."""
-    return (
-        _have_other_colours(one, other)
-        or bool(one.style and other.style and {one.style, other.style} > {"sparkling"})
-        or bool(one.grapes and other.grapes and one.grapes != other.grapes)
-        or _differ(one.title_colours, other.title_colours)
-        or _differ(one.tiers, other.tiers)
-        or _differ(one.classes, other.classes)
-        or _differ(one.sweetness, other.sweetness)
-        or _are_far_apart(one.origins, one.producer_places, other.origins, other.producer_places)
-        or _have_other_producers(one, other)
-    )
+    if _have_other_colours(one, other):
+        return True
+    # CONTRADICTORY: “Niepoort” in “Port” / “Niepoort” in “Sparkling wine”
+    if one.style and other.style and one.style != other.style and "sparkling" in (one.style, other.style):
+        return True
+    # CONTRADICTORY: “Jordan Merlot” / “Jordan Cabernet Sauvignon”
+    if one.grapes and other.grapes and one.grapes != other.grapes:
+        return True
+    # CONTRADICTORY: “Musar Rouge” in “Red wine” / “Musar Blanc” in “Red wine”
+    if _differ(one.title_colours, other.title_colours):
+        return True
+    # CONTRADICTORY: “Muga Crianza” / “Muga Reserva”
+    if _differ(one.tiers, other.tiers):
+        return True
+    # CONTRADICTORY: “Raveneau Chablis Premier Cru” / “Raveneau Chablis Grand Cru”
+    if _differ(one.classes, other.classes):
+        return True
+    # CONTRADICTORY: “Huet Vouvray Sec” / “Huet Vouvray Demi-Sec”
+    if _differ(one.sweetness, other.sweetness):
+        return True
+    # CONTRADICTORY: “Gaja Barolo” / “Gaja Barbaresco”
+    if _are_far_apart(one.origins, one.producer_places, other.origins, other.producer_places):
+        return True
+    return _have_other_producers(one, other)
 
 
 def _differ(one: Words, other: Words) -> bool:
@@ -78,42 +96,51 @@ def _differ(one: Words, other: Words) -> bool:
 
 
 def _have_other_colours(one: WineName, other: WineName) -> bool:
-    if "fortified" in (one.style, other.style):  # shops file tawny port and sherry under either colour
+    # Shops file tawny port and sherry under either colour, so only a title that says white counts.
+    # SAME: “Niepoort Tawny Port” in “Red wine” / “Niepoort Tawny Port” in “White wine”
+    if "fortified" in (one.style, other.style):
         return "white" in one.title_colours ^ other.title_colours and one.colour != other.colour
+    # CONTRADICTORY: “Château Musar” in “Red wine” / “Château Musar” in “White wine”
     return bool(one.colour and other.colour) and one.colour != other.colour
 
 
 @lru_cache(maxsize=10_000)
 def _are_far_apart(one: Words, of_producer: Words, other: Words, of_other_producer: Words) -> bool:
     """Returns whether each side has a place that is outside all places of the other, and not in its producer's name."""
-    return all(
-        any(not any(PLACES[place].overlaps(PLACES[each]) for each in others) for place in places)
-        for places, others in ((one - of_other_producer, other), (other - of_producer, one))
-    )
+    return _has_place_outside(one - of_other_producer, other) and _has_place_outside(other - of_producer, one)
+
+
+def _has_place_outside(places: Words, others: Words) -> bool:
+    return any(not any(PLACES[place].overlaps(PLACES[other]) for other in others) for place in places)
 
 
 def _have_other_producers(one: WineName, other: WineName) -> bool:
     """Returns whether each names a producer that the other does not. One alone may be the owner of the estate."""
-    given, other_given = (
-        {name for name in a.given_names - b.spellings if not _has_initial(name, b.given_names)}
-        for a, b in ((one, other), (other, one))
-    )
-    if given and other_given:
+    # CONTRADICTORY: “Anne Gros Richebourg” / “Michel Gros Richebourg”
+    if _has_other_given_name(one, other) and _has_other_given_name(other, one):
         return True
     missing, extra = one.producer - other.spellings, other.producer - one.spellings
-    if not (missing and extra) or _is_owners(one, other) or _is_owners(other, one):
+    if not (missing and extra):
         return False
+    # LIKELY: “Guado al Tasso” by “Antinori” / “Guado al Tasso” by “Guado al Tasso Bolgherese”
+    if _is_owners(one, other) or _is_owners(other, one):
+        return False
+    # CONTRADICTORY: “Barolo Cannubi” by “Damilano” / “Barolo Cannubi” by “Brezza”
     return _compare_spelling(missing, extra) is Likeness.DIFFERENT
+
+
+def _has_other_given_name(one: WineName, other: WineName) -> bool:
+    return any(not _has_initial(name, other.given_names) for name in one.given_names - other.spellings)
+
+
+def _has_initial(name: str, others: Words) -> bool:
+    """Returns whether “Jean” may be the J of “J.L.”, or the other way round."""
+    return any((len(name) <= 2 and other[0] in name) or (len(other) <= 2 and name[0] in other) for other in others)
 
 
 def _is_owners(one: WineName, other: WineName) -> bool:
     """Returns whether the first name has an owner in its field, and the other one's producer in its title."""
     return not one.producer & other.spellings and bool(one.own_words & other.producer - one.common)
-
-
-def _has_initial(name: str, others: Words) -> bool:
-    """Returns whether “Jean” may be the J of “J.L.”, or the other way round."""
-    return any((len(name) <= 2 and each[0] in name) or (len(each) <= 2 and name[0] in each) for each in others)
 
 
 def _unexplained(one: WineName, other: WineName) -> Words:
@@ -124,78 +151,120 @@ def _unexplained(one: WineName, other: WineName) -> Words:
 
 def _compare_spelling(missing: Words, extra: Words) -> Likeness:
     """Compares the words that only one side has: they may be misspelled, or written as one."""
-    if len(missing) + len(extra) > 3:
-        return Likeness.DIFFERENT
-    if len(missing) != len(extra):
-        [whole], (first, second) = sorted((missing, extra), key=len)
-        return Likeness.LIKELY if whole in (first + second, second + first) else Likeness.DIFFERENT
-    [one], [other] = missing, extra
-    length = min(len(one), len(other))
-    if length >= MIN_MISSPELLED and f"{min(one, other)}er" == max(one, other):  # Kiedrich and Kiedricher
+    if len(missing) == len(extra) == 1:
+        return _compare_word(*missing, *extra)
+    # LIKELY: “Ridge Monte Bello” / “Ridge Montebello”
+    if len(missing) + len(extra) == MAX_RESPELLED and _are_written_as_one(missing, extra):
         return Likeness.LIKELY
-    if length < MIN_MISSPELLED or not (one + other).isalpha() or OSA.distance(one, other) > 1:
-        return Likeness.DIFFERENT
-    return Likeness.LIKELY if length >= MIN_SURELY_MISSPELLED else Likeness.DOUBTFUL
+    # DIFFERENT: “Ridge Monte Bello” / “Ridge Pagani Ranch”
+    return Likeness.DIFFERENT
 
 
-def _compare_extra_words(words: Words, longer: WineName, shorter: WineName) -> Likeness:
-    """Weighs the words that only one name has. People leave out common ones, and the village of a German vineyard."""
-    if not (longer.words | longer.producer) & (shorter.words | shorter.producer) - longer.common:
+def _are_written_as_one(missing: Words, extra: Words) -> bool:
+    [whole], (first, second) = sorted((missing, extra), key=len)
+    return whole in (first + second, second + first)
+
+
+def _compare_word(one: str, other: str) -> Likeness:
+    length = min(len(one), len(other))
+    # DIFFERENT: “Torres Sol” / “Torres Sal”
+    if length < MIN_MISSPELLED:
         return Likeness.DIFFERENT
-    is_german = "Riesling" in longer.grapes and bool(shorter.own_words - shorter.common)
-    are_minor = all(word in longer.common or word.isdigit() or (is_german and word.endswith("er")) for word in words)
-    is_lesser_wine = "petit" in words or longer.is_second_wine != shorter.is_second_wine
-    appellations = {place for place in shorter.places - longer.origins if PLACES[place].kind in ("appellation", "cru")}
-    if (
-        (appellations and not are_minor)
-        or (longer.tiers ^ shorter.tiers) - {"reserva"}
-        or shorter.classes - longer.classes
-    ):
-        return Likeness.DIFFERENT  # each name has something that the other lacks
-    return Likeness.DOUBTFUL if are_minor and not is_lesser_wine else Likeness.RELATED
+    # LIKELY: “Weil Kiedrich Gräfenberg” / “Weil Kiedricher Gräfenberg”
+    if f"{min(one, other)}er" == max(one, other):
+        return Likeness.LIKELY
+    # DIFFERENT: “Lanson Lot 10541” / “Lanson Lot 10542”
+    if not (one + other).isalpha():
+        return Likeness.DIFFERENT
+    # DIFFERENT: “Antinori Solaia” / “Antinori Tignanello”
+    if OSA.distance(one, other) > 1:
+        return Likeness.DIFFERENT
+    # LIKELY: “Antinori Tignanello” / “Antinori Tignanelo”
+    if length >= MIN_SURELY_MISSPELLED:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Château Montrose” / “Château Montroze”
+    return Likeness.DOUBTFUL
+
+
+def _compare_extra_words(words: Words, *, longer: WineName, shorter: WineName) -> Likeness:
+    """Weighs the words that only one name has."""
+    shared = (longer.words | longer.producer) & (shorter.words | shorter.producer)
+    # DIFFERENT: “Vietti Barolo” / “Barolo”
+    if not shared - longer.common:
+        return Likeness.DIFFERENT
+    are_minor = all(_is_often_left_out(word, longer, shorter) for word in words)
+    # In the next three, each name has something that the other lacks.
+    # DIFFERENT: “Gaja Sperss” / “Gaja Barbaresco”
+    if not are_minor and any(PLACES[place].kind in ("appellation", "cru") for place in shorter.places - longer.origins):
+        return Likeness.DIFFERENT
+    # DIFFERENT: “Muga Torre” / “Muga Crianza”
+    if (longer.tiers ^ shorter.tiers) - {"reserva"}:
+        return Likeness.DIFFERENT
+    # DIFFERENT: “Raveneau Chablis Forêt” / “Raveneau Chablis Grand Cru”
+    if shorter.classes - longer.classes:
+        return Likeness.DIFFERENT
+    # RELATED: “Penfolds Grange” / “Penfolds”
+    if not are_minor:
+        return Likeness.RELATED
+    # A lesser wine of the estate.
+    # RELATED: “Petit Mouton Rothschild” / “Mouton Rothschild”
+    if "petit" in words or longer.is_second_wine != shorter.is_second_wine:
+        return Likeness.RELATED
+    # DOUBTFUL: “Penfolds Grange 95” / “Penfolds Grange”
+    return Likeness.DOUBTFUL
+
+
+def _is_often_left_out(word: str, longer: WineName, shorter: WineName) -> bool:
+    # DOUBTFUL: “Ornellaia Grand Vin” / “Ornellaia”
+    if word in longer.common or word.isdigit():
+        return True
+    # The village of a German vineyard.
+    # DOUBTFUL: “Prüm Wehlener Sonnenuhr Riesling” / “Prüm Sonnenuhr Riesling”
+    return word.endswith("er") and "Riesling" in longer.grapes and bool(shorter.own_words - shorter.common)
 
 
 def _has_cuvee(one: WineName, other: WineName) -> bool:
     """Returns whether the wine has a name besides its producer's, such as that of a vineyard."""
     words, producer = one.words | other.words, one.producer | other.producer
+    # LIKELY: “Sperss Barolo” by “Gaja” / “Gaja Sperss Nebbiolo”
     if producer & one.spellings & other.spellings:
         return bool(words - producer)
+    # LIKELY: “Gaja Barolo Sperss” / “Gaja Nebbiolo Sperss”
     return max(one.groups, other.groups) > 1 or len(words) > 2
 
 
 def _compare_identity(one: WineName, other: WineName, *, is_misspelled: bool) -> Likeness:
-    """Requires a shared word that is somebody's name: “Barolo Riserva” is not one wine."""
-    shared = (one.words | one.producer) & other.spellings | (other.words | other.producer) & one.spellings
-    # A number is a name in “Cuvée 7”, but not in “10 Year Old Tawny”.
-    has_kind = any(each.places or each.tiers or each.classes or each.style for each in (one, other))
-    names = {word for word in shared - one.common - other.common if not (word.isdigit() and has_kind)}
+    """Requires a shared word that is somebody's name."""
+    words, other_words = one.words | one.producer, other.words | other.producer
+    shared = (words & other.spellings) | (other_words & one.spellings)
+    names = shared - one.common - other.common
+    # A number is a name in “Cuvée 7”, but not beside the kind of a wine.
+    # DIFFERENT: “10 Year Old Tawny Port” / “Tawny Port 10 Years”
+    if any(name.places or name.tiers or name.classes or name.style for name in (one, other)):
+        names = frozenset(word for word in names if not word.isdigit())
     if not names and not is_misspelled:
-        return Likeness.LIKELY if len(shared) > 1 and (one.estates or other.estates) else Likeness.DIFFERENT
-    has_producer = any(each.producer or each.estates or each.given_names for each in (one, other))
-    is_premier_cru = any("premier cru" in each.classes and _shares_vineyards(each) for each in (one, other))
-    if len(one.words | other.words) == 1 and is_premier_cru and not has_producer:
-        return Likeness.DOUBTFUL  # the one word is a vineyard
-    if not (one.words | one.producer and other.words | other.producer):
-        return Likeness.LIKELY  # “Margaux” and “Château Margaux”
-    return Likeness.DOUBTFUL if {"château", "domaine"} <= one.estates ^ other.estates else Likeness.SAME
+        # LIKELY: “Château Haut Mont” / “Haut Mont”
+        if len(shared) > 1 and (one.estates or other.estates):
+            return Likeness.LIKELY
+        # DIFFERENT: “Barolo Riserva” / “Barolo Riserva DOCG”
+        return Likeness.DIFFERENT
+    # DOUBTFUL: “Meursault Premier Cru Perrières” / “Meursault 1er Cru Les Perrières”
+    if _is_only_a_vineyard(one, other):
+        return Likeness.DOUBTFUL
+    # LIKELY: “Château Margaux” / “Margaux”
+    if not (words and other_words):
+        return Likeness.LIKELY
+    # DOUBTFUL: “Château de Chevalier” / “Domaine de Chevalier”
+    if {"château", "domaine"} <= one.estates ^ other.estates:
+        return Likeness.DOUBTFUL
+    # SAME: “Château Montrose” / “Montrose”
+    return Likeness.SAME
 
 
-def _compare_producers(one: WineName, other: WineName, *, has_cuvee: bool) -> Iterator[Likeness]:
-    """Weighs the parts of the first producer's name that the other side lacks."""
-    if missing := one.producer - other.spellings:
-        if missing != one.producer:  # “Catena” for “Catena Zapata”
-            yield Likeness.LIKELY if one.words - one.common else Likeness.DOUBTFUL
-        elif other.producer or (len(one.words - one.common) > 1 and one.groups > 1):  # the owner of the estate
-            yield Likeness.LIKELY
-        else:
-            yield Likeness.DOUBTFUL if _shares_vineyards(one) or _shares_vineyards(other) else Likeness.LIKELY
-    is_one_word = len(one.words) == 1 and not (one.places or one.grapes or one.tiers)
-    if is_one_word and one.words < one.producer <= other.words:
-        yield Likeness.DOUBTFUL  # a second wine may be called by a part of its estate's name
-    if not other.given_names and (names := one.given_names - other.spellings):
-        is_initial = all(len(name) <= 2 for name in names)
-        has_two_names = len(other.words - other.common) > 1 and not (other.places - {"Champagne"} or other.grapes)
-        yield _likely_if(is_initial or has_cuvee or has_two_names)
+def _is_only_a_vineyard(one: WineName, other: WineName) -> bool:
+    has_producer = any(name.producer or name.estates or name.given_names for name in (one, other))
+    is_premier_cru = any("premier cru" in name.classes and _shares_vineyards(name) for name in (one, other))
+    return len(one.words | other.words) == 1 and is_premier_cru and not has_producer
 
 
 def _shares_vineyards(name: WineName) -> bool:
@@ -206,44 +275,209 @@ def _is_from(name: WineName, regions: Set[str]) -> bool:
     return any(not regions.isdisjoint((place, *PLACES[place].within)) for place in name.origins)
 
 
-def _compare_details(one: WineName, other: WineName, *, has_cuvee: bool) -> Iterator[Likeness]:
+def _compare_producers(one: WineName, other: WineName, *, has_cuvee: bool) -> Likeness:
+    """Weighs the parts of the first producer's name that the other side lacks."""
+    is_one_word = len(one.words) == 1 and not (one.places or one.grapes or one.tiers)
+    # A second wine may be called by a part of its estate's name.
+    # DOUBTFUL: “Brane” by “Brane Cantenac” / “Brane Cantenac”
+    if is_one_word and one.words < one.producer <= other.words:
+        return Likeness.DOUBTFUL
+    return min(_weigh_producer(one, other), _weigh_given_names(one, other, has_cuvee=has_cuvee))
+
+
+def _weigh_producer(one: WineName, other: WineName) -> Likeness:
+    missing = one.producer - other.spellings
+    if not missing:
+        return Likeness.SAME
+    names = one.words - one.common
+    is_shortened = missing != one.producer
+    # DOUBTFUL: “Malbec” by “Catena Zapata” / “Catena Malbec”
+    if is_shortened and not names:
+        return Likeness.DOUBTFUL
+    # LIKELY: “Barolo Bussia” by “Poderi Colla Cavalli” / “Colla Barolo Bussia”
+    if is_shortened:
+        return Likeness.LIKELY
+    # The field names the owner of the estate.
+    # LIKELY: “Prunotto Barolo Bussia” by “Antinori” / “Prunotto Barolo Bussia”
+    if other.producer or (len(names) > 1 and one.groups > 1):
+        return Likeness.LIKELY
+    # DOUBTFUL: “Barolo Cannubi” by “Damilano” / “Barolo Cannubi”
+    if _shares_vineyards(one) or _shares_vineyards(other):
+        return Likeness.DOUBTFUL
+    # LIKELY: “Tignanello” by “Antinori” / “Tignanello”
+    return Likeness.LIKELY
+
+
+def _weigh_given_names(one: WineName, other: WineName, *, has_cuvee: bool) -> Likeness:
+    missing = one.given_names - other.spellings
+    if other.given_names or not missing:
+        return Likeness.SAME
+    # LIKELY: “E. Guigal Gigondas” / “Guigal Gigondas”
+    if all(len(name) <= 2 for name in missing):
+        return Likeness.LIKELY
+    # LIKELY: “Giacomo Conterno Barolo Monfortino” / “Conterno Barolo Monfortino”
+    if has_cuvee:
+        return Likeness.LIKELY
+    # LIKELY: “Louis Roederer Cristal” / “Roederer Cristal”
+    if len(other.words - other.common) > 1 and not (other.places - {"Champagne"} or other.grapes):
+        return Likeness.LIKELY
+    # DOUBTFUL: “Giacomo Conterno Barolo” / “Conterno Barolo”
+    return Likeness.DOUBTFUL
+
+
+def _compare_details(one: WineName, other: WineName, *, has_cuvee: bool) -> Likeness:
     """Weighs each detail of the first name that the other one lacks."""
     # Nobody lists a wine by its producer alone, so such a name is complete: “Guigal La Mouline”, “Château Montrose”.
     is_bare = not (other.places or other.grapes or other.tiers or other.title_colours or "cuvée" in other.optional)
     is_named = has_cuvee or is_bare
     is_blend = bool({one.style, other.style} & {"sparkling", "fortified"})
-    for place in one.places - other.origins - other.producer_places:
-        yield _weigh_place(PLACES[place], other, has_cuvee=has_cuvee, is_named=is_named)
-    if one.grapes and not other.grapes:
-        usual = {grape for place in other.places for grape in PLACES[place].grapes}
-        is_other_grape = usual and not usual & one.grapes and not other.places & one.places
-        yield Likeness.DIFFERENT if is_other_grape else _likely_if(is_named or is_blend or one.grapes <= usual)
-    if tiers := one.tiers - other.tiers:
-        is_usual = is_blend and tiers == {"reserva"}
-        yield _likely_if(is_usual) if is_named or is_usual else Likeness.RELATED
-    if one.classes - other.classes and not _is_from(one, {"Bordeaux"}):  # there it is a class of the estate
-        yield _likely_if(has_cuvee or (is_bare and not one.places) or (is_blend and any(map(str.isdigit, one.words))))
-    if (sweetness := one.sweetness - other.sweetness) and not (is_blend and sweetness <= USUAL_SWEETNESS):
-        yield _likely_if(sweetness <= USUAL_SWEETNESS | DRIER and not (one.tiers & SWEET_TIERS))
-    if optional := one.optional - other.optional - HARMLESS:
-        has_another = other.optional - one.optional - HARMLESS or other.tiers - one.tiers
-        yield _likely_if(not has_another and (is_named or not optional & OWN_RANGES))
-    if one.colour not in ("", "red") and not other.colour and other.style != "sweet":
-        yield Likeness.RELATED if one.title_colours else _likely_if(one.colour == "white")
-    if one.style == "sparkling" and not other.style:
-        yield Likeness.DIFFERENT if other.stated_colour and other.grapes else Likeness.LIKELY
+    places = one.places - other.origins - other.producer_places
+    return min(
+        *(_weigh_place(PLACES[place], other, has_cuvee=has_cuvee, is_named=is_named) for place in places),
+        _weigh_grapes(one, other, is_named=is_named, is_blend=is_blend),
+        _weigh_tiers(one, other, is_named=is_named, is_blend=is_blend),
+        _weigh_classes(one, other, has_cuvee=has_cuvee, is_bare=is_bare, is_blend=is_blend),
+        _weigh_sweetness(one, other, is_blend=is_blend),
+        _weigh_optional_words(one, other, is_named=is_named),
+        _weigh_colour(one, other),
+        _weigh_bubbles(one, other),
+    )
 
 
 def _weigh_place(place: Place, other: WineName, *, has_cuvee: bool, is_named: bool) -> Likeness:
-    """Weighs a place in one title that the other name lacks."""
-    if place.kind == "country" or any(place.name in PLACES[each].within for each in other.places):
-        return Likeness.SAME  # the other one is more precise, and is weighed in its turn
+    # SAME: “Catena Malbec Argentina” / “Catena Malbec”
+    if place.kind == "country":
+        return Likeness.SAME
+    # The other one is more precise, and is weighed in its turn.
+    # SAME: “Château Montrose Bordeaux” in “Saint-Estèphe” / “Château Montrose Saint-Estèphe”
+    if any(place.name in PLACES[name].within for name in other.places):
+        return Likeness.SAME
+    # LIKELY: “Catena Malbec Mendoza” / “Catena Malbec”
+    if place.kind == "region" and (other.places or other.grapes):
+        return Likeness.LIKELY
+    # SAME: “Tignanello Toscana” / “Tignanello”
     if place.kind == "region":
-        return Likeness.LIKELY if other.places or other.grapes else Likeness.SAME
-    if not has_cuvee and any(each in place.within and PLACES[each].kind != "region" for each in other.places):
-        return Likeness.DIFFERENT  # Chianti Classico and Chianti
-    return _likely_if(is_named)
+        return Likeness.SAME
+    # DIFFERENT: “Ruffino Chianti Classico” / “Ruffino Chianti”
+    if not has_cuvee and any(name in place.within and PLACES[name].kind != "region" for name in other.places):
+        return Likeness.DIFFERENT
+    # LIKELY: “Guigal Côte-Rôtie La Mouline” / “Guigal La Mouline”
+    if is_named:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Vietti Nebbiolo Barolo” / “Vietti Nebbiolo”
+    return Likeness.DOUBTFUL
 
 
-def _likely_if(condition: bool) -> Likeness:
-    return Likeness.LIKELY if condition else Likeness.DOUBTFUL
+def _weigh_grapes(one: WineName, other: WineName, *, is_named: bool, is_blend: bool) -> Likeness:
+    if other.grapes or not one.grapes:
+        return Likeness.SAME
+    usual = {grape for place in other.places for grape in PLACES[place].grapes}
+    # DIFFERENT: “Vietti Barbera” / “Vietti Barolo”
+    if usual and not usual & one.grapes and not other.places & one.places:
+        return Likeness.DIFFERENT
+    # LIKELY: “Penfolds Grange Shiraz” / “Penfolds Grange”
+    if is_named:
+        return Likeness.LIKELY
+    # LIKELY: “Lustau Sherry Palomino” / “Lustau Sherry”
+    if is_blend:
+        return Likeness.LIKELY
+    # LIKELY: “Vietti Barolo Nebbiolo” / “Vietti Barolo”
+    if one.grapes <= usual:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Catena Mendoza Malbec” / “Catena Mendoza”
+    return Likeness.DOUBTFUL
+
+
+def _weigh_tiers(one: WineName, other: WineName, *, is_named: bool, is_blend: bool) -> Likeness:
+    missing = one.tiers - other.tiers
+    if not missing:
+        return Likeness.SAME
+    # LIKELY: “Pol Roger Brut Réserve” / “Pol Roger Brut”
+    if is_blend and missing == {"reserva"}:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Viña Ardanza Reserva” / “Viña Ardanza”
+    if is_named:
+        return Likeness.DOUBTFUL
+    # RELATED: “Muga Rioja Reserva” / “Muga Rioja”
+    return Likeness.RELATED
+
+
+def _weigh_classes(one: WineName, other: WineName, *, has_cuvee: bool, is_bare: bool, is_blend: bool) -> Likeness:
+    if not one.classes - other.classes:
+        return Likeness.SAME
+    # There it is a class of the estate, not of one wine.
+    # SAME: “Château Talbot Grand Cru Saint-Julien” / “Château Talbot Saint-Julien”
+    if _is_from(one, {"Bordeaux"}):
+        return Likeness.SAME
+    # LIKELY: “Raveneau Chablis Premier Cru Butteaux” / “Raveneau Chablis Butteaux”
+    if has_cuvee:
+        return Likeness.LIKELY
+    # LIKELY: “Château Talbot Grand Cru” / “Château Talbot”
+    if is_bare and not one.places:
+        return Likeness.LIKELY
+    # LIKELY: “Jacquesson 745 Champagne Grand Cru” / “Jacquesson 745 Champagne”
+    if is_blend and any(map(str.isdigit, one.words)):
+        return Likeness.LIKELY
+    # DOUBTFUL: “Domaine Raveneau Chablis Premier Cru” / “Domaine Raveneau Chablis”
+    return Likeness.DOUBTFUL
+
+
+def _weigh_sweetness(one: WineName, other: WineName, *, is_blend: bool) -> Likeness:
+    missing = one.sweetness - other.sweetness
+    if not missing:
+        return Likeness.SAME
+    # SAME: “Bollinger Champagne Brut” / “Bollinger Champagne”
+    if is_blend and missing <= USUAL_SWEETNESS:
+        return Likeness.SAME
+    # DOUBTFUL: “Dönnhoff Riesling Spätlese Trocken” / “Dönnhoff Riesling Spätlese”
+    if one.tiers & SWEET_TIERS:
+        return Likeness.DOUBTFUL
+    # LIKELY: “Dönnhoff Riesling Trocken” / “Dönnhoff Riesling”
+    if missing <= USUAL_SWEETNESS | DRIER:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Huet Vouvray Demi-Sec” / “Huet Vouvray”
+    return Likeness.DOUBTFUL
+
+
+def _weigh_optional_words(one: WineName, other: WineName, *, is_named: bool) -> Likeness:
+    missing = one.optional - other.optional - HARMLESS
+    if not missing:
+        return Likeness.SAME
+    # The other name has such a word, or a tier, in its place.
+    # DOUBTFUL: “Masi Costasera Classico” / “Masi Costasera Organic”
+    if other.optional - one.optional - HARMLESS or other.tiers - one.tiers:
+        return Likeness.DOUBTFUL
+    # DOUBTFUL: “Cono Sur Organic Pinot Noir” / “Cono Sur Pinot Noir”
+    if missing & OWN_RANGES and not is_named:
+        return Likeness.DOUBTFUL
+    # LIKELY: “Masi Costasera Classico” / “Masi Costasera”
+    return Likeness.LIKELY
+
+
+def _weigh_colour(one: WineName, other: WineName) -> Likeness:
+    if other.colour or not one.colour:
+        return Likeness.SAME
+    # SAME: “Château Musar Rouge” / “Château Musar”
+    if one.colour == "red":
+        return Likeness.SAME
+    # SAME: “Château Coutet” in “White wine” / “Château Coutet” in “Dessert wine”
+    if other.style == "sweet":
+        return Likeness.SAME
+    # RELATED: “Château Musar Blanc” / “Château Musar”
+    if one.title_colours:
+        return Likeness.RELATED
+    # LIKELY: “Cervaro della Sala” in “White wine” / “Cervaro della Sala”
+    if one.colour == "white":
+        return Likeness.LIKELY
+    # DOUBTFUL: “Château Musar” in “Rosé wine” / “Château Musar”
+    return Likeness.DOUBTFUL
+
+
+def _weigh_bubbles(one: WineName, other: WineName) -> Likeness:
+    if other.style or one.style != "sparkling":
+        return Likeness.SAME
+    # DIFFERENT: “Jacob's Creek Sparkling Chardonnay” / “Jacob's Creek Chardonnay” in “White wine”
+    if other.stated_colour and other.grapes:
+        return Likeness.DIFFERENT
+    # LIKELY: “Dom Pérignon” in “Sparkling wine” / “Dom Pérignon” in “White wine”
+    return Likeness.LIKELY
