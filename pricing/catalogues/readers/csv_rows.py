@@ -40,10 +40,11 @@ from pricing.text import fold
 
 # Fields whose beginning looks complete, but means another product or price.
 AMBIGUOUS_IF_CUT = ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price")
-COPIED = ("source_id", "title", "size", "vintage", "gtin", "lwin", "wine_id", "currency", "availability")
-FURTHER = ("url", "image_url", "producer", "pack", "measure", "quantity", "tax", "sale_price")
-SALE_DATES = (ColumnKind.SALE_DATES, ColumnKind.SALE_BEGINS, ColumnKind.SALE_ENDS)
+# A field of RawRow gets the cell of the ColumnKind with its name, except for these, which are derived.
+DERIVED = ("price", "category", "tax")
+PER_OF_KIND: dict[str, str] = {ColumnKind.BOTTLE_PRICE: PER_BOTTLE, ColumnKind.CASE_PRICE: PER_CASE}
 EMPTY = -1  # the place of the cell that each row gets at its end, for the fields that the file does not have
+Fields = dict[str, str]  # the texts of a RawRow by their names, in its order
 
 
 class RowBuilder:
@@ -54,14 +55,18 @@ class RowBuilder:
         self.sheet, self.layout, self.now = sheet, layout, now
         self.places = places = layout.places
         self.price = layout.price
-        self.pick = self.picker(*COPIED, *FURTHER)
+        self.copied = [(name, places[name]) for name in RawRow._fields if name in places and name not in DERIVED]
+        self.pack_place = self.place(ColumnKind.PACK)
+        self.measure_place = self.place(ColumnKind.MEASURE)
+        self.quantity_place = self.place(ColumnKind.QUANTITY)
+        self.tax_place = self.place(ColumnKind.TAX)
+        self.sale_place = self.place(ColumnKind.SALE_PRICE)
+        self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
+        self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
+        self.name_places = [column.place for column in layout.columns if column.kind == ColumnKind.TITLE_REST]
         self.pick_sides = self.picker(*SIDE_FIELDS)
-        self.status_places = [each.place for each in layout.columns if each.kind == ColumnKind.PUBLISHED]
-        self.name_places = [each.place for each in layout.columns if each.kind == ColumnKind.TITLE_REST]
-        self.has_other_sales = ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
-        self.case_place = (
-            places.get(ColumnKind.CASE_PRICE, EMPTY) if self.price.kind != ColumnKind.CASE_PRICE else EMPTY
-        )
+        self.has_sides = any(kind in places for kind in SIDE_FIELDS)
+        self.may_hide = bool(self.status_places) or ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
         self.size_column = self.column(ColumnKind.SIZE)
         self.has_size_unit = bool(self.size_column.unit)
         self.terms_of_tax_column = read_name(self.column(ColumnKind.TAX).name).terms
@@ -77,8 +82,11 @@ class RowBuilder:
         self.headings = 0
         self._enter(layout.context)
 
+    def place(self, kind: str) -> int:
+        return self.places.get(kind, EMPTY)
+
     def picker(self, *kinds: str) -> Callable[[list[str]], Sequence[str]]:
-        return itemgetter(*(self.places.get(kind, EMPTY) for kind in kinds))
+        return itemgetter(*map(self.place, kinds))
 
     def column(self, kind: str) -> Column:
         return self.layout.columns[self.places[kind]] if kind in self.places else Column(EMPTY, "")
@@ -102,48 +110,37 @@ class RowBuilder:
                 yield built
 
     def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
-        """Converts the cells of a row, with the empty one at their end. Returns None if it has no product."""
-        (
-            source_id, title, size, vintage, gtin, lwin, wine_id, currency, availability,
-            url, image_url, producer, pack, measure, quantity, tax, sale,
-        ) = self.pick(cells)  # fmt: skip
-        context, price, per = self.context, cells[self.price.place], self.per
-        if self.case_place != EMPTY and cells[self.case_place] and is_no_price(price) and not sale:
-            price, per = cells[self.case_place], PER_CASE  # sold only by the case
-        for place in self.name_places:
-            title = title if fold(cells[place]) in fold(title) else f"{title} {cells[place]}".lstrip()
-        if self.has_size_unit:
-            size = self.size_column.size(size)
-        if self.has_section:
-            size, vintage, producer = self._add_section(title, size, vintage, producer)
-        if pack or measure or per == PER_CASE:
-            size = _add_pack(size, title, pack or (context.pack if per == PER_CASE else ""), measure, per)
-        if self.derives_ids:
-            name = title if not title or producer.casefold() in title.casefold() else f"{producer} {title}"
-            source_id = derive_id(
-                name, single_bottle(size) if per == PER_BOTTLE else size, vintage, gtin, lwin, wine_id
-            )
-        if sale:
-            dates, begins, ends = self.picker(*SALE_DATES)(cells)
+        """Converts the cells of a row, with the empty one at their end. Returns None if it has no product.
+
+        It runs for each of a million rows, so a step is called only if the row needs it.
+        """
+        fields = self.defaults.copy()
+        for name, place in self.copied:
+            fields[name] = cells[place]
+        fields["price"] = cells[self.price.place]
+        fields["currency"] = fields["currency"] or self.context.currency
+        per = self.per
+        if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
+            fields["price"], fields["price_per"], per = cells[self.case_place], "", PER_CASE  # sold only by the case
+        self._identify_product(fields, cells, per)
+        if cells[self.sale_place]:
             try:
-                price = current_price(price, sale, dates or join_dates(begins, ends), self.now)
+                fields["price"] = self._current_price(fields["price"], cells)
             except UnclearDatesError as error:
-                return RejectedRow(line, ColumnKind.SALE_DATES, str(error), source_id)
-        if quantity:
-            availability = add_quantity(availability, quantity)
-        if (self.status_places or self.has_other_sales) and not self._is_for_sale(cells):
-            availability = NOT_PUBLISHED
-        category = ", ".join(filter(None, self.pick_sides(cells)))
-        if context.colour and ColumnKind.COLOUR not in self.places:
-            category = f"{context.colour}, {category}".removesuffix(", ")
-        terms = to_fields(override(context.terms, read_tax_cell(tax, self.terms_of_tax_column))) if tax else self.terms
-        texts = (
-            source_id, title, size, vintage, gtin, lwin, wine_id, price, currency or context.currency, availability,
-            url, image_url, producer, category, *terms, PER_BOTTLE if per == PER_BOTTLE else "",
-        )  # fmt: skip
-        raw = RawRow(line, *texts)
+                return RejectedRow(line, ColumnKind.SALE_DATES, str(error), fields["source_id"])
+        if quantity := cells[self.quantity_place]:
+            fields["availability"] = add_quantity(fields["availability"], quantity)
+        if self.may_hide and not self._is_for_sale(cells):
+            fields["availability"] = NOT_PUBLISHED
+        if self.has_sides:
+            fields["category"] = ", ".join(filter(None, (fields["category"], *self.pick_sides(cells))))
+        if tax := cells[self.tax_place]:
+            terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
+            fields["tax"], fields["terms"] = to_fields(terms)
+        raw = RawRow(line, *fields.values())
         # A fast check for almost all rows.
-        if source_id and title and max(map(len, texts)) <= MAX_ID_LENGTH and "E+" not in source_id:
+        is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
+        if is_short and raw.source_id and raw.title and "E+" not in raw.source_id:
             return raw
         return validate(raw)
 
@@ -155,25 +152,63 @@ class RowBuilder:
         return ""
 
     def _enter(self, context: sections.Context) -> None:
-        self.context, self.terms = context, to_fields(context.terms)
+        """Begins a section, and prepares the fields that all its rows start with."""
+        self.context = context
         self.has_section = bool(context.size or context.vintage or context.producer)
-        self.per = {ColumnKind.BOTTLE_PRICE: PER_BOTTLE, ColumnKind.CASE_PRICE: PER_CASE}.get(
-            ColumnKind(self.price.kind), ""
-        )
+        self.per = PER_OF_KIND.get(self.price.kind, "")
         if context.per != self.layout.context.per and not self.price.per:  # a heading says otherwise
             self.per = context.per
+        self.defaults: Fields = {name: "" for name in RawRow._fields if name != "line"}
+        self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
+        if self.per == PER_BOTTLE:
+            self.defaults["price_per"] = PER_BOTTLE
+        if ColumnKind.COLOUR not in self.places:
+            self.defaults["category"] = context.colour
 
-    def _add_section(self, title: str, size: str, vintage: str, producer: str) -> tuple[str, str, str]:
-        """Returns size, vintage and producer, with those of the section where the row has none."""
-        context = self.context
-        if context.size and not (size or try_find_packing(title)):
-            size = context.size
-        if context.vintage and not (vintage or find_years(fold(title))):
-            vintage = context.vintage
-        return size, vintage, producer or context.producer
+    def _identify_product(self, fields: Fields, cells: list[str], per: str) -> None:
+        """Completes the fields that say which product it is: title, size, vintage, producer and ID."""
+        if self.name_places:
+            self._complete_title(fields, cells)
+        if self.has_size_unit:
+            fields["size"] = self.size_column.size(fields["size"])
+        if self.has_section:
+            self._add_section(fields)
+        if cells[self.pack_place] or cells[self.measure_place] or per == PER_CASE:
+            fields["size"] = self._size_with_pack(fields, cells, per)
+        if self.derives_ids:
+            fields["source_id"] = _derive_id(fields)
+
+    def _complete_title(self, fields: Fields, cells: list[str]) -> None:
+        for place in self.name_places:
+            if fold(cells[place]) not in fold(fields["title"]):
+                fields["title"] = f"{fields['title']} {cells[place]}".lstrip()
+
+    def _add_section(self, fields: Fields) -> None:
+        """Adds the size, vintage and producer of the section where the row has none."""
+        context, title = self.context, fields["title"]
+        if context.size and not (fields["size"] or try_find_packing(title)):
+            fields["size"] = context.size
+        if context.vintage and not (fields["vintage"] or find_years(fold(title))):
+            fields["vintage"] = context.vintage
+        if not fields["producer"]:
+            fields["producer"] = context.producer
+
+    def _size_with_pack(self, fields: Fields, cells: list[str], per: str) -> str:
+        pack = cells[self.pack_place]
+        if not pack and per == PER_CASE:
+            pack = self.context.pack
+        return _add_pack(fields["size"], fields["title"], pack, cells[self.measure_place], per)
+
+    def _current_price(self, regular: str, cells: list[str]) -> str:
+        """Returns the sale price within its dates, or else the regular one. Raises UnclearDatesError."""
+        dates = cells[self.place(ColumnKind.SALE_DATES)]
+        begins = cells[self.place(ColumnKind.SALE_BEGINS)]
+        ends = cells[self.place(ColumnKind.SALE_ENDS)]
+        return current_price(regular, cells[self.sale_place], dates or join_dates(begins, ends), self.now)
 
     def _is_for_sale(self, cells: list[str]) -> bool:
-        offer_type, bundle = self.picker(ColumnKind.OFFER_TYPE, ColumnKind.BUNDLE)(cells)
+        offer_type = cells[self.place(ColumnKind.OFFER_TYPE)]
+        bundle = cells[self.place(ColumnKind.BUNDLE)]
         is_shown = not any(is_hidden(cells[place]) for place in self.status_places)
         return is_shown and not is_other_sale(offer_type=offer_type, bundle=bundle)
 
@@ -203,6 +238,16 @@ class RowBuilder:
             )
             return RejectedRow(row.line, self.last_field, reason)
         return None
+
+
+def _derive_id(fields: Fields) -> str:
+    """Returns the ID of a row in a file without IDs."""
+    name, size = fields["title"], fields["size"]
+    if name and fields["producer"].casefold() not in name.casefold():
+        name = f"{fields['producer']} {name}"
+    if fields["price_per"] == PER_BOTTLE:
+        size = single_bottle(size)
+    return derive_id(name, size, fields["vintage"], fields["gtin"], fields["lwin"], fields["wine_id"])
 
 
 def _add_pack(size: str, title: str, pack: str, measure: str, per: str) -> str:
