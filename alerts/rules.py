@@ -17,9 +17,9 @@ from enum import StrEnum
 
 from alerts.offer_facts import NO_FACTS, OfferFacts
 from jobs.lib import deprecation
+from pricing.money import CENT
 from pricing.money.amounts import format_price
 from pricing.money.conversion import Converted
-from pricing.money.rates import CENT
 from pricing.shopper import Shopper
 
 

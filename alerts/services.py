@@ -27,11 +27,11 @@ from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, Wine
+from pricing.money import CENT
 from pricing.offers.selectors import load_offers
 from pricing.shopper import Shopper
 from pricing.vintages import find_other_vintages, vintage_name
 
-CENT = Decimal("0.01")
 # The columns that tell two alerts of a person on a wine apart, besides the currency.
 CONDITION = ("kind", "target", "low_days", "merchant", "includes_untaxed", "includes_cases", "vintage_name")
 

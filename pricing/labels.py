@@ -258,7 +258,8 @@ MISSED_SEVERAL = (
 
 INVALID_AMOUNT = "Enter a price, such as 150 or {example}."
 UNCLEAR_AMOUNT = "This price could be read in two ways. Enter it like 1250 or {example}."
-OTHER_CURRENCY = "Enter the price in {currency}."
+ENTER_IN_CURRENCY = "Enter the price in {currency}."
+UNCLEAR_PRICE_LIMIT = "at any price. To limit the price, write {codes} or {last} instead of “{sign}”."
 AMOUNT_NOT_POSITIVE = "The price must be greater than 0."
 AMOUNT_TOO_HIGH = "This price is too high."
 INVALID_YEAR = "Enter a year, such as 2016."

@@ -58,20 +58,26 @@ class PriceField(forms.CharField):
         text = str(super().clean(value)).strip()
         if not text:
             return None
-        example = current_format().marks("149.50")
-        try:
-            amount = read_amount(text)
-        except UnclearAmountError:
-            raise forms.ValidationError(labels.UNCLEAR_AMOUNT.format(example=example)) from None
-        except ValueError:
-            raise forms.ValidationError(labels.INVALID_AMOUNT.format(example=example)) from None
-        if names_other_currency(text, currency := self.widget.currency or shown_currency()):
-            raise forms.ValidationError(labels.OTHER_CURRENCY.format(currency=currency))
+        amount = read_typed_price(text, self.widget.currency or shown_currency())
         if not amount:
             raise forms.ValidationError(labels.AMOUNT_NOT_POSITIVE)
         if amount > self.largest:
             raise forms.ValidationError(labels.AMOUNT_TOO_HIGH)
         return amount
+
+
+def read_typed_price(text: str, currency: str, *, strict: bool = False) -> Decimal:
+    """Reads an amount that must be in this currency. `strict` is that of `read_amount`. Raises ValidationError."""
+    example = current_format().marks("149.50")
+    try:
+        amount = read_amount(text, strict=strict)
+    except UnclearAmountError:
+        raise forms.ValidationError(labels.UNCLEAR_AMOUNT.format(example=example)) from None
+    except ValueError:
+        raise forms.ValidationError(labels.INVALID_AMOUNT.format(example=example)) from None
+    if names_other_currency(text, currency):
+        raise forms.ValidationError(labels.ENTER_IN_CURRENCY.format(currency=currency))
+    return amount
 
 
 def set_currency(price: forms.BoundField, currency: str, *, select: forms.BoundField | None = None) -> None:

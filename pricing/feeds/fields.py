@@ -23,6 +23,7 @@ from pricing.constants import (
 )
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
+from pricing.money import CENT
 from pricing.names.listed import observe, read_listing
 from pricing.price_rules import PriceObservation, known_details
 from pricing.terms import MAX_BOTTLES, Basis, Terms
@@ -149,7 +150,7 @@ def read_price(value: Any, field: str, currency: Any = PRICE_CURRENCY) -> Decima
         digits = len(str(int(largest)))
         message = f"Write the price like 1600.00, with at most {digits} digits before the point and 2 after it."
         raise FeedError(422, "invalid_price", message, field=field)
-    price = Decimal(text).quantize(Decimal("0.01"))
+    price = Decimal(text).quantize(CENT)
     if price <= 0:
         raise FeedError(
             422, "invalid_price", "`price` must be greater than 0. Leave out wines without a price.", field=field

@@ -13,10 +13,9 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, date
 from decimal import ROUND_HALF_UP, Decimal
 
+from pricing.money import CENT
 from pricing.offers.price_steps import ObservedPrice, PriceOf
 from pricing.shopper import OfferKey
-
-CENT = Decimal("0.01")
 
 
 @dataclass(frozen=True, slots=True)

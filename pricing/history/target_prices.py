@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
+from pricing.money import CENT
 from pricing.offers.price_steps import PriceStep
 
 SHARES = (Decimal("0.95"), Decimal("0.90"))  # of the current price
@@ -55,4 +56,4 @@ def _current_price(steps: Sequence[PriceStep]) -> Decimal | None:
 def _round_down(price: Decimal) -> Decimal:
     """Rounds down to whole units of the currency, or to half units below 50."""
     unit = Decimal(1) if price >= 50 else Decimal("0.50")
-    return (price // unit * unit).quantize(Decimal("0.01"))
+    return (price // unit * unit).quantize(CENT)

@@ -1,4 +1,4 @@
-"""Reads prices as people type them: “230,50”, “$1,250”, “1.250,50 €” or “CHF 1'250.–”.
+"""Reads prices as people type them: “230,50”, “$1,250”, “1.250,50 €”, “120 kr” or “CHF 1'250.–”.
 
 Writes them for pages and emails, in the format of the reader's region.
 """
@@ -10,23 +10,16 @@ from decimal import Decimal
 from functools import cache
 
 from babel import Locale
-from babel.numbers import NumberPattern, get_currency_precision, get_currency_symbol, parse_pattern
+from babel.numbers import NumberPattern, get_currency_precision, parse_pattern
 
-from pricing.constants import CURRENCIES
+from pricing.money.amount_text import NUMBER, amount_of, split_amount
 from pricing.money.conversion import Converted
+from pricing.money.currency_marks import currencies_of
 from pricing.regions.formats import RegionFormat, current_format
 
-SIGNS = {"USD": "$", "EUR": "€", "GBP": "£", "JPY": "¥"}  # other currencies get their code
+SIGNS = {"USD": "$", "EUR": "€", "GBP": "£", "JPY": "¥"}  # those that we write; others get their code
 ENGLISH = Locale("en")
 NO_BREAK = "\u00a0"
-_SIGN = re.compile(r"^(?:[A-Z]{3}|[$€£¥])|(?:[A-Z]{3}|[$€£¥])$", re.IGNORECASE)
-# Between digits only before three of them: “12 50” may mean 12.50.
-_SPACE = re.compile(r"(?<![0-9])\s+|\s+(?![0-9])|(?<=[0-9])[\s'’](?=[0-9]{3}(?![0-9]))")
-_NO_CENTS = re.compile(r"[.,](?:-|–|—)$")
-# Thousands in groups of three, and at most two decimals: so 1.250 and 1,250 can only mean 1250.
-_AMOUNT = re.compile(
-    r"(?P<whole>[0-9]+|[1-9][0-9]{0,2}(?P<mark>[.,])[0-9]{3}(?:(?P=mark)[0-9]{3})*)(?:[.,](?P<cents>[0-9]{1,2}))?"
-)
 _LAKHS = re.compile(r"[1-9][0-9]?(?:,[0-9]{2})+,[0-9]{3}(?:\.[0-9]{1,2})?")
 _CURRENCY_OF_SIGN = {sign: code for code, sign in SIGNS.items()}
 # Amounts and percentages in the default format.
@@ -39,29 +32,32 @@ class UnclearAmountError(ValueError):
     """Three digits follow the reader's decimal mark: “12,500” in Germany may be a slip for 12,50 or for 12.500."""
 
 
-def read_amount(text: str) -> Decimal:
+def read_amount(text: str, *, strict: bool = False) -> Decimal:
     """Returns an amount with two decimals. Raises ValueError if the text is not an amount or has more decimals.
 
-    Other regions' notations are accepted where they can mean only one thing.
+    Other regions' notations are accepted where they can mean only one thing. For a reader whose region is unknown,
+    “1.250” is 1250, unless `strict` is set.
     """
     region = current_format()
-    plain = _NO_CENTS.sub("", _SIGN.sub("", _SPACE.sub("", text)))
-    if region.has_lakhs and _LAKHS.fullmatch(plain):
-        plain = plain.replace(",", "")
-    found = _AMOUNT.fullmatch(plain) if plain.isascii() else None
-    if found is None or (found["mark"] and found["cents"] and plain[found.end("whole")] == found["mark"]):
+    parts = split_amount(text)
+    if parts is None or not parts.is_money:
         raise ValueError("not an amount")
-    if region.country and not found["cents"] and plain.count(region.decimal_mark) == 1:
+    digits = parts.number.rstrip(".,")
+    if region.has_lakhs and _LAKHS.fullmatch(digits):
+        digits = digits.replace(",", "")
+    number = NUMBER.fullmatch(digits)
+    if number is None or (number["cents"] and number["mark"] == number["separator"]):
+        raise ValueError("not an amount")
+    if (region.country or strict) and not number["cents"] and digits.count(region.decimal_mark) == 1:
         raise UnclearAmountError("not an amount")
-    whole = re.sub("[.,]", "", found["whole"])
-    return Decimal(f"{whole}.{(found['cents'] or '').ljust(2, '0')}")
+    return amount_of(number)
 
 
 def names_other_currency(text: str, currency: str) -> bool:
-    """Returns whether an amount has another currency's sign or code. “$” can mean any dollar, and “¥” the yuan."""
-    own = {currency, get_currency_symbol(currency, ENGLISH)[-1], "$" if currency.endswith("D") else ""}
-    signs = {sign.upper() for sign in _SIGN.findall(text.strip())}
-    return any(sign in CURRENCIES or sign in _CURRENCY_OF_SIGN for sign in signs - own)
+    """Returns whether an amount has a sign or code that cannot mean this currency. “kr” can mean any crown."""
+    parts = split_amount(text)
+    signs = parts.signs if parts else []
+    return any(currency not in currencies_of(sign, own=currency) for sign in signs)
 
 
 def currency_sign(currency: str) -> str:

@@ -12,7 +12,8 @@ from functools import cached_property
 from typing import NamedTuple, Protocol, Self
 
 from pricing.constants import LARGEST_NATIVE_PRICE, PRICE_CURRENCY
-from pricing.money.rates import CENT, PublishedRate, convert_exactly
+from pricing.money import CENT
+from pricing.money.rates import PublishedRate, convert_exactly
 
 
 class CurrencyAmount(NamedTuple):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 
 from pricing.constants import CURRENCIES
 from pricing.text import fold
@@ -11,45 +12,68 @@ from pricing.text import fold
 _DOLLARS = frozenset(
     {
         *("USD", "AUD", "BBD", "BMD", "BND", "BSD", "BZD", "CAD", "FJD", "GYD", "HKD", "JMD", "KYD", "LRD", "NAD"),
-        *("NZD", "SGD", "TTD", "TWD", "XCD", "MXN", "ARS", "CLP", "COP", "UYU"),
+        *("NZD", "SBD", "SGD", "SRD", "TTD", "TWD", "XCD", "MXN", "ARS", "CLP", "COP", "UYU"),
     }
 )
-# The possible currencies of signs and abbreviations. The row or the merchant's settings decide between several.
+# Outside these, “Fr.” is the Swiss franc.
+_OTHER_FRANCS = frozenset({"BIF", "CDF", "DJF", "GNF", "KMF", "RWF", "XAF", "XOF", "XPF"})
+# The currencies that each sign, abbreviation or name can mean, in lower case.
 CURRENCY_SIGNS: dict[str, frozenset[str]] = {
-    "€": frozenset({"EUR"}),
-    "euro": frozenset({"EUR"}),
-    "euros": frozenset({"EUR"}),
-    "£": frozenset({"GBP"}),
-    "$": _DOLLARS,
-    **{sign: frozenset({code}) for sign, code in (("us$", "USD"), ("$us", "USD"), ("a$", "AUD"), ("au$", "AUD"))},
-    **{sign: frozenset({code}) for sign, code in (("c$", "CAD"), ("ca$", "CAD"), ("hk$", "HKD"), ("s$", "SGD"))},
-    **{sign: frozenset({code}) for sign, code in (("nz$", "NZD"), ("r$", "BRL"), ("nt$", "TWD"))},
-    "¥": frozenset({"JPY", "CNY"}),
-    "fr": frozenset({"CHF"}),
-    "sfr": frozenset({"CHF"}),
-    "kr": frozenset({"DKK", "NOK", "SEK", "ISK"}),
-    "zł": frozenset({"PLN"}),
-    "kc": frozenset({"CZK"}),
-    "ft": frozenset({"HUF"}),
-    "r": frozenset({"ZAR"}),
-    "₹": frozenset({"INR"}),
-    "₩": frozenset({"KRW"}),
-    "₽": frozenset({"RUB"}),
-    "₺": frozenset({"TRY"}),
-    "₴": frozenset({"UAH"}),
-    "₪": frozenset({"ILS"}),
-    "฿": frozenset({"THB"}),
+    sign: frozenset(currencies)
+    for signs, currencies in (
+        ("€ euro euros", {"EUR"}),
+        ("£ pound pounds", {"GBP"}),
+        ("$ dollar dollars", _DOLLARS),
+        ("us$ $us", {"USD"}),
+        ("a$ au$", {"AUD"}),
+        ("c$ ca$", {"CAD"}),
+        ("hk$", {"HKD"}),
+        ("s$", {"SGD"}),
+        ("nz$", {"NZD"}),
+        ("r$", {"BRL"}),
+        ("nt$", {"TWD"}),
+        ("¥", {"JPY", "CNY"}),
+        ("yen", {"JPY"}),
+        ("rmb", {"CNY"}),
+        ("fr sfr franc francs", {"CHF"}),
+        ("kr", {"DKK", "NOK", "SEK", "ISK"}),
+        ("zł zl", {"PLN"}),
+        ("kč kc", {"CZK"}),
+        ("ft", {"HUF"}),
+        ("lei", {"RON", "MDL"}),
+        ("r", {"ZAR"}),
+        ("₹", {"INR"}),
+        ("₩", {"KRW"}),
+        ("₽", {"RUB"}),
+        ("₺", {"TRY"}),
+        ("₴", {"UAH"}),
+        ("₪", {"ILS"}),
+        ("฿", {"THB"}),
+    )
+    for sign in signs.split()
 }
-CURRENCY_SIGNS["zl"] = CURRENCY_SIGNS["zł"]
+# Names that are a currency only after a number: “40 francs”, but not “Cabernet Franc 2019”.
+NAMES = frozenset({"dollar", "dollars", "pound", "pounds", "franc", "francs", "yen", "lei"})
 # Codes and signs that are ordinary words as well: “All prices”, “Top wines”.
-_WORDS = frozenset({"all", "top", "try", "cup", "pen", "bob", "mad", "gel", "sos", "mop", "cop", "r", "fr", "ft"})
+_WORDS = NAMES | {"all", "top", "try", "cup", "pen", "bob", "mad", "gel", "sos", "mop", "cop", "r", "fr", "ft"}
 _MARK = re.compile(r"(?:\b(?:us|au?|ca?|hk|s|nz|r|nt))?\$|[€£¥₹₩₽₺₴₪฿]|(?<![^\W_])[^\W\d_]{2,5}(?![^\W_])", re.I)
 
 
-def currencies_of(mark: str) -> frozenset[str]:
-    """Returns the currencies that a code or sign can mean, if any."""
+def currencies_of(mark: str, *, own: str = "") -> frozenset[str]:
+    """Returns the currencies that a code or sign can mean, if any. `own` is the currency of whoever wrote it."""
     code = mark.strip().upper()
-    return frozenset({code}) if code in CURRENCIES else CURRENCY_SIGNS.get(fold(mark).strip(" ."), frozenset())
+    if code in CURRENCIES:
+        return frozenset({code})
+    sign = fold(mark).strip(" .")
+    if own in _OTHER_FRANCS and sign in ("fr", "franc", "francs"):
+        return frozenset({own})
+    return CURRENCY_SIGNS.get(sign, frozenset())
+
+
+def pattern_of(signs: Iterable[str]) -> str:
+    """Returns a regular expression for any of the signs. It prefers the longest: “$us” to “$”."""
+    longest_first = sorted(signs, key=lambda sign: (-len(sign), sign))
+    return "|".join(map(re.escape, longest_first))
 
 
 def split_currency(text: str) -> tuple[str, str]:

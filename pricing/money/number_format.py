@@ -11,19 +11,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 
-SPACES = "\u00a0\u2007\u2009\u202f"  # separate thousands like a plain space
-APOSTROPHES = "’‘`´"
+from pricing.money.amount_text import split_amount
+
 THOUSANDS = ",. '"
 MAX_SHAPES = 4_096  # cached for speed
-_SIGNS = str.maketrans({**dict.fromkeys(SPACES, " "), **dict.fromkeys(APOSTROPHES, "'"), "−": "-", "–": "-", "—": "-"})
 # Writes each digit as 9, since cells of the same shape are read alike. Except for 0: 0,750 cannot have thousands.
 _SHAPE = str.maketrans("12345678", "99999999")
-# The text before, the number, the dash that Swiss and German shops write for “no cents”, and the text after.
-_CELL = re.compile(
-    r"(?P<before>(?:s?fr|kr)\.\s*|[^0-9.,]*?)"
-    r"(?P<number>[.,]?[0-9](?:[0-9., ']*[0-9])?)(?P<no_cents>[.,]--?)?(?P<after>[^0-9]*)",
-    re.ASCII | re.IGNORECASE,
-)
 
 
 class UnclearNumbersError(Exception):
@@ -46,23 +39,6 @@ class NumberStyle:
     def of_setting(cls, decimal: str) -> NumberStyle:
         """Returns the style for a merchant's decimal sign. Any other usual sign may separate thousands."""
         return cls(decimal, THOUSANDS.replace(decimal, ""))
-
-
-@dataclass(frozen=True, slots=True)
-class NumberCell:
-    """The parts of a cell. `number` ends with the decimal sign for a price without cents, such as `12,-`."""
-
-    before: str
-    number: str
-    after: str
-
-
-def parse_cell(text: str) -> NumberCell | None:
-    """Returns None if the text has no number, or more than one."""
-    found = _CELL.fullmatch(text.translate(_SIGNS).strip())
-    if found is None:
-        return None
-    return NumberCell(found["before"].strip(), found["number"] + (found["no_cents"] or "")[:1], found["after"].strip())
 
 
 def count_decimals(number: str, style: NumberStyle) -> int | None:
@@ -100,7 +76,7 @@ class NumberColumn:
         if len(self._shapes) >= MAX_SHAPES:
             self._shapes.clear()
         self._shapes.add(shape)
-        if cell := parse_cell(text):
+        if cell := split_amount(text):
             reading = tuple(count_decimals(cell.number, style) for style in _ALL_STYLES)
             if any(decimals is not None for decimals in reading):  # ignore cells that are not a number in any style
                 self._readings.setdefault(reading, text)

@@ -8,8 +8,8 @@ from decimal import ROUND_HALF_UP, Context, Decimal
 from typing import NamedTuple
 
 from pricing.constants import LARGEST_PRICE
+from pricing.money import CENT
 
-CENT = Decimal("0.01")
 # Enough digits for an amount of 14 times a rate of 10: nothing is rounded before the cent.
 _EXACT = Context(prec=50, rounding=ROUND_HALF_UP)
 

@@ -13,7 +13,7 @@ from enum import StrEnum
 from typing import Any
 
 from pricing.constants import TAX_EXCLUDED, TAX_UNKNOWN
-from pricing.money.rates import CENT
+from pricing.money import CENT
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, names_one_bottle, read_packing
 from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
 from pricing.names.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage

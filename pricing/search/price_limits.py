@@ -5,61 +5,97 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from decimal import Decimal
+from functools import cache
 
-from pricing.money.amounts import format_money, read_amount
+from pricing import labels
+from pricing.constants import PRICE_CURRENCY
+from pricing.money.amount_text import split_amount
+from pricing.money.amounts import SIGNS, format_money, read_amount
+from pricing.money.currency_marks import CURRENCY_SIGNS, NAMES, currencies_of, pattern_of
 
+# Other codes count only for a reader with that currency, since many are words: “ron”, “dop”, “top”.
 CODES = ("USD", "EUR", "GBP", "JPY", "CHF", "CAD", "AUD", "NZD", "SEK", "NOK", "DKK", "PLN", "CZK", "HKD", "SGD", "ZAR")
-CURRENCIES = {
-    **{"$": "USD", "€": "EUR", "£": "GBP", "¥": "JPY"},
-    **{code.lower(): code for code in CODES},
-    **{"dollar": "USD", "euro": "EUR", "pound": "GBP", "yen": "JPY", "franc": "CHF"},
-}
-_CURRENCY = "(?:{})s?(?![a-z])".format("|".join(map(re.escape, CURRENCIES)))
-_NUMBER = r"[0-9](?:[0-9.,']{0,10}[0-9])?"
+_NUMBER = r"[0-9](?:[0-9.,'’]{0,10}[0-9])?(?:[.,:][-–](?![0-9]))?"
+_SPACED_NUMBER = r"[1-9][0-9]{0,2}(?:\ [0-9]{3})+(?:[.,][0-9]{1,2})?"  # only with a currency: “1 200 kr”
 # Not an age or a size: “over 40 years”, “under 1.5 l”.
 _OTHER_UNIT = r"(?![.,]?[0-9]|\s*(?:years?|yrs?|yo|[mc]?l|%)(?![a-z]))"
-_AMOUNT = rf"(?:{_CURRENCY}\s?)?{_NUMBER}{_OTHER_UNIT}(?:\s?{_CURRENCY}|(?!\w))"
-_LIMIT = re.compile(
-    rf"""(?<![\w.,])(?:
-        (?:under|below|less\ than|cheaper\ than|up\ to|at\ most|unter|bis|moins\ de|<=?)\ ?(?P<only_high>{_AMOUNT})
-      | (?:over|above|more\ than|at\ least|über|plus\ de|>=?)\ ?(?P<only_low>{_AMOUNT})
-      | (?P<between>between\ )?(?:from\ )?(?P<low>{_AMOUNT})\ ?(?:-|–|to|and)\ ?(?P<high>{_AMOUNT})
-    )""",
-    re.VERBOSE,
-)
 _YEAR = re.compile(r"19[0-9]{2}|20[0-9]{2}")
 
 
 @dataclass(frozen=True, slots=True)
 class PriceLimit:
-    """The lowest and the highest price. An empty `currency` means the reader's."""
+    """The lowest and the highest price. It cannot be applied if it has no `currency`, but an `unclear_sign`."""
 
     low: Decimal | None
     high: Decimal | None
     currency: str
+    unclear_sign: str = ""
 
     def __str__(self) -> str:
+        """Returns what follows the number of results."""
+        if self.unclear_sign:
+            *codes, last = sorted(currencies_of(self.unclear_sign))
+            return labels.UNCLEAR_PRICE_LIMIT.format(codes=", ".join(codes), last=last, sign=self.unclear_sign)
         low, high = (amount and format_money(amount, self.currency, short=True) for amount in (self.low, self.high))
-        return f"from {low} to {high}" if low and high else f"from {low}" if low else f"up to {high}"
+        if low and high:
+            return f"from {low} to {high}"
+        return f"from {low}" if low else f"up to {high}"
 
 
-def find_price_limit(search: str) -> tuple[PriceLimit | None, str]:
-    """Returns the limit, or None, and the rest of the search."""
+def find_price_limit(search: str, own_currency: str = PRICE_CURRENCY) -> tuple[PriceLimit | None, str]:
+    """Returns the limit, or None, and the rest of the search. `own_currency` is the reader's."""
     rest = " ".join(search.lower().split())
     low = high = None
-    currency = ""
-    for found in list(_LIMIT.finditer(rest)):
-        written = (found["low"] or found["only_low"], found["high"] or found["only_high"])
-        named = re.search(_CURRENCY, " ".join(filter(None, written)))
-        if not named and ((found["low"] and not found["between"]) or any(_YEAR.fullmatch(w or "") for w in written)):
+    signs: list[str] = []
+    for phrase in list(_limit_pattern(own_currency).finditer(rest)):
+        written = (phrase["low"] or phrase["only_low"], phrase["high"] or phrase["only_high"])
+        own_signs = [sign for text in written if text and (parts := split_amount(text)) for sign in parts.signs]
+        is_bare_range = phrase["low"] and not phrase["between"]
+        if not own_signs and (is_bare_range or any(_YEAR.fullmatch(text or "") for text in written)):
             continue  # “2015-2016”, “Down Under 2019”
         try:
-            lowest, highest = (read_amount(re.sub(_CURRENCY, "", each)) if each else None for each in written)
+            lowest, highest = (read_amount(text) if text else None for text in written)
         except ValueError:
             continue
         if lowest and highest and lowest > highest:
             continue  # “Bin 389 - $60”
         low, high = lowest or low, highest or high
-        currency = CURRENCIES[named[0].removesuffix("s")] if named else currency
-        rest = rest.replace(found[0], " ", 1)
-    return (PriceLimit(low, high, currency), rest.strip()) if low or high else (None, search)
+        signs = own_signs or signs
+        rest = rest.replace(phrase[0], " ", 1)
+    if not (low or high):
+        return None, search
+    currency = _choose_currency(signs, own_currency)
+    return PriceLimit(low, high, currency, unclear_sign="" if currency else signs[0]), rest.strip()
+
+
+def _choose_currency(signs: list[str], own_currency: str) -> str:
+    """Returns the currency that the signs mean for this reader, or "" if that is unclear."""
+    meanings = [currencies_of(sign, own=own_currency) for sign in signs]
+    if all(own_currency in meaning for meaning in meanings):
+        return own_currency
+    possible = frozenset.intersection(*meanings) or meanings[0]
+    if len(possible) > 1:
+        possible &= frozenset(SIGNS)  # our pages write “$” only for US dollars, and “¥” only for yen
+    return min(possible, default="")
+
+
+@cache
+def _limit_pattern(own_currency: str) -> re.Pattern[str]:
+    signs = {*CURRENCY_SIGNS, *(code.lower() for code in (*CODES, own_currency))}
+    if own_currency not in CURRENCY_SIGNS["r"]:
+        signs.remove("r")  # “under 200 R.D.”
+    before = rf"(?:{pattern_of(signs - NAMES)})\.?\ ?"
+    after = rf"\ ?(?:{pattern_of(signs)})(?![^\W\d])"
+    amount = rf"""(?:
+        {_SPACED_NUMBER}{after}
+      | {before}(?<![$€£]){_SPACED_NUMBER}{_OTHER_UNIT}(?!\w)    # “kr 1 200”, but not “$900 707”
+      | (?:{before})?{_NUMBER}{_OTHER_UNIT}(?:{after}|(?!\w))
+    )"""
+    return re.compile(
+        rf"""(?<![\w.,])(?:
+            (?:under|below|less\ than|cheaper\ than|up\ to|at\ most|unter|bis|moins\ de|<=?)\ ?(?P<only_high>{amount})
+          | (?:over|above|more\ than|at\ least|über|plus\ de|>=?)\ ?(?P<only_low>{amount})
+          | (?P<between>between\ )?(?:from\ )?(?P<low>{amount})\ ?(?:-|–|to|and)\ ?(?P<high>{amount})
+        )""",
+        re.VERBOSE,
+    )

@@ -105,12 +105,11 @@ class SearchResults:
 
 def find(query: Query, *, after: str = "") -> SearchResults:
     """Returns a page of results: 1 or 2 queries. With few, 2 more look for similar wines, and with none, up to 15."""
-    limit, text = find_price_limit(query.text[:MAX_SEARCH_LENGTH])
+    limit, text = find_price_limit(query.text[:MAX_SEARCH_LENGTH], display_currency.shown_currency())
     terms = read_search(text)
     if limit is None:
         only_punctuation = query.text and not terms
         return SearchResults([], "", 0) if only_punctuation else _find_best(query, terms, after)
-    limit = replace(limit, currency=limit.currency or display_currency.shown_currency())
     if all(term.role is TermRole.FILLER for term in terms):
         terms = []  # “wine under $20”
     return replace(_find_best(_apply_limit(query, limit), terms, after), price_limit=limit)
@@ -118,7 +117,7 @@ def find(query: Query, *, after: str = "") -> SearchResults:
 
 def suggest(text: str) -> list[str]:
     """Returns the best wines for a text whose last word may be unfinished: 1 or 2 queries, and more to correct it."""
-    limit, text = find_price_limit(text[:MAX_SEARCH_LENGTH])
+    limit, text = find_price_limit(text[:MAX_SEARCH_LENGTH], display_currency.shown_currency())
     query = _apply_limit(Query(), limit) if limit else Query()
     if not (terms := read_search(text)):
         return []
@@ -131,6 +130,8 @@ def suggest(text: str) -> list[str]:
 
 def _apply_limit(query: Query, limit: PriceLimit) -> Query:
     """Narrows the price filters."""
+    if limit.unclear_sign:
+        return query
     low, high = (to_dollars(amount, limit.currency) for amount in (limit.low, limit.high))
     return replace(
         query,

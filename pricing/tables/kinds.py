@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from pricing.money.amount_text import split_amount
 from pricing.money.currency_marks import currencies_of
 from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
 
-_AMOUNT = re.compile(r"([^0-9]{0,5}?)\s*[0-9][0-9.,'’\s]*(?:-{1,2}|–|:-)?\s*([^0-9]{0,5})")
+MAX_AMOUNT_LENGTH = 40
 _COUNT = re.compile(r"[<>]?\s*-?[0-9]{1,6}(?:[.,]0+|[.,' ][0-9]{3})?\s*\+?")
 _STANDARD_BOTTLE = re.compile(r"750(?:[.,]0+)?|0?[.,]750*")
 _WINE = r"(?:wines?|weine?|vins?|vin[oi]s?|wijn(?:en)?|viner|viinit?)"
@@ -31,8 +32,8 @@ def split_names(text: str) -> tuple[str, ...]:
 
 def is_amount(cell: str) -> bool:
     """Returns whether a cell is a number, with or without a currency."""
-    found = _AMOUNT.fullmatch(cell)
-    return found is not None and all(currencies_of(mark) for mark in found.groups() if mark.strip())
+    parts = split_amount(cell) if len(cell) <= MAX_AMOUNT_LENGTH else None
+    return parts is not None and parts.is_money
 
 
 def is_count(cell: str) -> bool:

@@ -175,6 +175,14 @@ def test_a_price_limit_is_in_its_own_currency_or_else_in_the_readers() -> None:
         assert found("bordeaux under $100") == "90"
 
 
+def test_a_price_limit_in_unknown_crowns_is_left_out_and_the_page_says_so(client) -> None:
+    make_offer(merchant(), add("dear", region="Pomerol"), "900")
+    search_index.rebuild()
+    page = client.get("/wines", {"q": "pomerol under 120 kr"}).text
+    assert "1 wine at any price" in " ".join(page.split())
+    assert "write DKK, ISK, NOK or SEK instead of “kr”" in page
+
+
 @pytest.mark.parametrize(
     ("search", "limit", "rest"),
     [
@@ -184,6 +192,12 @@ def test_a_price_limit_is_in_its_own_currency_or_else_in_the_readers() -> None:
         ("between 20 and 40 pounds", "from £20 to £40", ""),
         ("over $1,000 under 2000 usd", "from $1,000 to $2,000", ""),
         ("syrah <30 euros", "up to €30", "syrah"),
+        ("shiraz under A$45", "up to AUD\u00a045", "shiraz"),
+        ("under $45 cad", "up to CAD\u00a045", ""),
+        ("80-120 zł", "from PLN\u00a080 to PLN\u00a0120", ""),
+        ("under $900 707 penfolds", "up to $900", "707 penfolds"),
+        ("under 200 krug", "up to $200", "krug"),
+        ("under 30 ron", "up to $30", "ron"),
     ],
 )
 def test_a_price_limit_is_taken_out_of_the_search(search: str, limit: str, rest: str) -> None:
@@ -193,7 +207,16 @@ def test_a_price_limit_is_taken_out_of_the_search(search: str, limit: str, rest:
 
 @pytest.mark.parametrize(
     "search",
-    ["Down Under 2019", "tawny over 40 years", "rioja 2015-2016", "under 1.5 l", "Bin 389 - $60", "under $0", "06-07"],
+    [
+        "Down Under 2019",
+        "tawny over 40 years",
+        "rioja 2015-2016",
+        "under 1.5 l",
+        "Bin 389 - $60",
+        "under $0",
+        "06-07",
+        "cabernet franc 15-16",
+    ],
 )
 def test_other_numbers_are_no_price_limit(search: str) -> None:
     assert find_price_limit(search) == (None, search)

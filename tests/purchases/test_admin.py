@@ -157,6 +157,9 @@ def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserv
     form: dict[str, Any] = {"on_hand": 2, "price": "150.00", "currency": "USD"}
     assert client.post(page, form).status_code == 200
     assert client.post(page, {**form, "on_hand": 4, "currency": "XXX"}).status_code == 200
+    assert "Enter the price in USD" in client.post(page, {**form, "on_hand": 4, "price": "A$150"}).text
+    assert "in two ways" in client.post(page, {**form, "on_hand": 4, "price": "150.000"}).text
+    assert client.post(page, {**form, "on_hand": 4, "price": "US$150"}).status_code == 302
     assert client.post(page, {**form, "on_hand": 4}).status_code == 302
     item.refresh_from_db()
     assert (item.on_hand, item.reserved, str(item.price)) == (4, 3, "150.00")
@@ -166,6 +169,7 @@ def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserv
         (["mch_x", "wn_4417", "9", "1"], "no merchant"),
         (["mch_082", "wn_4417", "2", "1"], "reserved"),
         (["mch_082", "wn_4417", "9", "x"], "'x' is not a price"),
+        (["mch_082", "wn_4417", "9", "120 kr"], "not a price in USD"),
         (["mch_082", "wn_4417", "9", "10.50", "--currency", "JPY"], "JPY"),
     ):
         with pytest.raises(CommandError, match=why):

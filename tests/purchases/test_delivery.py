@@ -6,7 +6,14 @@ import pytest
 from django.core.exceptions import ValidationError
 
 from tests.cast import ADDRESS
-from winecellar.purchases.delivery import add_tax, countries, format_address, read_rates, shipping_cost
+from winecellar.purchases.delivery import (
+    add_tax,
+    countries,
+    format_address,
+    read_rates,
+    shipping_cost,
+    standardize_rates,
+)
 
 RATES = """
 DE, AT: 9.90 EUR
@@ -28,6 +35,21 @@ US CA: 45.00 USD
 )
 def test_shipping_uses_the_merchants_rate_for_the_country(country: str, currency: str, cost: str | None) -> None:
     assert shipping_cost(RATES, country=country, currency=currency) == (None if cost is None else Decimal(cost))
+
+
+@pytest.mark.parametrize(
+    ("typed", "stored"),
+    [
+        ("PL, CZ: 19,90 zł", "PL, CZ: 19.90 PLN"),
+        ("*: US$45", "*: 45.00 USD"),
+        ("CH: Fr. 9.50", "CH: 9.50 CHF"),
+        ("FR: 14 EUR", "FR: 14 EUR"),
+        ("SE: 99 kr", "SE: 99 kr"),
+        ("DE: 9.900 €", "DE: 9.900 €"),
+    ],
+)
+def test_a_typed_cost_is_stored_with_its_code_if_it_is_clear(typed: str, stored: str) -> None:
+    assert standardize_rates(typed) == stored
 
 
 def test_without_rates_shipping_is_included_everywhere() -> None:

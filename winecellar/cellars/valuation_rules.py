@@ -11,9 +11,9 @@ from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
 from enum import IntEnum
 
+from pricing.money import CENT
 from pricing.money.conversion import Converted, CurrencyAmount
 
-CENT = Decimal("0.01")
 USD = "USD"
 
 

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
 
-from winecellar.cellars.valuation_rules import CENT, USD, Source
+from pricing.money import CENT
+from winecellar.cellars.valuation_rules import USD, Source
 
 ZERO = Decimal(0)
 

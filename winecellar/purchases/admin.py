@@ -6,6 +6,7 @@ Operators edit the stock. They cannot edit a purchase, but resume it, compensate
 from __future__ import annotations
 
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Any
 
 from django import forms
@@ -21,8 +22,10 @@ from django.utils import timezone
 from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
+from pricing.currencies.price_field import LONGEST_TEXT, read_typed_price
 from pricing.listings.services import expect_changes
 from winecellar.purchases import labels, services, stock_counts
+from winecellar.purchases.delivery import standardize_rates
 from winecellar.purchases.models import (
     AWAITS_SHIPPING,
     HAS_ENDED,
@@ -206,6 +209,8 @@ class PurchaseAdmin(ReadOnlyAdmin):
 
 
 class StockForm(forms.ModelForm):  # type: ignore[type-arg]
+    price = forms.CharField(max_length=LONGEST_TEXT, help_text=StockItem._meta.get_field("price").help_text)
+
     def __init__(self, *args: Any, **options: Any) -> None:
         """Shows the price that buyers pay now: the merchant's feeds may have changed it."""
         super().__init__(*args, **options)
@@ -218,6 +223,9 @@ class StockForm(forms.ModelForm):  # type: ignore[type-arg]
         if on_hand < self.instance.reserved:
             raise forms.ValidationError(labels.BELOW_RESERVED.format(count=self.instance.reserved))
         return on_hand
+
+    def clean_price(self) -> Decimal:
+        return read_typed_price(self.cleaned_data["price"], self["currency"].value() or "", strict=True)
 
 
 @admin.register(StockItem)
@@ -251,8 +259,14 @@ class StockItemAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
             messages.warning(request, labels.NOT_FOR_SALE)
 
 
+class SellerForm(forms.ModelForm):  # type: ignore[type-arg]
+    def clean_shipping_rates(self) -> str:
+        return standardize_rates(self.cleaned_data["shipping_rates"])
+
+
 @admin.register(Seller)
 class SellerAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
+    form = SellerForm
     list_display = ("merchant", "orders_to", "stripe_account", "paused_because")
     list_select_related = ("merchant",)
     search_fields = ("merchant__name", "orders_to")

@@ -12,6 +12,10 @@ from babel import Locale
 from django.core.exceptions import ValidationError
 
 from pricing.constants import CURRENCIES
+from pricing.money import CENT
+from pricing.money.amount_text import split_amount
+from pricing.money.amounts import read_amount
+from pricing.money.currency_marks import currencies_of
 from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import smallest_amount
 
@@ -57,6 +61,28 @@ def one_line(address: str) -> str:
     return ", ".join(address.splitlines())
 
 
+def standardize_rates(text: str) -> str:
+    """Rewrites typed costs as they are stored: “PL: 19,90 zł” becomes “PL: 19.90 PLN”.
+
+    Leaves a line that is unclear, such as “SE: 99 kr”, for `read_rates` to refuse.
+    """
+    return "\n".join(map(_standardize_rate, text.splitlines()))
+
+
+def _standardize_rate(line: str) -> str:
+    destinations, _, cost = line.partition(":")
+    parts = split_amount(cost)
+    if parts is None or not parts.signs or _RATE.fullmatch(line.strip()):
+        return line
+    currencies = frozenset.intersection(*(currencies_of(sign) for sign in parts.signs))
+    if len(currencies) != 1:
+        return line
+    try:
+        return f"{destinations}: {read_amount(cost, strict=True)} {min(currencies)}"
+    except ValueError:
+        return line
+
+
 def read_rates(text: str) -> list[ShippingRate]:
     """Reads lines such as “DE, AT: 9.90 EUR”, or “*: 45 USD” for all other countries. Raises ValidationError."""
     rates = []
@@ -66,7 +92,7 @@ def read_rates(text: str) -> list[ShippingRate]:
         is_known = found is not None and found[3] in CURRENCIES and codes <= {ELSEWHERE, *countries()}
         if found is None or not is_known or Decimal(found[2]) % smallest_amount(found[3]):
             raise ValidationError(labels.INVALID_SHIPPING_RATE.format(line=line))
-        rates.append(ShippingRate(codes, Decimal(found[2]).quantize(Decimal("0.01")), found[3]))
+        rates.append(ShippingRate(codes, Decimal(found[2]).quantize(CENT), found[3]))
     return rates
 
 

@@ -12,12 +12,13 @@ from decimal import ROUND_HALF_UP, Decimal
 from pricing import labels
 from pricing.catalogues.readers.availability import is_sold_out
 from pricing.constants import LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY
+from pricing.money import CENT
+from pricing.money.amount_text import split_amount
 from pricing.money.currency_marks import currencies_of
-from pricing.money.number_format import NumberStyle, count_decimals, parse_cell
+from pricing.money.number_format import NumberStyle, count_decimals
 from pricing.text import fold
 
 STORED_DECIMALS = 2  # of an offer's price
-CENT = Decimal("0.01")
 MAX_DIGITS = 28  # of Python's default decimal context
 # Currencies whose number of decimals is not 2 (ISO 4217).
 MINOR_UNITS = {
@@ -50,12 +51,12 @@ def read_price(text: str, style: NumberStyle, *, currency: str, unit: str = "cur
     """Returns the price with two decimals, or None if there is none. Raises InvalidPriceError."""
     if is_formula_error(text):
         raise InvalidPriceError(labels.FORMULA_ERROR.format(cell=text.strip()[:20]))
-    cell = parse_cell(text)
+    cell = split_amount(text)
     if cell is None:
         if is_no_price(text):
             return None
         raise InvalidPriceError("This is not a price.")
-    if "-" in cell.before or "(" in cell.before or cell.after == "-":
+    if cell.is_negative:
         raise InvalidPriceError("The price is negative.")
     digits = re.sub(r"[^0-9]", "", cell.number)
     if not digits.strip("0"):
@@ -94,7 +95,7 @@ def is_no_price(text: str) -> bool:
         return False
     if " ".join(fold(text).split()) in NO_PRICE_WORDS or (text[:1].isalpha() and is_sold_out(text)):
         return True
-    cell = parse_cell(text)
+    cell = split_amount(text)
     return cell is not None and bool(_NOTHING.fullmatch(cell.number))
 
 
@@ -103,13 +104,10 @@ def read_currency(text: str, *, row_currency: str, default: str) -> str:
 
     Raises InvalidCurrencyError if there is none, if cell and row contradict, or if a sign is ambiguous.
     """
-    possible = possible_currencies(row_currency) if row_currency else None
-    cell = parse_cell(text)
-    for mark in (cell.before, cell.after) if cell else ():
-        sign = mark.strip(" -()/")
-        if not sign:
-            continue
-        named = possible_currencies(sign)
+    possible = possible_currencies(row_currency, own=default) if row_currency else None
+    cell = split_amount(text)
+    for sign in cell.signs if cell else ():
+        named = possible_currencies(sign, own=default)
         possible = named if possible is None else possible & named
         if not possible:
             raise InvalidCurrencyError("The price has a different currency from its row, or two currencies.")
@@ -124,8 +122,8 @@ def read_currency(text: str, *, row_currency: str, default: str) -> str:
     raise InvalidCurrencyError(f"{row_currency or text} could be several currencies. Write the code, such as USD.")
 
 
-def possible_currencies(mark: str) -> frozenset[str]:
+def possible_currencies(mark: str, *, own: str = "") -> frozenset[str]:
     """Returns the currencies that a code or sign can mean. Raises InvalidCurrencyError if it is unknown."""
-    if known := currencies_of(mark):
+    if known := currencies_of(mark, own=own):
         return known
     raise InvalidCurrencyError("This is not a currency. Write its code, such as USD.")

@@ -6,8 +6,8 @@ import re
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from pricing.following.product_pages.amounts import NUMBER, amount_of, currencies_around
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.money.amount_text import NUMBER, amount_of, currencies_around
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing
 from pricing.names.details import Vintage, read_name_and_vintage, sort_options
 from pricing.names.listed import ListingDetails, read_listing

@@ -10,8 +10,8 @@ from decimal import Decimal
 
 from selectolax.lexbor import LexborHTMLParser, LexborNode
 
-from pricing.following.product_pages.amounts import NUMBER, amount_of, currencies_around
 from pricing.following.product_pages.document import attribute, clean_text
+from pricing.money.amount_text import NUMBER, amount_of, currencies_around
 
 MAX_LINE_LENGTH = 120
 _UNSEEN = frozenset({"script", "style", "template", "noscript", "svg", "aside", "nav", "footer"})

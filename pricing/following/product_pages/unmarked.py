@@ -10,10 +10,10 @@ import re
 
 from selectolax.lexbor import LexborHTMLParser, LexborNode
 
-from pricing.following.product_pages.amounts import NUMBER, amount_of, currencies_around
 from pricing.following.product_pages.document import attribute, clean_text
 from pricing.following.product_pages.markup import Node
 from pricing.following.product_pages.shown import ShownPrices
+from pricing.money.amount_text import NUMBER, amount_of, currencies_around
 
 _OTHER_PRICE = re.compile(
     r"[0-9]|ship|deliver|total|cart|basket|sav|unit|tax|vat|net|used|member|min|max|filter|relat|recomm|similar|sell",

@@ -7,12 +7,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from decimal import Decimal
 
-from pricing.following.product_pages.amounts import NUMBER, PLAIN, currencies_around, currencies_of, read_amounts
+from pricing.following.product_pages.amounts import PLAIN, read_amounts
 from pricing.following.product_pages.document import absolute_url, clean_text, words_of
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
 from pricing.following.product_pages.own_product import name_of
 from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.shown import ShownPrices
+from pricing.money.amount_text import NUMBER, currencies_around
+from pricing.money.currency_marks import currencies_of
 
 MAX_VARIANTS = 100
 _OUT_OF_STOCK = re.compile(

@@ -16,6 +16,7 @@ from typing import Any
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
+from pricing.money import CENT
 from pricing.names.details import sort_options
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
 
@@ -80,7 +81,7 @@ def price(value: Any, field: str, currency: str) -> Decimal | None:
     """Reads a price, rounded to the cent, or None if there is none. Raises FeedError if it is invalid."""
     digits = value.text if isinstance(value, Number) else value
     if isinstance(digits, str) and _FRACTION_OF_A_CENT.fullmatch(digits):
-        digits = str(Decimal(digits).quantize(Decimal("0.01"), ROUND_HALF_UP))
+        digits = str(Decimal(digits).quantize(CENT, ROUND_HALF_UP))
     if digits in (None, "") or (isinstance(digits, str) and not digits.strip("0.")):
         return None
     return fields.read_price(digits, field, currency)

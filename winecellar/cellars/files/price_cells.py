@@ -9,8 +9,10 @@ from decimal import ROUND_HALF_UP, Decimal
 from functools import lru_cache
 
 from pricing.constants import LARGEST_PRICE
+from pricing.money import CENT
+from pricing.money.amount_text import split_amount
 from pricing.money.currency_marks import currencies_of
-from pricing.money.number_format import NumberStyle, UnclearNumbersError, count_decimals, detect_numbers, parse_cell
+from pricing.money.number_format import NumberStyle, UnclearNumbersError, count_decimals, detect_numbers
 from winecellar.cellars import labels
 from winecellar.cellars.files.cells import EMPTY_WORDS, RowError, quote
 from winecellar.cellars.files.parsed_rows import UnreadableCellarFileError
@@ -19,7 +21,6 @@ Price = tuple[Decimal | None, str]
 NO_PRICE: Price = (None, "")
 AmountParser = Callable[[str], Decimal | None]
 
-CENT = Decimal("0.01")
 MAX_DIGITS = 20  # of a price that a spreadsheet has computed
 # What a sign means if neither the owner nor the file says more.
 USUAL_CURRENCIES = ("USD", "SEK", "JPY")
@@ -39,16 +40,16 @@ def find_currency(cell: str, *marks: str, default: str) -> tuple[str, bool]:
 
     `marks` are the signs or codes of its row and its header. They count where the cell leaves a choice.
     """
-    parts = None if _CLEAR.fullmatch(cell) else parse_cell(cell)
-    own = (parts.before.strip(" -()/~"), parts.after.strip(" -()/:")) if parts else ()
-    return _choose_currency((*own, *marks), default)
+    parts = None if _CLEAR.fullmatch(cell) else split_amount(cell.replace("~", ""))  # people estimate: “~45”
+    signs = parts.signs if parts else []
+    return _choose_currency((*signs, *marks), default)
 
 
 @lru_cache(maxsize=1_000)
 def _choose_currency(marks: tuple[str, ...], default: str) -> tuple[str, bool]:
     possible: frozenset[str] = frozenset()
     for mark in filter(None, marks):
-        if not (named := currencies_of(mark)):
+        if not (named := currencies_of(mark, own=default)):
             raise RowError(labels.UNKNOWN_CURRENCY.format(cell=quote(mark)))
         possible = (possible & named or possible) if possible else named
     if len(possible) == 1 or default in possible:
@@ -64,11 +65,11 @@ def make_amount_parser(cells: Collection[str], decimal_sign: str) -> AmountParse
     style = NumberStyle.of_setting(decimal_sign) if decimal_sign else _detect_style(cells)
 
     def parse_amount(cell: str) -> Decimal | None:
-        if _CLEAR.fullmatch(cell):  # most prices; much faster than `parse_cell`
+        if _CLEAR.fullmatch(cell):  # most prices; much faster than `split_amount`
             return Decimal(cell.replace(",", "."))
         if cell.lower() in EMPTY_WORDS:
             return None
-        parts = parse_cell(cell)
+        parts = split_amount(cell)
         if parts is None or "-" in parts.before or len(digits := re.sub(r"[^0-9]", "", parts.number)) > MAX_DIGITS:
             raise RowError(labels.NOT_A_PRICE.format(cell=quote(cell)))
         if _CLEAR.fullmatch(parts.number):

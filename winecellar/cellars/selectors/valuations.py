@@ -12,12 +12,13 @@ from decimal import ROUND_HALF_UP, Decimal
 from typing import NamedTuple
 
 from pricing.history.chart_drawing import PriceChart, draw
+from pricing.money import CENT
 from pricing.money.conversion import Converted
 from pricing.offers.price_steps import PriceStep
 from winecellar.cellars.bottle_list import HeldBottles
 from winecellar.cellars.models import Bottle, Cellar, Night, Valuation, ValuationLines
 from winecellar.cellars.selectors.cellars import rates_on
-from winecellar.cellars.valuation_rules import CENT, USD, Source
+from winecellar.cellars.valuation_rules import USD, Source
 from winecellar.cellars.value_changes import BottleChange, ValuationLine, ValueChange, explain_change
 
 NO_BOTTLE = 0

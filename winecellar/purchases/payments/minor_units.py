@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from decimal import Decimal
 
+from pricing.money import CENT
 from winecellar.purchases import labels
 
 # “Zero-decimal currencies”: 500 JPY is 500.
@@ -75,4 +76,4 @@ def check_total(amount: Decimal, currency: str) -> None:
 
 def from_minor_units(count: int, currency: str) -> Decimal:
     """Converts cents to dollars."""
-    return Decimal(count).scaleb(-_exponent(currency)).quantize(Decimal("0.01"))
+    return Decimal(count).scaleb(-_exponent(currency)).quantize(CENT)

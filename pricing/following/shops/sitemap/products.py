@@ -11,12 +11,13 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from decimal import ROUND_HALF_UP, Decimal
+from decimal import ROUND_HALF_UP
 from hashlib import blake2b
 from urllib.parse import urlsplit
 
 from pricing.following.pasted.bottles import name_with_options
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, find_packing
 from pricing.names.listed import read_listing
 from pricing.names.stated_terms import split_title
@@ -161,4 +162,4 @@ def _identity(variant: Variant) -> str:
 
 
 def _price(variant: Variant) -> str:
-    return str(variant.price.quantize(Decimal("0.01"), ROUND_HALF_UP)) if variant.price else ""
+    return str(variant.price.quantize(CENT, ROUND_HALF_UP)) if variant.price else ""

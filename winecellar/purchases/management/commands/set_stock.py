@@ -1,11 +1,11 @@
 from argparse import ArgumentParser
-from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from django.core.exceptions import ValidationError
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
+from pricing.currencies.price_field import read_typed_price
 from pricing.models import Merchant, Wine
 from winecellar.purchases import labels
 from winecellar.purchases.selectors import is_selling
@@ -25,21 +25,24 @@ class Command(BaseCommand):
         parser.add_argument("--currency", default="USD", help="the currency of the price (default: USD)")
 
     def handle(self, *args: Any, **options: Any) -> None:
+        text, currency = options["price"], options["currency"]
+        try:
+            price = read_typed_price(text, currency, strict=True)
+        except ValidationError as error:
+            raise CommandError(f"{text!r} is not a price in {currency}. {error.message}") from error
         try:
             item = set_stock(
                 merchant=Merchant.objects.get(pk=options["merchant"]),
                 wine=Wine.objects.get(pk=options["wine"]),
                 on_hand=options["bottles"],
-                price=Decimal(options["price"]),
-                currency=options["currency"],
+                price=price,
+                currency=currency,
                 now=timezone.now(),
             )
         except Merchant.DoesNotExist as error:
             raise CommandError("There is no merchant with this ID.") from error
         except Wine.DoesNotExist as error:
             raise CommandError("There is no wine with this ID.") from error
-        except InvalidOperation as error:
-            raise CommandError(f"{options['price']!r} is not a price. Write it like 154.00.") from error
         except ValidationError as error:
             raise CommandError("; ".join(error.messages)) from error
         self.stdout.write(
