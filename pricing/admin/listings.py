@@ -16,7 +16,8 @@ from django.utils.html import format_html
 from django.views.generic import RedirectView
 
 from pricing import labels
-from pricing.listings import services, state, suggestions
+from pricing.corrections.selectors import suggest_wines
+from pricing.listings import services, state
 from pricing.models import IN_CATALOGUE, Listing, Wine
 from pricing.names import matching
 
@@ -55,7 +56,7 @@ class ListingForm(forms.ModelForm):  # type: ignore[type-arg]
         super().__init__(*args, **kwargs)
         self.fields["suggestion"].choices = [  # type: ignore[attr-defined]
             (wine.pk, f"{wine.full_name}, {wine.producer}, {wine.size_ml} ml ({wine.pk})")
-            for wine in suggestions.suggest_wines(self.instance)
+            for wine in suggest_wines(self.instance)
         ]
 
     def clean(self) -> dict[str, Any]:

@@ -10,7 +10,9 @@ from urllib.parse import urlsplit
 from django.db.models import Count, Min, Q, QuerySet
 
 from pricing.corrections.offers import list_offers
-from pricing.models import AnyOffer, Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
+from pricing.listings.state import listing_details
+from pricing.models import IN_CATALOGUE, AnyOffer, Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
+from pricing.names.matching import find_mismatch
 from pricing.search import query as search_query
 
 MAX_REPORTS = 50
@@ -96,3 +98,14 @@ def find_other_wines(wine: Wine, text: str, *, vintages: Iterable[int | None]) -
             ids += search_query.find(search_query.Query(text=text, vintage=vintage)).wine_ids
     cards = load_cards(set(ids) - {wine.pk})
     return [cards[id_] for id_ in dict.fromkeys(ids) if id_ in cards and not cards[id_].wine.retired_at]
+
+
+def suggest_wines(listing: Listing, *, limit: int = 5) -> list[Wine]:
+    """Returns the wines that search finds for a listing and that it can be matched to, the likeliest first."""
+    listed = listing_details(listing)
+    year = listed.vintage.year if listed.vintage else None
+    results = search_query.find(search_query.Query(text=listed.name, vintage=year))
+    wine_ids = [*results.wine_ids, *results.similar_ids]
+    wines = Wine.objects.filter(IN_CATALOGUE).in_bulk(wine_ids)
+    in_order = [wines[wine_id] for wine_id in wine_ids if wine_id in wines]
+    return [wine for wine in in_order if find_mismatch(listed, wine) is None][:limit]

@@ -240,18 +240,11 @@ class Wine(models.Model):
         output_field=ArrayField(models.TextField()),
         db_persist=True,
     )
-    # The distinct words of all names, for suggestions.
-    words = models.GeneratedField(
-        expression=Func(F("name"), F("producer"), F("region"), function="pricing_wine_words"),
-        output_field=ArrayField(models.TextField()),
-        db_persist=True,
-    )
 
     class Meta:
         ordering = ("name", "vintage")
         indexes = (
             GinIndex(name="pricing_wine_by_names", fields=["names"]),
-            GinIndex(name="pricing_wine_by_words", fields=["words"]),
             models.Index(name="pricing_wine_by_gtin", fields=["gtin"], condition=~Q(gtin="")),
             models.Index(name="pricing_wine_by_lwin", fields=["lwin"], condition=~Q(lwin="")),
             models.Index(name="pricing_wine_by_vintage", fields=["vintage"]),

@@ -6,10 +6,9 @@ from collections.abc import Iterable
 from decimal import Decimal
 from typing import Any, TypeAlias
 
-from django.contrib.postgres.fields import ArrayField
 from django.core.exceptions import ValidationError
 from django.db import models
-from django.db.models import CharField, Func, IntegerField, Lookup, Q, TextField, Value
+from django.db.models import CharField, Lookup, Q
 
 from pricing.constants import CURRENCIES, MAX_LINK_LENGTH, TAX_EXCLUDED, TAX_INCLUDED, TAX_UNKNOWN, TAXES
 from pricing.countries import COUNTRIES
@@ -90,14 +89,3 @@ class AnyOf(Lookup):  # type: ignore[type-arg]
         left, parameters = self.process_lhs(compiler, connection)
         right, members = self.process_rhs(compiler, connection)
         return f"{left} = ANY ({right}::text[])", (*parameters, *members)
-
-
-class Shared(Func):
-    """Counts the texts that an array column has in common with a list."""
-
-    template = "cardinality(ARRAY(SELECT unnest(%(expressions)s)))"
-    arg_joiner = ") INTERSECT SELECT unnest("
-    output_field = IntegerField()
-
-    def __init__(self, array: str, texts: Iterable[str]) -> None:
-        super().__init__(array, Value(list(texts), output_field=ArrayField(TextField())))

@@ -12,7 +12,7 @@ from pricing.price_rules import PriceVerdict
 from tests import cast
 from tests.pricing.observed import published
 from tests.pricing.test_admin import act, changelist, staff
-from tests.pricing.test_listings import VAGUE, ask, take
+from tests.pricing.test_listings import VAGUE, ask, index_wines, take
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -23,6 +23,7 @@ def page(listing):
 
 @pytest.fixture
 def listing(merchant, wine):
+    index_wines()
     take(merchant, ask(VAGUE, "180.00"))
     return Listing.objects.get()
 

@@ -4,13 +4,14 @@ from datetime import timedelta
 from decimal import Decimal
 
 import pytest
-from django.db import connection
+from django.db import transaction
 from django.forms import modelform_factory
-from django.test.utils import CaptureQueriesContext
 
+from jobs.testing import run_pending
+from pricing.corrections.selectors import suggest_wines
 from pricing.listings import services as listings_services
-from pricing.listings import suggestions
 from pricing.listings.services import KeptReason, MismatchError
+from pricing.listings.wines import describe
 from pricing.models import HeldPrice, Listing, Merchant, Offer, SpecialOffer, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.price_rules import PriceVerdict
@@ -31,6 +32,12 @@ def ask(title=GOOD, price="189.00", *, id_="v1", currency="USD", minutes=0, in_s
         occurred_at=NOW + timedelta(minutes=minutes),
         in_stock=in_stock,
     )
+
+
+def index_wines():
+    with transaction.atomic():
+        describe(wines=Wine.objects.all(), now=NOW)
+    run_pending("search-index")
 
 
 def take(merchant, *asks):
@@ -234,41 +241,26 @@ def test_listings_without_a_size_use_the_merchants_default(merchant, wine):
     assert take(merchant, ask("Ch. Montrose 2016"))[0].outcome.verdict is PriceVerdict.APPLIED
 
 
-def test_suggestions_have_the_same_vintage_and_are_not_retired(merchant, wine):
+def test_suggestions_have_the_same_vintage_and_size_and_are_not_retired(merchant, wine):
     cast.wine("4418", vintage=2015)
-    cast.wine("4419", name="La Dame de Montrose", retired_at=NOW)
+    cast.wine("4419", name="La Dame de Montrose")
+    cast.wine("4420", size_ml=1_500)
+    index_wines()
+    Wine.objects.filter(pk="wn_4419").update(retired_at=NOW)
     take(merchant, ask(VAGUE))
-    assert [each.pk for each in suggestions.suggest_wines(Listing.objects.get())] == [wine.pk]
+    assert suggest_wines(Listing.objects.get()) == [wine]
 
 
-def test_suggestions_share_a_word_with_the_listing(merchant, wine):
+def test_the_wine_with_the_rarest_word_of_a_listing_is_suggested_first(merchant, wine):
     for n in range(60):
         cast.wine(f"{n}", name=f"Cuvée {n}", producer="Domaine Essai", region="Saint-Estèphe", vintage=2016)
-    cast.wine("far", name="Rioja Alta", producer="Bodega", region="Rioja", vintage=2016)
+    far = cast.wine("far", name="Rioja Alta", producer="Bodega", region="Rioja", vintage=2016)
+    index_wines()
     take(merchant, ask(VAGUE))
     Listing.objects.update(name="saint estephe montrose", vintage=2016)
-    found = [each.pk for each in suggestions.suggest_wines(Listing.objects.get(), limit=100)]
-    assert found[0] == wine.pk
-    assert len(found) == suggestions.MAX_RANKED
-    assert "wn_far" not in found
-
-
-@pytest.mark.soak
-def test_suggestions_are_found_by_an_index(merchant, wine):
-    take(merchant, ask(VAGUE))
-    others = [
-        Wine(pk=f"wn_x{n}", name=f"Cuvée {n}", producer=f"Domaine {n}", region=f"Région {n}", vintage=2016)
-        for n in range(5_000)
-    ]
-    Wine.objects.bulk_create(others)
-    with CaptureQueriesContext(connection) as queries:
-        suggestions.suggest_wines(Listing.objects.get())
-    with connection.cursor() as cursor:
-        cursor.execute("SELECT gin_clean_pending_list('pricing_wine_by_words')")  # as a vacuum would
-        cursor.execute("ANALYZE pricing_wine")
-        cursor.execute(f"EXPLAIN {queries[-1]['sql']}")
-        plan = "\n".join(line for (line,) in cursor.fetchall())
-    assert "pricing_wine_by_words" in plan, plan
+    suggested = suggest_wines(Listing.objects.get(), limit=100)
+    assert suggested[0] == wine
+    assert far not in suggested
 
 
 def test_a_default_bottle_size_of_zero_is_refused_when_it_is_entered() -> None:
