@@ -25,7 +25,9 @@ ALLOWED = re.compile(r"^# squawk: (?P<rule>[a-z-]+): (?P<why>.{10,})$", re.MULTI
 def since_the_first_release() -> list[tuple[str, str]]:
     loader = MigrationLoader(None)
     ours = {
-        app.label for app in apps.get_app_configs() if Path(app.path).is_relative_to(ROOT) and ".venv" not in app.path
+        app.label
+        for app in apps.get_app_configs()
+        if Path(app.path).is_relative_to(ROOT) and "site-packages" not in app.path
     }
     return sorted(key for key, each in loader.disk_migrations.items() if key[0] in ours and not each.initial)
 
