@@ -227,7 +227,6 @@ class Wine(models.Model):
         null=True,
         editable=False,
         related_name="merged_wines",
-        db_constraint=False,
         db_index=False,
         help_text="The wine that replaces this duplicate, which is retired.",
     )

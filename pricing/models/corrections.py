@@ -1,7 +1,4 @@
-"""Defines operators' corrections of wines, the prices that they moved, and users' reports of wrong matches.
-
-The database does not check the references to wines, because the previous release deletes wines without these rows.
-"""
+"""Defines operators' corrections of wines, the prices that they moved, and users' reports of wrong matches."""
 
 from django.conf import settings
 from django.db import models
@@ -19,8 +16,8 @@ class Correction(models.Model):
         SPLIT = "split", "Moved a listing to a new wine"
 
     kind = models.CharField(max_length=5, choices=Kind)
-    source = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="+", db_constraint=False)
-    target = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="+", db_constraint=False)
+    source = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="+")
+    target = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="+")
     summary = models.TextField()
     moved = models.JSONField(default=dict, help_text="The rows that were moved from the source to the target.")
     created_at = models.DateTimeField()
@@ -53,12 +50,8 @@ class WrongWineReport(models.Model):
 
     # The migration adds the constraint itself, with ON DELETE CASCADE.
     user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False)
-    wine = models.ForeignKey(
-        "pricing.Wine", on_delete=models.CASCADE, related_name="+", db_constraint=False, db_index=False
-    )
-    merchant = models.ForeignKey(
-        "pricing.Merchant", on_delete=models.CASCADE, related_name="+", db_constraint=False, db_index=False
-    )
+    wine = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="+", db_index=False)
+    merchant = models.ForeignKey("pricing.Merchant", on_delete=models.CASCADE, related_name="+", db_index=False)
     created_at = models.DateTimeField(db_default=Now())
 
     class Meta:

@@ -1,7 +1,4 @@
-"""Defines what the matcher remembers about wines: their other names, their keys, and likely duplicates.
-
-The database does not check the references to wines, because the previous release deletes wines without these rows.
-"""
+"""Defines what the matcher remembers about wines: their other names, their keys, and likely duplicates."""
 
 from django.db import models
 from django.db.models.functions import Now
@@ -10,7 +7,7 @@ from django.db.models.functions import Now
 class WineAlias(models.Model):
     """A title and the codes under which a shop has listed a wine. It stays when the listing changes or ends."""
 
-    wine = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="aliases", db_constraint=False)
+    wine = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="aliases")
     merchant_id = models.CharField(max_length=40, blank=True)  # empty for the name of a merged wine
     source_id = models.CharField(max_length=200, blank=True)  # of the listing
     title = models.CharField(max_length=500)
@@ -42,10 +39,8 @@ class WineKey(models.Model):
 class LikelyDuplicate(models.Model):
     """A new wine that may be the same as an older one. The matcher was not sure, so both have their own prices."""
 
-    wine = models.ForeignKey(
-        "pricing.Wine", on_delete=models.CASCADE, related_name="+", db_constraint=False, db_index=False
-    )
-    other = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="+", db_constraint=False)
+    wine = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="+", db_index=False)
+    other = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="+")
     created_at = models.DateTimeField(db_default=Now())
     dismissed_at = models.DateTimeField(null=True, help_text="When an operator decided that they are different wines.")
 

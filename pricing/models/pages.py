@@ -36,15 +36,11 @@ class FollowedBottle(models.Model):
 
     # The migration adds the constraint itself, with ON DELETE CASCADE.
     user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False)
-    source = models.ForeignKey(
-        "pricing.PriceSource", on_delete=models.CASCADE, related_name="bottles", db_constraint=False
-    )
+    source = models.ForeignKey("pricing.PriceSource", on_delete=models.CASCADE, related_name="bottles")
     host = models.ForeignKey(PageHost, on_delete=models.PROTECT, related_name="bottles")
     pin = models.JSONField(help_text="The page when the user confirmed it, and the variant that they chose.")
     details = models.JSONField(help_text="The wine, its size, and the terms and currency of its price, as confirmed.")
-    private_wine = models.ForeignKey(
-        "pricing.Wine", on_delete=models.PROTECT, null=True, related_name="+", db_constraint=False
-    )
+    private_wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, null=True, related_name="+")
     listing_id = models.TextField(blank=True, help_text="The source ID of the public listing.")
     wants_other_shops = models.BooleanField(
         default=False, help_text="The user gets an alert for the public wine too, as soon as there is one."

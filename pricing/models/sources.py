@@ -142,8 +142,7 @@ class RatesFile(PriceSource):
 class SitemapPage(models.Model):
     """A page in the sitemap of a followed shop, with what we last read on it. See pricing/following/shops/sitemap/."""
 
-    # No constraint, since the previous release deletes sources without knowing this table.
-    source = models.ForeignKey(PriceSource, models.CASCADE, related_name="+", db_constraint=False, db_index=False)
+    source = models.ForeignKey(PriceSource, models.CASCADE, related_name="+", db_index=False)
     url_hash = models.TextField(help_text="A hash of its address.")
     url = models.TextField()
     lastmod = models.TextField(help_text="Its date in the sitemap, which is only compared with the next one.")

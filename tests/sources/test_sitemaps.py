@@ -11,8 +11,11 @@ from django.utils import timezone
 
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap import pacing, sitemaps, visits
+from pricing.following.shops.sitemap.pages import save_pages
+from pricing.following.shops.sitemap.sitemaps import SitemapEntry
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
+from pricing.following.sources.services import discard
 from pricing.models import FetchHost, Listing, PriceSource, SitemapPage, Wine
 from tests import cast
 from tests.catalogues.importing import shelf
@@ -281,3 +284,11 @@ def test_the_terms_of_variants_reach_their_listings(site):
     follow(address)
     assert quoted() == {"wn_1": "20.00 EUR"}
     assert len(set(Listing.objects.filter(wine="wn_1").values_list("terms", flat=True))) == 3
+
+
+@pytest.mark.django_db(transaction=True)
+def test_no_pages_are_saved_for_a_preview_that_was_discarded_meanwhile():
+    source = PriceSource.objects.create(address="https://shop.example/", kind="sitemap")
+    discard(source=PriceSource.objects.get())
+    save_pages(source, [SitemapEntry("https://shop.example/a", "", True)], most_changes=1, now=timezone.now())
+    assert not SitemapPage.objects.exists()

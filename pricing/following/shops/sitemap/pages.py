@@ -39,6 +39,8 @@ def save_pages(source: PriceSource, entries: Collection[SitemapEntry], *, most_c
     pages = SitemapPage.objects.filter(source=source)
     by_key = sorted({page_key(entry.url): entry for entry in entries}.items())
     with transaction.atomic():
+        if not PriceSource.objects.select_for_update(no_key=True).filter(pk=source.pk).values_list("pk"):
+            return  # its preview was discarded meanwhile
         for start in range(0, len(by_key), PAGES_AT_ONCE):
             chunk = dict(by_key[start : start + PAGES_AT_ONCE])
             urls, lastmods, hints = map(list, zip(*chunk.values(), strict=True))
