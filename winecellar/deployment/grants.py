@@ -41,8 +41,8 @@ SELECT relname FROM pg_class
 WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'm') AND NOT {IS_MONTH} ORDER BY 1
 """  # noqa: S608
 MONTHS = f"SELECT relname FROM pg_class WHERE {IS_MONTH}"  # noqa: S608
-# `migrate` and `make_roles` of 0.2.0 would revoke the rights on all partitions, and so on its own offers. They change
-# no rights if this function is missing, which only the first 0.1.0 called. Needed while 0.2.0 can run beside us.
+# Remove after 0.3.0: `migrate` and `make_roles` of 0.2.0 would revoke the rights on all partitions, and so on its own
+# offers. They change no rights if this function is missing, which only the first 0.1.0 called.
 KEEP_OLD_RELEASE_FROM_REVOKING = "DROP FUNCTION IF EXISTS pricing_stage_create(text)"
 # Workers record their current messages there with setval.
 ATTEMPT_SEQUENCES = r"SELECT relname FROM pg_class WHERE relkind = 'S' AND relname LIKE 'jobs\_attempt\_%'"
