@@ -23,6 +23,7 @@ from pricing.openapi.endpoints import ENDPOINTS
 from tests import cast
 from tests.catalogues.importing import HEAD, NOW, at, csv, go_on, prices, received, row, shelf, stages, taken
 from tests.catalogues.reading import workbook
+from tests.pages.html import unindent
 from tests.pricing.observed import published
 from tests.pricing.test_admin import act, staff
 
@@ -191,7 +192,7 @@ def upload(client, seller, data, **fields):
 
 
 def page(client, file):
-    return client.get(reverse("admin:pricing_cataloguefile_change", args=[file.pk])).content.decode()
+    return unindent(client.get(reverse("admin:pricing_cataloguefile_change", args=[file.pk])).text)
 
 
 def test_the_admin_page_of_an_uploaded_file_shows_its_progress(client, merchant):

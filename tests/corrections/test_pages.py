@@ -15,7 +15,7 @@ from pricing.listings import wines
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from tests import cast
 from tests.corrections.shops import A, B, history, merge, move, offers, sell, work
-from tests.pages.html import Page
+from tests.pages.html import Page, unindent
 from winecellar.accounts.personal_data import erase_account, export
 
 DUPLICATES = "/admin/pricing/likelyduplicate/"
@@ -42,7 +42,7 @@ def operator():
 
 def text(response):
     assert response.status_code == 200
-    return response.content.decode()
+    return unindent(response.text)
 
 
 def test_an_operator_merges_from_the_wines_page_and_undoes_it_there(operator):

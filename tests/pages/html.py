@@ -1,10 +1,12 @@
 """A strict reader of our own pages: every tag closed where it belongs, and the promises that no browser checks."""
 
+import re
 from html.parser import HTMLParser
 
 SCRIPTS = ["/static/timezone.js", "/static/prices.js", "/static/suggestions.js"]  # of every page
 VOID = {"meta", "link", "input", "br", "hr", "img", "source", "wbr", "col"}
 INLINE = {"a", "span", "strong", "small", "time", "b", "em"}
+BLOCKS = "d[dlt]|div|form|h[1-4]|li|[ou]l|p|section|table|tbody|t[dhr]"
 HEADINGS = ("h1", "h2", "h3", "h4")
 REFERENCES = ("for", "aria-labelledby", "aria-describedby", "aria-controls")
 CELLS = {"th", "td", "dt", "dd"}
@@ -158,3 +160,14 @@ class Page(HTMLParser):
 def rows(mail: str) -> list[list[str]]:
     """Returns the rows with two cells in an email's HTML. The other tables are its layout."""
     return [row for table in Page(mail).tables for row in table if len(row) == 2]
+
+
+def unindent(html: str) -> str:
+    """Returns the markup in one line, so that a test does not depend on where a template breaks its lines.
+
+    A line break becomes a space, except at the start and the end of an element and between blocks.
+    """
+    html = re.sub(r" *\n[ \n]*", "\n", html)
+    html = re.sub(r"(<\w[^>]*>)\n", r"\1", html)
+    html = re.sub(rf"\n(?=</|<({BLOCKS})\b)", "", html)
+    return html.replace("\n", " ")

@@ -15,7 +15,7 @@ from pricing.offers import services as offers
 from tests.cast import NOW, alert, merchant, price, wine
 from tests.cellars.cast import bottle
 from tests.pages.cellar import asked, offered, project, refresh_price_drops
-from tests.pages.html import Page
+from tests.pages.html import Page, unindent
 from tests.pricing.observed import published, seen
 
 NOTHING = {"producer": "", "vintage": None, "vintage_unknown": True, "colour": "", "country": "", "region": ""}
@@ -127,8 +127,8 @@ def test_an_alert_email_has_the_producer_and_says_that_the_vintage_is_not_stated
     assert sent.subject == f"{name} is $154.00 at Merchant X, below your $160.00"
     assert "below your $160.00.\nVintage not stated.\n" in sent.body
     byline = f"{producer} · Vintage not stated".removeprefix(" · ")
-    assert f">{byline}</p>" in sent.alternatives[0].content
-    assert ">Les Clos</h1>" in sent.alternatives[0].content
+    assert f">{byline}</p>" in unindent(sent.alternatives[0].content)
+    assert ">Les Clos</h1>" in unindent(sent.alternatives[0].content)
 
 
 @pytest.mark.django_db(transaction=True)

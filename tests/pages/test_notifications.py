@@ -16,6 +16,7 @@ from alerts.channels import services
 from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.views.inbox import count_unread
 from tests.cast import NOW, alert, person, wine
+from tests.pages.html import unindent
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -53,7 +54,7 @@ def channel(user: User, path: str = "") -> Channel:
 def text(client: Client, url: str = "/notifications") -> str:
     answer = client.get(url)
     assert answer.status_code == 200
-    return answer.content.decode()
+    return unindent(answer.text)
 
 
 # --- The centre -------------------------------------------------------------------------------------------------

@@ -29,6 +29,7 @@ from tests.cast import with_app
 from tests.jobs.conftest import queue_db, send
 from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.jobs.metrics.conftest import counting, pass_time
+from tests.pages.html import unindent
 from winecellar.accounts.models import User
 from winecellar.web import health
 
@@ -56,7 +57,7 @@ def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client,
     counting()
     late = Condition("queue-late", "strict", Severity.PAGE, "The oldest has waited for 40 min.")
     incidents_store.record([late], checked=["queue-late"], now=database.now(), opens_after={}, closes_after=MINUTE)
-    page = dora.get(PAGE).content.decode()
+    page = unindent(dora.get(PAGE).text)
     assert page.count("op-hot") >= 1
     assert "2 messages, longest wait 40 min" in page
     assert "<strong>Hot partition</strong>" in page
@@ -73,7 +74,7 @@ def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client,
 def test_causes_come_first_then_workers_then_subscriptions(dora: Client, counting: Count) -> None:
     alive()
     counting()
-    page = dora.get(PAGE).content.decode()
+    page = unindent(dora.get(PAGE).text)
     headings = ["Open incidents", "Workers", "Subscriptions", "Schedule", "Database"]
     assert re.findall("<h2>([^<]+)</h2>", page.split('id="operations"')[1]) == headings
     assert "No open incidents." in page
@@ -89,7 +90,7 @@ def test_a_dead_worker_is_marked_until_another_one_replaces_it(dora: Client, cou
     Process.objects.filter(owner="worker:1").update(started_at=died_at - MINUTE)
     counting()
     marked = '<li class="op-page"><strong>host:7</strong> <span class="op-chip">dead</span> It stopped responding at'
-    page = dora.get(PAGE).content.decode()
+    page = unindent(dora.get(PAGE).text)
     assert marked in page
     assert f"{died_at:%H:%M:%S} UTC" in page
     Process.objects.filter(owner="worker:1").update(started_at=died_at + MINUTE)
@@ -98,13 +99,13 @@ def test_a_dead_worker_is_marked_until_another_one_replaces_it(dora: Client, cou
 
 def test_subscriptions_that_no_worker_handles_are_red(dora: Client, counting: Count) -> None:
     def red() -> set[str]:
-        page = dora.get(PAGE).content.decode()
+        page = unindent(dora.get(PAGE).text)
         return set(re.findall(r'op-row op-page" aria-labelledby="op-([\w-]+)"', page))
 
     counting()
     everything = {"strict", "second", "loose", "outside"}
     assert everything <= red(), "no worker is running"
-    assert '<span class="op-chip">no worker</span>' in dora.get(PAGE).content.decode()
+    assert '<span class="op-chip">no worker</span>' in unindent(dora.get(PAGE).text)
     registry.record_heartbeat("worker", "host:1", {"subscriptions": ["strict"]})
     counting()
     assert red() & everything == everything - {"strict"}
@@ -124,7 +125,7 @@ def test_each_incident_says_since_when_and_leads_to_what_helps(dora: Client, cou
     ]
     checked = [each.alarm for each in found]
     incidents_store.record(found, checked=checked, now=now, opens_after={}, closes_after=MINUTE)
-    page = dora.get(PAGE).content.decode()
+    page = unindent(dora.get(PAGE).text)
     assert f"{now - 16 * MINUTE:%Y-%m-%d %H:%M} UTC</time> (1" in page
     assert re.findall(r'<a class="button default" href="([^"]+)">([^<]+)</a>', page) == [
         ("/admin/jobs/subscription/runbooks/queue-behind/", "Open runbook"),
@@ -142,11 +143,11 @@ def test_an_incident_is_over_only_if_its_symptoms_are(dora: Client, counting: Co
     symptom = Incident.objects.create(
         alarm="subscription-unserved", subject="strict", last_true_at=now, cause=ended, **facts
     )
-    page = dora.get(PAGE).content.decode()
+    page = unindent(dora.get(PAGE).text)
     assert f"The problem ended at {ended.last_true_at:%Y-%m-%d %H:%M} UTC, but its symptoms are still there." in page
     assert 'class="op-chip">over<' not in page
     Incident.objects.filter(pk=symptom.pk).update(last_true_at=ended.last_true_at)
-    assert 'class="op-chip">over<' in dora.get(PAGE).content.decode()
+    assert 'class="op-chip">over<' in unindent(dora.get(PAGE).text)
 
 
 def test_the_part_comes_again_only_when_it_has_changed(
@@ -221,14 +222,14 @@ def test_an_incident_is_acknowledged_and_resolved_on_its_page(late_incident: Inc
     charlie = Client()
     charlie.force_login(with_app(person))
     here = f"/admin/jobs/incident/{late_incident.pk}/"
-    page = charlie.get(f"{here}change/").content.decode()
+    page = unindent(charlie.get(f"{here}change/").text)
     assert "<h1>strict is late</h1>" in page
     assert '<a class="button default" href="/admin/jobs/subscription/runbooks/queue-behind/">Open runbook</a>' in page
     assert f'action="{here}resolve/"' not in page, "it is still true and would open again"
     assert "manage.py status" in page
     assert f'action="{here}acknowledge/"' in page
     assert charlie.get(f"{here}acknowledge/").status_code == 405, "a link changes nothing"
-    page = charlie.post(f"{here}acknowledge/", follow=True).content.decode()
+    page = unindent(charlie.post(f"{here}acknowledge/", follow=True).text)
     assert "UTC: acknowledged by charlie@winecellar.example" in page
     Incident.objects.update(since=F("since") - MINUTE, last_true_at=F("last_true_at") - MINUTE)
     Process.objects.filter(kind="watchman").delete()
@@ -236,7 +237,7 @@ def test_an_incident_is_acknowledged_and_resolved_on_its_page(late_incident: Inc
     alive()
     assert f'action="{here}resolve/"' in charlie.get(f"{here}change/").content.decode(), "it is over"
     assert f'action="{here}acknowledge/"' not in page
-    page = charlie.post(f"{here}resolve/", follow=True).content.decode()
+    page = unindent(charlie.post(f"{here}resolve/", follow=True).text)
     assert "UTC: resolved by charlie@winecellar.example" in page
     assert "<form method" not in page.split('id="content-main"')[1]
     assert (

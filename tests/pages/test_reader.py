@@ -16,7 +16,7 @@ from pricing.money.reference_rates import reference_rates
 from tests.cast import alert, merchant, wine, with_app
 from tests.pages.cellar import offered, project
 from tests.pages.conftest import PASSWORD
-from tests.pages.html import Page
+from tests.pages.html import Page, unindent
 from tests.pricing.observed import load_rates
 from winecellar.accounts.models import User
 from winecellar.web.reader import reader_settings
@@ -100,7 +100,7 @@ def test_an_alert_is_in_the_currency_that_the_page_shows(as_alice: Client) -> No
     as_alice.post(MONTROSE, {"target": "90"})
     made = Alert.objects.get()
     assert (str(made.target), made.currency, str(made.price_when_created)) == ("90.00", "EUR", "100.00")
-    assert "your price 90,00\u00a0€</text>" in as_alice.get(MONTROSE).content.decode()
+    assert "your price 90,00\u00a0€</text>" in unindent(as_alice.get(MONTROSE).text)
 
 
 @pytest.mark.usefixtures("rates", "montrose")

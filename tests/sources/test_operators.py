@@ -21,6 +21,7 @@ from pricing.missing_prices import find_missing_prices
 from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
 from tests import cast
 from tests.catalogues.importing import prices, shelf
+from tests.pages.html import unindent
 from tests.pictures.shop import Shop
 from tests.pricing.test_admin import staff
 from tests.sources.conftest import OpenShop
@@ -38,7 +39,7 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     assert 'id="progress"' in page.content.decode()
     drain(SUBSCRIPTIONS)
     url = page.request["PATH_INFO"]
-    text = client.get(url).content.decode()
+    text = unindent(client.get(url).text)
     for expected in (
         "<td>3</td><td>products, of which 3 are wine</td>",
         "with a price in EUR",
@@ -90,7 +91,7 @@ def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, o
     shop.bottles.append(ShopBottle("Krug Grande Cuvée Magnum NV", "450.00", "Krug", category="Champagne"))
     page = client.post(reverse("shop-add"), {"address": shop.address}, follow=True)
     drain(SUBSCRIPTIONS)
-    text = client.get(page.request["PATH_INFO"]).content.decode()
+    text = unindent(client.get(page.request["PATH_INFO"]).text)
     for expected in (
         "<td>3</td><td>products, of which 3 are wine</td>",
         "doesn’t name its currency.",
