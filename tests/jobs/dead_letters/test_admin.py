@@ -26,7 +26,7 @@ from pricing.hooks import reparsing
 from pricing.models import Merchant, Offer
 from tests.cast import merchant, wine
 from tests.jobs.dead_letters.conftest import Staff, make_dead_letter
-from tests.pages.html import Page
+from tests.pages.html import Page, unindent
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db
@@ -53,7 +53,7 @@ CONFIRMATIONS = {
 def text(client: Client, address: str) -> str:
     answer = client.get(address)
     assert answer.status_code == 200, address
-    return answer.content.decode()
+    return unindent(answer.text)
 
 
 def decide(client: Client, act: str, **given: str) -> Any:
@@ -323,7 +323,7 @@ def test_a_redrive_says_how_many_dead_letters_it_leaves_out_and_why(staff: Staff
         make_dead_letter(n)
     one = make_dead_letter(4, subscription_name="search-index")
     client = staff("redrive")
-    page = decide(client, "redrive", origin="mch_082").content.decode()
+    page = unindent(decide(client, "redrive", origin="mch_082").text)
     assert re.search(r"has started\. It sends 1 of 4 dead letters and leaves out 3: new_price_usd [^(]*\.</li>", page)
     assert "<strong>4 dead letters: 4 not sent yet</strong>" in page
     Redrive.objects.update(counts={"applied": 1, "refused": 3})
@@ -342,11 +342,11 @@ def test_an_action_says_which_dead_letters_it_left_unchanged_and_why(staff: Staf
         merchant_id="mch_082", wine_id="wn_1", price_usd=154, occurred_at=at + timedelta(1), seen_at=at, event_id="e"
     )
     client = staff("discard")
-    page = decide(client, "superseded", origin="mch_082").content.decode()
+    page = unindent(decide(client, "superseded", origin="mch_082").text)
     assert "1 dead letter discarded as superseded. 1 left unchanged: no newer data has been processed since." in page
-    page = decide(client, "reopen", origin="mch_082").content.decode()
+    page = unindent(decide(client, "reopen", origin="mch_082").text)
     assert "1 dead letter reopened. 1 left unchanged: they are neither discarded nor quarantined." in page
-    page = decide(client, "discard", origin="mch_007").content.decode()
+    page = unindent(decide(client, "discard", origin="mch_007").text)
     assert "Nothing was changed: no dead letters match, or they already have a decision." in page
 
 
@@ -487,7 +487,7 @@ def test_all_dead_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
     [(address, label)] = MAIN.findall(text(client, GROUPS))
     assert (address, label) == (f"{LIST}?origin=mch_082&amp;decision=open", "Show 3 dead letters from mch_082")
     page = text(client, f"/admin/jobs/deadletter/{one.pk}/change/")
-    assert "3 dead letters from mch_082 within 20 minutes.</strong>\nThis subscription has 1 of them." in page
+    assert "3 dead letters from mch_082 within 20 minutes.</strong> This subscription has 1 of them." in page
     [(address, label)] = MAIN.findall(page)
     assert label == "Show all of them"
     assert len(re.findall(r'name="letter"', text(client, address.replace("&amp;", "&")))) == 0, "nothing helps them now"
@@ -497,7 +497,7 @@ def test_all_dead_letters_of_one_cause_are_shown_together(staff: Staff) -> None:
     )
     page = text(client, f"/admin/jobs/deadletter/{one.pk}/change/")
     assert (
-        "2 of 3 dead letters from mch_082 within 20 minutes need a decision.</strong>\nThis subscription has 1 of them"
+        "2 of 3 dead letters from mch_082 within 20 minutes need a decision.</strong> This subscription has 1 of them"
         in page
     ), "a redrive runs"
 
