@@ -1,9 +1,11 @@
-"""Provides a wine's last correction to its page."""
+"""Provides a wine's last correction, and the titles of its listings, to the pages of corrections."""
 
 from django import template
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
 
 from pricing.corrections.selectors import standing_corrections
-from pricing.models import Correction
+from pricing.models import Correction, Listing
 
 register = template.Library()
 
@@ -12,3 +14,14 @@ register = template.Library()
 def last_correction(wine_id: str) -> Correction | None:
     """Returns the wine's latest correction that is not undone: 1 query."""
     return standing_corrections([wine_id]).first()
+
+
+@register.filter
+def quoted_title(listing: Listing) -> SafeString:
+    """Returns the shop's title in quotes, with its link and its producer if the listing has them."""
+    title = listing.title
+    if listing.url:
+        title = format_html('<a href="{}" rel="nofollow noopener">{}</a>', listing.url, listing.title)
+    if listing.producer:
+        return format_html("“{}” by {}", title, listing.producer)
+    return format_html("“{}”", title)

@@ -17,7 +17,7 @@ from tests.cast import alert, merchant, wine
 from tests.cellars.cast import bottle
 from tests.cellars.cast import cellar as cellar_of
 from tests.pages.cellar import asked, came_back, left, offered, project
-from tests.pages.html import Page
+from tests.pages.html import Page, unindent
 from tests.pricing.observed import load_rates
 
 MONTROSE = "/wines/wn_4417"
@@ -166,7 +166,7 @@ def test_my_own_price_is_in_the_chart_and_my_alerts_are_listed(as_alice: Client)
     alert("140")
     alert("145")
     alert("155", owner="bob")
-    text = as_alice.get(MONTROSE).content.decode()
+    text = unindent(as_alice.get(MONTROSE).text)
     assert "your price $145.00</text>" in text
     seen = words(as_alice)
     assert "Create alert $151.00 or less Paused $145.00 or less Active $140.00 or less Active" in seen
@@ -176,7 +176,7 @@ def test_my_own_price_is_in_the_chart_and_my_alerts_are_listed(as_alice: Client)
 @pytest.mark.usefixtures("cellar")
 def test_a_price_of_mine_that_is_far_away_does_not_flatten_the_chart(as_alice: Client) -> None:
     alert("20")
-    text = as_alice.get(MONTROSE).content.decode()
+    text = unindent(as_alice.get(MONTROSE).text)
     assert ">your price $20.00<" not in text
     assert "$20.00 or less" in text
 
@@ -362,7 +362,7 @@ def test_the_lowest_price_is_that_of_the_whole_history(stranger: Client) -> None
     project()
     seen = words(stranger)
     assert "Lowest price we’ve seen: $99.00 on " in seen
-    assert "30 days90 days1 yearAll" in seen
+    assert "30 days 90 days 1 year All" in seen
 
 
 @pytest.mark.django_db
