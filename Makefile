@@ -73,11 +73,12 @@ else
 	@SUITE=all $(RUN_TESTS) $(if $(OTHER_DJANGO),-m "not own_django")
 endif
 
-check: $(STAMP)  ## run only the static checks: format, lint, types, imports, migrations
+check: $(STAMP)  ## run only the static checks: format, templates, lint, types, imports, migrations
 	@$(BIN)/python -m tests.run --checks-only
 
-format: $(STAMP)  ## format the code
+format: $(STAMP)  ## format the code and indent the templates
 	@$(BIN)/ruff format . && $(BIN)/ruff check --fix .
+	@$(BIN)/python -m tests.templates
 
 requirements: $(BIN)/uv  ## upgrade all pinned packages, with hashes
 	@$(BIN)/python -m tests.pins

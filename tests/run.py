@@ -30,6 +30,7 @@ PRODUCTION = {
 
 CHECKS: list[tuple[str, list[str], dict[str, str]]] = [
     ("format", [str(BIN / "ruff"), "format", "--check", "."], {}),
+    ("templates", [sys.executable, "-m", "tests.templates", "--check"], {}),
     ("lint", [str(BIN / "ruff"), "check", "."], {}),
     ("types", [str(BIN / "mypy"), "winecellar", "alerts", "pricing", "security", "jobs", "manage.py"], {}),
     ("imports", [str(BIN / "lint-imports")], {}),
