@@ -1,8 +1,8 @@
 """Limits how often somebody may do something, for all hosts together. The only module that uses allauth's internals.
 
 allauth counts sign-ins, and we count everything else with the same limiter. Its public interface takes no rates of our
-own, ignores GET requests, and lets a client get a new counter for sign-ins by changing the Host header. So
-pyproject.toml bounds allauth's version.
+own, ignores GET requests, and lets a client get a new counter for sign-ins by changing the Host header. A system
+check notices if a new release drops what we override (winecellar/deployment/library_checks.py).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Notices that a service has answered Apprise with its rate limit.
 
 Apprise only returns False then, so users' channels would be turned off for our quota. It names the status in its log
-alone, which this module reads. Tests check each service's wording, and pyproject.toml bounds Apprise's version.
+alone, which this module reads. Tests check each service's wording, and pyproject.toml bounds Apprise's major version.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 urllib3 has no public way to choose the address or to get the socket before the TLS handshake. Without that, a changed
 DNS record could lead into our own network, and a slow name server could outlast the deadline. So this module overrides
-`_new_conn`, as urllib3's own SOCKS support does, and pyproject.toml bounds its version.
+`_new_conn`, as urllib3's own SOCKS support does, and jobs/checks/libraries.py checks that it exists.
 """
 
 from __future__ import annotations
