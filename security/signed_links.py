@@ -66,8 +66,9 @@ class LinkSigner:
 
 
 def fallback_keys(signer: LinkSigner) -> list[bytes]:
-    """Returns a signer's keys from SECRET_KEYs that are being replaced."""
-    return [signer.derive_key(secret_key) for secret_key in settings.SECRET_KEY_FALLBACKS]
+    """Returns a signer's keys from SECRET_KEYs that are being replaced, except those that anybody knows."""
+    secret_keys = [key for key in settings.SECRET_KEY_FALLBACKS if key not in settings.DECRYPTION_ONLY_KEYS]
+    return [signer.derive_key(secret_key) for secret_key in secret_keys]
 
 
 def signed_at(text: str) -> int:

@@ -17,6 +17,9 @@ os.environ.setdefault("EMAIL_URL", "memorymail://")
 import psycopg
 
 from winecellar import embedded_postgres
+from winecellar.config.published_key import PUBLISHED_KEY
+
+os.environ.setdefault("SECRET_KEY", PUBLISHED_KEY)  # which encrypted and signed the data of the releases
 
 # jsonschema imports it for a format that our schemas do not use, which takes five seconds.
 sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]

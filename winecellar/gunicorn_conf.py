@@ -2,8 +2,8 @@
 
 Listens on this machine only unless BIND is set. TLS is the job of a proxy in front.
 
-Three things differ from gunicorn's defaults, and gunicorn has no public interface for them, so pyproject.toml bounds
-its version. A thread that has to wait for a slow client is replaced, so slow clients cannot occupy the server. A
+Three things differ from gunicorn's defaults, and gunicorn has no public interface for them, so a system check looks for
+what we override. A thread that has to wait for a slow client is replaced, so slow clients cannot occupy the server. A
 request's body is read, and “100 Continue” is sent, only when the application asks for the body: otherwise a client with
 a wrong key would upload its whole file first. And a connection is closed by its own thread, not by the worker's loop.
 
@@ -310,10 +310,12 @@ def find_wrong_settings(addresses: list[Any]) -> int:
     """Writes a line for each wrong setting to standard error. Returns an exit code."""
     from django.core.exceptions import ImproperlyConfigured  # noqa: PLC0415
 
+    from winecellar.config.completion import complete_settings  # noqa: PLC0415
     from winecellar.config.published_key import check_addresses  # noqa: PLC0415
 
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "winecellar.settings")
     try:
+        complete_settings()
         check_addresses(addresses)
     except ImproperlyConfigured as error:
         os.write(2, f"{error}\n".encode())

@@ -5,6 +5,7 @@ DATABASE_URL and EMAIL_URL. An invalid variable prevents startup; `manage.py doc
 """
 
 import warnings
+from copy import deepcopy
 from datetime import timedelta
 from decimal import Decimal
 from email.utils import parseaddr
@@ -17,6 +18,7 @@ from jobs.default_settings import MAIL_TIMEOUT
 from winecellar import embedded_postgres
 from winecellar.config import (
     database_url,
+    derived,
     email_url,
     environment,
     parsers,
@@ -336,8 +338,8 @@ KNOWN_DEVICE_AGE = timedelta(days=400)  # the longest that browsers keep a cooki
 PASSWORD_RESET_TIMEOUT = 3_600  # seconds; short, because the user is waiting for the email
 ACCOUNT_REAUTHENTICATION_TIMEOUT = 300  # seconds for which a re-entered password authorises irreversible actions
 MFA_TOTP_TOLERANCE = 1  # also accept the previous and the next code: phone clocks can be 30 seconds off
-# Whether the operators' pages need a second factor. Unless you set it, they need none on a site that only this computer
-# can reach. `false` is for the demo, whose password is public: `check --deploy` refuses it.
+# Whether the operators' pages need a second factor. Unless you set it, a site for this computer alone needs none in a
+# browser that has opened the link of `serve`. `false` is for the demo: `check --deploy` refuses it.
 STAFF_NEED_SECOND_FACTOR = env.flag("STAFF_NEED_SECOND_FACTOR", default=True)
 # false: only operators create accounts, in the admin. Visitors cannot sign up or create an alert.
 SIGN_UP_OPEN = env.flag("SIGN_UP_OPEN", default=True)
@@ -417,8 +419,9 @@ REPLICA_NO_VISITORS = (
 
 # --- Django ---------------------------------------------------------------------------------------------------
 
-SECRET_KEY = env.text("SECRET_KEY", default="" if PRODUCTION else published_key.PUBLISHED_KEY)
-if not SECRET_KEY.strip():
+# Outside production, a site without one makes its own (config/key_file.py).
+SECRET_KEY = env.text("SECRET_KEY", default="")
+if not SECRET_KEY.strip() and (PRODUCTION or SECRET_KEY):
     env.refuse("SECRET_KEY", "Not set.", example=published_key.NEW_KEY)
 # Previous SECRET_KEYs during a rotation, so that data encrypted or signed with them stays readable.
 SECRET_KEY_FALLBACKS = env.parts("SECRET_KEY_FALLBACKS", list, default=[], example="the-old-key")
@@ -438,7 +441,6 @@ SITE_URL = env.read(
 if not (PRODUCTION or ALLOWED_HOSTS):
     _site_host, _ = site_address.host_and_port(urlsplit(SITE_URL).netloc)
     ALLOWED_HOSTS = list(dict.fromkeys(["localhost", "127.0.0.1", "[::1]", _site_host or "localhost"]))
-CSRF_TRUSTED_ORIGINS = [SITE_URL] if SITE_URL else []
 
 INSTALLED_APPS = [
     "winecellar.accounts.apps.OperatorAdminConfig",
@@ -529,19 +531,9 @@ DATABASE_CONNECTION = {
     "keepalives_count": 3,
     "tcp_user_timeout": 25_000,  # milliseconds
 }
-# The same timeouts on the server side, set by each session. Without them, a dead client's locks are held for two hours:
-# the idle transaction timeout does not apply while the server waits for the rest of a round trip.
-DATABASE_SESSION = {
-    "tcp_keepalives_idle": DATABASE_CONNECTION["keepalives_idle"],
-    "tcp_keepalives_interval": DATABASE_CONNECTION["keepalives_interval"],
-    "tcp_keepalives_count": DATABASE_CONNECTION["keepalives_count"],
-    "tcp_user_timeout": DATABASE_CONNECTION["tcp_user_timeout"],
-}
-DATABASES["default"]["OPTIONS"] = {**DATABASE_CONNECTION, **DATABASES["default"].get("OPTIONS", {})}
 # Statements of jobs.lib.database.run are prepared from their fifth use, which halves the server's work per price. Set
 # this to false behind a pooler that does not keep prepared statements (PgBouncer with max_prepared_statements 0).
 PREPARED_STATEMENTS = env.flag("PREPARED_STATEMENTS", default=True)
-DATABASES["default"]["OPTIONS"].setdefault("prepare_threshold", 5 if PREPARED_STATEMENTS else None)
 # Streaming replicas that pages can read from (see docs/sizing.md). Each URL must point to a single server, not to a
 # pooler that switches between servers.
 REPLICAS = {
@@ -552,7 +544,6 @@ REPLICAS = {
 }
 for _replica in REPLICAS.values():
     _replica.update({"CONN_MAX_AGE": None, "DISABLE_SERVER_SIDE_CURSORS": True, "TEST": {"MIRROR": "default"}})
-    _replica["OPTIONS"] = {**REPLICA_CONNECTION, **_replica.get("OPTIONS", {})}
 DATABASES.update(REPLICAS)
 DATABASE_ROUTERS = ["winecellar.replicas.router.ReplicaRouter"] if REPLICAS else []
 
@@ -647,16 +638,12 @@ MAIL_FROM = env.read(
     default="Winecellar <alerts@winecellar.example>",
     example="Winecellar <alerts@cellar.example>",
 )
-DEFAULT_FROM_EMAIL = MAIL_FROM
-SERVER_EMAIL = MAIL_FROM
 MERCHANT_CONTACT = env.read(  # where merchants ask for a feed key
     "MERCHANT_CONTACT",
     parsers.parse_contact,
     default=parseaddr(MAIL_FROM)[1],
     example="merchants@cellar.example",
 )
-# Identifies us to merchants' servers, so that merchants can contact us instead of blocking us.
-FETCH_USER_AGENT = f"Winecellar/1.0 (+{SITE_URL}; {MERCHANT_CONTACT})"
 # A mail server or a provider's API: smtp://user:password@host:587/?tls=true, resend://key@ … (config/email_url.py).
 # Without one, emails are not sent, and operators read them on the Mailbox page.
 EMAIL_URL = env.text("EMAIL_URL", default="")
@@ -671,7 +658,7 @@ MAIL_RATE_LIMIT = env.decimal(
     "MAIL_RATE_LIMIT", default=0.0 if "EMAIL_URL" in env.problems else email_url.rate_limit(EMAIL_URL)
 )
 DIGEST_OPTIONS = _mail["DIGEST_OPTIONS"]  # provider API fields used only for the weekly email
-EMAIL_BACKEND, ANYMAIL, EMAIL_TIMEOUT = _mail["EMAIL_BACKEND"], _mail["ANYMAIL"], _mail["EMAIL_TIMEOUT"]
+EMAIL_BACKEND, ANYMAIL = _mail["EMAIL_BACKEND"], _mail["ANYMAIL"]
 EMAIL_HOST, EMAIL_PORT = _mail.get("EMAIL_HOST", "localhost"), _mail.get("EMAIL_PORT", 25)
 EMAIL_HOST_USER, EMAIL_HOST_PASSWORD = _mail.get("EMAIL_HOST_USER", ""), _mail.get("EMAIL_HOST_PASSWORD", "")
 EMAIL_USE_TLS, EMAIL_USE_SSL = _mail.get("EMAIL_USE_TLS", False), _mail.get("EMAIL_USE_SSL", False)
@@ -684,16 +671,8 @@ PAYMENTS = env.read("PAYMENTS_URL", payments_url.read, default=None, example="st
 # The payment provider's webhook signing secret (whsec_…). Without it, all payment webhooks are rejected.
 PAYMENTS_WEBHOOK_SECRET = env.text("PAYMENTS_WEBHOOK_SECRET", default="")
 
-# Feed views check their own limit, so that they can respond in the feeds' error format.
-DATA_UPLOAD_MAX_MEMORY_SIZE = 2 * FEED_MAX_BODY_BYTES
 DATA_UPLOAD_MAX_NUMBER_FIELDS = 1_000
-# Page requests, including files, are limited to DATA_UPLOAD_MAX_MEMORY_SIZE. These pages allow more for authorised
-# users. The proxy's limits in docs/sizing.md must match.
-UPLOAD_LIMITS = {
-    "cellar-import": CELLAR_MAX_FILE_BYTES,
-    "admin:pricing_cataloguefile_add": CATALOGUE_MAX_BYTES,
-}
-# Allowance for the rest of the form, so that a slightly oversized file still gets an error next to its field.
+# Added to UPLOAD_LIMITS for the rest of the form, so that a slightly oversized file gets an error next to its field.
 UPLOAD_FORM_BYTES = 5_000_000
 
 # Where to report vulnerabilities: an email address or a URL. Without it there is no /.well-known/security.txt.
@@ -713,11 +692,13 @@ _is_public = (
 if _is_public and SECRET_KEY == published_key.PUBLISHED_KEY:
     env.refuse("SECRET_KEY", published_key.PROBLEM, example=published_key.NEW_KEY)
 _is_bound_locally = all(published_key.is_local(site_address.host_and_port(each)[0]) for each in WEB_BIND.split(","))
+SITE_IS_LOCAL = _is_bound_locally and not _is_public  # as far as the settings show: they may not mention a proxy
 # Whether browsers on this computer need the second factor too. Follows from STAFF_NEED_SECOND_FACTOR and the addresses.
-LOCAL_STAFF_NEED_SECOND_FACTOR = env.flag("STAFF_NEED_SECOND_FACTOR", default=bool(_is_public or not _is_bound_locally))
+LOCAL_STAFF_NEED_SECOND_FACTOR = env.flag("STAFF_NEED_SECOND_FACTOR", default=not SITE_IS_LOCAL)
 # Anybody can sign with the published key. So as a fallback it only decrypts, and links and cookies that it signed end.
 DECRYPTION_ONLY_KEYS = [key for key in SECRET_KEY_FALLBACKS if key == published_key.PUBLISHED_KEY]
 SECRET_KEY_FALLBACKS = [key for key in SECRET_KEY_FALLBACKS if key != published_key.PUBLISHED_KEY]
+UNSUBSCRIBE_ONLY_KEYS: list[str] = []  # former keys whose unsubscribe links still work; config/key_file.py sets it
 SILENCED_SYSTEM_CHECKS = ["security.W005", "security.W021"]  # HSTS subdomains and preload are opt-in; see below
 if PRODUCTION:
     SECURE_SSL_REDIRECT = env.flag("SECURE_SSL_REDIRECT", default=True)
@@ -735,6 +716,26 @@ if PRODUCTION:
     # Browsers accept __Host- cookies only over TLS and only for this host, so a sibling subdomain cannot set them.
     SESSION_COOKIE_NAME, CSRF_COOKIE_NAME = "__Host-session", "__Host-csrf"
     KNOWN_DEVICE_COOKIE_NAME = "__Host-known-device"
+
+# These follow from other settings, also from those that a site's own module overrides (config/derived.py).
+DERIVED_DEFAULTS = derived.derive(globals())
+_derived = deepcopy(DERIVED_DEFAULTS)  # that module may change the values in place
+for _alias, _defaults in _derived["DATABASES"].items():
+    DATABASES[_alias]["OPTIONS"] = _defaults["OPTIONS"] | DATABASES[_alias].get("OPTIONS", {})
+# The timeouts of DATABASE_CONNECTION on the server side, set by each session. Without them, a dead client's locks are
+# held for two hours: the idle transaction timeout does not apply while the server waits for the rest of a round trip.
+DATABASE_SESSION = _derived["DATABASE_SESSION"]
+# More than FEED_MAX_BODY_BYTES: feed views check that limit, so that they can respond in the feeds' error format.
+DATA_UPLOAD_MAX_MEMORY_SIZE: int = _derived["DATA_UPLOAD_MAX_MEMORY_SIZE"]
+# Page requests, including files, are limited to DATA_UPLOAD_MAX_MEMORY_SIZE. These pages allow more for authorised
+# users. The proxy's limits in docs/sizing.md must match.
+UPLOAD_LIMITS: dict[str, int] = _derived["UPLOAD_LIMITS"]
+EMAIL_TIMEOUT: float = _derived["EMAIL_TIMEOUT"]
+DEFAULT_FROM_EMAIL: str = _derived["DEFAULT_FROM_EMAIL"]
+SERVER_EMAIL: str = _derived["SERVER_EMAIL"]
+CSRF_TRUSTED_ORIGINS: list[str] = _derived["CSRF_TRUSTED_ORIGINS"]
+# Identifies us to merchants' servers, so that merchants can contact us instead of blocking us.
+FETCH_USER_AGENT: str = _derived["FETCH_USER_AGENT"]
 
 # gunicorn_conf.py reads these web server variables. They are validated here along with all the others.
 for _name in ("WEB_CONCURRENCY", "WEB_THREADS", "WEB_SILENCE_SECONDS"):

@@ -104,14 +104,14 @@ def _current_stamp(request: UnsubscribeRequest) -> str | None:
 
 
 def _load_old_keys() -> list[bytes]:
-    keys = []
+    keys = [SIGNER.derive_key(secret_key) for secret_key in settings.UNSUBSCRIBE_ONLY_KEYS]
     for sealed_key in UnsubscribeKey.objects.order_by("-pk").values_list("sealed_key", flat=True):
         with suppress(UnreadableError):
             keys.append(unseal(sealed_key))
     return keys
 
 
-SIGNER = LinkSigner("alerts.unsubscribe", separator=".", old_keys=_load_old_keys)
+SIGNER: LinkSigner = LinkSigner("alerts.unsubscribe", separator=".", old_keys=_load_old_keys)
 
 
 def keep_old_keys() -> None:

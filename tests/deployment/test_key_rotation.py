@@ -202,7 +202,8 @@ def test_links_are_signed_in_one_place() -> None:
         if signs.search(path.read_text())
     }
     cookie, request_of_a_minute = "winecellar/accounts/known_devices.py", "winecellar/web/health.py"
-    found.remove("winecellar/config/published_key.py")  # only compares the key
+    found -= {f"winecellar/config/{name}.py" for name in ("completion", "key_file", "published_key")}  # sign nothing
+    found.remove("winecellar/accounts/local_browsers.py")  # `serve` prints a new link at each start
     assert found == {"security/encryption.py", "security/signed_links.py", cookie, request_of_a_minute}
 
 

@@ -5,7 +5,6 @@ from datetime import timedelta
 
 import pytest
 from django.core import mail
-from django.test import Client
 from django.utils import timezone
 
 from jobs.worker.worker import drain
@@ -106,21 +105,3 @@ def test_the_test_email_says_what_became_of_it(operator, settings):
     settings.EMAIL_URL, settings.EMAIL_BACKEND = "smtp://127.0.0.1", "jobs.email.backends.SmtpBackend"
     settings.EMAIL_HOST, settings.EMAIL_PORT = "127.0.0.1", free_port()
     assert "could not be sent. The email provider cannot be reached" in operator.post("/mailbox", follow=True).text
-
-
-@pytest.mark.parametrize(
-    ("request_facts", "page"),
-    [
-        ({}, "/mailbox"),
-        ({"REMOTE_ADDR": "::1"}, "/mailbox"),
-        ({"REMOTE_ADDR": "192.0.2.7"}, "/account/two-step"),
-        ({"HTTP_X_FORWARDED_FOR": "127.0.0.1"}, "/account/two-step"),
-        ({"HTTP_FORWARDED": "for=192.0.2.7"}, "/account/two-step"),
-        ({"SERVER_PROTOCOL": "HTTP/1.0"}, "/account/two-step"),
-    ],
-)
-def test_a_local_site_needs_no_second_factor_except_through_a_proxy(settings, request_facts, page):
-    settings.LOCAL_STAFF_NEED_SECOND_FACTOR = False
-    client = Client()
-    client.force_login(User.objects.create_superuser(VERA))
-    assert client.get("/mailbox", follow=True, **request_facts).request["PATH_INFO"] == page

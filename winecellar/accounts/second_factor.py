@@ -18,10 +18,7 @@ from django.urls import reverse
 from django.utils.http import url_has_allowed_host_and_scheme, urlencode
 
 from security.encryption import UnreadableError, seal, unseal
-from winecellar.accounts import labels
-from winecellar.config.published_key import is_local
-
-PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")
+from winecellar.accounts import labels, local_browsers
 
 
 class SecondFactorAdapter(DefaultMFAAdapter):
@@ -45,16 +42,10 @@ def has_authenticator_app(user: AbstractBaseUser | AnonymousUser) -> bool:
 
 
 def lacks_second_factor(request: HttpRequest) -> bool:
-    """Returns whether an operator has to set up a second factor first. Only a site on this computer needs none."""
-    is_required = settings.LOCAL_STAFF_NEED_SECOND_FACTOR or not _is_from_this_computer(request)
-    return bool(settings.STAFF_NEED_SECOND_FACTOR and is_required and not has_authenticator_app(request.user))
-
-
-def _is_from_this_computer(request: HttpRequest) -> bool:
-    """Notices a proxy that the settings do not mention. By default nginx adds no header, but speaks HTTP/1.0."""
-    is_proxied = any(name in request.headers for name in PROXY_HEADERS)
-    is_direct = not is_proxied and request.META.get("SERVER_PROTOCOL") != "HTTP/1.0"
-    return is_direct and is_local(request.META.get("REMOTE_ADDR", ""))
+    """Returns whether an operator has to set up a second factor first."""
+    if not settings.STAFF_NEED_SECOND_FACTOR or local_browsers.is_recognised(request):
+        return False
+    return not has_authenticator_app(request.user)
 
 
 class OperatorSite(AdminSite):
@@ -74,5 +65,8 @@ class OperatorSite(AdminSite):
             return redirect(f"{reverse('account_login')}?{urlencode({'next': next_url})}")
         if not super().has_permission(request):
             raise PermissionDenied
-        messages.info(request, labels.ADMIN_NEEDS_A_SECOND_FACTOR)
+        if local_browsers.may_be_local(request):
+            messages.info(request, labels.ADMIN_NEEDS_A_SECOND_FACTOR_OR_LINK)
+        else:
+            messages.info(request, labels.ADMIN_NEEDS_A_SECOND_FACTOR)
         return redirect("mfa_index")

@@ -1,4 +1,4 @@
-"""Keeps the SECRET_KEY of development, which is in the source, away from sites that other computers can reach."""
+"""Keeps the default SECRET_KEY of earlier releases, which is in the source, away from sites that others can reach."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from django.core.exceptions import ImproperlyConfigured
 PUBLISHED_KEY = "development-only-" + "0123456789abcdef" * 3
 NEW_KEY = "the output of python3 -c 'import secrets; print(secrets.token_urlsafe(50))'"
 PROBLEM = (
-    "Other computers can reach this site, so set a SECRET_KEY of your own. If the site has run without one, see"
+    "Other computers can reach this site, so set a SECRET_KEY of your own. To keep your encrypted secrets, see"
     " “Keys” in docs/security.md."
 )
 
@@ -28,5 +28,5 @@ def is_local(host: str) -> bool:
 def check_addresses(addresses: Iterable[Any]) -> None:
     """Raises ImproperlyConfigured if a web server with the published key would listen to other computers."""
     hosts = [address[0] for address in addresses if isinstance(address, tuple)]  # the others are Unix sockets
-    if settings.SECRET_KEY == PUBLISHED_KEY and not all(map(is_local, hosts)):
+    if PUBLISHED_KEY in (settings.SECRET_KEY, *settings.SECRET_KEY_FALLBACKS) and not all(map(is_local, hosts)):
         raise ImproperlyConfigured(f"BIND: {PROBLEM} Example: {NEW_KEY}")

@@ -11,7 +11,10 @@ from security.encryption import UnreadableError, unseal
 # The secrets that stay for long, by table.
 SECRET_COLUMNS = {"mfa_authenticator": "data", "alerts_channel": "sealed_address", "pricing_signingsecret": "sealed"}
 SEALED = re.compile(r"gAAAAA[\w=-]{94,}")  # a Fernet token: its version, the time's leading zeros, and the rest
-REMEDY = "Set SECRET_KEY to the key of the site that saved them, or add that key to SECRET_KEY_FALLBACKS."
+REMEDY = (
+    "Set SECRET_KEY to the key of the site that saved them, or add that key to SECRET_KEY_FALLBACKS. A site that made"
+    " its own key has it in the file secret-key in its data folder."
+)
 
 
 @dataclass(frozen=True)

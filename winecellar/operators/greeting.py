@@ -9,6 +9,7 @@ import structlog
 from django.conf import settings
 from django.urls import reverse
 
+from winecellar.accounts import local_browsers
 from winecellar.operators import labels, setup_links
 
 log = structlog.get_logger(__name__)
@@ -31,6 +32,9 @@ def greet() -> None:
         _say(labels.SITE_RUNS.format(url=settings.SITE_URL))
         if not settings.EMAIL_URL:
             _say(labels.EMAILS_STAY_HERE.format(url=settings.SITE_URL + reverse("mailbox")))
+        if local_browsers.are_exempt():
+            browser_link = f"{settings.SITE_URL}{reverse('setup-browser')}?key={local_browsers.make_link_key()}"
+            _say(labels.OPEN_BROWSER_LINK.format(link=browser_link))
 
 
 def _say(text: str) -> None:

@@ -7,6 +7,10 @@ OPEN_SETUP_LINK = """Winecellar is running. Open this link to set it up:
     {link}
 
 The link works once, within {hours} hours. Press Ctrl-C to stop the site."""
+OPEN_BROWSER_LINK = """To use Shops, Mailbox and Admin without two-step sign-in, open this link once in your browser:
+
+    {link}
+"""
 EMAILS_STAY_HERE = "EMAIL_URL is not set, so emails are not sent. Read them at {url}."
 
 CODE_HELP = "The part after “#” in the link that “winecellar serve” printed."

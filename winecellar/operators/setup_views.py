@@ -13,6 +13,7 @@ from django.views.decorators.http import require_http_methods
 
 from pricing.following.sources.selectors import shops
 from pricing.following.sources.views import ShopFlow
+from winecellar.accounts import local_browsers
 from winecellar.accounts.second_factor import lacks_second_factor
 from winecellar.operators import labels, setup_links
 from winecellar.operators.access import superuser_required
@@ -37,12 +38,31 @@ def create_account(request: HttpRequest) -> HttpResponse:
         if operator := setup_links.create_operator(**form.cleaned_data):
             login(request, operator, backend=settings.AUTHENTICATION_BACKENDS[0])
             request.session[UNFINISHED] = True
-            if lacks_second_factor(request):
-                messages.info(request, labels.SECOND_FACTOR_NEXT)
-                return redirect("mfa_activate_totp")
-            return redirect("setup-shop")
+            return _leave_account_step(request)
         form.add_error("code", labels.WRONG_CODE)
     return render(request, "operators/setup_account.html", {"form": form})
+
+
+def _leave_account_step(request: HttpRequest) -> HttpResponse:
+    response = redirect("setup-shop")
+    if local_browsers.may_be_local(request):  # the setup code came from the terminal
+        local_browsers.remember(response)
+    elif lacks_second_factor(request):
+        messages.info(request, labels.SECOND_FACTOR_NEXT)
+        return redirect("mfa_activate_totp")
+    return response
+
+
+@never_cache
+@require_http_methods(["GET", "HEAD"])
+def recognise_browser(request: HttpRequest) -> HttpResponse:
+    """Opens the link that `serve` prints on a local site. It signs nobody in."""
+    if not (local_browsers.may_be_local(request) and local_browsers.is_link_key(request.GET.get("key", ""))):
+        messages.error(request, labels.WRONG_CODE)
+        return redirect("home")
+    response = redirect("shops")
+    local_browsers.remember(response)
+    return response
 
 
 @superuser_required

@@ -7,6 +7,7 @@ from winecellar.operators import mailbox_views, setup_views
 
 urlpatterns = [
     path("setup", setup_views.create_account, name="setup"),
+    path("setup/browser", setup_views.recognise_browser, name="setup-browser"),
     path("setup/shop", sources_views.add_shop, {"flow": setup_views.FIRST_SHOP}, name="setup-shop"),
     path("setup/shop/<int:pk>", sources_views.shop_page, {"flow": setup_views.FIRST_SHOP}, name="setup-preview"),
     path("setup/shop/<int:pk>/email", setup_views.check_email, name="setup-email"),
