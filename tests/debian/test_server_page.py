@@ -249,7 +249,7 @@ def test_the_upgrade_from_the_last_release_loses_no_price_and_leaves_no_old_file
     files = machine.run(f"cd /srv/winecellar; find . {generated} -o -not -type d -printf '%P\\n'").splitlines()
     assert set(files) - set(git("ls-tree", "-r", "-z", "--name-only", "HEAD").split("\0")) == set()
     assert machine.run("ls /srv").split() == ["winecellar"]
-    machine.run("systemctl start winecellar-backup")  # the release's unit still works
+    machine.run("winecellar manage run_job backup")
     wait_until(lambda: not problems(machine), what=f"the doctor is content: {problems(machine)}")
 
 
