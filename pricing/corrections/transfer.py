@@ -17,7 +17,7 @@ from django.db.models import Q
 from jobs import outbox
 from jobs.messages import NewMessage, new_event_id
 from pricing import callbacks
-from pricing.corrections.offers import ShopMove, ShopSide, find_senders, list_offers, record_key
+from pricing.corrections.offers import ShopKey, ShopMove, ShopRecord, ShopSide, find_senders, list_offers
 from pricing.events import WINE_CORRECTED
 from pricing.history import moved_prices
 from pricing.listings import wines
@@ -36,6 +36,31 @@ from pricing.names.listed import MatchedBy
 from pricing.times import format_time
 
 Moved = dict[str, Any]  # the IDs of moved rows, by their kind
+
+
+class WineAtShops:
+    """What all shops have at one wine, after the listings have moved and before anything else has."""
+
+    def __init__(self, wine: Wine) -> None:
+        self.wine = wine
+        self.listings = list(Listing.objects.filter(wine=wine).order_by("pk"))
+        self.offers = {ShopKey.of(offer): offer for offer in list_offers([wine.pk])}
+        self.events = moved_prices.find_events(wine.pk)
+
+    def find_keys_with_prices(self) -> set[ShopKey]:
+        """Returns the shops and terms that have an offer, a held price or a history."""
+        keys = set(self.offers)
+        keys |= {ShopKey(*row) for row in self.wine.heldprice_set.values_list("merchant_id", "terms")}
+        keys |= {ShopKey.of(event) for event in self.events}
+        return keys
+
+    def side(self, key: ShopKey) -> ShopSide:
+        return ShopSide(
+            wine_id=self.wine.pk,
+            listings=[listing for listing in self.listings if ShopKey.of(listing) == key],
+            offer=self.offers.get(key),
+            events=[event for event in self.events if ShopKey.of(event) == key],
+        )
 
 
 @dataclass
@@ -108,52 +133,55 @@ class Transfer:
         return ids
 
     def _plan_shops(self) -> list[ShopMove]:
-        wine_ids = (self.source.pk, self.target.pk)
-        listings = list(Listing.objects.filter(wine__in=wine_ids).order_by("pk"))
-        offers = {(each.wine_id, each.merchant_id, each.terms): each for each in list_offers(wine_ids)}
-        events = {wine_id: moved_prices.find_events(wine_id) for wine_id in wine_ids}
-        records = self._earlier("shops", {})
-        # The merchants and terms of which the source has something.
-        present = {(merchant_id, terms) for wine_id, merchant_id, terms in offers if wine_id == self.source.pk}
-        present |= set(self.source.heldprice_set.values_list("merchant_id", "terms"))
-        present |= {(event.merchant_id, event.terms) for event in events[self.source.pk]}
-        planned = {(each.merchant_id, each.terms) for each in self.listings}
-        planned |= {key.partition(" ")[::2] for key in records}
-        if self.everything:
-            planned |= present
-        elif self.undoing:  # merchants may have begun to send prices under the merged wine's ID
-            senders = find_senders(events[self.source.pk])
-            sent = (each for each in events[self.source.pk] if senders.get(each.event_id) == self.target.pk)
-            planned |= {(each.merchant_id, each.terms) for each in sent}
-        merchants = Merchant.objects.in_bulk({merchant_id for merchant_id, _ in planned})
-
-        def side(wine_id: str, key: tuple[str, str]) -> ShopSide:
-            return ShopSide(
-                wine_id,
-                [each for each in listings if (each.wine_id, each.merchant_id, each.terms) == (wine_id, *key)],
-                offers.get((wine_id, *key)),
-                [event for event in events[wine_id] if (event.merchant_id, event.terms) == key],
-            )
+        """Returns a move for each shop and set of terms whose prices are affected."""
+        source, target = WineAtShops(self.source), WineAtShops(self.target)
+        with_prices = source.find_keys_with_prices()
+        moving = self._find_moving_keys(source, with_prices)
+        merchants = Merchant.objects.in_bulk({key.merchant_id for key in moving})
+        # A listing that is now sold by the case also takes along the prices that it had as a single bottle.
+        other_terms = {key for key in with_prices - moving if key.merchant_id in merchants}
 
         shops = []
-        # A listing also takes along the prices that it had on other terms before.
-        for key in sorted(planned | {each for each in present if each[0] in merchants}):
-            source, record = side(self.source.pk, key), records.get(record_key(*key))
-            had_own_offer = self.undoing and (record is None or self.source.pk in record["offers"])
+        for key in sorted(moving | other_terms):
+            source_side = source.side(key)
+            record = self._earlier("shops", {}).get(key.record_key)
             shop = ShopMove(
-                merchants[key[0]],
-                key[1],
-                source,
-                side(self.target.pk, key),
-                [listing for listing in self.listings if (listing.merchant_id, listing.terms) == key],
-                is_divided=not self.everything and (bool(source.listings) or had_own_offer or key not in planned),
+                merchant=merchants[key.merchant_id],
+                terms=key.terms,
+                source=source_side,
+                target=target.side(key),
+                listings=[listing for listing in self.listings if ShopKey.of(listing) == key],
+                is_divided=key in other_terms or self._keeps_prices(source_side, record),
                 earlier=record,
                 earlier_at=self.correction.created_at,
-                moving_ids={listing.source_id for listing in self.listings if listing.merchant_id == key[0]},
+                moving_ids={listing.source_id for listing in self.listings if listing.merchant_id == key.merchant_id},
             )
-            if key in planned or shop.event_ids:
+            if key in moving or shop.event_ids:
                 shops.append(shop)
         return shops
+
+    def _find_moving_keys(self, source: WineAtShops, with_prices: set[ShopKey]) -> set[ShopKey]:
+        """Returns the shops and terms of the listings that move, and of all that a merge or an undo moves too."""
+        keys = {ShopKey.of(listing) for listing in self.listings}
+        keys |= {ShopKey.parse(record_key) for record_key in self._earlier("shops")}
+        if self.everything:
+            keys |= with_prices
+        elif self.undoing:
+            # After wn_2 was merged into wn_1, a shop began to send prices for wn_2. They go back with it.
+            senders = find_senders(source.events)
+            keys |= {ShopKey.of(event) for event in source.events if senders.get(event.event_id) == self.target.pk}
+        return keys
+
+    def _keeps_prices(self, source: ShopSide, record: ShopRecord | None) -> bool:
+        """Returns whether some of a shop's prices stay with the source."""
+        if self.everything:
+            return False
+        if source.listings:  # Carruades moves, and the shop's Lafite stays
+            return True
+        if not self.undoing:
+            return False
+        # The shop came after the correction, or it sold both wines before.
+        return record is None or source.wine_id in record["offers"]
 
     def _move_picture(self, shops: Sequence[ShopMove]) -> str:
         """Moves a picture of the bottle that leaves, unless the target has its own. Returns its URL."""
