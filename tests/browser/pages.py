@@ -124,6 +124,7 @@ NO_PAGES = {
         *("rate-subscription", "requested-shop"),
     },
     "called by Telegram": {"telegram"},
+    "only sets a cookie and redirects": {"setup-browser"},
     "by POST only, or on the way from there": {
         *("card-begin", "card-back", "card-remove", "purchase-cancel", "purchase-arrived"),
     },
