@@ -174,3 +174,13 @@ def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserv
     ):
         with pytest.raises(CommandError, match=why):
             call_command("set_stock", *wrong)
+
+
+def test_shipping_costs_can_be_typed_with_a_sign_that_is_clear() -> None:
+    item = stock(1)
+    client = operator("change_seller")
+    page = f"/admin/purchases/seller/{item.merchant_id}/change/"
+    form = {"merchant": item.merchant_id, "orders_to": "a@merchant.example", "tax_percent": 0, "commission_percent": 0}
+    assert "is not a shipping rate" in client.post(page, {**form, "shipping_rates": "SE: 99 kr"}).text
+    assert client.post(page, {**form, "shipping_rates": "PL: 19,90 zł"}).status_code == 302
+    assert "PL: 19.90 PLN" in client.get(page).text

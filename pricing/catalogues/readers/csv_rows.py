@@ -137,7 +137,7 @@ class RowBuilder:
         if tax := cells[self.tax_place]:
             terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
             fields["tax"], fields["terms"] = to_fields(terms)
-        raw = RawRow(line, *fields.values())
+        raw = RawRow._make((line, *fields.values()))
         # A fast check for almost all rows.
         is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
         if is_short and raw.source_id and raw.title and "E+" not in raw.source_id:
