@@ -8,6 +8,7 @@ MOVED = {
     "pricing.catalogues.stream": "pricing.tables.text_stream",
     "pricing.catalogues.xml_rows": "pricing.catalogues.readers.xml_rows",
     "pricing.currencies.amounts": "pricing.money.amounts",
+    "pricing.currencies.money": "pricing.money.conversion",
     "pricing.feed_models": "pricing.models",
     "pricing.feeds.canonical": "pricing.feeds.observations",
     "pricing.feeds.shops": "pricing.following.webhooks.common",
