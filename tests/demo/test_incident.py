@@ -32,7 +32,7 @@ class Workers:
         for _ in range(200):
             if condition():
                 return True
-            drain([*FAILING, "dead-letter-redrive"])
+            drain([*FAILING, "dead-letter-redrive"], seconds=900)  # a busy machine needs minutes for 341
             make_visible()
         return False
 

@@ -255,7 +255,7 @@ def test_once_the_server_has_taken_it_nothing_that_follows_makes_it_a_failure(sm
 def test_a_mail_server_that_offers_no_tls_gets_no_mail_where_it_was_asked_for(smtp: Any, settings: Any) -> None:
     server = smtp()
     settings.EMAIL_USE_TLS = True
-    with pytest.raises(AwayError, match="SMTPNotSupportedError"):
+    with pytest.raises(AwayError, match="does not offer STARTTLS"):
         send_email(mail())
     assert server.taken == 0
 
