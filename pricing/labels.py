@@ -220,6 +220,7 @@ OTHER_CURRENCY = "The page now shows its prices in another currency."
 OTHER_MARKET = "The page now leads to the shop’s prices for another country."
 PRICE_JUMPED = "The price is very different from the one you confirmed, so it may be for something else."
 NOT_ON_PAGE = "no longer on the shop's site"
+DELETED_WINE = "Deleted wine"  # in place of the name that a user typed
 NOBODY_FOLLOWS = "Nobody has an alert for this page."
 HOST_TRUSTED = "The pages of {host} become public as they are read again, except bottles that users have corrected."
 HOST_PRIVATE = "The prices of {host} are shown only to the users who pasted its pages."

@@ -64,7 +64,7 @@ SCHEDULE = [
     # Sends one email to each user with an alert for a wine that is no longer listed.
     Job("retired-wines", "*/5 * * * *", alerts_scheduled_jobs.notify_of_retired_wines,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
-    # Emails users whose bottle has left its pasted page.
+    # Emails users whose bottle has left its pasted page, and deletes the pages and private wines that nobody follows.
     Job("pasted-pages", "*/5 * * * *", pages_scheduled_jobs.run,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
     # Purges deleted alerts that were not restored in time, with their decisions and notifications.

@@ -1,4 +1,4 @@
-"""Emails users about missing bottles, and ends bottles without alerts."""
+"""Emails users about missing bottles, ends bottles without alerts, and deletes what they leave behind."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef
 
 from alerts.email.eligibility import gets_alert_emails
-from alerts.models import Alert
+from alerts.models import Alert, PageRequest
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
@@ -22,7 +22,9 @@ AT_ONCE = 20
 
 
 def run(job: Run) -> None:
-    Chunks(job).repeat(lambda: notify_of_missing(now=database.now()), of="people notified")
+    chunks = Chunks(job)
+    chunks.repeat(lambda: notify_of_missing(now=database.now()), of="people notified")
+    chunks.repeat(lambda: _end_leftovers(database.now()), of="leftovers removed")
 
 
 def notify_of_missing(*, now: datetime) -> int:
@@ -55,4 +57,8 @@ def stop_unwatched_pages(*, now: datetime) -> int:
         lock_page(source_id)
         for followed in unwatched.filter(pk=pk):
             publishing.end(followed, now=now)
-    return len(found) or cleanup.end_leftovers(now=now)
+    return len(found) or _end_leftovers(now)
+
+
+def _end_leftovers(now: datetime) -> int:
+    return cleanup.end_leftovers(requested_pages=PageRequest.objects.values("source"), now=now)

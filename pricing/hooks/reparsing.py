@@ -114,7 +114,7 @@ def _wine_name(dead_letter: DeadLetterMessage, wine_id: str) -> str:
     if isinstance(named, str) and named:
         return named
     wine = Wine.objects.filter(pk=wine_id).first()
-    return wine.full_name if wine else ""
+    return wine.name_in_events if wine else ""
 
 
 def reprocess_webhook(dead_letter: DeadLetterMessage, now: datetime) -> None:

@@ -13,7 +13,7 @@ from pricing.times import format_time
 
 def describe(*, wines: Iterable[Wine], now: datetime) -> None:
     """Lets the matcher and search find these wines as they are now. Call it in the transaction that changes them."""
-    if names := {wine.pk: wine.full_name for wine in wines}:
+    if names := {wine.pk: wine.name_in_events for wine in wines}:
         refresh_keys(list(names))
         publish_described(names, now=now)
 

@@ -296,6 +296,11 @@ class Wine(models.Model):
         return full_name(self.name, self.vintage, vintage_unknown=self.vintage_unknown)
 
     @property
+    def name_in_events(self) -> str:
+        """Returns "" for a private wine: its user has typed the name, and the message log outlives an account."""
+        return "" if self.is_private else self.full_name
+
+    @property
     def origin(self) -> str:
         """Returns the region and country, as far as they are known."""
         return ", ".join(filter(None, (self.region, self.country)))

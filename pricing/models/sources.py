@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import timedelta
-from typing import ClassVar
+from typing import Any, ClassVar, Self
 
 from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
+
+from pricing.events import CHECK_SOURCE, READ_PAGE
 
 
 class ShopManager(models.Manager["PriceSource"]):
@@ -87,6 +90,9 @@ class PriceSource(models.Model):
         default=False, db_default=False, editable=False, help_text="An operator has stopped this bottle’s page."
     )
 
+    CHECK_COMMAND: ClassVar[str] = CHECK_SOURCE
+    LIST_ROUTE: ClassVar[str] = "shops"  # of the operators' page that lists it
+
     objects = models.Manager()
     shops = ShopManager()
 
@@ -108,6 +114,18 @@ class PriceSource(models.Model):
     def __str__(self) -> str:
         return self.address
 
+    @classmethod
+    def from_db(cls, db: str | None, field_names: Collection[str], values: Collection[Any]) -> Self:
+        """Returns a page or a file of rates as an instance of its own model, whichever manager has found it."""
+        source = super().from_db(db, field_names, values)
+        if "kind" in field_names:
+            source.__class__ = MODELS_BY_KIND.get(source.kind, cls)
+        return source
+
+    @property
+    def name(self) -> str:
+        return self.merchant.name if self.merchant else self.address
+
 
 class PastedPageManager(models.Manager["PastedPage"]):
     def get_queryset(self) -> models.QuerySet[PastedPage]:
@@ -117,11 +135,22 @@ class PastedPageManager(models.Manager["PastedPage"]):
 class PastedPage(PriceSource):
     """A bottle's page, which a user has pasted to create an alert. See pricing/following/pasted/."""
 
+    CHECK_COMMAND = READ_PAGE  # of its own, since users wait and a shop can take half an hour
+    LIST_ROUTE = "pasted-pages"
+
     objects: ClassVar[PastedPageManager] = PastedPageManager()
 
     class Meta:
         proxy = True
         default_permissions = ()  # those of PriceSource apply
+
+    def __str__(self) -> str:
+        """Leaves out the address, which can identify its user and must not stay in logs."""
+        return f"page {self.pk}"
+
+    @property
+    def name(self) -> str:
+        return self.address
 
 
 class RatesFileManager(models.Manager["RatesFile"]):
@@ -130,13 +159,16 @@ class RatesFileManager(models.Manager["RatesFile"]):
 
 
 class RatesFile(PriceSource):
-    """The European Central Bank's file of exchange rates, or a copy of it. See pricing/following/rates/."""
+    """The European Central Bank's file of exchange rates, or a copy of it. See pricing/following/sources/rates.py."""
 
     objects: ClassVar[RatesFileManager] = RatesFileManager()
 
     class Meta:
         proxy = True
         default_permissions = ()  # those of PriceSource apply
+
+
+MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource.Kind.RATES: RatesFile}
 
 
 class SitemapPage(models.Model):

@@ -138,7 +138,8 @@ def withdraw_offers(
     with transaction.atomic(savepoint=False):
         # The same locks in the same order as record_observations, but retired wines can be withdrawn too.
         rows = Wine.objects.select_for_update(no_key=True).filter(pk__in=set(wine_ids)).order_by("id")
-        wine_names = {wine.pk: wine.full_name for wine in rows.only("id", "name", "vintage", "vintage_unknown")}
+        rows = rows.only("id", "name", "vintage", "vintage_unknown", "visibility")
+        wine_names = {wine.pk: wine.name_in_events for wine in rows}
         offers = read_offers(merchant, list(wine_names))
         changes = OfferChanges(merchant, wine_names, offers, now)
         chosen = [key for key in sorted(offers) if terms in (None, key[1])]

@@ -67,7 +67,7 @@ def lock_wines(merchant: Merchant, wine_ids: Iterable[str], *, private: bool = F
     with by_index():
         wines = run(LOCK_WINES, [ids, private])
         offers = run(READ_OFFERS, [merchant.pk, ids])
-    return lambda: (_fetch_names(wines), _fetch_offers(offers))
+    return lambda: (_fetch_names(wines, private=private), _fetch_offers(offers))
 
 
 def read_offers(merchant: Merchant, wine_ids: list[str]) -> dict[WineTerms, OfferState]:
@@ -75,8 +75,10 @@ def read_offers(merchant: Merchant, wine_ids: list[str]) -> dict[WineTerms, Offe
     return _fetch_offers(run(READ_OFFERS, [merchant.pk, wine_ids], keep_plan=False))
 
 
-def _fetch_names(wines: CursorWrapper) -> dict[str, str]:
+def _fetch_names(wines: CursorWrapper, *, private: bool) -> dict[str, str]:
     rows = wines.fetchall()
+    if private:  # see Wine.name_in_events
+        return {wine_id: "" for wine_id, *_ in rows}
     return {wine_id: full_name(name, vintage, vintage_unknown=unknown) for wine_id, name, vintage, unknown in rows}
 
 

@@ -28,6 +28,7 @@ OWNERS_FUNCTIONS = {
     "accounts_hash_sessions(integer)": (Role.WORKER,),
     "pricing_move_history(text[])": PROCESSES,
     "pricing_restore_amounts(text[])": (Role.WORKER,),
+    "pricing_blank_private_names(timestamptz, timestamptz)": (Role.WORKER,),
     "pricing_stage_create(text, text[])": PROCESSES,
     "pricing_stage_finish(text)": PROCESSES,
     "pricing_stage_drop(text)": PROCESSES,

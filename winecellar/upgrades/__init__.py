@@ -12,6 +12,7 @@ from datetime import timedelta
 
 from jobs.scheduler.job import Job, Run
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
+from winecellar.upgrades.from_0_2 import private_names
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
@@ -25,4 +26,5 @@ CONVERSIONS = [
     conversion("private-pages", pages.make_pages_private),
     conversion("session-keys", sessions.hash_keys),
     conversion("cancelled-sales", purchases.cancel_sales),
+    conversion("private-names", private_names.blank_private_names),
 ]

@@ -105,7 +105,7 @@ def _ends_offers(source: PriceSource, error: FetchError | UnreadablePageError) -
 
 def _record(source: PriceSource, found: Reading | str) -> None:
     """Records what was read for each of the page's bottles, or the reason why all are missing."""
-    with transaction.atomic():
+    with transaction.atomic(), suppress(PriceSource.DoesNotExist):  # deleted during the download
         source, now = services.lock_page(source.pk), timezone.now()
         reasons: dict[str | int, str] = {}
         for followed in source.bottles.select_related("private_wine").order_by("-pk"):

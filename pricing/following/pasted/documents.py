@@ -23,6 +23,7 @@ from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumber
 SYSTEM = "page"
 PREFIX = "page/"  # of a listing's ID
 _PLAIN = re.compile(r"[0-9]+(?:\.[0-9]+)?", re.ASCII)  # as schema.org asks for
+_START = re.compile(rb'\{"id": ([0-9]+),')
 _SAME_NAMES = ("price", "currency", "url", "image_url", "gtin", "producer", "category", "size", "vintage", "terms")
 _TEXTS = {"title": "name"} | {name: name for name in _SAME_NAMES}  # fields of RawRow, with their keys in the document
 
@@ -30,6 +31,12 @@ _TEXTS = {"title": "name"} | {name: name for name in _SAME_NAMES}  # fields of R
 def source_id(page_id: int | str, variant: str = "") -> str:
     """Without a `variant`, it is the ID of a listing for the whole page."""
     return f"{PREFIX}{page_id}/{variant}".rstrip("/")
+
+
+def page_of(body: bytes) -> int | None:
+    """Returns the ID of the page that a stored document is from. It may be cut off."""
+    start = _START.match(body)
+    return int(start[1]) if start else None
 
 
 def variant_key(variant: Variant, size: str, vintage: str) -> str:

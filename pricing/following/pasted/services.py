@@ -31,8 +31,9 @@ def add_page(*, address: str, now: datetime) -> tuple[PriceSource, Wine | None]:
     if wine is None:
         _refuse_page(address)
     with transaction.atomic():
-        source, _ = PriceSource.objects.get_or_create(address=address, defaults={"kind": PriceSource.Kind.PAGE})
-        source = lock_page(source.pk)
+        # In one statement, since the clean-up may delete the page.
+        locking = PriceSource.objects.select_for_update(no_key=True).defer("cached_pages")
+        source, _ = locking.get_or_create(address=address, defaults={"kind": PriceSource.Kind.PAGE})
         if source.kind != PriceSource.Kind.PAGE:
             raise SourceRefusedError(labels.SHOP_ADDRESS)
         if wine:

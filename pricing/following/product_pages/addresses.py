@@ -16,9 +16,20 @@ def is_same_page(link: str, url: str) -> bool:
     """Ignores the folder, which may be a language or a collection, and parameters that choose a variant."""
     (path, parameters), (own_path, own_parameters) = split_address(link), split_address(url)
     name = path.rpartition("/")[2]
-    if not name or name.endswith((".php", ".asp", ".aspx", ".jsp", ".cfm")):  # one script serves all products
+    if _is_script(name):
         return path == own_path and parameters.items() <= own_parameters.items()
     return path == own_path or (name == own_path.rpartition("/")[2] and not name.isdigit())
+
+
+def without_extras(url: str) -> str:
+    """Returns an address without its parameters, unless `is_same_page` needs them to tell the product."""
+    path, _ = split_address(url)
+    return url if _is_script(path.rpartition("/")[2]) else url.partition("?")[0]
+
+
+def _is_script(name: str) -> bool:
+    """Returns whether a path with this last part serves all products."""
+    return not name or name.endswith((".php", ".asp", ".aspx", ".jsp", ".cfm"))
 
 
 def names_variant(url: str, link: str) -> bool:

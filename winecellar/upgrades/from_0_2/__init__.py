@@ -1,0 +1,1 @@
+"""Converts the data of 0.2.0."""
