@@ -14,6 +14,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from itertools import pairwise
+from typing import Any
 
 from django.conf import settings
 from django.db.models import Exists, F, OuterRef, Q, QuerySet, Subquery
@@ -29,6 +30,7 @@ from pricing.models import (
     CatalogueFile,
     CatalogueSettings,
     Merchant,
+    PastedPage,
     PriceSource,
     RefusedRequests,
     ShopRhythm,
@@ -142,7 +144,7 @@ def _sent_lists() -> QuerySet[CatalogueFile]:
     return CatalogueFile.objects.filter(Q(settings__isnull=True) | ~Q(settings__has_key="source"))
 
 
-def _with_last_list(now: datetime) -> QuerySet[CatalogueSettings]:
+def _with_last_list(now: datetime) -> QuerySet[Any]:
     """Adds to each merchant's settings its last file whose import has ended, or should have.
 
     A file with older prices than the last complete one does not count, since nothing is lost with it.
@@ -161,7 +163,7 @@ def _with_last_list(now: datetime) -> QuerySet[CatalogueSettings]:
 
 
 def _find_failing_sources(now: datetime) -> Iterator[Condition]:
-    sources = PriceSource.objects.exclude(kind=PriceSource.Kind.PAGE)  # their users are emailed instead
+    sources = PriceSource.objects.exclude(pk__in=PastedPage.objects.all())  # their users are emailed instead
     followed = sources.filter(followed_at__isnull=False, stopped_at=None, paused_at=None)
     failing = followed.annotate(since=Coalesce("succeeded_at", "followed_at")).filter(
         since__lt=now - settings.SOURCE_ALARM_AFTER

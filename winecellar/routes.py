@@ -25,7 +25,7 @@ from pricing.events import (
     WINE_DESCRIBED,
     on_any_terms,
 )
-from pricing.following.sources import handler as sources_handler
+from pricing.following import handler as sources_handler
 from pricing.history import daily_store, price_history
 from pricing.history.moved_prices import accepting_corrections, following_corrections
 from pricing.pictures import handler as pictures_handler

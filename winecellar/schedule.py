@@ -15,7 +15,7 @@ from alerts.pages import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
-from pricing.following.sources import handler as sources_handler
+from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs
 from pricing.history import price_drops
 from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
@@ -92,7 +92,7 @@ SCHEDULE = [
     Job("alert-vintages", "20 * * * *", alerts_scheduled_jobs.follow_renamed_wines,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Queues checks of the shops that we follow, each on its own schedule.
-    Job("due-sources", "*/5 * * * *", sources_handler.queue_due_sources,
+    Job("due-sources", "*/5 * * * *", sources_scheduled_jobs.queue_due_sources,
         heartbeat=HOUR, time_limit=4 * MINUTE),
     # Deletes pictures that no wine uses any more.
     Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures,

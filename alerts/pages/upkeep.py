@@ -16,9 +16,9 @@ from django.utils import timezone
 from alerts import services
 from alerts.models import Alert
 from jobs.messages import Message
+from pricing.following import handler
 from pricing.following.pasted import checks, hosts, prices, publishing
 from pricing.following.pasted.services import lock_page
-from pricing.following.sources import handler
 from pricing.models import FollowedBottle, Merchant, Wine
 
 

@@ -1,8 +1,9 @@
-"""Knows other people's shops: their systems, their pages and their webhooks.
+"""Knows other people's shops: their systems, their pages and their webhooks. Each part imports only those below it.
 
-sources/        shops that we follow: previews, checks, and the operators' Shops page
+handler.py      checks a source: a shop, a PastedPage or a RatesFile
 pasted/         one bottle on a page that a user has pasted
+sources/        shops that we follow: previews, checks, and the operators' Shops page; the ECB's rates
+webhooks/       receives the webhooks of shop systems
 shops/          a folder for each shop system
-webhooks/       what the webhooks of all shop systems share
-product_pages/  reads the product on a page, for sitemaps and pasted pages
+product_pages/  reads the product on a page and tells its variants apart, for sitemaps and pasted pages
 """

@@ -15,8 +15,10 @@ from pricing.feeds import formats
 from pricing.feeds.errors import FeedError
 from pricing.feeds.observations import JSON
 from pricing.feeds.raw_requests import FeedRequest
+from pricing.following.pasted import documents
+from pricing.following.shops.registry import WEBHOOKS
+from pricing.following.shops.webhook_fields import ShopUpdate, UnknownTopicError
 from pricing.following.webhooks import intake
-from pricing.following.webhooks.common import ShopUpdate, UnknownTopicError
 from pricing.hooks.fields import NOT_A_REQUEST, PRICES, merchant_of, raw_body_id, read_time_of, terms_of
 from pricing.listings import services as listings_services
 from pricing.models import Merchant, RawBody, Wine
@@ -43,7 +45,10 @@ def reparse(raw_body_id: int) -> ReparsedBody:
         raise ReadaptError(stored, is_final=True)
     request = FeedRequest(raw.merchant, raw.source, raw.headers, bytes(raw.body), raw.received_at)
     try:
-        if raw.source in intake.SYSTEMS:
+        if raw.source == documents.SYSTEM:
+            price = documents.read_evidence(request.body, currency=raw.merchant.currency, now=raw.received_at)
+            return ReparsedBody(listings_services.observations_of(raw.merchant, [price]))
+        if raw.source in WEBHOOKS:
             update = intake.read(request)
             return ReparsedBody(listings_services.observations_of(raw.merchant, update.prices), update)
         media_type = raw.headers.get("content-type", JSON).partition(";")[0].strip().lower()

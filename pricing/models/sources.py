@@ -92,6 +92,7 @@ class PriceSource(models.Model):
 
     CHECK_COMMAND: ClassVar[str] = CHECK_SOURCE
     LIST_ROUTE: ClassVar[str] = "shops"  # of the operators' page that lists it
+    IS_ADDED_BY_USERS: ClassVar[bool] = False
 
     objects = models.Manager()
     shops = ShopManager()
@@ -115,9 +116,9 @@ class PriceSource(models.Model):
         return self.address
 
     @classmethod
-    def from_db(cls, db: str | None, field_names: Collection[str], values: Collection[Any]) -> Self:
+    def from_db(cls, db: str | None, field_names: Collection[str], values: Collection[Any], **options: Any) -> Self:
         """Returns a page or a file of rates as an instance of its own model, whichever manager has found it."""
-        source = super().from_db(db, field_names, values)
+        source = super().from_db(db, field_names, values, **options)
         if "kind" in field_names:
             source.__class__ = MODELS_BY_KIND.get(source.kind, cls)
         return source
@@ -137,6 +138,7 @@ class PastedPage(PriceSource):
 
     CHECK_COMMAND = READ_PAGE  # of its own, since users wait and a shop can take half an hour
     LIST_ROUTE = "pasted-pages"
+    IS_ADDED_BY_USERS = True
 
     objects: ClassVar[PastedPageManager] = PastedPageManager()
 

@@ -19,8 +19,8 @@ from pricing.feeds.strict_json import parse_json
 from pricing.fetching.robots import Robots, decode_robots
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.sitemap import sitemaps
+from pricing.following.shops.webhook_fields import UnknownTopicError
 from pricing.following.shops.woocommerce import webhook as woocommerce
-from pricing.following.webhooks.common import UnknownTopicError
 from pricing.money import ecb_files
 from pricing.money.number_format import NumberColumn, UnclearNumbersError
 from pricing.names.bottle_sizes import UnclearSizeError, read_packing

@@ -85,7 +85,7 @@ def test_erasure_removes_the_address_of_a_public_listing(site, is_trusted_first)
     assert {"pricing_listing.url", "pricing_rawbody.body"} <= columns_with_marker()
     erase()
     assert columns_with_marker() == set()
-    assert link_for_visitors(site).startswith("/wines/")
+    assert link_for_visitors(site) == site.url("")
 
 
 def test_another_user_of_the_same_page_keeps_it(site):
@@ -96,7 +96,8 @@ def test_another_user_of_the_same_page_keeps_it(site):
     assert columns_with_marker() == set()
     show(site, offer("110"))
     [email] = next_day()
-    assert email.startswith("bob: Bob’s own")
+    assert email.startswith("bob: ")
+    assert "Bob’s own" in email
 
 
 def test_a_public_offer_gets_the_link_of_another_user(site):

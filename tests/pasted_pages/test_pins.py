@@ -1,11 +1,14 @@
 """Which variant of a page is the one that a user has confirmed earlier."""
 
+from decimal import Decimal
+
 import pytest
 
 from pricing import labels
 from pricing.following.pasted import stored
 from pricing.following.pasted.bottles import read_bottle
 from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, is_unambiguous
+from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.following.product_pages.reader import extract_product
 from tests.pasted_pages.markup import NAME, offer, page, product
 
@@ -111,3 +114,8 @@ def test_only_the_page_can_vouch_for_a_variant():
     assert [is_unambiguous(pin(each)) for each in (ONLY, BY_SIZE)] == [True, True]
     unclear = (UNNAMED, BY_SKU, read(span(154, 330)), read(offer(eligibleQuantity={"minValue": 6})))
     assert not any(is_unambiguous(pin(each)) for each in unclear)
+
+
+def test_the_unit_of_a_price_per_litre_is_not_the_size():
+    variant = Variant(NAME, Decimal(154), "USD", in_stock=True, shown_as="$154.00, 205.33 / 1 l")
+    assert read_bottle(PageProduct(NAME, (variant,)), variant).size_ml == 750

@@ -17,10 +17,11 @@ from pricing import labels
 from pricing.corrections import services as corrections
 from pricing.feeds import raw_requests
 from pricing.feeds.raw_requests import FeedRequest
-from pricing.following.pasted import hosts
+from pricing.following.pasted import documents, hosts, stored
+from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.sources import services as sources
-from pricing.following.webhooks import intake
 from pricing.hooks.reparsing import reparse
+from pricing.listings import services as listings
 from pricing.listings.known_wines import list_without_keys
 from pricing.models import (
     Correction,
@@ -231,7 +232,8 @@ def old_page(site, name, price, *, path="/old"):
     source = PriceSource.objects.create(address=url, kind="page", merchant=merchant, followed_at=now)
     body = json.dumps({"id": source.pk, "url": url, "name": name, "price": price, "currency": "USD"}).encode()
     request = FeedRequest(merchant, "page", {}, body, now)
-    intake.record_update(merchant, intake.read(request), raw_requests.save_body(request)(), now)
+    listed = documents.read_evidence(body, currency="USD", now=now)
+    listings.record_prices(merchant=merchant, prices=[listed], attributes=raw_requests.save_body(request)(), now=now)
     source.wine = Listing.objects.get(source_id=f"page/{source.pk}").wine
     source.save()
     return source
@@ -274,3 +276,28 @@ def test_a_wine_that_an_old_page_has_added_leaves_the_catalogue_until_its_host_i
     wine = Alert.live.get().wine
     assert (next_day(), public_prices(), WineDocument.objects.get().wine) == ([], [140], wine)
     assert PriceHistory.objects.filter(wine=wine, price_usd=178).exists()
+
+
+@pytest.mark.parametrize(
+    "shown",
+    [
+        {"name": MONTROSE},
+        {"name": f"{MONTROSE} Magnum", "brand": "Montrose", "category": "Red wine"},
+        {"name": MONTROSE, "body": "<p>Half bottle, in bond: $154.00</p>"},
+    ],
+)
+def test_the_evidence_of_a_public_price_is_read_as_the_same_price(site, shown):
+    follow_page(signed_in(), show(site, offer(), **shown))
+    decide("trusted")
+    followed, evidence = FollowedBottle.objects.get(), RawBody.objects.get()
+    built = listed_price(followed, stored.load_pin(followed.pin).variant, now=evidence.received_at)
+    read = documents.read_evidence(bytes(evidence.body), currency="USD", now=evidence.received_at)
+    assert read == built
+    assert [observation.price_usd for observation in reparse(evidence.pk).observations] == [154]
+
+
+def test_a_public_link_keeps_parameters_that_look_like_html_entities(site):
+    url = show(site, offer(), name=MONTROSE, path="/montrose?id=7&currency=USD")
+    follow_page(signed_in(), url)
+    decide("trusted")
+    assert Listing.objects.get().url == url

@@ -16,7 +16,7 @@ from django.utils import timezone
 from jobs.lib.database import fetch_tuples
 from jobs.worker.worker import drain
 from pricing.following.sources.checks import check_source
-from pricing.following.sources.handler import CLAIM_DUE
+from pricing.following.sources.scheduled_jobs import CLAIM_DUE
 from pricing.missing_prices import find_missing_prices
 from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
 from tests import cast

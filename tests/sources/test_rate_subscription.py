@@ -10,7 +10,7 @@ from django.utils import timezone
 from alerts.currencies import list_alert_currencies
 from jobs.worker.worker import drain
 from pricing.currencies.old_rates import find_old_rates
-from pricing.following.sources.checks import check_source
+from pricing.following.sources.rates import check_rates
 from pricing.models import ExchangeRate, PriceSource
 from pricing.money.reference_rates import reference_rates
 from pricing.offers.services import record_observations
@@ -60,7 +60,7 @@ def test_one_click_subscribes_and_one_unsubscribes(client, bank):
 
     publish(bank, "1.2")
     click(client, "unsubscribe")
-    check_source(PriceSource.objects.get().pk)
+    check_rates(PriceSource.objects.get().pk)
     assert dollar() == Decimal("1.1")
     assert "Subscribe to daily rates" in client.get(reverse(PAGE)).text
     click(client, "subscribe")

@@ -23,7 +23,7 @@ from pricing.following.pasted.pins import MissingError, Pin, Reading, find_varia
 from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.sources import services as sources
-from pricing.models import FollowedBottle, PriceSource
+from pricing.models import FollowedBottle, PastedPage
 
 log = structlog.get_logger(__name__)
 
@@ -35,7 +35,7 @@ def read_page(source_id: int) -> timedelta | None:
 
     Returns how long to wait if other requests to the host come first, else None.
     """
-    source = PriceSource.objects.filter(pk=source_id).first()
+    source = PastedPage.objects.filter(pk=source_id).first()
     if source is None:
         return None
     if source.stopped_at:
@@ -53,7 +53,7 @@ def read_page(source_id: int) -> timedelta | None:
         return None
     now = timezone.now()
     with transaction.atomic():
-        PriceSource.objects.filter(pk=source.pk).update(
+        PastedPage.objects.filter(pk=source.pk).update(
             product=stored.dump(reading),
             etag=etag,
             cached_pages=b"",
@@ -79,7 +79,7 @@ def last_variant(followed: FollowedBottle) -> Variant | None:
     return None
 
 
-def _download(source: PriceSource) -> tuple[Reading, str]:
+def _download(source: PastedPage) -> tuple[Reading, str]:
     if hosts.is_blocked(source.address):
         raise UnreadablePageError(labels.PAGE_BLOCKED)
     etag = source.etag if source.product and not source.cached_pages else ""  # else the ETag is the cached page's
@@ -94,7 +94,7 @@ def _download(source: PriceSource) -> tuple[Reading, str]:
     return Reading(page.url, product), page.etag
 
 
-def _ends_offers(source: PriceSource, error: FetchError | UnreadablePageError) -> bool:
+def _ends_offers(source: PastedPage, error: FetchError | UnreadablePageError) -> bool:
     """A page that shows something else ends them at once. One “not found” may be a mistake, and a shop may be down."""
     if isinstance(error, UnreadablePageError) and not isinstance(error, PageTooComplexError):
         return True
@@ -103,9 +103,9 @@ def _ends_offers(source: PriceSource, error: FetchError | UnreadablePageError) -
     return source.succeeded_at is not None and source.succeeded_at < timezone.now() - settings.PAGE_GRACE_PERIOD
 
 
-def _record(source: PriceSource, found: Reading | str) -> None:
+def _record(source: PastedPage, found: Reading | str) -> None:
     """Records what was read for each of the page's bottles, or the reason why all are missing."""
-    with transaction.atomic(), suppress(PriceSource.DoesNotExist):  # deleted during the download
+    with transaction.atomic(), suppress(PastedPage.DoesNotExist):  # deleted during the download
         source, now = services.lock_page(source.pk), timezone.now()
         reasons: dict[str | int, str] = {}
         for followed in source.bottles.select_related("private_wine").order_by("-pk"):

@@ -1,10 +1,8 @@
-"""Reads a public bottle's texts like a shop's webhook, so that they are stored and can be parsed again.
-
-prices.py writes these documents. Raises only FeedError.
-"""
+"""Stores what we have read about a public bottle, as the evidence for its price, and reads that again for a redrive."""
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
 from datetime import datetime
@@ -14,13 +12,17 @@ from typing import Any
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
 from pricing.catalogues.row_interpreter import interpret
+from pricing.feeds import raw_requests
 from pricing.feeds.errors import FeedError
+from pricing.feeds.raw_requests import FeedRequest
+from pricing.feeds.strict_json import parse_json
 from pricing.following.product_pages.product import Variant
-from pricing.following.webhooks import common
-from pricing.following.webhooks.common import ShopUpdate
+from pricing.following.shops import webhook_fields
+from pricing.models import Merchant
 from pricing.money.number_format import NumberColumn, NumberStyle, UnclearNumbersError
+from pricing.names.listed import ListedPrice
 
-SYSTEM = "page"
+SYSTEM = "page"  # the `source` of the stored documents
 PREFIX = "page/"  # of a listing's ID
 _PLAIN = re.compile(r"[0-9]+(?:\.[0-9]+)?", re.ASCII)  # as schema.org asks for
 _START = re.compile(rb'\{"id": ([0-9]+),')
@@ -44,19 +46,25 @@ def variant_key(variant: Variant, size: str, vintage: str) -> str:
     return blake2b("\x1f".join(identity).encode(), digest_size=6).hexdigest()
 
 
-def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: datetime) -> ShopUpdate:
-    """Reads the texts of a page. Raises FeedError."""
-    product = common.product(document)
-    texts = {field: common.text(product.get(name), name, longest=2_000) for field, name in _TEXTS.items()}
+def save_evidence(merchant: Merchant, document: Mapping[str, Any], *, now: datetime) -> dict[str, str]:
+    """Stores the document beside merchants' requests. Returns the attribute that links events to it."""
+    body = json.dumps(document, ensure_ascii=False).encode()
+    return raw_requests.save_body(FeedRequest(merchant, SYSTEM, {"content-type": "application/json"}, body, now))()
+
+
+def read_evidence(body: bytes, *, currency: str, now: datetime) -> ListedPrice:
+    """Reads a stored document of any release, whose price may be as the page wrote it. Raises FeedError."""
+    product = webhook_fields.product(parse_json(body, drop_unstorable=True))
+    texts = {field: webhook_fields.text(product.get(name), name, longest=2_000) for field, name in _TEXTS.items()}
     availability = "in stock" if product.get("in_stock", True) else "out of stock"
-    variant = common.text(product.get("variant"), "variant", longest=20)
-    listing_id = source_id(common.numeric_id(product.get("id"), "id"), variant)
+    variant = webhook_fields.text(product.get("variant"), "variant", longest=20)
+    listing_id = source_id(webhook_fields.numeric_id(product.get("id"), "id"), variant)
     row = validate(RawRow(1, listing_id, availability=availability, **texts))
     options = FileSettings(currency=currency)
     price = row if isinstance(row, RejectedRow) else interpret(row, options, _number_style(row.price), now)
     if isinstance(price, RejectedRow):
         raise FeedError(422, "invalid_product", price.reason, field=price.field)
-    return ShopUpdate([price], removed=None, occurred_at=now)
+    return price
 
 
 def _number_style(price: str) -> NumberStyle:

@@ -11,7 +11,7 @@ from jobs.outbox import publish
 from pricing.following.product_pages.addresses import is_same_page
 from pricing.following.shops.price_lists import website_of
 from pricing.following.sources import services as sources
-from pricing.models import Merchant, PageHost, PriceSource
+from pricing.models import Merchant, PageHost, PastedPage, PriceSource
 
 Decision = PageHost.Decision
 
@@ -28,14 +28,14 @@ def decide(*, host: PageHost, decision: Decision) -> None:
     """Saves a decision, and queues the host's pages. It takes effect for each page when that is read."""
     with transaction.atomic():
         PageHost.objects.filter(pk=host.pk).update(decision=decision)
-        pages = PriceSource.objects.filter(bottles__host=host, stopped_at=None).distinct().only("kind")
+        pages = PastedPage.objects.filter(bottles__host=host, stopped_at=None).distinct().only("kind")
         publish([sources.check_command(page) for page in pages])
 
 
 def is_blocked(address: str) -> bool:
     """Returns whether an operator has blocked the host, or has stopped the page under any of its addresses."""
     host = sources.host_of(address)
-    stopped = PriceSource.objects.filter(is_blocked=True, address__icontains=host).values_list("address", flat=True)
+    stopped = PastedPage.objects.filter(is_blocked=True, address__icontains=host).values_list("address", flat=True)
     return PageHost.objects.filter(host=host, decision=Decision.BLOCKED).exists() or any(
         sources.host_of(each) == host and is_same_page(each, address) for each in stopped
     )
@@ -47,5 +47,5 @@ def sends_prices(merchant: Merchant) -> bool:
 
 def may_publish(host: PageHost, merchant: Merchant) -> bool:
     """Pages never compete with a shop's own list, nor do they bring back a shop that an operator has stopped."""
-    lists = merchant.sources.exclude(kind=PriceSource.Kind.PAGE).filter(followed_at__isnull=False)
+    lists = PriceSource.shops.filter(merchant=merchant, followed_at__isnull=False)
     return host.decision == Decision.TRUSTED and not lists.exists() and not sends_prices(merchant)

@@ -8,9 +8,11 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from pricing import labels
-from pricing.following.pasted.bottles import describe_variant, read_bottle, read_caption, read_details
+from pricing.following.pasted.bottles import describe_variant, read_bottle, read_details
 from pricing.following.product_pages.addresses import split_address
+from pricing.following.product_pages.captions import read_caption
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
 from pricing.names.matching import KnownWine, SoughtWine, is_still_same_wine
 
 MAX_DRIFT = Decimal("1.5")  # of variants that differ only in their prices. A half or a magnum is further away.
@@ -101,16 +103,6 @@ def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
     return is_still_same_wine(SoughtWine(now, prices=prices[0]), SoughtWine(before, prices=prices[1]), wine)
 
 
-def _identifiers(variant: Variant, product: PageProduct) -> tuple[object, ...]:
-    """A link counts if it can name a variant. The address of a whole product may be reworded."""
-    path, parameters = split_address(variant.url)
-    has_own_path = len({split_address(each.url)[0] for each in product.variants}) > 1
-    last = path.rpartition("/")[2]
-    numbers = re.match(r"[0-9]+(?:-[0-9]+)?(?:-|$)|", last)  # PrestaShop's are those of product and variant
-    link = sorted(parameters.items()), last if has_own_path else numbers and numbers[0]
-    return variant.sku, variant.gtin, *link
-
-
 def _namesakes(product: PageProduct, variant: Variant) -> list[Variant]:
     return [each for each in product.variants if each.name == variant.name]
 
@@ -134,13 +126,13 @@ def _is_only(pin: Pin, feature: Callable[[Variant], object]) -> bool:
 
 
 def _by_identifier(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
+    if pin.variant.range_end:
+        return []
     old = pin.reading.product
-    others = [_identifiers(each, old) for each in _rivals(pin)]
-    for kind, value in enumerate(_identifiers(pin.variant, old)):
-        found = [each for each in candidates if not each.range_end and _identifiers(each, product)[kind] == value]
-        if value and len(found) == 1 and not pin.variant.range_end and all(each[kind] != value for each in others):
-            return found
-    return []
+    rivals = [read_codes(rival, old) for rival in _rivals(pin)]
+    exact = [variant for variant in candidates if not variant.range_end]
+    same = find_by_codes(read_codes(pin.variant, old), rivals, product, exact)
+    return [same] if same else []
 
 
 def _by_label(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list[Variant]:
@@ -176,6 +168,5 @@ def _by_price(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list
 
 
 def _contradict(pin: Pin, product: PageProduct, variant: Variant) -> bool:
-    pairs = zip(_identifiers(pin.variant, pin.reading.product), _identifiers(variant, product), strict=True)
     has_other_path = len(pin.reading.product.variants) > 1 and pin.variant.url != variant.url
-    return has_other_path or any(old and old != new for old, new in pairs)
+    return has_other_path or contradict(read_codes(pin.variant, pin.reading.product), read_codes(variant, product))

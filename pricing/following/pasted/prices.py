@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import secrets
 from datetime import datetime
 
@@ -10,14 +9,10 @@ from jobs.lib.database import pipelined
 from pricing import labels
 from pricing.constants import LARGEST_PRICE
 from pricing.currencies import exchange_rates
-from pricing.feeds import raw_requests
-from pricing.feeds.raw_requests import FeedRequest
 from pricing.following.pasted import documents, stored
-from pricing.following.pasted.bottles import PageBottle, describe_bottle, read_caption, read_details
-from pricing.following.pasted.pins import Pin
+from pricing.following.pasted.bottles import PageBottle, describe_bottle, read_details
+from pricing.following.pasted.listed_prices import evidence_for, link_to, listed_price
 from pricing.following.product_pages.product import Variant
-from pricing.following.sources.services import host_of
-from pricing.following.webhooks import intake
 from pricing.listings import services as listings
 from pricing.models import FollowedBottle, Listing, Merchant, Wine
 from pricing.names import keys
@@ -74,8 +69,7 @@ def record_price(followed: FollowedBottle, variant: Variant | None, *, now: date
         if variant is None:
             end_listing(merchant, followed.listing_id, now=now)
         else:
-            request = listing_request(followed, variant, now=now)
-            intake.record_update(merchant, intake.read(request), raw_requests.save_body(request)(), now)
+            _record_listing(followed, variant, now)
         return
     if variant is None or variant.price is None or not variant.in_stock:
         withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, why=labels.NOT_ON_PAGE, now=now, terms=None)
@@ -90,7 +84,7 @@ def record_price(followed: FollowedBottle, variant: Variant | None, *, now: date
         tax=read_details(pin.reading.product, variant).tax,
         terms=bottle.terms,
         case_price=variant.price if terms.is_case else None,
-        url=_link(pin, variant),
+        url=link_to(pin, variant),
         image_url=variant.image_url,
     )
     with pipelined():
@@ -101,30 +95,10 @@ def record_price(followed: FollowedBottle, variant: Variant | None, *, now: date
     )
 
 
-def listing_request(followed: FollowedBottle, variant: Variant, *, now: datetime) -> FeedRequest:
-    """Returns the variant as the shop's webhook. It keeps the confirmed name, so that it never becomes another wine."""
-    pin = stored.load_pin(followed.pin)
-    product, details = pin.reading.product, read_details(pin.reading.product, pin.variant)
-    size = f"{details.packing.pack} x {details.packing.size_ml} ml" if details.packing else ""
-    vintage = str(details.vintage.year or "NV") if details.vintage else ""
-    document = {
-        "id": followed.source_id,
-        "variant": documents.variant_key(pin.variant, size, vintage),
-        "name": details.title,
-        "size": size,
-        "vintage": vintage,
-        "terms": read_caption(pin.variant).terms,
-        "gtin": pin.variant.gtin,
-        "producer": product.producer,
-        "category": product.category,
-        "currency": pin.variant.currency,
-        "price": str(variant.price or ""),
-        "in_stock": variant.in_stock,
-        "url": _link(pin, variant),
-        "image_url": variant.image_url,
-    }
-    body = json.dumps(document, ensure_ascii=False).encode()
-    return FeedRequest(merchant_of(followed), documents.SYSTEM, {"content-type": "application/json"}, body, now)
+def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime) -> None:
+    merchant, price = merchant_of(followed), listed_price(followed, variant, now=now)
+    attributes = documents.save_evidence(merchant, evidence_for(price, followed), now=now)
+    listings.record_prices(merchant=merchant, prices=[price], attributes=attributes, now=now)
 
 
 def end_listing(merchant: Merchant, listing_id: str, *, now: datetime) -> None:
@@ -139,7 +113,3 @@ def end_listing(merchant: Merchant, listing_id: str, *, now: datetime) -> None:
             attributes={},
             now=now,
         )
-
-
-def _link(pin: Pin, variant: Variant) -> str:
-    return variant.url if host_of(variant.url) == host_of(pin.reading.url) else pin.reading.url

@@ -16,9 +16,9 @@ from pricing.currencies import exchange_rates
 from pricing.feeds.errors import FeedError
 from pricing.following.pasted import hosts, prices, shop_lists, stored
 from pricing.following.pasted.bottles import describe_bottle, describe_variant, read_bottle
+from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.pasted.pins import is_unambiguous
 from pricing.following.product_pages.product import Variant
-from pricing.following.webhooks import intake
 from pricing.listings import identify
 from pricing.listings.known_wines import KnownWines
 from pricing.models import IN_CATALOGUE, FollowedBottle, Merchant, Wine
@@ -43,7 +43,7 @@ def publish(followed: FollowedBottle, variant: Variant, *, now: datetime) -> Win
     private = followed.private_wine
     try:
         with transaction.atomic():
-            [price] = intake.read(prices.listing_request(followed, variant, now=now)).prices
+            price = listed_price(followed, variant, now=now)
             _check_listing(merchant, price, now)
             Merchant.objects.filter(pk=merchant.pk).update(currency=pin.variant.currency)
             followed.private_wine, followed.listing_id = None, price.source_id

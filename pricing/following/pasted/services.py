@@ -14,12 +14,12 @@ from pricing.following.pasted.bottles import PageBottle
 from pricing.following.pasted.pins import MissingError, Pin, find_variant
 from pricing.following.sources import services as sources
 from pricing.following.sources.services import SourceRefusedError
-from pricing.models import FollowedBottle, Merchant, PageHost, PriceSource, Wine
+from pricing.models import FollowedBottle, Merchant, PageHost, PastedPage, PriceSource, Wine
 
 FRESH = timedelta(minutes=10)  # a reading of this age is shown to the next user too
 
 
-def add_page(*, address: str, now: datetime) -> tuple[PriceSource, Wine | None]:
+def add_page(*, address: str, now: datetime) -> tuple[PastedPage, Wine | None]:
     """Returns a page, and its wine if we get the shop's whole list. Otherwise has the page read.
 
     Raises SourceRefusedError.
@@ -31,10 +31,10 @@ def add_page(*, address: str, now: datetime) -> tuple[PriceSource, Wine | None]:
     if wine is None:
         _refuse_page(address)
     with transaction.atomic():
-        # In one statement, since the clean-up may delete the page.
+        # Finds and locks it in one statement, since the clean-up may delete it.
         locking = PriceSource.objects.select_for_update(no_key=True).defer("cached_pages")
-        source, _ = locking.get_or_create(address=address, defaults={"kind": PriceSource.Kind.PAGE})
-        if source.kind != PriceSource.Kind.PAGE:
+        source = locking.filter(address=address).first() or _create_page(address)
+        if not isinstance(source, PastedPage):
             raise SourceRefusedError(labels.SHOP_ADDRESS)
         if wine:
             source.wine = wine  # corrections move the alert with it
@@ -45,6 +45,13 @@ def add_page(*, address: str, now: datetime) -> tuple[PriceSource, Wine | None]:
                 publish([sources.check_command(source)])
         source.save(update_fields=["wine", "stopped_at", "checked_at", "error"])
     return source, wine
+
+
+def _create_page(address: str) -> PastedPage:
+    """Returns the page of another user who has pasted the same address at the same time, if there is one."""
+    locking = PastedPage.objects.select_for_update(no_key=True)
+    page, _ = locking.get_or_create(address=address, defaults={"kind": PriceSource.Kind.PAGE})
+    return page
 
 
 def is_read(source: PriceSource, *, since: datetime) -> bool:
@@ -94,9 +101,9 @@ def find_host(source: PriceSource, *, now: datetime) -> PageHost:
     return host or hosts.count_request(source.address, now=now)
 
 
-def lock_page(source_id: int) -> PriceSource:
+def lock_page(source_id: int) -> PastedPage:
     """Locks a page, which guards its bottles too. Take it before any listing or wine."""
-    return PriceSource.objects.select_for_update(of=("self",), no_key=True).defer("cached_pages").get(pk=source_id)
+    return PastedPage.objects.select_for_update(of=("self",), no_key=True).defer("cached_pages").get(pk=source_id)
 
 
 def _refuse_page(address: str) -> None:

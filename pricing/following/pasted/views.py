@@ -16,7 +16,7 @@ from pricing.following.sources import selectors as source_selectors
 from pricing.following.sources import services as sources
 from pricing.following.sources.access import log_action, operator_page, require
 from pricing.following.sources.views import CAN_SEE, PAGE_SIZE
-from pricing.models import PageHost, PriceSource
+from pricing.models import PageHost, PastedPage
 
 Decision = PageHost.Decision
 DECISIONS = {
@@ -59,9 +59,7 @@ def decide(request: HttpRequest, pk: int) -> HttpResponse:
 @require_safe
 def pasted_pages(request: HttpRequest) -> HttpResponse:
     text = _search_text(request)
-    found = source_selectors.all_sources().filter(
-        kind=PriceSource.Kind.PAGE, followed_at__isnull=False, address__icontains=text
-    )
+    found = source_selectors.for_status(PastedPage.objects.filter(followed_at__isnull=False, address__icontains=text))
     page = Paginator(found, PAGE_SIZE).get_page(request.GET.get("page"))
     context = {"page": page, "shops": source_selectors.with_status(list(page)), "text": text}
     return render(request, "shops/pasted_pages.html", context)

@@ -5,5 +5,5 @@ products.py     reads rows from what was downloaded
 webhook.py      reads the system's webhooks
 export.py       reads the file that merchants export from it
 
-sitemap/ is for all other shops.
+sitemap/ is for all other shops. webhook_fields.py reads what the webhooks of all systems have.
 """

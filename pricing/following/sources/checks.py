@@ -1,4 +1,4 @@
-"""Checks a source: downloads its price list and queues its import, or saves why that was not possible.
+"""Checks a shop: downloads its price list and queues its import, or saves why that was not possible.
 
 Used by the worker and by `manage.py follow_shop`. No transaction is open during a download. A repeated check does no
 harm.
@@ -6,7 +6,6 @@ harm.
 
 from __future__ import annotations
 
-import gzip
 import hashlib
 from datetime import datetime, timedelta
 from typing import Any
@@ -16,26 +15,21 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from jobs.lib.time_format import span_in_words
 from pricing import labels
 from pricing.catalogues import files, row_source
 from pricing.catalogues.files import FileTooLargeError
 from pricing.catalogues.row_source import FileRefusedError
-from pricing.currencies import rate_loading
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.shops.price_lists import NoPriceListError, PriceList, ShopFacts
-from pricing.following.sources import services, shop_facts
+from pricing.following.sources import rates, services, shop_facts
 from pricing.following.sources.discovery import find_price_list, read_price_list
 from pricing.following.sources.preview import summarize
 from pricing.following.sources.services import SourceRefusedError
 from pricing.listings import services as listings_services
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
-from pricing.money import ecb_files
 from pricing.money.ecb_files import RatesError
-from pricing.offers import release_held_prices
-from pricing.tables.compression import GZIP
 
 log = structlog.get_logger(__name__)
 Kind = PriceSource.Kind
@@ -45,8 +39,8 @@ IMPORT_WAIT = timedelta(seconds=30)
 
 
 def check_source(source_id: int) -> timedelta | None:
-    """Checks a source. Returns the delay before a retry if its host is busy, else None."""
-    source = PriceSource.objects.select_related("merchant", "file").filter(pk=source_id).first()
+    """Checks a shop, or a new address. Returns the delay before a retry if its host is busy, else None."""
+    source = PriceSource.shops.select_related("merchant", "file").filter(pk=source_id).first()
     if source is None or source.paused_at:
         return None
     if source.followed_at and source.merchant and _sends_price_lists(source.merchant):
@@ -57,13 +51,12 @@ def check_source(source_id: int) -> timedelta | None:
     try:
         is_stored = CataloguePiece.objects.filter(file=source.file_id).exists()
         found = read_price_list(source, is_stored=is_stored) if source.kind else find_price_list(source)
-        _apply_list(source, found, timezone.now())
+        if found.kind == Kind.RATES:  # an operator has entered the file's address as that of a shop
+            rates.load_rates(source, found, now=timezone.now())
+        else:
+            _apply_list(source, found, timezone.now())
     except HostBusyError as busy:
-        if busy.wait > settings.FETCH_PRIORITY_MAX_WAIT:
-            PriceSource.objects.filter(pk=source.pk).update(
-                error=labels.HOST_PAUSED.format(duration=span_in_words(busy.wait))
-            )
-        return busy.wait
+        return services.postpone(source, busy)
     except FetchError as error:
         services.save_failure(source, str(error), error)
     except (NoPriceListError, SourceRefusedError, FileRefusedError, FileTooLargeError, RatesError) as error:
@@ -80,22 +73,17 @@ def _apply_list(source: PriceSource, found: PriceList, now: datetime) -> None:
     }
     if not source.kind:
         changes |= {"kind": found.kind, "url": found.url, "format": found.format, "folder": found.folder}
-        if found.kind != Kind.RATES:
-            changes["merchant"] = source.merchant = services.find_merchant(found)
+        changes["merchant"] = source.merchant = services.find_merchant(found)
         source.kind, source.format = found.kind, found.format
-    if source.kind == Kind.RATES:
-        _load_rates(found.data, now)
-        changes |= {"succeeded_at": now, "failures": 0, "error": ""}
-    else:
-        assert source.merchant is not None
-        before = source.stated or ShopFacts()
-        changes["stated"] = source.stated = shop_facts.complete(found.facts, before, website=source.merchant.website)
-        if source.followed_at:
-            shop_facts.adopt(source.merchant, source.stated, before)
-        changes["early_at"] = None if found.early_in is None else now + found.early_in
-        changes["file"] = file = _store(source, found, now)
-        if source.followed_at is None:
-            changes |= {"preview": summarize(file), "error": ""}
+    assert source.merchant is not None
+    before = source.stated or ShopFacts()
+    changes["stated"] = source.stated = shop_facts.complete(found.facts, before, website=source.merchant.website)
+    if source.followed_at:
+        shop_facts.adopt(source.merchant, source.stated, before)
+    changes["early_at"] = None if found.early_in is None else now + found.early_in
+    changes["file"] = file = _store(source, found, now)
+    if source.followed_at is None:
+        changes |= {"preview": summarize(file), "error": ""}
     due_at = services.next_check_at(source, now) if found.due_in is None else now + found.due_in
     changes |= {"checked_at": now, "due_at": due_at, "note": found.note}
     PriceSource.objects.filter(pk=source.pk).update(**changes)
@@ -115,7 +103,7 @@ def _store(source: PriceSource, found: PriceList, now: datetime) -> CatalogueFil
         last.settings = _file_settings(source, last.charset)  # the merchant's currency may have been corrected
         if again := files.import_again(last, as_of=now, now=now):
             return again
-    assert source.merchant is not None  # only exchange rates have none
+    assert source.merchant is not None
     assert found.data is not None  # we only ask for changes while we have the content
     file_settings = _file_settings(source, found.charset)
     file = files.receive(
@@ -153,14 +141,6 @@ def _file_settings(source: PriceSource, charset: str) -> dict[str, Any]:
         if not source.followed_at:  # the merchant gets it when the shop is followed
             snapshot["file"]["currency"] = currency
     return {**snapshot, "absent": CatalogueSettings.Absent.WITHDRAW, "take_broken": False, "source": source.pk}
-
-
-def _load_rates(data: bytes | None, now: datetime) -> None:
-    if data is not None:
-        content = gzip.decompress(data) if data.startswith(GZIP) else data
-        published = ecb_files.read_ecb_file(content, today=now.date())
-        rate_loading.save_rates(published, source="ECB")
-    release_held_prices.release_convertible(now=now)
 
 
 def _sends_price_lists(merchant: Merchant) -> bool:

@@ -9,7 +9,7 @@ from django import forms
 from pricing import labels
 from pricing.constants import CURRENCIES
 from pricing.currencies.display_currency import shown_currency
-from pricing.following.sources import rate_subscription, services
+from pricing.following.sources import rates, services
 from pricing.models import PriceSource
 
 
@@ -43,5 +43,5 @@ class FollowForm(forms.Form):
         super().__init__(data, initial={"name": source.merchant.name, "currency": currency})
         if not currency:
             self.fields["currency"].help_text = labels.CURRENCY_NOT_NAMED
-        if currency == shown_currency() or rate_subscription.subscriptions().exists():
+        if currency == shown_currency() or rates.subscriptions().exists():
             del self.fields["subscribes"]

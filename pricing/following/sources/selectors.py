@@ -17,7 +17,6 @@ from pricing.following.shops.alerted import alerted_listings
 from pricing.following.sources.services import is_importing
 from pricing.models import AnyOffer, CatalogueFile, FetchHost, PriceSource
 
-Kind = PriceSource.Kind
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
 COUNT_WINES = """
 SELECT merchant_id, count(DISTINCT wine_id) FROM pricing_anyoffer offer
@@ -45,8 +44,7 @@ class ShopStatus:
 
     @property
     def name(self) -> str:
-        source = self.source
-        return source.merchant.name if source.merchant and source.kind != Kind.PAGE else source.address
+        return self.source.name
 
     @property
     def state(self) -> ShopState:
@@ -73,21 +71,22 @@ class ShopStatus:
         return min(filter(None, (source.due_at, source.early_at if self.has_alert else None)), default=None)
 
 
-def all_sources() -> QuerySet[PriceSource]:
+def for_status(sources: QuerySet[PriceSource]) -> QuerySet[PriceSource]:
+    """Adds what `with_status` needs."""
     has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
-    return PriceSource.objects.select_related("merchant").defer("cached_pages").annotate(has_alert=has_alert)
+    return sources.select_related("merchant").defer("cached_pages").annotate(has_alert=has_alert)
 
 
 def shops() -> QuerySet[PriceSource]:
     """Returns shops and feeds: first those that are not followed yet, then those that fail."""
-    found = all_sources().exclude(kind__in=[Kind.PAGE, Kind.RATES])
+    found = for_status(PriceSource.shops.all())
     return found.alias(is_new=Q(followed_at=None), is_well=Q(error="")).order_by(
         "-is_new", "is_well", "merchant__name", "address"
     )
 
 
 def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
-    """Counts the wines of rows of `all_sources`: 1 query."""
+    """Counts the wines of rows of `for_status`: 1 query."""
     counts = dict(fetch_tuples(COUNT_WINES, [[source.merchant_id for source in sources if source.merchant_id]]))
     return [ShopStatus(each, counts.get(each.merchant_id, 0), getattr(each, "has_alert", False)) for each in sources]
 

@@ -14,19 +14,20 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from jobs.lib.database import execute
+from jobs.lib.time_format import span_in_words
 from jobs.messages import NewMessage, replace_unstorable
 from jobs.outbox import publish
 from pricing import labels
 from pricing.catalogues import files
 from pricing.constants import CURRENCIES
-from pricing.events import CHECK_SOURCE, READ_PAGE
 from pricing.fetching.addresses import to_ascii
 from pricing.fetching.client import DisallowedError, FetchError
+from pricing.fetching.hosts import HostBusyError
 from pricing.following.shops.folders import are_separate
 from pricing.following.shops.price_lists import NoPriceListError, PriceList, ShopFacts
 from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.sources import shop_facts
-from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PriceSource
+from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource
 from pricing.names.bottle_sizes import BOTTLE_ML
 from security import safe_http
 
@@ -69,9 +70,7 @@ def without_tracking(query: str) -> list[str]:
 
 
 def check_command(source: PriceSource) -> NewMessage:
-    """Returns the command for a check. Pages have their own, since users wait and a shop can take half an hour."""
-    command = READ_PAGE if source.kind == PriceSource.Kind.PAGE else CHECK_SOURCE
-    return NewMessage(command, str(source.pk), {"source_id": source.pk})
+    return NewMessage(source.CHECK_COMMAND, str(source.pk), {"source_id": source.pk})
 
 
 def next_check_at(source: PriceSource, now: datetime) -> datetime:
@@ -84,6 +83,14 @@ def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
     delays = settings.SOURCE_RETRY_DELAYS
     delay = max(delays[min(source.failures, len(delays) - 1)], timedelta(seconds=error.retry_after if error else 0))
     return delay * random.uniform(1.0, 1.2)  # noqa: S311
+
+
+def postpone(source: PriceSource, busy: HostBusyError) -> timedelta:
+    """Returns how long a check has to wait for its host. A long wait is shown to operators."""
+    if busy.wait > settings.FETCH_PRIORITY_MAX_WAIT:
+        error = labels.HOST_PAUSED.format(duration=span_in_words(busy.wait))
+        PriceSource.objects.filter(pk=source.pk).update(error=error)
+    return busy.wait
 
 
 def save_failure(source: PriceSource, reason: str, error: FetchError | None = None) -> None:
@@ -116,7 +123,7 @@ def add_source(*, address: str) -> PriceSource:
     """Adds a shop that has to be read for a preview. Raises SourceRefusedError."""
     address = read_address(address)
     # A user may have pasted the shop's address in place of a bottle's.
-    PriceSource.objects.filter(address=address, kind=PriceSource.Kind.PAGE, followed_at=None).delete()
+    PastedPage.objects.filter(address=address, followed_at=None).delete()
     source, _ = PriceSource.objects.get_or_create(address=address)
     if source.followed_at and not source.stopped_at:
         raise SourceRefusedError("You already follow this shop.")
@@ -183,8 +190,8 @@ def _update_merchant(merchant: Merchant, name: str, currency: str, stated: ShopF
 
 def pause(*, source: PriceSource, now: datetime) -> bool:
     """Stops checking a followed shop, whose offers stay as they are. Returns False if there is nothing to pause."""
-    followed = PriceSource.objects.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None, paused_at=None)
-    return bool(followed.exclude(kind=PriceSource.Kind.PAGE).update(paused_at=now))
+    followed = PriceSource.shops.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None, paused_at=None)
+    return bool(followed.update(paused_at=now))
 
 
 def resume(*, source: PriceSource) -> bool:
@@ -210,7 +217,7 @@ def stop(*, source: PriceSource, now: datetime, reason: str = "") -> None:
     """
     with transaction.atomic():
         followed = PriceSource.objects.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None)
-        is_blocked = source.kind == PriceSource.Kind.PAGE and not reason
+        is_blocked = source.IS_ADDED_BY_USERS and not reason
         if followed.update(stopped_at=now, paused_at=None, error=reason, is_blocked=is_blocked):
             publish([check_command(source)])
 
@@ -259,7 +266,7 @@ def queue_import(file: CatalogueFile) -> None:
 def find_merchant(found: PriceList) -> Merchant:
     """Returns the merchant with the shop's website, or creates one. Raises SourceRefusedError."""
     for merchant in merchants_at(found.website):
-        source = merchant.sources.exclude(kind=PriceSource.Kind.PAGE).select_related("file").first()  # the only one
+        source = PriceSource.shops.filter(merchant=merchant).select_related("file").first()  # the only one
         if source and _is_other_shop(source, found):
             continue
         if source and not source.stopped_at:

@@ -16,7 +16,7 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 from pricing import labels
 from pricing.catalogues import importer, report, sheet_summaries
 from pricing.currencies import exchange_rates, old_rates
-from pricing.following.sources import preview, rate_subscription, selectors, services
+from pricing.following.sources import preview, rates, selectors, services
 from pricing.following.sources.access import log_action, operator_page, require
 from pricing.following.sources.forms import FollowForm, ShopAddressForm
 from pricing.following.sources.selectors import ShopState, ShopStatus
@@ -56,7 +56,7 @@ def shop_list(request: HttpRequest) -> HttpResponse:
         "requested_count": PageHost.objects.filter(decision=PageHost.Decision.NONE).count(),
         "latest_rate": dollar,
         "are_rates_old": old_rates.is_old(dollar, timezone.now()),
-        "subscription": rate_subscription.subscriptions().first(),
+        "subscription": rates.subscriptions().first(),
     }
     return render(request, "shops/list.html", context)
 
@@ -77,9 +77,9 @@ def add_shop(request: HttpRequest, flow: ShopFlow = SHOPS) -> HttpResponse:
 @operator_page(*CAN_SEE)
 @require_http_methods(["GET", "HEAD", "POST"])
 def shop_page(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpResponse:
-    (shop,) = selectors.with_status([get_object_or_404(selectors.all_sources(), pk=pk)])
+    (shop,) = selectors.with_status([get_object_or_404(selectors.for_status(PriceSource.objects.all()), pk=pk)])
     source, act, now = shop.source, request.POST.get("act"), timezone.now()
-    asks_for_details = shop.state is ShopState.PREVIEW and source.merchant and source.kind != Kind.PAGE
+    asks_for_details = shop.state is ShopState.PREVIEW and source.merchant  # only shops have one by then
     form = FollowForm(request.POST if act == "follow" else None, source=source) if asks_for_details else None
     if request.method == "POST":
         require(request, "change_pricesource")
@@ -116,8 +116,8 @@ def _follow(request: HttpRequest, source: PriceSource, form: FollowForm | None) 
         return False
     log_action(request, source, "Followed.")
     if values.get("subscribes"):
-        log_action(request, rate_subscription.subscribe(now=now), "Followed.")
-    messages.success(request, labels.NOW_FOLLOWING.format(shop=values.get("name", source)))
+        log_action(request, rates.subscribe(now=now), "Followed.")
+    messages.success(request, labels.NOW_FOLLOWING.format(shop=values.get("name", source.address)))
     return True
 
 
@@ -142,7 +142,7 @@ def _act(request: HttpRequest, shop: ShopStatus, flow: ShopFlow) -> HttpResponse
             services.remove(source=source, now=now)
             log_action(request, source, "Stopped.")
             messages.success(request, labels.NO_LONGER_FOLLOWING.format(shop=shop.name))
-            return redirect("pasted-pages" if source.kind == Kind.PAGE else "shops")
+            return redirect(source.LIST_ROUTE)
         case "discard" if source.followed_at is None:
             services.discard(source=source)
             return redirect(f"{reverse(flow.add)}?{urlencode({'address': source.address})}")
@@ -168,10 +168,10 @@ def shop_wines(request: HttpRequest, pk: int) -> HttpResponse:
 @require_POST
 def change_rate_subscription(request: HttpRequest) -> HttpResponse:
     if request.POST.get("act") == "subscribe":
-        log_action(request, rate_subscription.subscribe(now=timezone.now()), "Followed.")
+        log_action(request, rates.subscribe(now=timezone.now()), "Followed.")
         messages.success(request, labels.RATES_SUBSCRIBED)
     elif request.POST.get("act") == "unsubscribe":
-        for source in rate_subscription.unsubscribe(now=timezone.now()):
+        for source in rates.unsubscribe(now=timezone.now()):
             log_action(request, source, "Stopped.")
         messages.success(request, labels.RATES_UNSUBSCRIBED)
     return redirect("shops")

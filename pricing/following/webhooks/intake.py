@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from types import ModuleType
 from typing import Any
 
 import structlog
@@ -24,21 +23,16 @@ from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.strict_json import parse_json
-from pricing.following.pasted import documents as page_documents
 from pricing.following.shops.registry import WEBHOOKS
 from pricing.following.shops.shopify import webhook as shopify
+from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.following.shops.woocommerce.variations import apply_product_state
-from pricing.following.webhooks.common import ShopUpdate
 from pricing.listings import services as listings_services
 from pricing.listings.services import ListingResult
 from pricing.models import Merchant
 
 log = structlog.get_logger(__name__)
 
-SYSTEMS: dict[str, ModuleType] = {
-    **WEBHOOKS,
-    page_documents.SYSTEM: page_documents,  # read by us, so it has no webhooks
-}
 CONSUMER = "feed-intake"  # of the dead letters
 UNREADABLE = "feed.webhook_unreadable"
 LONGEST_EXCERPT = 20_000
@@ -56,7 +50,7 @@ ON CONFLICT (merchant_id, system) DO UPDATE SET
 def read(request: FeedRequest) -> ShopUpdate:
     """Reads a webhook. Raises FeedError if it cannot be read, and UnknownTopicError."""
     document = parse_json(request.body, drop_unstorable=True)
-    adapt: Callable[..., ShopUpdate] = SYSTEMS[request.source].adapt
+    adapt: Callable[..., ShopUpdate] = WEBHOOKS[request.source].adapt
     return adapt(request.headers, document, currency=request.merchant.currency, now=request.received_at)
 
 

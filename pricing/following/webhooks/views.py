@@ -16,9 +16,10 @@ from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.views.base import check_length, check_media_type, feed_view, get_request_id, read_headers
+from pricing.following.shops.registry import WEBHOOKS
+from pricing.following.shops.webhook_fields import ShopUpdate, UnknownTopicError
 from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.following.webhooks import intake as shops_intake
-from pricing.following.webhooks.common import ShopUpdate, UnknownTopicError
 from pricing.models import SigningSecret
 
 log = structlog.get_logger(__name__)
@@ -49,7 +50,7 @@ def _is_ping(request: HttpRequest) -> bool:
 
 @feed_view("POST")
 def _accept_webhook(request: HttpRequest, system: str, merchant_id: str) -> Answer:
-    adapter = shops_intake.SYSTEMS[system]
+    adapter = WEBHOOKS[system]
     now = timezone.now()
     body = raw_requests.read_body(request, check_length(request))
     merchant = authenticate_shop(

@@ -12,8 +12,8 @@ from django.utils import timezone
 
 from pricing.catalogues import importer, report
 from pricing.constants import CURRENCIES
+from pricing.following import handler
 from pricing.following.sources import preview, services
-from pricing.following.sources.checks import check_source
 from pricing.models import PriceSource
 
 
@@ -78,7 +78,7 @@ class Command(BaseCommand):
 
 def _check(source: PriceSource) -> None:
     """Waits for the host, but not for long: then the source has an error that says how long it takes."""
-    while (wait := check_source(source.pk)) and wait <= settings.FETCH_PRIORITY_MAX_WAIT:
+    while (wait := handler.check_any(source.pk)) and wait <= settings.FETCH_PRIORITY_MAX_WAIT:
         time.sleep(wait.total_seconds())
     source.refresh_from_db()
 

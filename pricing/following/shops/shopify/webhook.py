@@ -17,9 +17,9 @@ from typing import Any
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
+from pricing.following.shops import webhook_fields
 from pricing.following.shops.shopify import ONLY_VARIANT
-from pricing.following.webhooks import common
-from pricing.following.webhooks.common import ShopUpdate
+from pricing.following.shops.webhook_fields import ShopUpdate
 from pricing.names.listed import ListedPrice
 from pricing.times import parse_time
 
@@ -35,15 +35,15 @@ VARIANT_GID = "gid://shopify/ProductVariant/"
 def check_topic(headers: Mapping[str, str]) -> str:
     """Returns the topic. Raises UnknownTopicError if it is not about products."""
     if headers.get(TOPIC) not in {*CHANGED, DELETED}:
-        raise common.UnknownTopicError
+        raise webhook_fields.UnknownTopicError
     return headers[TOPIC]
 
 
 def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: datetime) -> ShopUpdate:
     """Reads a webhook; `headers` have lower-case names. Raises FeedError."""
     topic = check_topic(headers)
-    product = common.product(document)
-    prefix = f"shopify/{common.numeric_id(product.get('id'), 'id')}/"
+    product = webhook_fields.product(document)
+    prefix = f"shopify/{webhook_fields.numeric_id(product.get('id'), 'id')}/"
     if topic == DELETED:
         return ShopUpdate([], removed=prefix, occurred_at=_triggered(headers, now) or now)
     occurred_at = _triggered(headers, now) or fields.read_time(product.get("updated_at"), "updated_at", now)
@@ -84,24 +84,26 @@ def _all_variants(product: dict[str, Any], prefix: str) -> frozenset[str]:
 def _read_variants(
     product: dict[str, Any], prefix: str, occurred_at: datetime, currency: str, *, for_sale: bool
 ) -> Iterator[ListedPrice]:
-    title = common.text(product.get("title"), "title", longest=common.LONGEST_TITLE)
-    handle, image_url = common.link(product.get("handle")), common.first_image(product.get("images"))
-    producer = common.names(product.get("vendor"), longest=common.LONGEST_PRODUCER)
-    category = common.names(product.get("product_type"), product.get("tags"), longest=common.LONGEST_CATEGORY)
+    title = webhook_fields.text(product.get("title"), "title", longest=webhook_fields.LONGEST_TITLE)
+    handle, image_url = webhook_fields.link(product.get("handle")), webhook_fields.first_image(product.get("images"))
+    producer = webhook_fields.names(product.get("vendor"), longest=webhook_fields.LONGEST_PRODUCER)
+    category = webhook_fields.names(
+        product.get("product_type"), product.get("tags"), longest=webhook_fields.LONGEST_CATEGORY
+    )
     variants = product.get("variants")
     if not isinstance(variants, list) or not all(isinstance(variant, dict) for variant in variants):
         raise FeedError(422, "invalid_product", "`variants` must be a list.", field="variants")
     for index, variant in enumerate(variants):
         at = f"variants[{index}]"
         options = [
-            common.text(variant.get(name), f"{at}.{name}", longest=common.LONGEST_OPTION)
+            webhook_fields.text(variant.get(name), f"{at}.{name}", longest=webhook_fields.LONGEST_OPTION)
             for name in ("option1", "option2", "option3")
         ]
-        barcode = common.text(variant.get("barcode"), f"{at}.barcode", longest=common.LONGEST_OPTION)
-        price = common.price(variant.get("price"), f"{at}.price", currency)
+        barcode = webhook_fields.text(variant.get("barcode"), f"{at}.barcode", longest=webhook_fields.LONGEST_OPTION)
+        price = webhook_fields.price(variant.get("price"), f"{at}.price", currency)
         yield ListedPrice(
-            source_id=prefix + common.numeric_id(variant.get("id"), f"{at}.id"),
-            listed=common.describe(
+            source_id=prefix + webhook_fields.numeric_id(variant.get("id"), f"{at}.id"),
+            listed=webhook_fields.describe(
                 title,
                 [each for each in options if each not in ("", ONLY_VARIANT)],
                 gtin=barcode,
@@ -112,7 +114,7 @@ def _read_variants(
             currency=currency,
             occurred_at=occurred_at,
             in_stock=not _is_sold_out(variant),
-            quantity=common.bottles(variant.get("inventory_quantity")) if _is_tracked(variant) else None,
+            quantity=webhook_fields.bottles(variant.get("inventory_quantity")) if _is_tracked(variant) else None,
             offer_details={"url": f"/products/{handle}" if handle else "", "image_url": image_url},
         )
 

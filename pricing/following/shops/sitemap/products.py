@@ -6,7 +6,6 @@ when a bottle sells out, the half bottle that takes its place often has the same
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -15,18 +14,17 @@ from decimal import ROUND_HALF_UP
 from hashlib import blake2b
 from urllib.parse import urlsplit
 
-from pricing.following.pasted.bottles import name_with_options
+from pricing.following.product_pages.captions import name_with_options, shown_packing
 from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.variant_codes import find_by_key, read_codes
 from pricing.money import CENT
-from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, find_packing
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError
 from pricing.names.listed import read_listing
 from pricing.names.stated_terms import split_title
 
 PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
 BOTTLE = Packing(1, BOTTLE_ML)
-_UNIT = r"(?:1 ?|100 ?)?(?:l|lt|ltr|lit(?:er|re|ro)|ml)\b\.?"
-_PER_UNIT = re.compile(rf"(?:/|\b(?:per|pro|par|por|je|al|le)\b) ?{_UNIT}|(?<![\w.,]){_UNIT} ?=", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,35 +55,37 @@ def page_of_listing(source_id: str) -> str:
 def read_listings(product: PageProduct, url: str, before: Sequence[PageListing]) -> list[PageListing]:
     """Returns a listing for each name among the variants, and then those that the page no longer has."""
     known = {each.name: each for each in before}
-    by_name = _group(product.variants, before)
+    by_name = _group(product, before)
     listings: dict[str, PageListing] = {}
     for name, variants in by_name.items():
         old = known.get(name)
         is_clear = _has_clear_size(name, product.name, by_name, known)
-        if chosen := _choose(name, variants, old) if is_clear else None:
+        if chosen := _choose(name, product, variants, old) if is_clear else None:
             listings[name] = _listing(name, chosen, product, url, old)
         elif old is None:
             listings[name] = PageListing(name)
         else:  # If its codes have not settled the doubt, several sizes may share them.
-            is_shared = not old.identity or old.identity in map(_identity, variants)
+            keys = [read_codes(variant, product).key for variant in variants]
+            is_shared = not old.identity or old.identity in keys
             listings[name] = replace(old, is_current=False, identity=None if is_shared else old.identity)
     ended = [replace(each, is_current=False) for each in before if each.name not in listings]
     return [*listings.values(), *ended][:MAX_LISTINGS]
 
 
-def _group(variants: Sequence[Variant], before: Sequence[PageListing]) -> dict[str, list[Variant]]:
+def _group(product: PageProduct, before: Sequence[PageListing]) -> dict[str, list[Variant]]:
     """Groups the variants in the page's first currency by their names, with the size wherever the page tells it."""
-    currency = next(filter(None, (each.currency for each in variants)), "")
-    variants = [each for each in variants if each.currency in (currency, "")]
+    currency = next(filter(None, (each.currency for each in product.variants)), "")
+    variants = [each for each in product.variants if each.currency in (currency, "")]
     namesakes = Counter(map(name_with_options, variants))
     by_name: dict[str, list[Variant]] = defaultdict(list)
     for variant in variants:
         name = name_with_options(variant)
         sized = _sizes_of(name, (each.name for each in before))
         if not read_listing(name).packing and (namesakes[name] > 1 or sized):
-            same = [each.name for each in before if each.name in sized and "" != each.identity == _identity(variant)]
+            key = read_codes(variant, product).key
+            same = [each.name for each in before if each.name in sized and key and each.identity == key]
             with suppress(UnclearSizeError):
-                if (shown := _shown_packing(variant)) and shown.pack == 1:
+                if (shown := shown_packing(variant.shown_as)) and shown.pack == 1:
                     same = [f"{name} {shown.size_ml} ml"]
             name = same[0] if len(same) == 1 else name
         by_name[name].append(variant)
@@ -109,17 +109,16 @@ def _has_clear_size(name: str, product_name: str, names: Iterable[str], known: I
     return not others or len({read_listing(split_title(each)[1]).name for each in (name, product_name)}) == 1
 
 
-def _choose(name: str, variants: list[Variant], old: PageListing | None) -> Variant | None:
+def _choose(name: str, product: PageProduct, variants: list[Variant], old: PageListing | None) -> Variant | None:
     """Returns the variant that a name stands for, or None if that is in doubt."""
     packing = read_listing(name).packing
     if not all(_is_price_of(packing or BOTTLE, each) for each in variants):
         return None
     if len({each.price for each in variants}) == 1:
         only = max(variants, key=lambda each: each.in_stock)
-        if packing or old is None or old.identity == _identity(only) or "" != old.price == _price(only):
+        if packing or old is None or old.identity == read_codes(only, product).key or "" != old.price == _price(only):
             return only
-    pinned = [each for each in variants if old and old.identity and _identity(each) == old.identity]
-    return pinned[0] if len(pinned) == 1 else None
+    return find_by_key(old.identity, product, variants) if old and old.identity else None
 
 
 def _is_price_of(packing: Packing, variant: Variant) -> bool:
@@ -127,16 +126,11 @@ def _is_price_of(packing: Packing, variant: Variant) -> bool:
     if variant.range_end or variant.quantity > 1:
         return False
     try:
-        shown = _shown_packing(variant)
+        shown = shown_packing(variant.shown_as)
     except UnclearSizeError:
         return False
     # “€40 a bottle” reads as the standard size, but fits any.
     return shown is None or shown == packing or (shown.pack == packing.pack and (shown.pack > 1 or shown == BOTTLE))
-
-
-def _shown_packing(variant: Variant) -> Packing | None:
-    """Returns the size in the line with the price. Raises UnclearSizeError."""
-    return find_packing(_PER_UNIT.sub(" ", variant.shown_as))[0]
 
 
 def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: PageListing | None) -> PageListing:
@@ -144,7 +138,7 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
     return PageListing(
         name=name,
         is_current=True,
-        identity=_identity(variant),
+        identity=read_codes(variant, product).key,
         price=price,
         currency=currency,
         in_stock=variant.in_stock and bool(variant.price),
@@ -154,11 +148,6 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
         producer=product.producer,
         category=product.category,
     )
-
-
-def _identity(variant: Variant) -> str:
-    parts = urlsplit(variant.url)
-    return " ".join(filter(None, (variant.sku or variant.gtin, parts.query, parts.fragment)))
 
 
 def _price(variant: Variant) -> str:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from decimal import Decimal
 
-from pricing.following.webhooks.common import ProductFamily, ShopUpdate
+from pricing.following.shops.webhook_fields import ProductFamily, ShopUpdate
 from pricing.listings.state import listing_details
 from pricing.models import Listing, Merchant, VariableProduct
 from pricing.names.listed import ListedPrice

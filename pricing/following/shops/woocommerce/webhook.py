@@ -15,8 +15,8 @@ from typing import Any
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
-from pricing.following.webhooks import common
-from pricing.following.webhooks.common import ProductFamily, ShopUpdate
+from pricing.following.shops import webhook_fields
+from pricing.following.shops.webhook_fields import ProductFamily, ShopUpdate
 from pricing.names.listed import ListedPrice
 
 SIGNATURE = "x-wc-webhook-signature"
@@ -31,40 +31,46 @@ PING = re.compile(rb"webhook_id=[0-9]{1,20}")
 def check_topic(headers: Mapping[str, str]) -> str:
     """Returns the topic. Raises UnknownTopicError if it is not about products."""
     if headers.get(TOPIC) not in {*CHANGED, DELETED}:
-        raise common.UnknownTopicError
+        raise webhook_fields.UnknownTopicError
     return headers[TOPIC]
 
 
 def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: datetime) -> ShopUpdate:
     """Reads a webhook; `headers` have lower-case names. Raises FeedError."""
     topic = check_topic(headers)
-    product = common.product(document)
-    source_id = f"woocommerce/{common.numeric_id(product.get('id'), 'id')}"
+    product = webhook_fields.product(document)
+    source_id = f"woocommerce/{webhook_fields.numeric_id(product.get('id'), 'id')}"
     if topic == DELETED:
         # The document is only {"id": …}.
         return ShopUpdate([], removed=source_id, occurred_at=now, family=ProductFamily(source_id, is_sold=False))
     occurred_at = _read_time(product.get("date_modified_gmt"), now)
-    kind = common.text(product.get("type", "simple"), "type", longest=common.LONGEST_OPTION)
+    kind = webhook_fields.text(product.get("type", "simple"), "type", longest=webhook_fields.LONGEST_OPTION)
     is_published = product.get("status", "publish") == "publish"
     family = _family(product, source_id, is_variation=kind == "variation", is_published=is_published)
     if kind not in WITH_A_PRICE:
         return ShopUpdate([], removed=source_id, occurred_at=occurred_at, family=family)
-    title = common.text(product.get("name"), "name", longest=common.LONGEST_TITLE)
-    price = common.price(product.get("price"), "price", currency)
-    gtin = common.text(product.get("global_unique_id"), "global_unique_id", longest=common.LONGEST_OPTION)
-    producer = common.names(product.get("brands"), longest=common.LONGEST_PRODUCER)
-    category = common.names(product.get("categories"), product.get("tags"), longest=common.LONGEST_CATEGORY)
+    title = webhook_fields.text(product.get("name"), "name", longest=webhook_fields.LONGEST_TITLE)
+    price = webhook_fields.price(product.get("price"), "price", currency)
+    gtin = webhook_fields.text(
+        product.get("global_unique_id"), "global_unique_id", longest=webhook_fields.LONGEST_OPTION
+    )
+    producer = webhook_fields.names(product.get("brands"), longest=webhook_fields.LONGEST_PRODUCER)
+    category = webhook_fields.names(
+        product.get("categories"), product.get("tags"), longest=webhook_fields.LONGEST_CATEGORY
+    )
     listed_price = ListedPrice(
         source_id=source_id,
-        listed=common.describe(title, _options(product, title), gtin=gtin, producer=producer, category=category),
+        listed=webhook_fields.describe(
+            title, _options(product, title), gtin=gtin, producer=producer, category=category
+        ),
         price=price if is_published else None,
         currency=currency,
         occurred_at=occurred_at,
         in_stock=product.get("stock_status", "instock") != "outofstock",
-        quantity=common.bottles(product.get("stock_quantity")) if product.get("manage_stock") is True else None,
+        quantity=webhook_fields.bottles(product.get("stock_quantity")) if product.get("manage_stock") is True else None,
         offer_details={
-            "url": common.link(product.get("permalink")),
-            "image_url": common.first_image(product.get("images")),
+            "url": webhook_fields.link(product.get("permalink")),
+            "image_url": webhook_fields.first_image(product.get("images")),
         },
     )
     return ShopUpdate([listed_price], removed=None, occurred_at=occurred_at, family=family)
@@ -75,7 +81,9 @@ def _family(product: dict[str, Any], source_id: str, *, is_variation: bool, is_p
         parent = product.get("parent_id")
         known = isinstance(parent, Number) and parent.text.strip("0")
         return (
-            ProductFamily(f"woocommerce/{common.numeric_id(parent, 'parent_id')}", is_variation=True) if known else None
+            ProductFamily(f"woocommerce/{webhook_fields.numeric_id(parent, 'parent_id')}", is_variation=True)
+            if known
+            else None
         )
     named = product.get("variations")
     ids = (
@@ -90,7 +98,7 @@ def _options(product: dict[str, Any], title: str) -> list[str]:
     if not isinstance(attributes, list) or not all(isinstance(each, dict) for each in attributes):
         raise FeedError(422, "invalid_product", "`attributes` must be a list of objects.", field="attributes")
     options = [
-        common.text(each.get("option"), f"attributes[{index}].option", longest=common.LONGEST_OPTION)
+        webhook_fields.text(each.get("option"), f"attributes[{index}].option", longest=webhook_fields.LONGEST_OPTION)
         for index, each in enumerate(attributes)
     ]
     return [option for option in options if option and option.lower() not in title.lower()]
