@@ -111,7 +111,7 @@ def test_a_public_offer_gets_the_link_of_another_user(site):
     assert link_for_visitors(site) == plain_url
     assert Offer.objects.get(withdrawn_at=None).price_usd == 154
     show(site, offer("110"))
-    assert "$110.00" in next_day()[0]
+    assert "$110.00" in next_day()[-1]
 
 
 def test_a_page_that_another_user_has_yet_to_confirm_stays(site):

@@ -14,6 +14,7 @@ from pricing.following.pasted.bottles import PageBottle, describe_bottle, read_d
 from pricing.following.pasted.listed_prices import evidence_for, link_to, listed_price
 from pricing.following.product_pages.product import Variant
 from pricing.listings import services as listings
+from pricing.listings.wine_offers import row_time
 from pricing.models import FollowedBottle, Listing, Merchant, Wine
 from pricing.names import keys
 from pricing.offers.services import record_observations, withdraw_offers
@@ -109,7 +110,7 @@ def end_listing(merchant: Merchant, listing_id: str, *, now: datetime) -> None:
             merchant=merchant,
             source_ids=[listing_id],
             withdrawal_reason=labels.NOT_ON_PAGE,
-            at=listing.occurred_at,
+            at=row_time(listing.occurred_at, 1),  # just after it, so that another listing's price can take over
             attributes={},
             now=now,
         )
