@@ -18,6 +18,7 @@ MOVED = {
     "pricing.matching": "pricing.names.listed",
     "pricing.money_fields": "pricing.models.fields",
     "pricing.rules": "pricing.price_rules",
+    "pricing.shops.price_lists": "pricing.following.shops.price_lists",
     "pricing.shops.registry": "pricing.following.shops.registry",
     "pricing.sources.access": "pricing.following.sources.access",
     "pricing.wines": "pricing.listings.wines",
