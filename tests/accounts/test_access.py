@@ -41,7 +41,7 @@ def test_a_person_without_a_password_is_led_to_setting_one_and_can_then_do_every
 
 def test_a_closed_sign_up_creates_no_account_in_any_way(client: Client, settings: Any) -> None:
     wine, alert = cast.wine(), {"email": ADDRESS, "target": "100"}
-    form = re.search(r'class="alert-form" method="post" action="([^"#]+)', client.get(f"/wines/{wine.pk}").text)[1]
+    form = re.search(r'class="alert-form" method="post"[^>]* action="([^"#]+)', client.get(f"/wines/{wine.pk}").text)[1]
     client.post(form, alert)
     link = emailed_link()
     settings.SIGN_UP_OPEN = False
