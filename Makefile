@@ -55,11 +55,8 @@ demo-incident: $(DEMO)  ## replay the incident with 341 dead letters, from alarm
 
 RUN_TESTS = JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
 
-test: $(STAMP)  ## run all checks and the quick tests; ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
-	@SUITE=test $(RUN_TESTS)
-
-test-ci: $(STAMP)  ## the same with real servers, all ordinary cases and the tests that guard a promise, as in CI
-	@SUITE=ci TURN=$(TURN) $(RUN_TESTS)
+test: $(STAMP)  ## run all checks and the quick tests; SUITE=ci adds those of CI, ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
+	@SUITE=$(or $(SUITE),test) TURN=$(TURN) $(RUN_TESTS)
 
 soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area, TURN=0 one of 7 shares
 	@SUITE=soak MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) TURN=$(TURN) $(RUN_TESTS)
@@ -107,4 +104,4 @@ stop: $(DEMO)  ## stop the embedded Postgres servers
 clean: stop  ## remove the virtualenv and all local data
 	rm -rf $(VENV) var staticfiles
 
-.PHONY: help install demo demo-incident test test-ci test-all soak check format requirements audit fuzz bench chaos pictures stop clean
+.PHONY: help install demo demo-incident test test-all soak check format requirements audit fuzz bench chaos pictures stop clean

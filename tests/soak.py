@@ -1,7 +1,7 @@
 """Decides which tests a run has, in which order, and how many examples they try. SUITE names the run.
 
 test   `make test`: the quick tests
-ci     `make test-ci`: also those that guard a promise, all ordinary cases and, with TURN, its tests that take minutes
+ci     `make test SUITE=ci`: also the promises, all ordinary cases and, with TURN, its tests that take minutes
 soak   `make soak`: the long tests at full size until the time is up; with TURN, the rest of that turn
 all    `make test-all`: everything at full size
 

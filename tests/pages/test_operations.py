@@ -193,7 +193,7 @@ def test_a_runbook_is_a_page_with_sections_commands_and_links(dora: Client, sett
     assert '<a href="/admin/jobs/subscription/runbooks/queue-behind/">The queue is behind</a>' in index
 
 
-@pytest.mark.parametrize("name", [path.stem for path in RUNBOOKS.glob("*.md")])
+@pytest.mark.parametrize("name", list(runbook_pages.list_titles()))
 def test_every_runbook_is_rendered_without_a_rest_of_markdown(name: str) -> None:
     html = runbook_pages.render(name).html
     text = re.sub(r"<(pre|code).*?</\1>|<[^>]+>", "", html, flags=re.DOTALL)
