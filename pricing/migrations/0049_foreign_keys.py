@@ -22,7 +22,6 @@ LOCK = """
 LOCK TABLE pricing_wine IN SHARE ROW EXCLUSIVE MODE;
 SET LOCAL lock_timeout = '100ms';
 """
-# They are never validated: a stored row whose wine or source is gone stays.
 ADD = [
     f"ALTER TABLE {table} ADD CONSTRAINT {table}_{column}_fk FOREIGN KEY ({column}) REFERENCES {target} (id)"
     " DEFERRABLE INITIALLY DEFERRED NOT VALID"

@@ -13,7 +13,6 @@ from django.utils import timezone
 from jobs.models import JobRun
 from winecellar.accounts import scheduled_jobs
 from winecellar.accounts.models import CacheEntry, Session
-from winecellar.accounts.sessions import hash_key
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -102,5 +101,5 @@ def test_the_scheduled_job_deletes_expired_entries_and_sessions(monkeypatch: pyt
     expire(*[f"old-{number}" for number in range(5)])
     call_command("run_job", "account-leftovers", stdout=StringIO(), stderr=StringIO())
     assert not CacheEntry.objects.exists()
-    assert [session.session_key for session in Session.objects.all()] == [hash_key("s1")]
+    assert [session.session_key for session in Session.objects.all()] == ["s1"]
     assert JobRun.objects.get(job="account-leftovers").counts["counts removed"] == 5

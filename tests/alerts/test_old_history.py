@@ -16,7 +16,7 @@ from tests.cast import alert
 def test_decisions_and_summaries_outlive_the_message_log_and_then_go(
     settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(scheduled_jobs, "HISTORY_AT_ONCE", 2)
+    monkeypatch.setattr(scheduled_jobs, "ROWS_AT_ONCE", 2)
     watched = alert()
     for days in (90, 60, 32, 30, 0):
         at = timezone.now() - settings.MESSAGE_RETENTION - timedelta(days=days)

@@ -13,7 +13,7 @@ from django.core.management import CommandError, call_command
 from django.core.management.commands import migrate
 from django.db import OperationalError, connection, transaction
 
-from pricing.models import Offer
+from pricing.models import AnyOffer
 from tests import databases, loaded
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -149,7 +149,7 @@ def new_migrations() -> str:
 
 
 def test_a_changed_text_needs_no_migration_and_appears_in_none(monkeypatch: pytest.MonkeyPatch) -> None:
-    field = Offer._meta.get_field("tax")
+    field = AnyOffer._meta.get_field("tax")
     monkeypatch.setattr(field, "help_text", "Another text.")
     monkeypatch.setattr(field, "choices", [("included", "gross")])
     assert new_migrations() == "No changes detected in app 'pricing'\n"

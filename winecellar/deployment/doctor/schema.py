@@ -19,7 +19,8 @@ TRIGGERS = {
     "jobs_tally_updated": ("jobs_deadletter", False),
     "jobs_tally_deleted": ("jobs_deadletter", False),
 }
-
+# Remove after 0.3.0: the entry, with its column. No model has it, but 0.2.0 reads it.
+KEPT_COLUMNS = {"pricing_wine": {"words"}}
 
 # Visible are those of the schemas in the role's search_path, if it may use them.
 TABLES_SCHEMA = """
@@ -81,7 +82,8 @@ def check_columns() -> Iterator[Finding]:
                 f"Add it again with ALTER TABLE {table} ADD COLUMN. Its type is in the output of manage.py sqlmigrate."
             )
             yield fail("schema", f"{table} has no column {column}, so queries that use it fail.", remedy)
-        for column in sorted(columns[table] - expected) if model._meta.managed else ():
+        unknown = columns[table] - expected - KEPT_COLUMNS.get(table, set())
+        for column in sorted(unknown) if model._meta.managed else ():
             has_problem = True
             remedy = "Run manage.py migrate. If newer code is being deployed, do nothing."
             yield warn("schema", f"This code does not know the column {column} of {table}.", remedy)
