@@ -172,8 +172,8 @@ def test_a_fixed_adapter_reads_a_body_that_was_unreadable(shop, monkeypatch):
     with pytest.raises(ReadaptError) as refusal:
         reparse(raw.pk)
     assert refusal.value.__cause__.code == "invalid_price"
-    price = shopify.common.price
-    monkeypatch.setattr(shopify.common, "price", lambda value, *where: price(value.replace(",", "."), *where))
+    price = shopify.webhook_fields.price
+    monkeypatch.setattr(shopify.webhook_fields, "price", lambda value, *where: price(value.replace(",", "."), *where))
     [ask] = reparse(raw.pk).update.prices
     assert ask.price == Decimal("189.00")
 

@@ -84,7 +84,7 @@ def test_a_picture_has_its_size_and_loads_late() -> None:
 
 
 def test_a_wine_without_a_picture_gets_a_drawing_that_the_content_security_policy_allows() -> None:
-    drawing = render({"wn_2": BottlePicture("a" * 32, 200, 640)})
+    drawing = render({"wn_2": BottlePicture("a" * 32, 200, 640)}).strip()
     assert drawing.startswith('<svg class="bottle" width="22" height="72"')
     assert 'aria-hidden="true"' in drawing
     assert not re.search(r"style|script|\bon\w+=", drawing)

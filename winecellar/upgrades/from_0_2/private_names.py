@@ -4,20 +4,16 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from django.db.models import Max, Min
+from django.db.models import F, Func, JSONField, Max, Min, Value
 
 from jobs.lib import database
-from jobs.lib.database import execute, fetch_value
-from jobs.models import JobRun
+from jobs.lib.database import fetch_value
+from jobs.models import DeadLetter, JobRun
 from jobs.scheduler.job import Run
 from pricing.models import Wine
 
 AT_ONCE = timedelta(hours=6)  # of the message log, which has no index of wines
 OVERLAP = timedelta(hours=1)  # for transactions that were open when the last run began
-BLANK_DEAD_LETTERS = """
-UPDATE jobs_deadletter SET body = body || '{"wine_name": ""}'
-WHERE body ->> 'wine_name' <> '' AND key IN (SELECT id FROM pricing_wine WHERE visibility = 'private')
-"""
 
 
 def blank_private_names(run: Run) -> None:
@@ -30,8 +26,16 @@ def blank_private_names(run: Run) -> None:
         run.progress(blanked)
         since += AT_ONCE
     with run.fenced():
-        blanked += execute(BLANK_DEAD_LETTERS)
+        blanked += _blank_dead_letters()
     run.progress(blanked)
+
+
+def _blank_dead_letters() -> int:
+    private_wines = Wine.objects.filter(visibility=Wine.Visibility.PRIVATE)
+    named = DeadLetter.objects.filter(key__in=private_wines.values("pk"), body__has_key="wine_name")
+    # In SQL, since Python would drop the last zeros of the prices in the body.
+    blanked = Func(F("body"), Value({"wine_name": ""}, JSONField()), function="jsonb_concat", output_field=JSONField())
+    return named.exclude(body__wine_name="").update(body=blanked)
 
 
 def _find_start(run: Run) -> datetime | None:
