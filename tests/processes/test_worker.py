@@ -48,7 +48,8 @@ def test_without_listen_polling_finds_the_work(send: Any, processes: Processes) 
 def test_an_unknown_subscription_is_refused_in_words(queue_db: None, processes: Processes) -> None:
     process = processes.start("manage.py", "run_worker", "nonsense", **UNDER_TEST)
     assert process.wait(timeout=WAIT_TIMEOUT) != 0
-    assert "There is no subscription nonsense. Subscriptions: strict, second, loose, outside." in processes.log(process)
+    known = "strict, second, loose, outside, dead-letter-redrive"
+    assert f"There is no subscription nonsense. Subscriptions: {known}." in processes.log(process)
 
 
 @pytest.mark.cases(1)
