@@ -1,13 +1,13 @@
 from typing import Any
 
 import structlog
-from django.core.management.base import BaseCommand
 from django.db import Error
 
 from jobs.conf import settings
 from jobs.lib import database, logs
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.processes import forks, loops, registry, supervisor
+from jobs.processes.command import ProcessCommand
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.run_processes import RunProcesses
 from jobs.scheduler.scheduler import Scheduler
@@ -15,7 +15,7 @@ from jobs.scheduler.scheduler import Scheduler
 log = structlog.get_logger(__name__)
 
 
-class Command(BaseCommand):
+class Command(ProcessCommand):
     help = "Run the scheduled jobs until stopped. Several schedulers can run at the same time."
 
     stealth_options = ("heartbeat",)  # from the supervisor of `serve`

@@ -1,16 +1,16 @@
 from typing import Any
 
 import structlog
-from django.core.management.base import BaseCommand
 
 from jobs.incidents.monitor import Monitor
 from jobs.lib import logs
 from jobs.processes import forks, loops, registry, supervisor
+from jobs.processes.command import ProcessCommand
 
 log = structlog.get_logger(__name__)
 
 
-class Command(BaseCommand):
+class Command(ProcessCommand):
     help = (
         "Run the monitor until it is stopped. It checks jobs, processes, queue and database, and reports incidents. Run"
         " it on a different host from the scheduler."

@@ -2,11 +2,12 @@ import sys
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from jobs.lib import logs
 from jobs.lib.plurals import count_of
 from jobs.metrics.reporter import report_counts
+from jobs.processes.command import ProcessCommand
 from jobs.processes.forks import exit_now, require_fork
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.supervisor import Heartbeat, Program, Supervisor
@@ -14,7 +15,7 @@ from jobs.subscriptions import load_routes
 from jobs.worker.worker import Worker, drain
 
 
-class Command(BaseCommand):
+class Command(ProcessCommand):
     help = "Process messages until stopped (SIGTERM or Ctrl-C). Several workers can run at the same time, on any host."
     stealth_options = ("heartbeat",)  # from the supervisor of `serve`
 

@@ -51,6 +51,7 @@ def check_packages() -> Iterator[Finding]:
             "packages", "requirements.txt is missing, so versions cannot be checked.", "Deploy it with the code."
         )
         return
+    other_django = _read_pins_of_other_django()
     wrong = []
     for pin in PIN.finditer(pins.read_text()):
         if pin["marker"]:
@@ -59,10 +60,16 @@ def check_packages() -> Iterator[Finding]:
             installed = version(pin["name"])
         except PackageNotFoundError:
             installed = "missing"
-        if installed != pin["version"]:
+        if installed != pin["version"] and (pin["name"], installed) not in other_django:
             wrong.append(f"{pin['name']} {installed} (pinned: {pin['version']})")
     if wrong:
         remedy = "Run pip install --require-hashes -r requirements.txt in this virtualenv."
         yield warn("packages", f"These versions differ from the tested ones: {', '.join(wrong)}.", remedy)
     else:
         yield ok("packages", "the tested versions")
+
+
+def _read_pins_of_other_django() -> set[tuple[str, str]]:
+    """Returns the names and versions that replace those of requirements.txt in the tests of another Django."""
+    texts = [path.read_text() for path in settings.BASE_DIR.glob("requirements-django-*.txt")]
+    return {(pin["name"], pin["version"]) for text in texts for pin in PIN.finditer(text)}

@@ -4,13 +4,14 @@ from argparse import ArgumentParser
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
+from jobs.processes.command import ProcessCommand
 from winecellar.config.published_key import check_addresses
 from winecellar.deployment.serve import PROGRAMS, WebApplication, serve
 
 
-class Command(BaseCommand):
+class Command(ProcessCommand):
     help = (
         "Run the whole site: web server, worker, scheduler and monitor. Updates the database first, restarts crashed"
         " programs, and stops with SIGTERM or Ctrl-C. Without DATABASE_URL, it uses the embedded Postgres."
