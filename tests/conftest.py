@@ -8,12 +8,16 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
 
 from tests import offline, soak
 
 pytest_plugins = ["tests.outcomes"]
-hypothesis_settings.register_profile("tests", max_examples=soak.number(30, 200))
+# No time limits, which a busy machine would exceed.
+hypothesis_settings.register_profile(
+    "tests", max_examples=soak.number(30, 200), deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
 hypothesis_settings.load_profile("tests")
 offline.refuse_other_hosts()
 gc.disable()  # until all tests are collected: it would take a quarter of that time

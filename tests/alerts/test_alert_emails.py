@@ -210,7 +210,8 @@ def test_names_with_newlines_and_markup_stay_text() -> None:
     drain()
     message = only_mail()
     assert message["Bcc"] is None
-    assert message["Subject"].strip().startswith("Evil Bcc: all@example.org <b>Cru</b> 2016 is $154.00 at A & Söhne")
+    subject = message["Subject"].strip().replace("  ", " ")  # some Pythons double the space at which they fold a line
+    assert subject.startswith("Evil Bcc: all@example.org <b>Cru</b> 2016 is $154.00 at A & Söhne")
     assert "<b>Cru</b>" not in part(message, "html")
     assert "&lt;b&gt;Cru&lt;/b&gt;" in part(message, "html")
     assert "A & Söhne" in part(message, "plain")
