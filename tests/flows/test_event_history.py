@@ -73,7 +73,7 @@ def test_the_page_shows_merchant_raw_body_consumers_decision_and_email(emailed: 
         assert words in text, words
     assert "alice@" not in text, "whose alert it is does not belong here"
     assert re.search(r"price-history\s*<span[^>]*>acknowledged", text)
-    assert "<script" not in re.sub(r'<script src="[^"]*"( defer)?></script>', "", text)
+    assert "<script" not in re.sub(r'<script src="[^"]*"( defer)? ?></script>', "", text)
 
 
 def test_an_event_is_found_by_every_id_that_support_may_have(emailed: tuple[str, Notification]) -> None:
