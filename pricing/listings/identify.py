@@ -26,6 +26,7 @@ from pricing.names.listed import ListingDetails, MatchedBy
 from pricing.names.matching import Description, KnownWine, SoughtWine
 from pricing.names.new_wines import WineProfile
 from pricing.names.products import is_mixed_case, is_wine, names_one_wine
+from pricing.names.shop_names import is_producer
 
 MAX_DUPLICATES = 2  # that are noted for one new wine
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day
@@ -151,7 +152,7 @@ class Identifier:
         for wine_id, source_id, title, producer, category in rows:
             if current is None or source_id in current:
                 wine = self.known.by_id[wine_id]
-                producer_name = producer if matching.is_producer(producer, shop=self.merchant.name) else ""
+                producer_name = producer if is_producer(producer, shop=self.merchant.name) else ""
                 described = replace(wine.descriptions[0], title=title, producer=producer_name, category=category)
                 wine.shop_names[source_id] = described.name
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from functools import cached_property, lru_cache
+from functools import cached_property
 from operator import attrgetter
 from typing import Literal, NamedTuple, Protocol
 
@@ -20,10 +20,10 @@ from pricing.names.keys import Keys, make_keys
 from pricing.names.likeness import Likeness, compare, contradict
 from pricing.names.listed import ListingDetails, MatchedBy
 from pricing.names.new_wines import WineProfile, describe_wine
+from pricing.names.shop_names import is_producer
 from pricing.names.stated_terms import NO_TERMS, split_title
 from pricing.names.titles import clean_title
-from pricing.names.vocabulary import WordKind, find_terms, spell_words
-from pricing.names.wine_names import WineName, read_wine, split_name
+from pricing.names.wine_names import WineName, read_wine
 from pricing.terms import Terms
 from pricing.text import fold
 
@@ -149,15 +149,6 @@ def describe_facts(facts: WineProfile, wine: Bottling, *, gtin: str = "", lwin: 
     vintage = None if wine.vintage is None and wine.vintage_unknown else Vintage(wine.vintage)
     category = f"{facts.colour}, {facts.region}, {facts.country}"
     return Description(facts.name, vintage, wine.size_ml, producer, category, gtin, lwin)
-
-
-@lru_cache(maxsize=1_000)
-def is_producer(producer: str, *, shop: str) -> bool:
-    """Returns False for the shop's own name and for an importer's."""
-    if not producer or any(term and term.kind is WordKind.TRADER for *_, term in find_terms(spell_words(producer))):
-        return False
-    words = {part.value for part in split_name(producer) if part.is_word}
-    return not words or words != {part.value for part in split_name(shop) if part.is_word}
 
 
 def find_mismatch(listed: ListingDetails, wine: Bottling) -> str | None:

@@ -18,6 +18,7 @@ from pricing.following.product_pages.product import PageProduct, PageTooComplexE
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.following.product_pages.unmarked import read_unmarked
 from pricing.following.product_pages.variants import VariantReader
+from pricing.names.shop_names import is_producer
 from security.capped_process import CapExceededError, run_capped
 
 MAX_BYTES = 5_000_000
@@ -31,7 +32,6 @@ _FROM_PRICE = re.compile(
     re.IGNORECASE,
 )
 _SHOPS = frozenset({"organization", "website", "store", "onlinestore", "liquorstore", "localbusiness"})
-_ESTATES = words_of("château domaine weingut bodega bodegas tenuta azienda quinta winery vineyard vineyards estate")
 
 
 def read_product(body: bytes, *, content_type: str, url: str) -> PageProduct:
@@ -155,19 +155,16 @@ def _shop_names(documents: list[Node], products: list[Node], tags: dict[str, str
     nodes = [node for document in documents for node in (document, *nodes_of(document.get("@graph")))]
     names = [name_of(node) for node in nodes if term_of(node.get("@type")) in _SHOPS]
     names += [text_of(offer.get("seller"), "name") for each in products for offer in nodes_of(each.get("offers"))]
-    return set(map(_letters, [*names, tags.get("og:site_name", ""), *(urlsplit(url).hostname or "").split(".")]))
+    host_parts = (urlsplit(url).hostname or "").split(".")
+    return {*names, clean_text(tags.get("og:site_name", "")), *host_parts[:-1]}
 
 
 def _producer(products: list[Node], name: str, shop_names: set[str]) -> str:
-    """Shop systems fill in the shop's name as the brand. But an estate may run its own shop."""
+    """Returns the brand unless it is the shop's. A brand in the product's name is that of its maker."""
     for node in products:
         for key in ("brand", "manufacturer"):
             brand = clean_text(text_of(node.get(key), "name"))
             words = words_of(brand)
-            if words and (_letters(brand) not in shop_names or words & _ESTATES or words <= words_of(name)):
+            if words and (words <= words_of(name) or all(is_producer(brand, shop=shop) for shop in shop_names)):
                 return brand
     return ""
-
-
-def _letters(name: str) -> str:
-    return re.sub(r"[\W_]", "", clean_text(name).casefold())
