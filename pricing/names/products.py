@@ -24,6 +24,13 @@ _SEVERAL = re.compile(
     r"\b(?:selec\w+|selezione|collec\w+|collezione|best|top|favou?rites?|lovers?|club|reds|whites|roses|wines|\w*weine"
     r"|vins|vini|vinos|wijnen|viner|lote?)\b|\s(?:\+|&|and|und|et)\s"
 )
+# “Subskription” and “souscription” are en primeur, and a Special Club is a Champagne.
+_SUBSCRIPTION = re.compile(
+    r"\b(?:subscriptions?|memberships?|monthly|quarterly|(?:per|a|every)\s+(?:month|quarter)|[0-9]+\s+months?\s+of"
+    r"|\w*abonnement\w*|(?:wein|wijn)abo|mitgliedschaft|monatlich\w*|mensuel\w*|trimestr\w+|abbonament[oi]|mensile"
+    r"|suscripcion|mensual|assinatura|\w*prenumeration|lidmaatschap|maandelijks\w*"
+    r"|(?:wine|wein|wijn|vin)\s*[ck]lubb?|clube?\s+d\w+\s+vin\w*|(?<!special\s)club(?!\s+[a-z]))\b"
+)
 
 
 def is_mixed_case(listed: ListingDetails) -> bool:
@@ -52,6 +59,9 @@ def is_wine(listed: ListingDetails) -> bool | None:
     has_region = any(term.kind is WordKind.PLACE and PLACES[term.value].kind != "country" for term in terms)
     has_kind, is_called_wine = _names_kind_of_wine(category, product_type), WordKind.WINE in category.kinds
     is_spirits_size = listed.packing is not None and listed.packing.size_ml in SPIRITS_ML
+    if _SUBSCRIPTION.search(fold(f"{listed.title}, {listed.category.partition(',')[0]}")):
+        # “Wine Club Pinot Noir 2021” is a bottle for its members.
+        return has_year and (has_grape or has_region or WordKind.ESTATE in kinds)
     if WordKind.ACCESSORY in kinds:  # “Looking Glass Merlot 2020”, but not “Brut 2012 gift set”
         return has_year and has_kind and WordKind.PACKAGING not in kinds
     if WordKind.OTHER_DRINK in kinds:  # “Bourbon Barrel Cabernet 2020”, but not “Grappa di Moscato”
