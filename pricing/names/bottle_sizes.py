@@ -82,6 +82,8 @@ def read_packing(text: str) -> Packing:
 def find_packing(title: str) -> tuple[Packing | None, str]:
     """Returns the packing in a title, or None, and the rest of the title, normalized. Raises UnclearSizeError."""
     facts = _SizeParser(_IN_TITLE, title)
+    if not facts.sizes and _NO_BOTTLE.search(facts.rest):
+        raise UnclearSizeError("The size of the can, pouch or keg is missing.")
     return facts.packing(), " ".join(facts.rest.split())
 
 
@@ -142,6 +144,15 @@ _OTHER_COUNT = re.compile(
 )
 _PER_BOTTLE = re.compile(
     rf"\b(?:(?:single|per|pro|je|par|la|por|by\s+the)\s+{_BOTTLE}|einzelflasche|l'unite)\b|/\s*{_BOTTLE}\b"
+)
+# Containers without a usual size. “Can Feixes” is a Catalan estate, and “non dosé” a Champagne.
+_NO_BOTTLE = re.compile(
+    r"""\b(?:
+        canned | cans | can\s+of | can(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s)
+      | canettes? | lattin[ae] | en\s+lata | latas | lata(?=\s*$) | blikjes? | in\s+blik | dosen(?:wein)? | der\s+dose
+      | pouch(?:es)? | kegs? | tetra\s*pac?k
+    )\b""",
+    re.VERBOSE,
 )
 # Boxes that hold one bottle or bag.
 _SINGLE_BOX = (

@@ -205,6 +205,9 @@ IN_TITLES = [
     ("Ch. Montrose * 2016", None, "ch. montrose * 2016"),
     ("Pol Roger Demi-Sec", None, "pol roger demi sec"),
     ("Moët Impérial Brut", None, "moet imperial brut"),
+    ("Can Aldana Blanc 2022", None, "can aldana blanc 2022"),
+    ("Duval-Aubert Non Dosé", None, "duval aubert non dose"),
+    ("Hollin Pinot Noir Can 250ml", (1, 250), "hollin pinot noir can"),
     ("Half Moon Bay", None, "half moon bay"),
     ("Ch. Montrose 2016 Impériale", None, "ch. montrose 2016 imperiale"),
     ("Clos Mogador 1999 12 bottles", (12, 750), "clos mogador 1999"),
@@ -239,6 +242,14 @@ def test_a_size_is_found_in_a_title(title, packing, rest):
 )
 def test_a_title_with_an_unclear_size_is_not_read(title):
     with pytest.raises(UnclearSizeError):
+        find_packing(title)
+
+
+@pytest.mark.parametrize(
+    "title", ["Pinot Noir Can", "Rosé (can) 2022", "Rosé Cans 4 pack", "Rosé en canette", "Shiraz Pouch"]
+)
+def test_a_can_or_pouch_without_a_size_is_no_standard_bottle(title):
+    with pytest.raises(UnclearSizeError, match="can, pouch or keg"):
         find_packing(title)
 
 
