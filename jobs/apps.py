@@ -1,9 +1,10 @@
 from typing import Any
 
 from django.apps import AppConfig
+from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS
 from django.db.backends.signals import connection_created
-from django.db.models.signals import post_migrate
+from django.db.models.signals import post_migrate, pre_migrate
 
 from jobs.conf import DEFAULTS, project, settings
 from jobs.lib import deprecation
@@ -32,13 +33,22 @@ class JobsConfig(AppConfig):
         from jobs.lib.database import allow_preparing, set_session_timeouts
         from jobs.lib.database.standby import watch_for_cancelled_waits
 
+        pre_migrate.connect(create_tables_without_migrations, sender=self)
         post_migrate.connect(empty_after_flush, sender=self)
         post_migrate.connect(sync_after_migrate, sender=self)
+        setting_changed.connect(forget_routes_of_tasks)
         connection_created.connect(set_session_timeouts)
         connection_created.connect(allow_preparing)
         connection_created.connect(watch_for_cancelled_waits)
         logs.use_standard_logging()
         tracing.set_up()
+
+
+def create_tables_without_migrations(using: str, **_: Any) -> None:
+    from jobs import without_migrations
+
+    if using == DEFAULT_DB_ALIAS:
+        without_migrations.create_tables()
 
 
 def empty_after_flush(using: str, plan: object = None, **_: Any) -> None:
@@ -59,3 +69,11 @@ def sync_after_migrate(using: str = DEFAULT_DB_ALIAS, **_: Any) -> None:
         declared.ensure_subscriptions()
         declared.update_subscriptions()
         store.sync_jobs(load_schedule().values())
+
+
+def forget_routes_of_tasks(setting: str, **_: Any) -> None:
+    """Lets a test name other queues, with `override_settings`."""
+    from jobs.subscriptions import load_routes
+
+    if setting == "TASKS":
+        load_routes.cache_clear()

@@ -24,8 +24,15 @@ def built_in_routes() -> list[Route]:
     ]
 
 
+def task_queues() -> dict[str, list[str]]:
+    """Returns the message types of each queue name in the setting TASKS."""
+    return dict(import_string("jobs.tasks.routes.message_types_by_queue")()) if _uses_tasks() else {}
+
+
 def _task_routes() -> list[Route]:
+    return list(import_string("jobs.tasks.routes.task_routes")()) if _uses_tasks() else []
+
+
+def _uses_tasks() -> bool:
     has_api = find_spec("django.tasks") or find_spec("django_tasks")  # without one, jobs.tasks cannot be imported
-    return (
-        list(import_string("jobs.tasks.routes.task_routes")()) if getattr(settings, "TASKS", None) and has_api else []
-    )
+    return bool(getattr(settings, "TASKS", None) and has_api)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
+from functools import partial
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
@@ -51,8 +52,13 @@ class QueueBackend(BaseTaskBackend):
         message = write_call(call, task.queue_name if self.queues else DEFAULT_TASK_QUEUE_NAME)
         now = timezone.now()
         delay = max(task.run_after.timestamp() - now.timestamp(), 0.0) if task.run_after else 0.0
-        if not store.enqueue(message, delay=timedelta(seconds=delay), now=now):
-            raise ImproperlyConfigured(f"The database has no queue {task.queue_name!r} yet. Run manage.py migrate.")
+        write = partial(store.enqueue, message, delay=timedelta(seconds=delay), now=now)
+        if not write():
+            _create_subscriptions()
+            if not write():
+                raise ImproperlyConfigured(
+                    f"No subscription takes the tasks of the queue {task.queue_name!r}. Run manage.py migrate."
+                )
         result = build_result(call, TaskRow(message.event_id, TaskResultStatus.READY, now))
         task_enqueued.send(type(self), task_result=result)
         return result
@@ -64,3 +70,11 @@ class QueueBackend(BaseTaskBackend):
             raise TaskResultDoesNotExist(result_id)
         body, row = found
         return build_result(read_call(body), row)
+
+
+def _create_subscriptions() -> None:
+    """Does what the end of `migrate` does, for a task that comes earlier: from a migration, or for a new queue."""
+    # `@task` loads this module, which may happen before Django can load models.
+    from jobs.queue.declared import ensure_subscriptions  # noqa: PLC0415
+
+    ensure_subscriptions()

@@ -32,6 +32,18 @@ def task_routes() -> Iterator[Route]:
                 yield _route(backend, queue, handlers.apply_atomic)
 
 
+def message_types_by_queue() -> dict[str, list[str]]:
+    """Returns the types of the ordinary and the atomic tasks of each queue name, in all backends that have it."""
+    types: dict[str, list[str]] = {}
+    for backend in task_backends.all():
+        if isinstance(backend, QueueBackend):
+            for queue in sorted(backend.queues or [DEFAULT_TASK_QUEUE_NAME]):
+                for is_atomic in (False, True):
+                    name = subscription_name(backend.alias, queue, is_atomic=is_atomic)
+                    types.setdefault(queue, []).append(message_type(name))
+    return types
+
+
 def _route(backend: QueueBackend, queue: str, handler: Apply | External) -> Route:
     is_atomic = not isinstance(handler, External)
     name = subscription_name(backend.alias, queue, is_atomic=is_atomic)

@@ -11,7 +11,7 @@ from jobs.processes.command import ProcessCommand
 from jobs.processes.forks import exit_now, require_fork
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.supervisor import Heartbeat, Program, Supervisor
-from jobs.subscriptions import load_routes
+from jobs.worker.selection import UnknownNameError, select_subscriptions
 from jobs.worker.worker import Worker, drain
 
 
@@ -20,7 +20,11 @@ class Command(ProcessCommand):
     stealth_options = ("heartbeat",)  # from the supervisor of `serve`
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("subscriptions", nargs="*", help="process only these subscriptions (default: all)")
+        parser.add_argument(
+            "subscriptions",
+            nargs="*",
+            help="process only these subscriptions or queues of tasks, and redrives (default: all)",
+        )
         parser.add_argument("--until-empty", action="store_true", help="stop when the queue is empty")
         parser.add_argument(
             "--unsupervised", action="store_true", help="run one process, without a supervisor that restarts it"
@@ -35,11 +39,10 @@ class Command(ProcessCommand):
         heartbeat: Heartbeat | None = None,
         **_: Any,
     ) -> None:
-        unknown = sorted(set(subscriptions) - set(load_routes()))
-        if unknown:
-            raise CommandError(
-                f"There is no subscription {', '.join(unknown)}. Subscriptions: {', '.join(load_routes())}."
-            )
+        try:
+            subscriptions = select_subscriptions(subscriptions)
+        except UnknownNameError as error:
+            raise CommandError(str(error)) from error
 
         def work(heartbeat: Heartbeat) -> int:
             return retry_until_database_answers(lambda: Worker(subscriptions or None, heartbeat), heartbeat).run()

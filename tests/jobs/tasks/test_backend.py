@@ -78,9 +78,20 @@ def test_a_task_that_no_worker_could_import_is_refused() -> None:
         task(undecorated).enqueue()
 
 
-def test_a_queue_that_was_not_migrated_is_refused() -> None:
-    Subscription.objects.filter(name="tasks-emails").delete()
-    with pytest.raises(ImproperlyConfigured, match="no queue 'emails' yet"):
+def test_a_new_queue_takes_tasks_before_migrate(settings: Any) -> None:
+    settings.TASKS = {"default": {"BACKEND": examples.BACKEND, "QUEUES": ["default", "new"]}}
+    with transaction.atomic():
+        write.using(queue_name="new").enqueue("rolled back, with its subscription")
+        transaction.set_rollback(True)
+    write.using(queue_name="new").enqueue("a")
+    assert (TaskRecord.objects.count(), LoggedMessage.objects.count()) == (1, 1)
+    run_pending()
+    assert effects() == ["a"]
+
+
+def test_a_task_is_refused_if_the_subscription_of_its_queue_takes_other_messages() -> None:
+    Subscription.objects.filter(name="tasks-emails").update(message_types=["thing.happened"])
+    with pytest.raises(ImproperlyConfigured, match="No subscription takes the tasks of the queue 'emails'"):
         write.using(queue_name="emails").enqueue("a")
     assert not TaskRecord.objects.exists()
     assert not LoggedMessage.objects.exists()

@@ -1,0 +1,85 @@
+"""Django's own commands work in a project that uses the queue for its tasks."""
+
+import django
+import psycopg
+import pytest
+
+from tests import databases
+from tests.standalone.project import new_project
+
+SETTINGS = """
+INSTALLED_APPS += ["jobs", "orders"]
+DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "commands"}}
+TASKS = {"default": {"BACKEND": "jobs.tasks.backend.QueueBackend"}}
+"""
+TASKS = """
+import django
+if django.VERSION < (6, 0):
+    from django_tasks import task
+else:
+    from django.tasks import task
+
+@task
+def greet(name):
+    print("Hello,", name)
+"""
+BACKFILL = """
+from django.db import migrations
+from orders.tasks import greet
+
+class Migration(migrations.Migration):
+    dependencies = [("jobs", "0024_task_results")]
+    operations = [migrations.RunPython(lambda *_: greet.enqueue("migration"))]
+"""
+TESTS = """
+from django.test import TestCase, TransactionTestCase
+from jobs.testing import run_pending
+from orders.tasks import greet
+
+class Greeting:
+    def test_one(self):
+        result = greet.enqueue("test")
+        self.assertEqual(run_pending(), 1)
+        self.assertEqual(greet.get_result(result.id).status, "SUCCESSFUL")
+
+    test_two = test_one
+
+class RolledBack(Greeting, TestCase): pass
+class Committing(Greeting, TransactionTestCase): pass
+"""
+WITHOUT_MIGRATIONS = {
+    "by_database": 'DATABASES["default"]["TEST"] = {"MIGRATE": False}',
+    "as_pytest_does": """
+class DisableMigrations:
+    def __contains__(self, app): return True
+    def __getitem__(self, app): return None
+MIGRATION_MODULES = DisableMigrations()
+""",
+}
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    extras = ["tasks"] if django.VERSION < (6, 0) else []
+    with new_project(tmp_path_factory.mktemp("commands"), database="commands", extras=extras) as made:
+        made.write("shop/settings.py", SETTINGS)
+        made.write("orders/__init__.py", "")
+        made.write("orders/tasks.py", TASKS)
+        made.write("orders/tests.py", TESTS)
+        made.write("orders/migrations/__init__.py", "")
+        made.write("orders/migrations/0001_backfill.py", BACKFILL)
+        yield made
+
+
+def test_the_first_migrate_can_enqueue_a_task(project):
+    project.manage("migrate")
+    assert project.manage("run_worker", "--until-empty").count("Hello, migration") == 1
+    with psycopg.connect(databases.url("commands")) as session:
+        assert session.execute("SELECT FROM jobs_message_default").rowcount == 0, "it is in its month of the log"
+
+
+@pytest.mark.parametrize("way", WITHOUT_MIGRATIONS)
+def test_tests_without_migrations_run_tasks(project, way):
+    project.write(f"shop/{way}.py", f"from shop.settings import *\n{WITHOUT_MIGRATIONS[way]}")
+    output = project.manage("test", "orders", "--no-input", f"--settings=shop.{way}")
+    assert "Ran 4 tests" in output
