@@ -14,7 +14,7 @@ from django.utils import timezone
 
 from alerts.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
-from alerts.offer_facts import LowRank, marked
+from alerts.offer_facts import LowRank, OfferFacts, marked
 from alerts.rules import format_days, format_percent
 from pricing.countries import country_name
 from pricing.money.amounts import format_money, format_price, localize_amounts
@@ -66,7 +66,7 @@ PROMISES_OF_SUMMARIES: dict[str, str] = {
     EmailPreference.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if the price was right the week before.",
 }
 NO_EMAILS = "Alert active. You’ve turned off alert emails, so look in your inbox here."
-NO_EMAIL_SERVER = "Alert active, but this site can’t send emails yet. You’ll see price drops in your inbox here."
+NO_EMAIL_SERVER = "This site can’t send emails yet, so your alerts arrive in your inbox here."
 
 EMAIL_STATES = {
     "queued": "Sending email",
@@ -280,10 +280,11 @@ def done(action: str, count: int = 1) -> str:
 # --- Notifications and summaries --------------------------------------------------------------------------------
 
 RECORD_LOW: dict[str, str] = {
-    LowRank.LOWER: "Yes, this is the lowest price we’ve seen",
-    LowRank.SAME: "It matches the lowest price we’ve seen",
+    LowRank.LOWER: "Yes, this is the lowest price in our {days} of records",
+    LowRank.SAME: "It matches the lowest price in our {days} of records",
     LowRank.HIGHER: "No, we’ve seen a lower price",
 }
+MIN_RECORDED_DAYS = 7  # in a shorter history nearly every drop is a record
 LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
 
 
@@ -369,10 +370,17 @@ def offer_rows(notification: Notification) -> list[tuple[str, str]]:
         ("Shop’s country", country_name(facts.country)),
         _earlier_price(notification),
         ("Your price", target and format_money(target, currency)),
-        ("Record low", RECORD_LOW.get(facts.low_rank)),
+        ("Record low", _record_low(facts)),
         ("Since", email_time(notification.occurred_at, notification.alert.user.time_zone)),
     )
     return [(name, text) for name, text in rows if text]
+
+
+def _record_low(facts: OfferFacts) -> str:
+    """Returns whether the price is the lowest that we know, or "" if we know too little."""
+    if facts.recorded_days < MIN_RECORDED_DAYS:
+        return ""
+    return RECORD_LOW.get(facts.low_rank, "").format(days=format_days(facts.recorded_days))
 
 
 def _shop_price(notification: Notification) -> str:

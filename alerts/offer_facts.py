@@ -25,7 +25,8 @@ class OfferFacts(NamedTuple):
     """The conditions of an offer, and the merchant's own amounts where they are not in the alert's currency.
 
     The originals are those of the price, of the offer's price before it, and of the alert's last price. `rate_day` is
-    the date of the exchange rate. `case_price` is in the merchant's currency.
+    the date of the exchange rate. `case_price` is in the merchant's currency. `low_rank` compares the price with those
+    of the `recorded_days` before it.
     """
 
     terms: str = PLAIN
@@ -38,6 +39,7 @@ class OfferFacts(NamedTuple):
     case_price: CurrencyAmount | None = None
     rate_day: date | None = None
     low_rank: str = LowRank.UNKNOWN
+    recorded_days: int = 0
 
     @property
     def terms_label(self) -> str:

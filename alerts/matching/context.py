@@ -164,7 +164,12 @@ class MatchingContext:
         """Returns the facts of these offers, with whether each is a record low: at most 2 queries."""
         questions = {view: question for view in views if (question := self._question(*self._viewed[view]))}
         self._lows.load((question, None) for question in questions.values())
-        return {view: view.facts._replace(low_rank=self._lows.rank(each, None)) for view, each in questions.items()}
+        return {
+            view: view.facts._replace(
+                low_rank=self._lows.rank(question, None), recorded_days=self._lows.recorded_days(question)
+            )
+            for view, question in questions.items()
+        }
 
     def _counts(self, shopper: Shopper, wine_id: str, key: OfferKey) -> bool:
         return shopper.counts(self.conditions_of(wine_id, key))

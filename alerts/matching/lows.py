@@ -22,12 +22,14 @@ from pricing.money.rates import Rate
 from pricing.offers.price_steps import ObservedPrice
 from pricing.shopper import OfferKey
 
-# The lowest price of each offer in each of its currencies, within a period or still valid when it began.
+# The lowest price of each offer in each of its currencies, within a period or still valid when it began, and the time
+# of its first one.
 LOWEST_PRICES = """
 SELECT query.n, lowest.* FROM jsonb_to_recordset(%s::jsonb) AS query (
     n int, wine_id text, since timestamptz, until timestamptz, event_id text)
 CROSS JOIN LATERAL (
-    SELECT DISTINCT ON (merchant_id, terms, currency) observed_at, merchant_id, price_usd, native_price, currency, terms
+    SELECT DISTINCT ON (merchant_id, terms, currency) min(observed_at) OVER (PARTITION BY merchant_id, terms),
+           observed_at, merchant_id, price_usd, native_price, currency, terms
     FROM (
         SELECT observed_at, merchant_id, price_usd, native_price, coalesce(native_currency, '') AS currency, terms
         FROM pricing_pricehistory
@@ -88,6 +90,7 @@ class Lows:
     def __init__(self, converter: Converter) -> None:
         self._converter = converter
         self._lowest: dict[LowestPriceQuery, list[ObservedPrice]] = {}
+        self._first_seen: dict[tuple[LowestPriceQuery, OfferKey], datetime] = {}
         self._rates: dict[tuple[str, date], Rate] = {}
 
     def load(self, questions: Iterable[tuple[LowQuestion, int | None]]) -> None:
@@ -96,10 +99,12 @@ class Lows:
         queries = list({query for question, days in questions for query in question.queries(days)} - set(self._lowest))
         if queries:
             found = defaultdict(list)
-            for n, *row in fetch_tuples(
+            for n, first_seen, *row in fetch_tuples(
                 LOWEST_PRICES, [dumps([{"n": n, **q._asdict()} for n, q in enumerate(queries)])]
             ):
-                found[n].append(ObservedPrice(*row))
+                lowest = ObservedPrice(*row)
+                found[n].append(lowest)
+                self._first_seen[queries[n], lowest.key] = first_seen
             self._lowest |= {query: found[n] for n, query in enumerate(queries)}
         wanted = {
             _rate_key(question, earlier)
@@ -124,6 +129,14 @@ class Lows:
             if dollars_then is None or other.price_usd is None or dollars_then >= other.price_usd:
                 return LowRank.UNKNOWN
         return LowRank.LOWER if amount < lowest else LowRank.SAME
+
+    def recorded_days(self, question: LowQuestion) -> int:
+        """Returns for how many whole days before the question's price we have prices that count."""
+        times = [at for at, _ in question.processed]
+        for query in question.queries(None):
+            counted = (price.key for price in self._lowest[query] if question.counts(query.wine_id, price.key))
+            times += [self._first_seen[query, key] for key in counted]
+        return (question.at - min([question.at, *times])).days
 
     def _history(self, question: LowQuestion, days: int | None) -> list[ObservedPrice]:
         return [

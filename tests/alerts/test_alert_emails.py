@@ -45,7 +45,7 @@ def part(message: EmailMessage, kind: str) -> str:
 def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
     price_alert = alert("160.00")
-    price("189.00")
+    price("189.00", minutes=-30 * 24 * 60)
     event = price("154.00", minutes=1)
     drain()
     message = only_mail()
@@ -65,7 +65,7 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
     assert rows(part(message, "html")) == [
         ["Previous price", "$189.00 (now 18.5% less)"],
         ["Your price", "$160.00"],
-        ["Record low", "Yes, this is the lowest price we’ve seen"],
+        ["Record low", "Yes, this is the lowest price in our 30 days of records"],
         ["Since", "14 Mar 2026, 9:13 AM UTC"],
     ]
     assert 'src="https://cellar.example/static/bottles/bordeaux-red.png"' in part(message, "html")

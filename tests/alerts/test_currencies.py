@@ -176,6 +176,20 @@ def test_an_email_says_whether_the_price_is_a_record_low(amount, answer):
     assert f"Record low: {answer}" in email.body
 
 
+@pytest.mark.parametrize(
+    ("days", "rows"), [(0, []), (6, []), (7, ["Yes, this is the lowest price in our 7 days of records"])]
+)
+def test_a_record_low_needs_a_week_of_prices_that_count_and_names_their_period(days, rows):
+    sell("GB", "20.00", terms="in_bond", days_ago=300)
+    sell("DE", "45.00", days_ago=days)
+    sell("DE", "40.00")
+    ask("35")
+    assert subjects() == []
+    sell("DE", "30.00")
+    [email] = emails()
+    assert re.findall("Record low: (.*)", email.body) == rows
+
+
 def test_a_weekly_summary_has_the_shops_amounts_and_no_drop_by_the_rate():
     other = wine("2", name="Talbot", producer="")
     set_rates(20)

@@ -66,7 +66,7 @@ def test_emails_and_pages_of_a_percentage_name_no_price_as_the_persons_own():
 
 
 def test_a_price_without_tax_is_listed_and_counts_only_for_those_who_ask():
-    sell("DE", "189.00", days_ago=1)
+    sell("DE", "189.00", days_ago=10)
     ask("180"), ask("180", owner="bob", includes_untaxed=True)
     assert subjects() == []
     sell("GB", "115.00", terms="in_bond")
