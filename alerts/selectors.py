@@ -29,7 +29,6 @@ from pricing.selectors import CHART_PERIOD
 
 PAGE_SIZE = 24
 LOG_LENGTH = 100
-FULL_BAR_PERCENT = 30  # the distance to the target at which the bar on a card is full
 # Sorts wines as the wine list does, where Île comes before Zell. Retired wines have no search document.
 COMPARABLE = Func("wine__name", function="pricing_comparable", output_field=TextField())
 WINE_PLACE = Collate(Coalesce("wine__document__place", COMPARABLE), "C")
@@ -43,7 +42,8 @@ FILTERS = {
     "deleted": "Deleted",
 }
 OLD_FILTERS = {"checking": "watching", "snoozed": "paused"}  # in bookmarks and sent links
-SORTS = {"newest": "Newest first", "told": "Latest email first", "wine": "Wine name"}
+SORTS = {"met": "At your price first", "newest": "Newest first", "told": "Latest email first", "wine": "Wine name"}
+DEFAULT_SORT = "met"
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,16 +112,6 @@ class AlertView:
     def percent_above(self) -> Decimal | None:
         return None if self.above is None or not self.alert.target else self.above / self.alert.target * 100
 
-    @property
-    def percent_to_fall(self) -> Decimal | None:
-        return None if self.above is None or not self.price else self.above / self.price * 100
-
-    @property
-    def bar(self) -> int | None:
-        """Returns the distance to the target as a length from 0 to 100."""
-        percent = self.percent_to_fall
-        return None if percent is None else round(min(max(percent / FULL_BAR_PERCENT, Decimal(0)), Decimal(1)) * 100)
-
 
 @dataclass(frozen=True, slots=True)
 class AlertPage:
@@ -170,6 +160,8 @@ def list_alerts(
     own = Alert.objects.filter(user_id=user_id)
     if sort == "wine":
         own = own.annotate(wine_place=WINE_PLACE)
+    elif sort == "met":
+        own = own.annotate(is_met=_filter("met", now))
     rows = own.filter(_filter(filter_name, now)).select_related("wine", "merchant").order_by(*_order(sort))
     if after is not None:
         rows = rows.filter(_is_after(own.filter(pk=after).select_related("wine").first(), sort))
@@ -301,6 +293,8 @@ def _count_by_filter(alerts: QuerySet[Alert], now: datetime) -> dict[str, int]:
 def _order(sort: str) -> tuple[str | OrderBy, ...]:
     if sort == "wine":
         return ("wine_place", "wine_id", "-pk")
+    if sort == "met":
+        return ("-is_met", "-pk")
     return (F("last_notified_at").desc(nulls_last=True), "-pk") if sort == "told" else ("-pk",)
 
 
@@ -313,6 +307,9 @@ def _is_after(last: Alert | None, sort: str) -> Q:
         place = last.wine_place  # type: ignore[attr-defined]
         same_place = Q(wine_place=place)
         return Q(wine_place__gt=place) | same_place & (Q(wine_id__gt=last.wine_id) | Q(wine_id=last.wine_id) & is_older)
+    if sort == "met":
+        is_met = last.is_met  # type: ignore[attr-defined]
+        return Q(is_met__lt=is_met) | Q(is_met=is_met) & is_older
     if sort == "told":
         at = last.last_notified_at
         if at is None:

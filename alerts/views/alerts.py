@@ -10,6 +10,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 from alerts import labels, promises, services
 from alerts.models import Alert
 from alerts.selectors import (
+    DEFAULT_SORT,
     FILTERS,
     OLD_FILTERS,
     SORTS,
@@ -31,9 +32,9 @@ LONGEST_ID = 18  # digits that always fit into a bigint
 @login_required
 @require_safe
 def alert_list(request: HttpRequest) -> HttpResponse:
-    filter_name, sort = request.GET.get("show", "all"), request.GET.get("sort", "newest")
+    filter_name, sort = request.GET.get("show", "all"), request.GET.get("sort", "")
     filter_name = filter_name if filter_name in FILTERS else OLD_FILTERS.get(filter_name, "all")
-    sort = sort if sort in SORTS else "newest"
+    sort = sort if sort in SORTS else DEFAULT_SORT
     after = request.GET.get("after", "")
     page = list_alerts(
         user_id=user_id(request),
@@ -51,6 +52,7 @@ def alert_list(request: HttpRequest) -> HttpResponse:
         "filters": [(name, label, page.counts.get(name, 0)) for name, label in FILTERS.items()],
         "sort": sort,
         "sorts": SORTS.items(),
+        "is_filtered_or_sorted": filter_name != "all" or sort != DEFAULT_SORT,
         "undo": request.session.get(UNDO, {}).get("words"),
         "pictures": find_pictures(view.alert.wine_id for view in page.views),
         "is_later": bool(after),

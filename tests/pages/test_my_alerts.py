@@ -11,7 +11,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Alert, Decision, Notification
-from alerts.selectors import FILTERS, LOG_LENGTH
+from alerts.selectors import FILTERS, LOG_LENGTH, SORTS
 from jobs.models import LoggedMessage
 from pricing.models import Offer, PriceSource
 from tests import cast
@@ -147,11 +147,18 @@ def test_a_card_of_a_wine_that_is_out_of_stock_says_so(as_alice: Client) -> None
     assert "Elsewhere Your price $150.00 Now – Out of stock" in seen
 
 
-def test_the_bar_is_as_long_as_the_distance_and_full_at_thirty_per_cent(as_alice: Client) -> None:
-    for target in ("136.00", "80.00", "160.00"):  # 15, 50 and 0 per cent below 160
-        alert(target)
-    bars = [tag for name, tag in page(as_alice).tags if name == "svg:rect" and tag["class"] == "fill"]
-    assert [bar["width"] for bar in bars] == ["100", "100", "50"]  # the first is the whole bar, green: met
+def test_alerts_at_my_price_come_first_unless_i_choose_another_order(as_alice: Client) -> None:
+    alert("170", state="fired")
+    alert("171", state="fired", snoozed_until_rise=True)
+    alert("140")
+    assert re.findall(r"Your price \$(\d+)", words(as_alice)) == ["170", "140", "171"]
+    assert re.findall(r"Your price \$(\d+)", words(as_alice, "/alerts?sort=newest")) == ["140", "171", "170"]
+
+
+def test_only_a_price_above_mine_has_a_distance(as_alice: Client) -> None:
+    alert("128")
+    alert("160", state="fired")
+    assert re.findall(r"\S+ \S+ above your price", words(as_alice)) == ["$32.00 (25%) above your price"]
 
 
 def test_others_alerts_are_not_listed(as_alice: Client) -> None:
@@ -205,7 +212,7 @@ def test_the_list_narrows_and_sorts_by_its_address(as_alice: Client) -> None:
         "paused": ["106", "105", "104"],
         "expired": ["107"],
         "deleted": ["108"],
-        "all": ["109", "107", "106", "105", "104", "103", "102", "101"],
+        "all": ["103", "109", "107", "106", "105", "104", "102", "101"],
     }
     for name, targets in shown.items():
         seen = words(as_alice, f"/alerts?show={name}")
@@ -222,12 +229,13 @@ def test_wines_are_sorted_by_the_rules_of_language(as_alice: Client) -> None:
     assert re.findall(r"Your price \$(\d+)", words(as_alice, "/alerts?sort=wine")) == ["103", "102", "101"]
 
 
-@pytest.mark.parametrize("sort", ["newest", "told", "wine"])
+@pytest.mark.parametrize("sort", SORTS)
 def test_each_alert_is_on_one_page_in_every_order(as_alice: Client, sort: str) -> None:
     bottles = [wine(str(number), name=f"Wine {number % 2}") for number in range(1, 5)]
     for number in range(60):
         notified_at = timezone.now() - timedelta(hours=number % 7) if number % 3 else None
         alert(str(number + 1), wine=bottles[number % 4], last_notified_at=notified_at)
+    Alert.objects.exclude(last_notified_at=None).update(state="fired", last_notified_price=1)
     where, seen = f"/alerts?sort={sort}", []
     for _ in range(3):
         one = page(as_alice, where)
