@@ -16,6 +16,7 @@ from typing import Any
 import requests
 from anymail.backends import postmark, resend
 from django.core.mail.backends import smtp
+from django.utils.functional import cached_property
 from urllib3.exceptions import MaxRetryError
 
 from jobs.conf import settings
@@ -23,6 +24,7 @@ from jobs.errors import AwayError, RejectedError, UnknownOutcomeError
 from jobs.lib.deadline import Deadline
 from jobs.lib.effect_slots import release_slot
 from jobs.lib.http.sessions import limit_session
+from jobs.lib.tls import trusting_context
 
 LOST_ANSWER = "The email provider did not answer after it had received the email, so it may have sent it."
 NO_ANSWER_TO_RECIPIENT = "The email provider did not answer when we named the recipient."
@@ -101,6 +103,11 @@ class SmtpBackend(smtp.EmailBackend):
         super().__init__(*args, **options)
         self._deadline = Deadline()
         self._awaits_recipient_reply = self._awaits_final_reply = False
+
+    @cached_property
+    def ssl_context(self) -> ssl.SSLContext:
+        has_own_certificate = self.ssl_certfile or self.ssl_keyfile
+        return super().ssl_context if has_own_certificate else trusting_context()
 
     @property
     def connection_class(self) -> type[smtplib.SMTP]:

@@ -1,16 +1,18 @@
 """The HTTP client ends at its deadline, says why there was no answer, and sends what it was given."""
 
 import gzip
+import os
 import socket
 import threading
 
+import certifi
 import pytest
 import requests
 
 from jobs.lib.deadline import Deadline
 from jobs.lib.http.client import LateAnswerError, NoAnswerError, TlsError, TooLongError, request
 from jobs.lib.http.sessions import limit_session
-from tests.alerts.receiver import answers, breaks_off, drips, receiving
+from tests.alerts.receiver import answers, breaks_off, drips, receiving, resolve_to
 
 
 def sends(data):
@@ -71,6 +73,42 @@ def test_an_untrusted_certificate_gets_no_request(tmp_path, monkeypatch):
         with pytest.raises(TlsError, match="certificate is not valid"):
             request("POST", receiver.url, seconds=30)
         assert not receiver.requests
+
+
+def test_a_python_without_certificates_trusts_those_of_certifi(tmp_path, monkeypatch):
+    with receiving(tmp_path, monkeypatch) as receiver:
+        authority = os.environ["SSL_CERT_FILE"]
+        monkeypatch.setattr(certifi, "where", lambda: authority)
+        monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "none"))
+        monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path / "none"))
+        assert request("POST", receiver.url, seconds=30).status == 204
+
+
+@pytest.fixture
+def silent_address():
+    """An address whose queue of connections is full, so that further attempts get no answer."""
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as server, socket.create_connection(server.getsockname()):
+        yield (socket.AF_INET, socket.SOCK_STREAM, 6, "", server.getsockname())
+
+
+def test_addresses_that_do_not_answer_do_not_hold_up_the_next(tmp_path, monkeypatch, silent_address):
+    with receiving(tmp_path, monkeypatch) as receiver:
+        addresses = [silent_address, silent_address, *socket.getaddrinfo("hooks.test", receiver.port)]
+        monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: addresses)
+        assert request("POST", receiver.url, seconds=30).status == 204
+
+
+def test_ipv4_is_tried_however_many_ipv6_addresses_come_first(tmp_path, monkeypatch):
+    with receiving(tmp_path, monkeypatch) as receiver:
+        resolve_to(monkeypatch, *["::1"] * 20, "127.0.0.1")
+        assert request("POST", receiver.url, seconds=30).status == 204
+
+
+def test_a_host_whose_only_address_does_not_answer_is_late(monkeypatch, silent_address):
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: [silent_address])
+    with pytest.raises(LateAnswerError) as caught:
+        request("POST", "http://hooks.test/", seconds=0.2)
+    assert not caught.value.may_have_happened
 
 
 @pytest.mark.parametrize("url", ["ftp://hooks.test/", "https://hooks.test:x/", "https://[::1/", "https://a b.test/"])

@@ -22,9 +22,11 @@ import urllib3
 from jobs.lib.deadline import Deadline
 from jobs.lib.http.connections import AddressCheck, PlainConnection, TlsConnection
 from jobs.lib.http.retry_after import parse_retry_after
+from jobs.lib.tls import trusting_context
 
 CONNECTIONS = {"http": PlainConnection, "https": TlsConnection}
 PRINTABLE = bytes(range(0x21, 0x7F))  # stay as they are in a URL, which may be signed
+REASON_BYTES = 100
 
 
 class NoAnswerError(Exception):
@@ -75,10 +77,11 @@ def request(
     max_bytes: int | None = None,
     check_addresses: AddressCheck | None = None,
 ) -> RemoteResponse:
-    """Returns the response, whatever its status. Uses no proxy, and the certificates that the system trusts.
+    """Returns the response, whatever its status. Uses no proxy.
 
-    The body is read only of a 200, and only with `max_bytes`, which limits its size after decompression. Raises
-    NoAnswerError, also for a body that is incomplete or too long, and what `check_addresses` raises.
+    The body is read only of a 200, and only with `max_bytes`, which limits its size after decompression. Of a
+    429, the beginning is read then, since it may say whose limit it is. Raises NoAnswerError, also for a body that is
+    incomplete or too long, and what `check_addresses` raises.
     """
     deadline, is_sent = Deadline(), False
     connection, target = _prepare(url, timeout=seconds, deadline=deadline, check_addresses=check_addresses)
@@ -101,6 +104,8 @@ def _prepare(url: str, **options: Any) -> tuple[PlainConnection, str]:
     try:
         parts = urlsplit(url)
         connection_class = CONNECTIONS[parts.scheme]
+        if parts.scheme == "https":
+            options["ssl_context"] = trusting_context()
         connection = connection_class(parts.hostname or "", parts.port or connection_class.default_port, **options)
     except (KeyError, ValueError, HTTPException):
         raise NoAnswerError("This is not a valid web address.") from None
@@ -111,6 +116,8 @@ def _read(answer: urllib3.HTTPResponse, max_bytes: int | None) -> RemoteResponse
     headers = HTTPMessage()
     for name, value in answer.headers.iteritems():
         headers[name] = value
+    if max_bytes is not None and answer.status == HTTPStatus.TOO_MANY_REQUESTS:
+        return RemoteResponse(answer.status, headers, _read_reason(answer))
     if max_bytes is None or answer.status != HTTPStatus.OK:
         return RemoteResponse(answer.status, headers)
     try:
@@ -120,6 +127,14 @@ def _read(answer: urllib3.HTTPResponse, max_bytes: int | None) -> RemoteResponse
     if len(body) > max_bytes:
         raise TooLongError(f"The answer is longer than {max_bytes:,} bytes.", beginning=body[:max_bytes])
     return RemoteResponse(answer.status, headers, body)
+
+
+def _read_reason(answer: urllib3.HTTPResponse) -> bytes:
+    """Reads the beginning of an error's body. The status counts even if that is damaged."""
+    try:
+        return _read_body(answer, REASON_BYTES)
+    except (NoAnswerError, EOFError, OSError, zlib.error, urllib3.exceptions.HTTPError):
+        return b""
 
 
 def _read_body(answer: urllib3.HTTPResponse, limit: int) -> bytes:

@@ -7,18 +7,23 @@ DNS record could lead into our own network, and a slow name server could outlast
 
 from __future__ import annotations
 
+import os
+import selectors
 import socket
 import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
-from typing import Any
+from contextlib import suppress
+from itertools import chain, zip_longest
+from typing import Any, cast
 
 from urllib3.connection import HTTPConnection, HTTPSConnection
 from urllib3.exceptions import ConnectTimeoutError, NewConnectionError
 
 from jobs.lib.deadline import Deadline
 
-MAX_ADDRESSES = 4  # addresses tried per host name, all within one time limit
+MAX_ADDRESSES = 8  # addresses tried per host name, all within one time limit
+HEAD_START = 0.25  # seconds that an address has before the next one is tried too, as in RFC 8305
 # Gets the host, the port and all IP addresses of the host. Raises an error if we must not connect.
 AddressCheck = Callable[[str, int, Sequence[str]], None]
 Addresses = list[tuple[socket.AddressFamily, Any]]  # with the argument of `connect`
@@ -74,22 +79,56 @@ def _resolve(host: str, port: int, deadline: Deadline) -> Addresses:
 
 
 def _connect(addresses: Addresses, deadline: Deadline) -> socket.socket:
-    """Connects to the first address that accepts, without resolving the host again."""
+    """Connects to the first address that accepts, without resolving the host again.
+
+    As in browsers, an address that stays silent does not hold up the others, and a slow one can still succeed.
+    """
+    untried = _alternate_families(addresses)[:MAX_ADDRESSES]
     failure = OSError("no address")
-    for family, address in addresses[:MAX_ADDRESSES]:
+    with selectors.DefaultSelector() as attempts:
         try:
-            return _connect_to(family, address, deadline)
-        except OSError as error:
-            failure = error
+            while untried or attempts.get_map():
+                remaining = deadline.remaining()
+                try:
+                    if untried:
+                        attempts.register(_begin_connecting(*untried.pop(0)), selectors.EVENT_WRITE)
+                    for attempt, _ in attempts.select(min(HEAD_START, remaining) if untried else remaining):
+                        attempts.unregister(attempt.fileobj)
+                        return _finish_connecting(cast("socket.socket", attempt.fileobj), deadline)
+                except OSError as error:
+                    failure = error
+        finally:
+            for attempt in attempts.get_map().values():
+                cast("socket.socket", attempt.fileobj).close()
     raise failure
 
 
-def _connect_to(family: socket.AddressFamily, address: Any, deadline: Deadline) -> socket.socket:
+def _alternate_families(addresses: Addresses) -> Addresses:
+    """Returns IPv6 and IPv4 addresses in turn, since a network may have lost one family altogether."""
+    by_family: dict[socket.AddressFamily, Addresses] = {}
+    for family, address in addresses:
+        by_family.setdefault(family, []).append((family, address))
+    return list(filter(None, chain.from_iterable(zip_longest(*by_family.values()))))
+
+
+def _begin_connecting(family: socket.AddressFamily, address: Any) -> socket.socket:
     sock = socket.socket(family, socket.SOCK_STREAM)
     try:
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        sock.settimeout(deadline.remaining())
-        sock.connect(address)
+        sock.settimeout(0)
+        with suppress(BlockingIOError):
+            sock.connect(address)
+    except OSError:
+        sock.close()
+        raise
+    return sock
+
+
+def _finish_connecting(sock: socket.socket, deadline: Deadline) -> socket.socket:
+    """Returns the socket of an attempt that has ended. Raises OSError if it has failed."""
+    try:
+        if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+            raise OSError(code, os.strerror(code))  # noqa: TRY301  (the handler closes the socket)
         sock.settimeout(deadline.remaining())
     except OSError:
         sock.close()

@@ -103,6 +103,7 @@ def test_an_smtp_error_is_about_the_email_the_recipient_or_the_server(
     ("text", "seconds"),
     [
         ("30", 30),
+        ("2.0", 2),
         ("0", 0),
         ("", 0),
         ("-5", 0),

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import smtplib
 import socket
-import ssl
 from collections.abc import Iterator
 from email.utils import parseaddr
 from urllib.parse import urlsplit
@@ -14,6 +13,7 @@ from django.core.mail import get_connection
 from django.db import Error, connections
 
 from jobs.lib.database import describe_error, is_unavailable
+from jobs.lib.tls import trusting_context
 from winecellar.config import email_url
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 
@@ -72,7 +72,7 @@ def _connect_to_api(url: str) -> None:
         (parts.hostname, parts.port or (443 if encrypted else 80)), timeout=seconds
     ) as connection:
         if encrypted:
-            ssl.create_default_context().wrap_socket(connection, server_hostname=parts.hostname).close()
+            trusting_context().wrap_socket(connection, server_hostname=parts.hostname).close()
 
 
 def check_replicas() -> Iterator[Finding]:
