@@ -7,6 +7,7 @@ handlers    runs tasks, and sends their signals
 messages    turns a call of a task into a message, and back
 results     builds the API's results from the rows of store.py
 api         finds the API: django.tasks, or its backport for Django 5.2
+backport    raises the errors and sends the signals of that backport on Django 6 too
 """
 
 from jobs.tasks.atomicity import atomic

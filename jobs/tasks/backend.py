@@ -11,13 +11,13 @@ from django.core.exceptions import ImproperlyConfigured
 from django.utils import timezone
 
 from jobs.messages import UNSTORABLE
-from jobs.tasks import store
+from jobs.tasks import backport, store
 from jobs.tasks.api import (
     DEFAULT_TASK_QUEUE_NAME,
     BaseTaskBackend,
+    InvalidTask,
     Task,
     TaskResult,
-    TaskResultDoesNotExist,
     TaskResultStatus,
     task_enqueued,
 )
@@ -37,6 +37,7 @@ class QueueBackend(BaseTaskBackend):
 
     def __init__(self, alias: str, params: dict[str, Any]) -> None:
         super().__init__(alias, params)
+        backport.forward_signals()
         for name, value in self.options.items():
             where = f"TASKS[{alias!r}]['OPTIONS']"
             if name not in OPTION_TYPES:
@@ -44,6 +45,12 @@ class QueueBackend(BaseTaskBackend):
             kind = OPTION_TYPES[name]
             if not isinstance(value, kind) or not value > kind():
                 raise ImproperlyConfigured(f"{where}[{name!r}] must be a positive {kind.__name__}.")
+
+    def validate_task(self, task: Task[..., Any]) -> None:
+        try:
+            super().validate_task(task)
+        except InvalidTask as error:
+            raise backport.invalid_task(*error.args) from None
 
     def enqueue(self, task: Task[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskResult[Any]:
         """Enqueues a task in the open transaction, or at once if there is none."""
@@ -67,7 +74,7 @@ class QueueBackend(BaseTaskBackend):
         """Returns a result as it is now. Raises ImportError if its task no longer exists."""
         found = None if UNSTORABLE.search(str(result_id)) else store.find(str(result_id))
         if found is None:
-            raise TaskResultDoesNotExist(result_id)
+            raise backport.result_does_not_exist(result_id)
         body, row = found
         return build_result(read_call(body), row)
 

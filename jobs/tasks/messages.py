@@ -9,8 +9,9 @@ from typing import Any, NamedTuple
 from django.utils.module_loading import import_string
 
 from jobs.messages import NewMessage, new_event_id, replace_unstorable
-from jobs.tasks.api import InvalidTask, Task, normalize_json
+from jobs.tasks.api import Task, normalize_json
 from jobs.tasks.atomicity import atomicity_of
+from jobs.tasks.backport import invalid_task
 
 
 class TaskCall(NamedTuple):
@@ -34,7 +35,7 @@ def write_call(call: TaskCall, queue: str) -> NewMessage:
     try:
         import_task(task.module_path)
     except ImportError as error:
-        raise InvalidTask(f"A worker could not find this task: {error}") from error
+        raise invalid_task(f"A worker could not find this task: {error}") from error
     args, kwargs = normalize_json(call.args), normalize_json(call.kwargs)
     if replace_unstorable([args, kwargs]) != [args, kwargs]:
         raise ValueError("Postgres cannot store NUL or half a surrogate pair in the arguments of a task.")

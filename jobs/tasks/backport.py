@@ -1,0 +1,50 @@
+"""Serves code that imports the package django-tasks on Django 6, as Wagtail does.
+
+Its `@task` asks the backend for the class, so its tasks are Django's. But it has errors and signals of its own.
+"""
+
+import sys
+from functools import cache
+from typing import Any
+
+from django.dispatch import Signal
+
+from jobs.tasks import api
+
+SIGNALS = {api.task_enqueued: "task_enqueued", api.task_started: "task_started", api.task_finished: "task_finished"}
+
+
+def invalid_task(*args: object) -> Exception:
+    """Returns an InvalidTask of both packages."""
+    return _of_both_packages(api.InvalidTask, "InvalidTaskError")(*args)
+
+
+def result_does_not_exist(result_id: str) -> Exception:
+    """Returns a TaskResultDoesNotExist of both packages."""
+    return _of_both_packages(api.TaskResultDoesNotExist, "TaskResultDoesNotExist")(result_id)
+
+
+def _of_both_packages(error: type[Exception], name_in_package: str) -> type[Exception]:
+    # Code that catches the package's errors has imported them. Later versions of it use Django's names.
+    exceptions = sys.modules.get("django_tasks.exceptions")
+    twin = getattr(exceptions, name_in_package, None) or getattr(exceptions, error.__name__, error)
+    return error if twin is error else _subclass_of(error, twin)
+
+
+@cache
+def _subclass_of(error: type[Exception], twin: type[Exception]) -> type[Exception]:
+    """Returns a class that is stored and pickled as `error`, since nobody could import it."""
+    members = {"__module__": error.__module__, "__reduce__": lambda self: (error, self.args)}
+    return type(error.__name__, (error, twin), members)
+
+
+def forward_signals() -> None:
+    for signal in SIGNALS:
+        signal.connect(_forward)
+
+
+def _forward(signal: Signal, sender: type, task_result: Any, **_: Any) -> None:
+    # Importing the package's signals here would connect its receivers, which log each task a second time.
+    twin = getattr(sys.modules.get("django_tasks.signals"), SIGNALS[signal], signal)
+    if twin is not signal:
+        twin.send_robust(sender, task_result=task_result)
