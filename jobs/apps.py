@@ -4,7 +4,7 @@ from django.apps import AppConfig
 from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS
 from django.db.backends.signals import connection_created
-from django.db.models.signals import post_migrate, pre_migrate
+from django.db.models.signals import post_migrate, post_save, pre_migrate, pre_save
 
 from jobs.conf import DEFAULTS, project, settings
 from jobs.lib import deprecation
@@ -32,10 +32,15 @@ class JobsConfig(AppConfig):
         from jobs.lib import logs, tracing
         from jobs.lib.database import allow_preparing, set_session_timeouts
         from jobs.lib.database.standby import watch_for_cancelled_waits
+        from jobs.queue import fixtures
 
         pre_migrate.connect(create_tables_without_migrations, sender=self)
         post_migrate.connect(empty_after_flush, sender=self)
         post_migrate.connect(sync_after_migrate, sender=self)
+        pre_save.connect(fixtures.make_room_for_subscription, sender="jobs.Subscription")
+        post_save.connect(fixtures.complete_subscription, sender="jobs.Subscription")
+        post_save.connect(fixtures.advance_sequence, sender="jobs.LoggedMessage")
+        post_save.connect(fixtures.advance_sequence, sender="jobs.Delivery")
         setting_changed.connect(forget_routes_of_tasks)
         connection_created.connect(set_session_timeouts)
         connection_created.connect(allow_preparing)

@@ -242,6 +242,7 @@ class AuditEntry(models.Model):
     class Meta:
         managed = False
         db_table = "jobs_audit"
+        select_on_save = True  # or `loaddata` would first try an UPDATE
         ordering = ("-id",)
         verbose_name_plural = "audit entries"
 

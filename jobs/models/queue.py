@@ -191,6 +191,13 @@ class ProcessedMessage(models.Model):
         return f"{self.consumer_name} {self.event_id}"
 
 
+class NoRowsManager(models.Manager["Journey"]):
+    """Answers code that reads all models, such as `dumpdata`, without asking the database."""
+
+    def get_queryset(self) -> models.QuerySet["Journey"]:
+        return super().get_queryset().none()
+
+
 class Journey(models.Model):
     """The history of an event. It has no table: the admin page and the permission “can view journey” need a model."""
 
@@ -198,8 +205,11 @@ class Journey(models.Model):
 
     event_id = models.TextField(primary_key=True)
 
+    objects = NoRowsManager()
+
     class Meta:
         managed = False
+        base_manager_name = "objects"  # for `dumpdata --all`
         default_permissions = ("view",)
         verbose_name = verbose_name_plural = "event history"
 

@@ -47,6 +47,8 @@ EXEMPT = {
     "command prometheus_rules": "only reads",
     "command migrate": "Django's, each migration in its transaction; with a limit for locks (tests/deployment)",
     "command makemigrations": "writes files only",
+    "command dumpdata": "only reads",
+    "command loaddata": "Django's, in one transaction (tests/deployment/test_dumpdata.py)",
     "command make_roles": "says all of it each time, in one transaction (tests/deployment/test_roles.py)",
     "command list_feed_keys": "only reads",
     "command list_signing_secrets": "only reads",

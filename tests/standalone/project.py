@@ -88,10 +88,16 @@ def new_project(folder: Path, *, database: str, extras: Iterable[str] = ()) -> I
     project = Project(folder / "shop", {**environment, "PYTHONPATH": str(folder / "libraries")})
     project.folder.mkdir()
     project.python("-m", "django", "startproject", "shop", ".")
+    with empty_database(database):
+        yield project
+
+
+@contextmanager
+def empty_database(name: str) -> Iterator[None]:
     with psycopg.connect(databases.url("postgres"), autocommit=True) as session:
-        session.execute(f"DROP DATABASE IF EXISTS {database} WITH (FORCE)")
-        session.execute(f"CREATE DATABASE {database}")
+        session.execute(f"DROP DATABASE IF EXISTS {name} WITH (FORCE)")
+        session.execute(f"CREATE DATABASE {name}")
         try:
-            yield project
+            yield
         finally:
-            session.execute(f"DROP DATABASE {database} WITH (FORCE)")
+            session.execute(f"DROP DATABASE {name} WITH (FORCE)")

@@ -1,11 +1,14 @@
 """Django's own commands work in a project that uses the queue for its tasks."""
 
+import re
+from functools import partial
+
 import django
 import psycopg
 import pytest
 
 from tests import databases
-from tests.standalone.project import new_project
+from tests.standalone.project import empty_database, new_project
 
 SETTINGS = """
 INSTALLED_APPS += ["jobs", "orders"]
@@ -56,6 +59,17 @@ class DisableMigrations:
 MIGRATION_MODULES = DisableMigrations()
 """,
 }
+SOURCE = """
+from shop.settings import *
+DATABASES["default"]["NAME"] = "commands_source"
+TASKS["default"]["OPTIONS"] = {"MAX_ATTEMPTS": 1}
+"""
+COPY = """
+from shop.settings import *
+DATABASES["default"]["NAME"] = "commands_copy"
+TASKS["default"]["QUEUES"] = ["added", "default"]
+TASKS["default"]["OPTIONS"] = {"THREADS": 1}
+"""
 
 
 @pytest.fixture(scope="module")
@@ -83,3 +97,27 @@ def test_tests_without_migrations_run_tasks(project, way):
     project.write(f"shop/{way}.py", f"from shop.settings import *\n{WITHOUT_MIGRATIONS[way]}")
     output = project.manage("test", "orders", "--no-input", f"--settings=shop.{way}")
     assert "Ran 4 tests" in output
+
+
+def test_a_dump_loads_into_a_new_database_whose_subscriptions_have_other_ids(project):
+    project.write("shop/source.py", SOURCE)
+    project.write("shop/copied.py", COPY)
+    with empty_database("commands_source"), empty_database("commands_copy"):
+        source = partial(project.manage, DJANGO_SETTINGS_MODULE="shop.source")
+        source("migrate")
+        source("shell", "-c", "from orders.tasks import *; greet.enqueue()")  # becomes a dead letter
+        source("run_worker", "--until-empty")
+        source("dead_letters", "discard", "--error=TypeError", "--by=alice", "--note=No name")
+        source("shell", "-c", "from orders.tasks import *; greet.enqueue('dump')")
+        source("dumpdata", "--output=dump.json")
+
+        copy = partial(project.manage, DJANGO_SETTINGS_MODULE="shop.copied")
+        copy("migrate")
+        copy("loaddata", "dump.json")
+        copy("shell", "-c", "from orders.tasks import *; greet.enqueue('copy')")
+        output = copy("run_worker", "--until-empty")
+        assert re.findall(r"Hello, (\w+)", output) == ["migration", "dump", "copy"]
+        with psycopg.connect(databases.url("commands_copy")) as session:
+            assert session.execute("SELECT note FROM jobs_audit").fetchall() == [("No name",)]
+            assert session.execute("SELECT letters, waiting FROM jobs_deadletter_tally").fetchall() == [(1, 0)]
+            assert session.execute("SELECT FROM jobs_subscription WHERE name = 'tasks-added'").rowcount == 1
