@@ -1,6 +1,6 @@
 """Decides how alike the names of two wines are. Vintages, sizes and prices are the caller's business. Pure.
 
-Every word that tells wines apart must be on both sides. Places, grapes and the like may be missing on one side if the
+Every word that tells wines apart must be on both sides. A place, tier or the like may be missing on one side if the
 rest names the wine by itself, but must never conflict.
 
 Above each rule are two titles that it is for, with their verdict. “by” gives the field for the producer, and “in” the
@@ -19,16 +19,15 @@ from pricing.names.vocabulary import PLACES, Place
 from pricing.names.wine_names import WineName, Words
 
 MIN_MISSPELLED = 5  # letters of a word that may be a misspelling of another
-MAX_RESPELLED = 3  # words on both sides together: one for another, or one for two
 MIN_SURELY_MISSPELLED = 9  # shorter names often differ by one letter: Lafite and Lafitte
 # Sparkling and fortified wines are dry unless they say otherwise, and most are called Réserve.
 USUAL_SWEETNESS = frozenset({"brut", "dry"})
-DRIER = frozenset({"extra brut", "brut nature"})
 SWEET_TIERS = frozenset({"kabinett", "Spätlese", "Auslese"})  # unless they are called dry
 HARMLESS = frozenset({"cuvée", "vintage"})
 OWN_RANGES = frozenset({"organic", "classico"})  # optional words that often name a second range of a producer
 # Many producers make wine from the same vineyards there.
 SHARED_VINEYARDS = frozenset({"Burgundy", "Piedmont", "Germany", "Alsace", "Austria"})
+GERMAN_GRAPES = frozenset({"Riesling", "Grüner Veltliner", "Silvaner"})
 
 
 class Likeness(IntEnum):
@@ -56,8 +55,6 @@ def compare(one: WineName, other: WineName) -> Likeness:
     return min(
         spelling,
         _compare_identity(one, other, is_misspelled=bool(only_in_one)),
-        _compare_producers(one, other, has_cuvee=has_cuvee),
-        _compare_producers(other, one, has_cuvee=has_cuvee),
         _compare_details(one, other, has_cuvee=has_cuvee),
         _compare_details(other, one, has_cuvee=has_cuvee),
     )
@@ -150,37 +147,21 @@ def _unexplained(one: WineName, other: WineName) -> Words:
 
 
 def _compare_spelling(missing: Words, extra: Words) -> Likeness:
-    """Compares the words that only one side has: they may be misspelled, or written as one."""
-    if len(missing) == len(extra) == 1:
-        return _compare_word(*missing, *extra)
-    # LIKELY: “Ridge Monte Bello” / “Ridge Montebello”
-    if len(missing) + len(extra) == MAX_RESPELLED and _are_written_as_one(missing, extra):
-        return Likeness.LIKELY
-    # DIFFERENT: “Ridge Monte Bello” / “Ridge Pagani Ranch”
-    return Likeness.DIFFERENT
-
-
-def _are_written_as_one(missing: Words, extra: Words) -> bool:
-    [whole], (first, second) = sorted((missing, extra), key=len)
-    return whole in (first + second, second + first)
-
-
-def _compare_word(one: str, other: str) -> Likeness:
-    length = min(len(one), len(other))
+    """Compares the words that only one side has: one of them may be misspelled."""
+    if len(missing) != 1 or len(extra) != 1:
+        return Likeness.DIFFERENT
+    shorter, longer = sorted((*missing, *extra), key=len)
     # DIFFERENT: “Torres Sol” / “Torres Sal”
-    if length < MIN_MISSPELLED:
+    if len(shorter) < MIN_MISSPELLED:
         return Likeness.DIFFERENT
     # LIKELY: “Weil Kiedrich Gräfenberg” / “Weil Kiedricher Gräfenberg”
-    if f"{min(one, other)}er" == max(one, other):
+    if f"{shorter}er" == longer:
         return Likeness.LIKELY
-    # DIFFERENT: “Lanson Lot 10541” / “Lanson Lot 10542”
-    if not (one + other).isalpha():
-        return Likeness.DIFFERENT
     # DIFFERENT: “Antinori Solaia” / “Antinori Tignanello”
-    if OSA.distance(one, other) > 1:
+    if OSA.distance(shorter, longer) > 1:
         return Likeness.DIFFERENT
     # LIKELY: “Antinori Tignanello” / “Antinori Tignanelo”
-    if length >= MIN_SURELY_MISSPELLED:
+    if len(shorter) >= MIN_SURELY_MISSPELLED:
         return Likeness.LIKELY
     # DOUBTFUL: “Château Montrose” / “Château Montroze”
     return Likeness.DOUBTFUL
@@ -193,15 +174,12 @@ def _compare_extra_words(words: Words, *, longer: WineName, shorter: WineName) -
     if not shared - longer.common:
         return Likeness.DIFFERENT
     are_minor = all(_is_often_left_out(word, longer, shorter) for word in words)
-    # In the next three, each name has something that the other lacks.
+    # In the next two, each name has something that the other lacks.
     # DIFFERENT: “Gaja Sperss” / “Gaja Barbaresco”
-    if not are_minor and any(PLACES[place].kind in ("appellation", "cru") for place in shorter.places - longer.origins):
+    if not are_minor and _has_appellation(shorter.places - longer.origins):
         return Likeness.DIFFERENT
     # DIFFERENT: “Muga Torre” / “Muga Crianza”
     if (longer.tiers ^ shorter.tiers) - {"reserva"}:
-        return Likeness.DIFFERENT
-    # DIFFERENT: “Raveneau Chablis Forêt” / “Raveneau Chablis Grand Cru”
-    if shorter.classes - longer.classes:
         return Likeness.DIFFERENT
     # RELATED: “Penfolds Grange” / “Penfolds”
     if not are_minor:
@@ -214,23 +192,27 @@ def _compare_extra_words(words: Words, *, longer: WineName, shorter: WineName) -
     return Likeness.DOUBTFUL
 
 
+def _has_appellation(places: Words) -> bool:
+    return any(PLACES[place].kind in ("appellation", "cru") for place in places)
+
+
 def _is_often_left_out(word: str, longer: WineName, shorter: WineName) -> bool:
     # DOUBTFUL: “Ornellaia Grand Vin” / “Ornellaia”
     if word in longer.common or word.isdigit():
         return True
-    # The village of a German vineyard.
+    # The village of a German or Austrian vineyard.
     # DOUBTFUL: “Prüm Wehlener Sonnenuhr Riesling” / “Prüm Sonnenuhr Riesling”
-    return word.endswith("er") and "Riesling" in longer.grapes and bool(shorter.own_words - shorter.common)
+    return word.endswith("er") and bool(longer.grapes & GERMAN_GRAPES) and bool(shorter.own_words - shorter.common)
 
 
 def _has_cuvee(one: WineName, other: WineName) -> bool:
     """Returns whether the wine has a name besides its producer's, such as that of a vineyard."""
     words, producer = one.words | other.words, one.producer | other.producer
-    # LIKELY: “Sperss Barolo” by “Gaja” / “Gaja Sperss Nebbiolo”
+    # LIKELY: “Sperss Barolo” by “Gaja” / “Gaja Sperss Rosso”
     if producer & one.spellings & other.spellings:
         return bool(words - producer)
-    # LIKELY: “Gaja Barolo Sperss” / “Gaja Nebbiolo Sperss”
-    return max(one.groups, other.groups) > 1 or len(words) > 2
+    # LIKELY: “Gaja Barolo Sperss” / “Gaja Sperss Rosso”
+    return len(words) > 2 or (len(words) == 2 and max(one.groups, other.groups) > 1)
 
 
 def _compare_identity(one: WineName, other: WineName, *, is_misspelled: bool) -> Likeness:
@@ -242,16 +224,13 @@ def _compare_identity(one: WineName, other: WineName, *, is_misspelled: bool) ->
     # DIFFERENT: “10 Year Old Tawny Port” / “Tawny Port 10 Years”
     if any(name.places or name.tiers or name.classes or name.style for name in (one, other)):
         names = frozenset(word for word in names if not word.isdigit())
+    # DIFFERENT: “Barolo Riserva” / “Barolo Riserva DOCG”
     if not names and not is_misspelled:
-        # LIKELY: “Château Haut Mont” / “Haut Mont”
-        if len(shared) > 1 and (one.estates or other.estates):
-            return Likeness.LIKELY
-        # DIFFERENT: “Barolo Riserva” / “Barolo Riserva DOCG”
         return Likeness.DIFFERENT
     # DOUBTFUL: “Meursault Premier Cru Perrières” / “Meursault 1er Cru Les Perrières”
     if _is_only_a_vineyard(one, other):
         return Likeness.DOUBTFUL
-    # LIKELY: “Château Margaux” / “Margaux”
+    # LIKELY: “Château Margaux” in “Red wine” / “Margaux”
     if not (words and other_words):
         return Likeness.LIKELY
     # DOUBTFUL: “Château de Chevalier” / “Domaine de Chevalier”
@@ -268,41 +247,54 @@ def _is_only_a_vineyard(one: WineName, other: WineName) -> bool:
 
 
 def _shares_vineyards(name: WineName) -> bool:
-    return _is_from(name, SHARED_VINEYARDS) or "Riesling" in name.grapes
+    return _is_from(name, SHARED_VINEYARDS) or bool(name.grapes & GERMAN_GRAPES)
 
 
 def _is_from(name: WineName, regions: Set[str]) -> bool:
     return any(not regions.isdisjoint((place, *PLACES[place].within)) for place in name.origins)
 
 
-def _compare_producers(one: WineName, other: WineName, *, has_cuvee: bool) -> Likeness:
-    """Weighs the parts of the first producer's name that the other side lacks."""
-    is_one_word = len(one.words) == 1 and not (one.places or one.grapes or one.tiers)
-    # A second wine may be called by a part of its estate's name.
-    # DOUBTFUL: “Brane” by “Brane Cantenac” / “Brane Cantenac”
-    if is_one_word and one.words < one.producer <= other.words:
+def _weigh_second_wine(one: WineName, other: WineName) -> Likeness:
+    """Looks for signs that the first name is a lesser wine of the other's estate, without a word of its own."""
+    # DOUBTFUL: “Ségla Margaux” by “Rauzan-Ségla” / “Rauzan-Ségla Margaux”
+    if one.words < one.producer <= other.words and _may_be_second_wine(one):
         return Likeness.DOUBTFUL
-    return min(_weigh_producer(one, other), _weigh_given_names(one, other, has_cuvee=has_cuvee))
+    beginning, ending = one.sequence[: len(other.sequence)], one.sequence[len(other.sequence) :]
+    if not (beginning and ending) or beginning != other.sequence or _is_producer_again(ending, one):
+        return Likeness.SAME
+    # RELATED: “Château Rauzan-Ségla Ségla” / “Château Rauzan-Ségla”
+    if set(ending) < other.words:
+        return Likeness.RELATED
+    # It is called after the owner of the estate.
+    # DOUBTFUL: “Château Musar Hochar” / “Château Musar” by “Gaston Hochar”
+    if "château" in other.estates and set(ending) <= other.producer - other.words:
+        return Likeness.DOUBTFUL
+    return Likeness.SAME
+
+
+def _may_be_second_wine(name: WineName) -> bool:
+    """Other wines are often listed with a part of their producer's name: “Catena Malbec” by Catena Zapata."""
+    is_plain = not (name.grapes or name.tiers) and (not name.places or _is_from(name, {"Bordeaux"}))
+    return is_plain and (len(name.words) == 1 or name.is_second_wine)
+
+
+def _is_producer_again(ending: tuple[str, ...], name: WineName) -> bool:
+    if name.producer:
+        return name.producer <= set(ending)
+    return len(ending) > 1 and name.sequence[: len(ending)] == ending
 
 
 def _weigh_producer(one: WineName, other: WineName) -> Likeness:
+    """Weighs the parts of the first producer's name that the other side lacks."""
     missing = one.producer - other.spellings
     if not missing:
         return Likeness.SAME
-    names = one.words - one.common
     is_shortened = missing != one.producer
     # DOUBTFUL: “Malbec” by “Catena Zapata” / “Catena Malbec”
-    if is_shortened and not names:
+    if is_shortened and not one.words - one.common:
         return Likeness.DOUBTFUL
-    # LIKELY: “Barolo Bussia” by “Poderi Colla Cavalli” / “Colla Barolo Bussia”
-    if is_shortened:
-        return Likeness.LIKELY
-    # The field names the owner of the estate.
-    # LIKELY: “Prunotto Barolo Bussia” by “Antinori” / “Prunotto Barolo Bussia”
-    if other.producer or (len(names) > 1 and one.groups > 1):
-        return Likeness.LIKELY
     # DOUBTFUL: “Barolo Cannubi” by “Damilano” / “Barolo Cannubi”
-    if _shares_vineyards(one) or _shares_vineyards(other):
+    if not (is_shortened or other.producer) and (_shares_vineyards(one) or _shares_vineyards(other)):
         return Likeness.DOUBTFUL
     # LIKELY: “Tignanello” by “Antinori” / “Tignanello”
     return Likeness.LIKELY
@@ -329,38 +321,42 @@ def _compare_details(one: WineName, other: WineName, *, has_cuvee: bool) -> Like
     """Weighs each detail of the first name that the other one lacks."""
     # Nobody lists a wine by its producer alone, so such a name is complete: “Guigal La Mouline”, “Château Montrose”.
     is_bare = not (other.places or other.grapes or other.tiers or other.title_colours or "cuvée" in other.optional)
-    is_named = has_cuvee or is_bare
+    is_named = has_cuvee or (is_bare and (len(other.words) > 1 or "château" in one.estates | other.estates))
     is_blend = bool({one.style, other.style} & {"sparkling", "fortified"})
     places = one.places - other.origins - other.producer_places
     return min(
-        *(_weigh_place(PLACES[place], other, has_cuvee=has_cuvee, is_named=is_named) for place in places),
-        _weigh_grapes(one, other, is_named=is_named, is_blend=is_blend),
+        *(_weigh_place(PLACES[place], one, other, has_cuvee=has_cuvee, is_named=is_named) for place in places),
+        _weigh_second_wine(one, other),
+        _weigh_producer(one, other),
+        _weigh_given_names(one, other, has_cuvee=has_cuvee),
+        _weigh_grapes(one, other, is_named=is_named),
         _weigh_tiers(one, other, is_named=is_named, is_blend=is_blend),
         _weigh_classes(one, other, has_cuvee=has_cuvee, is_bare=is_bare, is_blend=is_blend),
-        _weigh_sweetness(one, other, is_blend=is_blend),
+        _weigh_sweetness(one, other, is_named=is_named, is_blend=is_blend),
         _weigh_optional_words(one, other, is_named=is_named),
         _weigh_colour(one, other),
-        _weigh_bubbles(one, other),
+        _weigh_style(one, other),
     )
 
 
-def _weigh_place(place: Place, other: WineName, *, has_cuvee: bool, is_named: bool) -> Likeness:
-    # SAME: “Catena Malbec Argentina” / “Catena Malbec”
-    if place.kind == "country":
-        return Likeness.SAME
-    # The other one is more precise, and is weighed in its turn.
-    # SAME: “Château Montrose Bordeaux” in “Saint-Estèphe” / “Château Montrose Saint-Estèphe”
-    if any(place.name in PLACES[name].within for name in other.places):
-        return Likeness.SAME
+def _weigh_place(place: Place, one: WineName, other: WineName, *, has_cuvee: bool, is_named: bool) -> Likeness:
     # LIKELY: “Catena Malbec Mendoza” / “Catena Malbec”
-    if place.kind == "region" and (other.places or other.grapes):
+    if place.kind == "region" and other.grapes:
         return Likeness.LIKELY
     # SAME: “Tignanello Toscana” / “Tignanello”
-    if place.kind == "region":
+    if place.kind in ("region", "country"):
         return Likeness.SAME
     # DIFFERENT: “Ruffino Chianti Classico” / “Ruffino Chianti”
     if not has_cuvee and any(name in place.within and PLACES[name].kind != "region" for name in other.places):
         return Likeness.DIFFERENT
+    # The other one has a larger place or a grape instead.
+    # DOUBTFUL: “Altare Barolo Arborina” / “Altare Langhe Arborina”
+    if other.places & set(place.within[:-1]) or other.grapes - one.grapes:
+        return Likeness.DOUBTFUL
+    # An estate makes several wines, and its best one often has its name.
+    # DOUBTFUL: “Antinori Chianti Classico Tenuta Tignanello” / “Tignanello” by “Antinori”
+    if one.estates - other.estates - {"château"}:
+        return Likeness.DOUBTFUL
     # LIKELY: “Guigal Côte-Rôtie La Mouline” / “Guigal La Mouline”
     if is_named:
         return Likeness.LIKELY
@@ -368,34 +364,39 @@ def _weigh_place(place: Place, other: WineName, *, has_cuvee: bool, is_named: bo
     return Likeness.DOUBTFUL
 
 
-def _weigh_grapes(one: WineName, other: WineName, *, is_named: bool, is_blend: bool) -> Likeness:
+def _weigh_grapes(one: WineName, other: WineName, *, is_named: bool) -> Likeness:
     if other.grapes or not one.grapes:
         return Likeness.SAME
-    usual = {grape for place in other.places for grape in PLACES[place].grapes}
+    usual = _usual_grapes(other.places)
     # DIFFERENT: “Vietti Barbera” / “Vietti Barolo”
     if usual and not usual & one.grapes and not other.places & one.places:
         return Likeness.DIFFERENT
-    # LIKELY: “Penfolds Grange Shiraz” / “Penfolds Grange”
-    if is_named:
-        return Likeness.LIKELY
-    # LIKELY: “Lustau Sherry Palomino” / “Lustau Sherry”
-    if is_blend:
-        return Likeness.LIKELY
     # LIKELY: “Vietti Barolo Nebbiolo” / “Vietti Barolo”
     if one.grapes <= usual:
         return Likeness.LIKELY
-    # DOUBTFUL: “Catena Mendoza Malbec” / “Catena Mendoza”
+    # A range has a wine of each grape, and perhaps a blend.
+    # DOUBTFUL: “Kanonkop Kadette Pinotage” / “Kanonkop Kadette”
+    if len(one.grapes) == 1 and not one.grapes <= _usual_grapes(one.origins | other.origins):
+        return Likeness.DOUBTFUL
+    # LIKELY: “Yalumba The Caley Cabernet Shiraz” / “Yalumba The Caley”
+    if is_named:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Lodger Cabernet Merlot” / “Lodger”
     return Likeness.DOUBTFUL
+
+
+def _usual_grapes(places: Words) -> set[str]:
+    return {grape for place in places for grape in PLACES[place].grapes}
 
 
 def _weigh_tiers(one: WineName, other: WineName, *, is_named: bool, is_blend: bool) -> Likeness:
     missing = one.tiers - other.tiers
     if not missing:
         return Likeness.SAME
-    # LIKELY: “Pol Roger Brut Réserve” / “Pol Roger Brut”
-    if is_blend and missing == {"reserva"}:
+    # LIKELY: “Pol Roger Champagne Brut Réserve” / “Pol Roger Brut”
+    if missing == {"reserva"} and is_blend and (is_named or "Champagne" in one.origins | other.origins):
         return Likeness.LIKELY
-    # DOUBTFUL: “Viña Ardanza Reserva” / “Viña Ardanza”
+    # DOUBTFUL: “Masi Costasera Riserva” / “Masi Costasera”
     if is_named:
         return Likeness.DOUBTFUL
     # RELATED: “Muga Rioja Reserva” / “Muga Rioja”
@@ -410,36 +411,36 @@ def _weigh_classes(one: WineName, other: WineName, *, has_cuvee: bool, is_bare: 
     if _is_from(one, {"Bordeaux"}):
         return Likeness.SAME
     # LIKELY: “Raveneau Chablis Premier Cru Butteaux” / “Raveneau Chablis Butteaux”
-    if has_cuvee:
+    if has_cuvee and one.style != "sparkling":
         return Likeness.LIKELY
-    # LIKELY: “Château Talbot Grand Cru” / “Château Talbot”
-    if is_bare and not one.places:
-        return Likeness.LIKELY
-    # LIKELY: “Jacquesson 745 Champagne Grand Cru” / “Jacquesson 745 Champagne”
-    if is_blend and any(map(str.isdigit, one.words)):
+    # LIKELY: “Ornellaia Bolgheri Superiore” / “Ornellaia”
+    if is_bare and not is_blend and not _has_appellation(one.places):
         return Likeness.LIKELY
     # DOUBTFUL: “Domaine Raveneau Chablis Premier Cru” / “Domaine Raveneau Chablis”
     return Likeness.DOUBTFUL
 
 
-def _weigh_sweetness(one: WineName, other: WineName, *, is_blend: bool) -> Likeness:
+def _weigh_sweetness(one: WineName, other: WineName, *, is_named: bool, is_blend: bool) -> Likeness:
     missing = one.sweetness - other.sweetness
     if not missing:
         return Likeness.SAME
     # SAME: “Bollinger Champagne Brut” / “Bollinger Champagne”
     if is_blend and missing <= USUAL_SWEETNESS:
         return Likeness.SAME
-    # DOUBTFUL: “Dönnhoff Riesling Spätlese Trocken” / “Dönnhoff Riesling Spätlese”
+    # DOUBTFUL: “Prüm Wehlener Sonnenuhr Spätlese Trocken” / “Prüm Wehlener Sonnenuhr Spätlese”
     if one.tiers & SWEET_TIERS:
         return Likeness.DOUBTFUL
-    # LIKELY: “Dönnhoff Riesling Trocken” / “Dönnhoff Riesling”
-    if missing <= USUAL_SWEETNESS | DRIER:
+    # LIKELY: “Huet Vouvray Le Haut-Lieu Sec” / “Huet Vouvray Le Haut-Lieu”
+    if is_named and missing <= USUAL_SWEETNESS | {"extra brut"}:
         return Likeness.LIKELY
     # DOUBTFUL: “Huet Vouvray Demi-Sec” / “Huet Vouvray”
     return Likeness.DOUBTFUL
 
 
 def _weigh_optional_words(one: WineName, other: WineName, *, is_named: bool) -> Likeness:
+    # DOUBTFUL: “Deutz Brut Vintage” / “Deutz Brut”
+    if "vintage" in one.optional - other.optional and not other.has_year:
+        return Likeness.DOUBTFUL
     missing = one.optional - other.optional - HARMLESS
     if not missing:
         return Likeness.SAME
@@ -450,34 +451,41 @@ def _weigh_optional_words(one: WineName, other: WineName, *, is_named: bool) -> 
     # DOUBTFUL: “Cono Sur Organic Pinot Noir” / “Cono Sur Pinot Noir”
     if missing & OWN_RANGES and not is_named:
         return Likeness.DOUBTFUL
+    # DOUBTFUL: “Artesa Estate Pinot Noir” / “Artesa Carneros Pinot Noir”
+    if "estate" in missing and other.places - one.places and not is_named:
+        return Likeness.DOUBTFUL
     # LIKELY: “Masi Costasera Classico” / “Masi Costasera”
     return Likeness.LIKELY
 
 
 def _weigh_colour(one: WineName, other: WineName) -> Likeness:
+    # RELATED: “Meiomi Pinot Noir Rosé” in “Red wine” / “Meiomi Pinot Noir” in “Red wine”
+    if one.title_colours - other.title_colours - {other.colour or "red"}:
+        return Likeness.RELATED
     if other.colour or not one.colour:
         return Likeness.SAME
-    # SAME: “Château Musar Rouge” / “Château Musar”
-    if one.colour == "red":
-        return Likeness.SAME
     # SAME: “Château Coutet” in “White wine” / “Château Coutet” in “Dessert wine”
-    if other.style == "sweet":
+    if other.style:
         return Likeness.SAME
-    # RELATED: “Château Musar Blanc” / “Château Musar”
-    if one.title_colours:
-        return Likeness.RELATED
-    # LIKELY: “Cervaro della Sala” in “White wine” / “Cervaro della Sala”
-    if one.colour == "white":
-        return Likeness.LIKELY
     # DOUBTFUL: “Château Musar” in “Rosé wine” / “Château Musar”
-    return Likeness.DOUBTFUL
+    if one.colour == "rose":
+        return Likeness.DOUBTFUL
+    # LIKELY: “Château Musar” in “Red wine” / “Château Musar”
+    return Likeness.LIKELY
 
 
-def _weigh_bubbles(one: WineName, other: WineName) -> Likeness:
-    if other.style or one.style != "sparkling":
+def _weigh_style(one: WineName, other: WineName) -> Likeness:
+    # DOUBTFUL: “Zonin Prosecco Frizzante” / “Zonin Prosecco”
+    if "frizzante" in one.spellings - other.spellings:
+        return Likeness.DOUBTFUL
+    if one.style not in ("sparkling", "fortified") or other.style:
         return Likeness.SAME
     # DIFFERENT: “Jacob's Creek Sparkling Chardonnay” / “Jacob's Creek Chardonnay” in “White wine”
     if other.stated_colour and other.grapes:
         return Likeness.DIFFERENT
-    # LIKELY: “Dom Pérignon” in “Sparkling wine” / “Dom Pérignon” in “White wine”
-    return Likeness.LIKELY
+    # Hardly any such wine is still.
+    # LIKELY: “Bollinger La Grande Année” in “Champagne” / “Bollinger La Grande Année” in “White wine”
+    if ("Champagne" in one.origins or "blanc de blancs" in one.tiers) and not other.grapes:
+        return Likeness.LIKELY
+    # DOUBTFUL: “Quinta do Noval Port” / “Quinta do Noval”
+    return Likeness.DOUBTFUL

@@ -10,7 +10,6 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from operator import attrgetter
 from typing import Literal, NamedTuple, Protocol
 
 from pricing import labels
@@ -71,7 +70,8 @@ class Description:
 
     @cached_property
     def name(self) -> WineName:
-        return read_wine(self.clean_title, producer=self.producer, category=self.category)
+        has_year = bool(self.vintage and self.vintage.year)
+        return read_wine(self.clean_title, producer=self.producer, category=self.category, has_year=has_year)
 
     @cached_property
     def keys(self) -> Keys:
@@ -184,6 +184,19 @@ def find_wine(product: SoughtWine, candidates: Iterable[KnownWine]) -> FoundWine
     return FoundWine(doubtful=tuple(doubtful), family=family)
 
 
+def fits_several_colours(product: SoughtWine, wines: Iterable[KnownWine]) -> bool:
+    """Returns whether a product has no colour, and would be one or another of these wines if it had theirs."""
+    name = product.description.name
+    if name.colour or name.style:
+        return False
+    colours = set()
+    for known in (description.name for wine in wines for description in wine.descriptions):
+        coloured = name._replace(colour=known.colour, title_colours=known.title_colours)
+        if known.colour and compare(coloured, known) >= Likeness.LIKELY:
+            colours.add(known.colour)
+    return len(colours) > 1
+
+
 def is_still_same_wine(product: SoughtWine, before: SoughtWine, wine: KnownWine, *, by_person: bool = False) -> bool:
     """Returns whether a listing keeps its wine after its shop has changed the title or other details.
 
@@ -254,10 +267,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
     likeness, code = max(found), _shared_code(described, wine)
     if (likeness < Likeness.RELATED and not code) or _is_contradicted(wine, found):
         return _Rating(Likeness.DIFFERENT)
-    others_of_shop = (name for source_id, name in wine.shop_names.items() if source_id != product.source_id)
-    if any(_have_other_lwins(described, each) for each in wine.descriptions) or not all(
-        _are_named_alike(described.name, name) for name in others_of_shop
-    ):
+    if any(_have_other_lwins(described, each) for each in wine.descriptions):
         return _Rating(Likeness.DIFFERENT)
     if code and not all(_is_other_cuvee(described.name, each.name) for each in wine.descriptions):
         likeness = max(likeness, Likeness.LIKELY)
@@ -266,6 +276,8 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
         likeness = Likeness.DOUBTFUL
     elif factor and factor > _max_price_factor(product, likeness, has_code=bool(code)):
         likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
+    if _has_other_name_in_shop(product, wine):
+        likeness = Likeness.DOUBTFUL if max(found) is Likeness.SAME else Likeness.DIFFERENT
     is_plain = split_title(own.title)[0] == NO_TERMS
     return _Rating(likeness, not wine.is_retired, code, is_plain, factor is not None and factor <= MAX_PRICE_FACTOR)
 
@@ -321,10 +333,11 @@ def _is_other_cuvee(one: WineName, other: WineName) -> bool:
     return bool((missing or extra) and one.words and other.words and is_second_wine)
 
 
-def _are_named_alike(one: WineName, other: WineName) -> bool:
-    """Returns whether two products of one shop differ only in packaging, punctuation and the order of words."""
-    details = attrgetter("words", "given_names", "places", "grapes", "tiers", "classes", "sweetness", "optional")
-    return details(one) == details(other) and not contradict(one, other)
+def _has_other_name_in_shop(product: SoughtWine, wine: KnownWine) -> bool:
+    """Returns whether the shop sells the wine under other words. Packaging, punctuation and order do not count."""
+    name = product.description.name
+    others = (other for source_id, other in wine.shop_names.items() if source_id != product.source_id)
+    return any(other.spellings != name.spellings or contradict(name, other) for other in others)
 
 
 def _price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float | None:

@@ -24,6 +24,8 @@ _AS_WORDS = frozenset(
 )
 _MAY_BE_NAMES = frozenset({WordKind.PLACE, *GRAPES})
 _SILENT = frozenset({WordKind.FILLER, WordKind.PARTICLE, WordKind.WINE})
+_SPARKLING = frozenset({"brut", "extra brut", "brut nature"})
+_FORTIFIED = frozenset({"tawny", "LBV", "crusted", "fino", "manzanilla", "amontillado", "oloroso", "palo cortado"})
 _AND = frozenset({"e", "y", "et", "and", "und"})
 _AGE = frozenset({"year", "yr", "yo", "old", "yrs", "ans", "ano", "anni", "jahre", "ar", "vuotta"})
 _INITIALS = re.compile(r"(?<![\w'’`´.])(?:[^\W\d_]\.\s?)+[^\W\d_](?:\.|(?![\w'’`´]))")
@@ -47,6 +49,7 @@ class WineName(NamedTuple):
     """What a name, its producer and its category say about a wine. Words are spelled alike; unknown facts are empty."""
 
     words: Words  # of the title, that tell wines apart
+    sequence: tuple[str, ...]  # the same in their order, with repeats
     producer: Words  # such words in the field for the producer
     common: Words  # those of both that many producers use
     given_names: Words  # and initials
@@ -66,6 +69,7 @@ class WineName(NamedTuple):
     style: str  # sparkling, fortified or sweet
     groups: int  # how often the title's words begin anew after a place, grape or separator
     is_second_wine: bool  # named like “Echo de Lynch-Bages”
+    has_year: bool
 
     @property
     def own_words(self) -> Words:
@@ -83,7 +87,7 @@ class ShopCategory(NamedTuple):
 
 
 @lru_cache(maxsize=20_000)
-def read_wine(name: str, *, producer: str = "", category: str = "") -> WineName:
+def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bool = False) -> WineName:
     """Reads a name without vintage and size, as `titles.clean_title` returns it."""
     parts, producer_parts, stated = split_name(name), _split_producer(producer), read_category(category)
     found: dict[WordKind | None, list[str]] = {}
@@ -98,21 +102,22 @@ def read_wine(name: str, *, producer: str = "", category: str = "") -> WineName:
 
     places = _smallest(values(WordKind.PLACE))
     origins = _smallest(places | stated.places)
-    style = _find_style(values(WordKind.STYLE), values(WordKind.SWEETNESS), origins, stated.style)
+    details = values(WordKind.SWEETNESS, WordKind.TIER, WordKind.CLASS)
+    style = _find_style(values(WordKind.STYLE), details, origins, stated.style)
     title_colour = found.get(WordKind.COLOUR, [""])[-1]
     if title_colour == "red" and (style == "sparkling" or WordKind.WHITE_GRAPE in found):
         title_colour = ""  # a name, such as “Red Shoulder Ranch Chardonnay”
     # Shops file rosé Champagne with the white.
     stated_colour = "rose" if (style, title_colour) == ("sparkling", "rose") else stated.colour or title_colour
+    spellings = frozenset((*spell_words(f"{name} {producer}"), *(part.value for part in (*parts, *producer_parts))))
     return WineName(
         words=values(None, WordKind.COMMON),
+        sequence=tuple(part.value for part in parts if part.is_word),
         producer=of_producer(None, WordKind.COMMON),
         common=values(WordKind.COMMON) | of_producer(WordKind.COMMON),
         given_names=values(WordKind.GIVEN_NAME) | of_producer(WordKind.GIVEN_NAME),
         optional=values(WordKind.OPTIONAL),
-        spellings=frozenset(
-            (*map(spell, WORD.findall(f"{name} {producer}")), *(part.value for part in (*parts, *producer_parts)))
-        ),
+        spellings=spellings,
         estates=values(WordKind.ESTATE) or of_producer(WordKind.ESTATE),
         places=places,
         origins=origins,
@@ -120,13 +125,14 @@ def read_wine(name: str, *, producer: str = "", category: str = "") -> WineName:
         grapes=values(*GRAPES),
         tiers=values(WordKind.TIER),
         classes=values(WordKind.CLASS) | {"grand cru" for place in places if PLACES[place].kind == "cru"},
-        sweetness=values(WordKind.SWEETNESS),
+        sweetness=values(WordKind.SWEETNESS) | ({"doux"} if "sweet" in spellings else NOTHING),
         title_colours=values(WordKind.COLOUR),
         stated_colour=stated_colour,
         colour=stated_colour or _usual_colour(found.keys(), origins, style),
         style=style,
         groups=len(find_groups(name, parts)),
         is_second_wine=any(before.is_word and part.kind is WordKind.PARTICLE for before, part in pairwise(parts)),
+        has_year=has_year,
     )
 
 
@@ -176,12 +182,20 @@ def find_groups(text: str, parts: Iterable[Part]) -> list[list[Part]]:
     return [group for group in groups if any(part.is_word for part in group)]
 
 
+@lru_cache(maxsize=2_000)
 def _split_producer(producer: str) -> tuple[Part, ...]:
-    """Reads single letters as initials: “W & J Graham”."""
+    """Reads single letters as initials (“W & J Graham”), and known words as a name if there is no other (“Maison”)."""
+    parts = split_name(producer)
+    if not any(part.is_word for part in parts):
+        return tuple(part if part.kind in _SILENT else _as_word(producer, part) for part in parts)
     return tuple(
         part._replace(kind=WordKind.GIVEN_NAME) if part.kind is None and len(part.value) == 1 else part
-        for part in split_name(producer)
+        for part in parts
     )
+
+
+def _as_word(text: str, part: Part) -> Part:
+    return part._replace(kind=None, value=" ".join(spell_words(text[part.start : part.end])))
 
 
 def _join_initials(found: re.Match[str]) -> str:
@@ -209,7 +223,7 @@ def _in_context(text: str, parts: list[Part], at: int) -> Part:
     if _names_second_wine(part, parts[at + 1 : at + 3]):
         return part._replace(kind=None, value="".join(spell_words(f"{part.value} de")))
     if part.kind in _MAY_BE_NAMES and _follows_name(parts, at):
-        return part._replace(kind=None, value=" ".join(spell_words(text[part.start : part.end])))
+        return _as_word(text, part)
     return part
 
 
@@ -228,7 +242,7 @@ def _read_letters(text: str, part: Part, before: Part | None, after: Part | None
             else part
         )
     if part.kind and (after is None or after.kind is WordKind.PARTICLE):
-        return part._replace(kind=None, value=spell(text[part.start : part.end]))  # “L de La Louvière”
+        return _as_word(text, part)  # “L de La Louvière”
     return part
 
 
@@ -258,10 +272,12 @@ def _smallest(places: Words) -> Words:
     return places - {larger for place in places for larger in PLACES[place].within}
 
 
-def _find_style(in_title: Words, sweetness: Words, origins: Words, stated: str) -> str:
+def _find_style(in_title: Words, details: Words, origins: Words, stated: str) -> str:
     styles = {stated, *in_title, *(PLACES[place].style for place in origins)}
-    if any("brut" in each for each in sweetness):
+    if details & _SPARKLING:
         styles.add("sparkling")
+    if details & _FORTIFIED:
+        styles.add("fortified")
     if "still" in styles:
         return ""
     return next((style for style in ("sparkling", "fortified", "sweet") if style in styles), "")

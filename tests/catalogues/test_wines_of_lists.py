@@ -62,8 +62,8 @@ def test_a_doubtful_match_is_a_wine_of_its_own_and_a_likely_duplicate():
 @pytest.mark.parametrize("chunk", [1, 1000])
 def test_differently_named_products_of_one_shop_stay_apart(chunk, settings):
     settings.CATALOGUE_CHUNK = chunk
-    send("a", "1,Hollin Swan 2020,,,,30", "2,Hollin Swan Shiraz 2020,,,,20", "3,Hollin Swan 2020 gift box,,,,35")
-    assert pages() == {"Hollin Swan 2020": [30], "Hollin Swan Shiraz 2020": [20]}
+    send("a", "1,Hollin Swan 2020,,,,30", "2,Hollin Swan Barossa 2020,,,,20", "3,Hollin Swan 2020 gift box,,,,35")
+    assert pages() == {"Hollin Swan 2020": [30], "Hollin Swan Barossa 2020": [20]}
 
 
 def test_products_that_look_alike_get_different_ids():
@@ -80,7 +80,7 @@ def test_a_listing_keeps_its_wine_when_its_title_is_reworded_and_the_wine_rememb
 
 def test_a_reworded_row_of_a_file_without_ids_keeps_its_wine():
     send("a", "Hollin Swan 2020,30", head="title,price", absent="withdraw")
-    send("a", "Hollin Swan Shiraz 2020,28", head="title,price", hours=24)
+    send("a", "Hollin Swan Barossa 2020,28", head="title,price", hours=24)
     assert pages() == {"Hollin Swan 2020": [28]}
 
 
@@ -107,7 +107,7 @@ def test_a_sparkling_wine_without_a_year_is_non_vintage_once_a_shop_says_so():
 
 
 def test_the_price_of_a_sold_out_listing_is_evidence_too():
-    send("a", "1,Hollin Swan Shiraz 2020,,,,100")
+    send("a", "1,Hollin Swan Barossa 2020,,,,100")
     send("b", "Hollin Swan 2020,20,sold out", head="title,price,availability")
     assert Wine.objects.count() == 2
 

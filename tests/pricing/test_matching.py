@@ -11,6 +11,7 @@ from pricing.names.matching import (
     describe_facts,
     describe_listing,
     find_wine,
+    fits_several_colours,
     is_still_same_wine,
 )
 
@@ -64,7 +65,11 @@ Barolo Ravera 2019 | Luigi Bertolino ~ BAROLO - BERTOLINO RAVERA 2019
 Bertolino Barolo 2019 ~ Barolo 2019 | L. Bertolino
 Hollin Ridge Shiraz 2020 | | Red wine ~ SYRAH - HOLLIN RIDGE 2020 | | Rotwein
 Hollin Ridge Shiraz | | Red wine ~ Hollin Ridge Shiraz | | Vin rouge
-Hollin Black Swan 2020 | | Red | 30 ~ Hollin Black Swan Shiraz Barossa 2020 | | Red | 36
+Hollin Black Swan 2020 | | Red | 30 ~ Hollin Black Swan Shiraz Mataro Barossa 2020 | | Red | 36
+Arriaga Monte Alto 2018 | | Rioja ~ Arriaga Monte Alto Tempranillo 2018
+Duval-Aubert Brut 2012 ~ Duval-Aubert Brut Millésimé 2012
+Château Lestage Darquier 2016 ~ Château Lestage Darquier - Château Lestage Darquier 2016
+Bodegas Arriaga Torre Arriaga 2018 ~ Torre Arriaga 2018
 Meursault Charmes 2020 | Domaine Ballot ~ Ballot Meursault 1er Cru Les Charmes 2020
 Ballot Bâtard-Montrachet 2020 ~ Ballot Bâtard-Montrachet Grand Cru 2020
 Duval-Aubert Brut Réserve NV ~ Duval Aubert Réserve | | Champagne
@@ -121,7 +126,7 @@ Rivetto Chianti | | Red ~ Rivetto Prosecco
 Hollin Ridge Shiraz 2020 ~ Hollin Ridge Shiraz Mourvèdre 2020
 Hollin Ridge Shiraz 2020 ~ Hollin Ridge Organic Shiraz 2020
 Hollin Red Label Shiraz 2020 | | Red ~ Hollin White Label Shiraz 2020 | | Red
-Hollin Black Swan 2020 | | Red | 30 ~ Hollin Black Swan Shiraz 2020 | | Red | 90
+Hollin Black Swan 2020 | | Red | 30 ~ Hollin Black Swan Shiraz Mataro 2020 | | Red | 90
 Arriaga Rioja 2018 ~ Arriaga Rioja Reserva 2018
 Arriaga Reserva 2018 ~ Arriaga Gran Reserva 2018
 Müller Steffensberg Riesling Spätlese 2021 ~ Müller Steffensberg Riesling Spätlese trocken 2021
@@ -131,6 +136,34 @@ Duval-Aubert Brut | | Champagne rosé ~ Duval-Aubert Brut | | Champagne
 Château Margaux 2016 ~ Margaux du Château Margaux 2016
 Chablis 1er Cru Vaillons 2020 ~ Chablis Premier Cru Vaillons 2020
 Château Lafon 2015 ~ Château Laffon 2015
+Comtes | Duval | Champagne ~ Duval Brut NV | | Champagne
+Château Lestage-Darquier 2016 ~ Château Lestage-Darquier Darquier 2016
+Château Lestage Haut Mayne 2016 ~ Château Lestage Haut Mayne Les Hauts de Lestage 2016
+Torrette 2020 | Rivetto ~ Torrette 2020 | Les Graves
+Hollin Lot 7 Pinot Noir 2020 | | Red ~ Hollin Lot 7 Pinot Noir Rosé 2020 | | Red
+Hollin Reserve Merlot 2020 ~ Hollin Family Reserve Merlot 2020
+Rivetto Prosecco ~ Rivetto Prosecco DOCG
+Pinto Dry Sherry ~ Pinto Estate Pinot Noir
+Louis Ballot Cuvée Ballot 2020 | | White ~ Louis Ballot Chablis 2020
+"""
+# Only one of the titles says something that may make it another wine.
+DOUBTFUL = """
+Duval-Aubert Champagne Vintage ~ Duval-Aubert Brut NV | | Champagne
+Brut Millesimato | Corvetto ~ Corvetto Brut
+Müller Sparkling Riesling ~ MÜLLER RIESLING
+Müller Riesling ~ Müller Dry Riesling
+Müller Riesling | | White ~ Müller Sweet Riesling | | White
+Rivetto Prosecco ~ Rivetto Prosecco Frizzante
+Duval-Aubert Solenne Champagne ~ Duval-Aubert Solenne Brut Nature
+Duval-Aubert Brut ~ Duval-Aubert Brut Grand Cru
+Quinta do Pinto 2017 | | Red ~ Quinta do Pinto Vintage Port 2017
+The Hollin Cabernet Sauvignon Napa ~ HOLLIN | | Red
+Hollin Black Swan 2020 | | Red ~ Hollin Black Swan Shiraz 2020 | | Red
+Rivetto Chianti Classico Tenuta Solenne 2019 ~ Solenne 2019 | Rivetto | Toscana
+Rivetto Barolo Ravera 2019 ~ Rivetto Langhe Ravera 2019
+Darquier Margaux 2016 | Château Lestage-Darquier ~ Château Lestage-Darquier 2016 | | Margaux
+Château Lestage Pinto 2016 ~ Château Lestage 2016 | Gaston Pinto
+Müller Grüner Veltliner Kammerner Lamm 2019 | Müller ~ Müller Ried Lamm Grüner Veltliner 2019
 """
 
 
@@ -146,6 +179,13 @@ def test_evidence_against_a_match_or_too_little_for_it_keeps_two_wines_apart(one
     assert find_wine(product(other), [wine(one)]).wine is None
 
 
+@pytest.mark.parametrize(("one", "other"), pairs(DOUBTFUL))
+def test_what_only_one_title_says_makes_two_wines_with_near_names(one, other):
+    for listing, known in ((product(one), wine(other)), (product(other), wine(one))):
+        finding = find(listing, known)
+        assert (finding.wine, finding.doubtful) == (None, (known,))
+
+
 def test_a_doubtful_wine_is_named_but_not_matched():
     known = wine("Château Lestage 2016")
     finding = find(product("Château Lestagge 2016"), known)
@@ -159,9 +199,28 @@ def test_a_name_with_one_more_word_is_a_likely_duplicate_only_at_a_near_price():
 
 
 def test_a_name_that_fits_two_wines_is_neither():
-    shiraz, merlot = (wine(f"Hollin Black Swan {grape} 2020", wine_id=grape) for grape in ("Shiraz", "Merlot"))
-    assert find(product("Hollin Black Swan 2020"), shiraz).wine is shiraz
-    assert find(product("Hollin Black Swan 2020"), shiraz, merlot).wine is None
+    barolo, roero = (wine(f"Rivetto Monte Alto {place} 2020", wine_id=place) for place in ("Barolo", "Roero"))
+    assert find(product("Rivetto Monte Alto 2020 | | Red"), barolo).wine is barolo
+    assert find(product("Rivetto Monte Alto 2020 | | Red"), barolo, roero).wine is None
+
+
+def test_a_name_without_a_colour_is_neither_the_red_nor_the_white_wine():
+    red, white = (wine(f"Rivetto Solenne 2020 | | {colour}", wine_id=colour) for colour in ("Red", "White"))
+    assert find(product("Rivetto Solenne 2020"), red).wine is red
+    assert find(product("Rivetto Solenne 2020"), red, white).wine is None
+
+
+@pytest.mark.parametrize(
+    ("title", "other", "fits_several"),
+    [
+        ("Rivetto Solenne 2020", "Rivetto Solenne Bianco 2020", True),
+        ("Rivetto Solenne 2020", "Rivetto Solenne 2020 | | Rosé", True),
+        ("Rivetto Solenne 2020", "Rivetto Ravera Bianco 2020", False),
+        ("Rivetto Solenne 2020 | | Red", "Rivetto Solenne Bianco 2020", False),
+    ],
+)
+def test_a_name_without_a_colour_fits_wines_that_differ_only_in_theirs(title, other, fits_several):
+    assert fits_several_colours(product(title), [wine("Rivetto Solenne Rosso 2020"), wine(other)]) is fits_several
 
 
 def test_a_vague_name_does_not_join_two_wines():
@@ -179,7 +238,12 @@ def test_a_wine_that_an_operator_has_merged_is_found_by_either_name():
 
 @pytest.mark.parametrize(
     ("title", "is_same"),
-    [("Hollin Black Swan Shiraz 2020", False), ("Black Swan, Hollin 2020 in gift box", True)],
+    [
+        ("Hollin Black Swan Shiraz Mataro 2020", False),
+        ("Hollin Black Swan Red 2020", False),
+        ("Hollin Black Swan DOC 2020", False),
+        ("Black Swan, Hollin 2020 in gift box", True),
+    ],
 )
 def test_two_differently_named_products_of_one_shop_are_two_wines(title, is_same):
     known = wine("Hollin Black Swan 2020")
