@@ -107,7 +107,7 @@ def test_a_sparkling_wine_without_a_year_is_non_vintage_once_a_shop_says_so():
 
 
 def test_the_price_of_a_sold_out_listing_is_evidence_too():
-    send("a", "1,Hollin Swan Barossa 2020,,,,100")
+    send("a", "1,Hollin Swan Shiraz Mataro 2020,,,,100")
     send("b", "Hollin Swan 2020,20,sold out", head="title,price,availability")
     assert Wine.objects.count() == 2
 
