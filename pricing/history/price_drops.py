@@ -15,7 +15,7 @@ from jobs.scheduler.job import Run
 from pricing.constants import LARGEST_PRICE
 from pricing.currencies.display_currency import current_reader
 from pricing.models import BiggestDrop
-from pricing.offers.selectors import EARLIER_PRICE, CurrentOffer, load_offers
+from pricing.offers.selectors import EARLIER_PRICE, FIRST_PRICE, CurrentOffer, load_offers
 from pricing.shopper import Shopper
 from pricing.times import WEEK
 
@@ -23,15 +23,17 @@ MAX_DROPS = 48
 MIN_PERCENT = 5  # among all wines
 NOTABLE_PERCENT = 1  # among a person's own
 WINES_AT_ONCE = 2_000
-# A best price can have fallen only where an offer is new or cheaper than it was, and the wine had a price before.
+# A best price can have fallen only where an offer is cheaper than it was or than it began, or is new to an older wine.
 CANDIDATES = f"""
 SELECT DISTINCT offer.wine_id FROM pricing_anyoffer offer JOIN pricing_wine wine ON wine.id = offer.wine_id
-LEFT JOIN {EARLIER_PRICE} ON true
+LEFT JOIN {EARLIER_PRICE} ON true LEFT JOIN {FIRST_PRICE} ON true
 WHERE offer.occurred_at > %(earlier)s AND offer.withdrawn_at IS NULL AND wine.retired_at IS NULL {{condition}}
   AND CASE WHEN earlier.native_currency = offer.native_currency
       THEN coalesce(offer.native_price, offer.price_usd)
            <= coalesce(earlier.native_price, earlier.price_usd) * %(share)s
-      ELSE EXISTS (SELECT FROM pricing_pricehistory WHERE wine_id = offer.wine_id AND observed_at <= %(earlier)s) END
+      ELSE first.native_currency <> offer.native_currency
+           OR coalesce(offer.native_price, offer.price_usd) <= coalesce(first.native_price, first.price_usd) * %(share)s
+           OR EXISTS (SELECT FROM pricing_pricehistory WHERE wine_id = offer.wine_id AND observed_at <= %(earlier)s) END
 """  # noqa: S608  (constants)
 
 

@@ -10,7 +10,7 @@ from django.utils import timezone
 from pricing.history import price_drops
 from pricing.models import BiggestDrop, Offer, Wine
 from tests.cast import merchant, wine
-from tests.pages.cellar import asked, offered, project, refresh_price_drops
+from tests.pages.cellar import asked, days_ago, offered, project, refresh_price_drops
 from winecellar.schedule import SCHEDULE
 
 pytestmark = pytest.mark.django_db
@@ -57,6 +57,32 @@ def test_an_old_drop_does_not_count() -> None:
 def test_a_new_wine_has_not_fallen() -> None:
     offered("50.00", days=2, by=merchant(), of=wine("1"))
     assert found() == []
+
+
+def test_a_wine_that_is_younger_than_a_week_is_compared_with_its_first_price() -> None:
+    asked("400.00", days=0.4, by=merchant(), of=wine("1"), late=True)
+    asked("100.00", days=0.3, by=merchant(), of=wine("1"))
+    asked("120.00", days=0.2, by=merchant(), of=wine("1"))
+    offered("60.00", days=0.1, by=merchant(), of=wine("1"))
+    assert found() == [("wn_1", "100.00", "60.00", "40.0")]
+
+
+def test_a_cheaper_shop_is_no_drop_of_a_young_wine_until_it_lowers_its_own_price() -> None:
+    for number in ("1", "2"):
+        asked("100.00", days=3, by=merchant(), of=wine(number))
+        offered("90.00", days=2, by=merchant(), of=wine(number))
+    offered("50.00", days=1, by=merchant("083", "Cheap"), of=wine("1"))
+    asked("50.00", days=1, by=merchant("083"), of=wine("2"))
+    offered("40.00", days=0.5, by=merchant("083"), of=wine("2"))
+    assert found() == [("wn_2", "50.00", "40.00", "20.0")]
+
+
+def test_an_offer_that_ended_long_ago_is_not_the_first_price() -> None:
+    offered("30.00", days=300, by=merchant("083", "Cheap"), of=wine("1"))
+    Offer.objects.update(withdrawn_at=days_ago(200))
+    asked("100.00", days=2, by=merchant(), of=wine("1"))
+    offered("60.00", days=1, by=merchant(), of=wine("1"))
+    assert found() == [("wn_1", "100.00", "60.00", "40.0")]
 
 
 def test_only_the_best_price_counts() -> None:
