@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -10,6 +11,7 @@ import pytest
 from allauth.account.models import EmailAddress
 from allauth.mfa.models import Authenticator
 from django.apps import apps
+from django.contrib import admin
 from django.contrib.admin.models import LogEntry
 from django.contrib.auth.models import Group
 from django.db import connection
@@ -76,6 +78,7 @@ def test_the_export_has_the_keys_of_the_released_version() -> None:
     """They are derived from the names of models and fields, so a rename would change them."""
     released = json.loads((Path(__file__).parents[1] / "released/2be6da4/export_columns.json").read_text())
     models = {relation.name: relation.model for relation in exported_relations()}
+    models |= {old_name: models[name] for old_name, name in exporting.OLD_NAMES.items()}
     for name, columns in released.items():
         row = exporting._export_row(models[name](), set(apps.get_models()))
         assert set(columns) - SECRETS.get(models[name]._meta.label, set()) <= set(row), name
@@ -130,8 +133,17 @@ def test_the_export_has_a_cellar_with_its_valuations_and_an_open_import_preview(
     document = exported(alice)
     (file,) = document["imports"]
     assert (file["state"], base64.b64decode(file["content"])) == ("preview", content)
-    (lines,) = document["valuation liness"]
+    (lines,) = document["valuation lines"]
     assert lines["quantities"] == [3]
+    assert document["valuation liness"] == [lines], "the released name"
+
+
+def test_no_plural_in_the_export_or_the_admin_is_misspelt() -> None:
+    """Django makes a plural by adding an s."""
+    in_admin = {model for model in apps.get_models() if admin.site.is_registered(model)}
+    shown = in_admin | {relation.model for relation in exported_relations()}
+    plurals = [str(model._meta.verbose_name_plural) for model in shown]
+    assert [plural for plural in plurals if re.search("(s|x|ch|sh|[^aeiou]y)s$", plural)] == []
 
 
 def test_each_model_is_read_with_few_queries_however_many_rows_others_have(alice: User) -> None:

@@ -294,5 +294,8 @@ class ValuationLines(models.Model):
         help_text="In which the prices or estimates were stated. Null if that was not recorded.",
     )
 
+    class Meta:
+        verbose_name_plural = "valuation lines"
+
     def __str__(self) -> str:
         return f"{self.cellar_id} {self.day}"

@@ -25,6 +25,8 @@ SECRETS = {
     "alerts.Channel": {"sealed_address", "sealed_secret", "sealed_old_secret"},
     "alerts.AtomFeed": {"token_sha256"},
 }
+# Misspelt names of lists by which programs may read the export. It repeats these lists under them, at its end.
+OLD_NAMES = {"valuation liness": "valuation lines"}
 PAGE_SIZE = 1_000
 
 
@@ -33,11 +35,12 @@ def export(*, person: User, now: datetime) -> Iterator[str]:
 
     It has `exported_at`, `person`, and a list of rows for each model.
     """
-    relations = exported_relations()
-    exported: Set[type[Model]] = {User, *(relation.model for relation in relations)}
+    relations = {relation.name: relation for relation in exported_relations()}
+    relations |= {old_name: relations[name] for old_name, name in OLD_NAMES.items()}
+    exported: Set[type[Model]] = {User, *(relation.model for relation in relations.values())}
     yield f'{{"exported_at": {_to_json(now)}, "person": {_to_json(_export_row(person, exported))}'
-    for relation in relations:
-        yield f",\n{_to_json(relation.name)}: ["
+    for name, relation in relations.items():
+        yield f",\n{_to_json(name)}: ["
         for number, row in enumerate(_read_rows(relation, person, exported)):
             yield f"{',' if number else ''}\n{_to_json(_export_row(row, exported))}"
         yield "]"
