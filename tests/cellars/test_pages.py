@@ -291,9 +291,21 @@ def test_a_wine_is_found_and_added(alice: Client) -> None:
     assert (one.own_value, one.own_currency) == (None, "")
 
 
+@pytest.mark.parametrize(
+    ("search", "is_first"),
+    [("montrose", False), ("montrose 2010", True), ("ch montrose dame", True), ("montrise", True)],
+)
+def test_adding_it_myself_comes_before_wines_that_are_only_guesses(alice: Client, search: str, is_first: bool) -> None:
+    wine()
+    search_index.rebuild()
+    links = [link["href"] for link in get(alice, f"/cellar/add?wine={search}").all("a")]
+    (own,) = [link for link in links if link.startswith("/cellar/add/other")]
+    assert (links.index(own) < links.index("/cellar/add/wn_4417")) is is_first
+
+
 def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
     wine()
-    assert "No wines match." in get(alice, "/cellar/add?wine=zzz").words
+    assert "We don’t have “zzz”. Add it yourself" in get(alice, "/cellar/add?wine=zzz").words
     assert get(alice, "/cellar/add/other?name=zzz").all("input")
     assert "Find this wine" in post(alice, "/cellar/add/other", **DETAILS).words
     assert Bottle.objects.get().wine is None

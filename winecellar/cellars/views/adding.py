@@ -29,7 +29,13 @@ def search_context(request: HttpRequest) -> dict[str, Any]:
     if not search:
         return {"wine_search": ""}
     found = find(Query(text=search), after=request.GET.get("after", ""))
-    return {"wine_search": search, "found": found, "wines": list_wines(found.wine_ids, now=timezone.now())}
+    are_guesses = found.is_partial or found.missing_vintage or found.corrected
+    return {
+        "wine_search": search,
+        "found": found,
+        "wines": list_wines(found.wine_ids, now=timezone.now()),
+        "has_match": bool(found.wine_ids) and not are_guesses,
+    }
 
 
 @own_cellar
