@@ -17,6 +17,7 @@ from winecellar.cellars.models import Cellar
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.load import LoadedRows, load_catalogue
 from winecellar.demo.data.market import DAYS
+from winecellar.web.reader import reader_settings
 
 NOW = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)
 NO_ROWS = LoadedRows(0, 0, 0, 0, 0, 0, 0)
@@ -54,6 +55,13 @@ def test_its_exchange_rates_are_not_out_of_date(loaded):
 
 def test_the_home_page_shows_price_drops_at_once(loaded):
     assert len(biggest_drops_of_all(4)) == 4
+
+
+def test_the_collector_sees_one_currency_wherever_the_browser_is(loaded, client):
+    client.force_login(get_user_model().objects.get(email=catalogue.COLLECTOR.email))
+    client.cookies["timezone"] = "Europe/London"
+    assert reader_settings(client.get("/").wsgi_request).shopper.currency == "USD"
+    assert {Cellar.objects.get().currency, *Alert.objects.values_list("currency", flat=True)} == {"USD"}
 
 
 def test_fills_the_collectors_cellar_with_ninety_valuations(loaded):

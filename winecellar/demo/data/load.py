@@ -174,6 +174,7 @@ def _add_people(now: datetime) -> tuple[int, int]:
             person.email,
             confirmed=True,
             name=person.name,
+            currency=PRICE_CURRENCY,  # that of their alerts and cellar, wherever the browser is
             is_staff=person.is_operator,
             is_superuser=person.is_operator,
         )
