@@ -35,6 +35,13 @@ def is_active(now: datetime) -> Q:
     return Q(revoked_at__isnull=True) & (Q(expires_at__isnull=True) | Q(expires_at__gt=now))
 
 
+def has_merchant_with_credentials(now: datetime) -> bool:
+    """Returns whether any merchant can send us prices: 1 query."""
+    keys = FeedKey.objects.filter(is_active(now)).values("merchant").order_by()
+    signing_secrets = SigningSecret.objects.filter(is_active(now)).values("merchant").order_by()
+    return keys.union(signing_secrets, all=True).exists()
+
+
 def check_key_limit(*, merchant: Merchant, now: datetime, kind: str | None = None) -> None:
     """Raises TooManyKeysError if the merchant has as many active keys as allowed, or signing secrets of this `kind`.
 

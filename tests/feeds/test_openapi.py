@@ -20,11 +20,13 @@ from openapi_spec_validator import OpenAPIV31SpecValidator
 import pricing
 from pricing.feed_urls import urlpatterns
 from pricing.feeds import formats, observations
+from pricing.feeds.credentials import create_key
 from pricing.feeds.errors import COMMON_ERRORS, ERROR_CODES, UNREADABLE_CODES, FeedError
 from pricing.feeds.fields import OBSERVATION_FIELDS
 from pricing.feeds.strict_json import parse_json
 from pricing.openapi import endpoints, schemas
 from pricing.openapi.document import build_document
+from tests import cast
 from tests.feeds import openapi_checks
 from tests.feeds.conftest import observation
 from tests.pages.html import Page
@@ -358,5 +360,6 @@ def test_the_guide_is_well_formed_and_names_ten_errors(client: Client, db: None)
     assert {"href": "/feeds/reference"} in page.all("a")
 
 
-def test_every_page_leads_to_it(client: Client, db: None) -> None:
+def test_the_home_page_leads_to_it_once_a_merchant_has_a_key(client: Client, db: None) -> None:
+    create_key(merchant=cast.merchant(), note="", now=cast.NOW)
     assert {"href": "/feeds/"} in Page(client.get("/").content.decode()).all("a")

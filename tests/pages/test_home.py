@@ -9,8 +9,9 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from pricing.feeds.credentials import create_key, create_secret, revoke
 from pricing.models import Offer
-from tests.cast import alert, merchant, wine
+from tests.cast import alert, merchant, person, wine, with_app
 from tests.cellars.cast import bottle
 from tests.cellars.cast import cellar as cellar_of
 from tests.pages.cellar import asked, offered, project, refresh_price_drops
@@ -33,6 +34,11 @@ def words(client: Client) -> str:
     return page(client).words.replace("\u00a0", " ")
 
 
+def drops(client: Client) -> str:
+    """Returns the words before the list of other wines."""
+    return words(client).partition("My alerts")[2].partition(" Wines ")[0]
+
+
 def fell(number: str, before: str, now: str) -> None:
     asked(before, days=20, by=merchant(), of=wine(number, name=f"Cru {number}", producer=""))
     offered(now, days=2, by=merchant(), of=wine(number))
@@ -40,7 +46,7 @@ def fell(number: str, before: str, now: str) -> None:
 
 @pytest.mark.django_db
 def test_a_visitor_reads_what_we_do_and_can_search(stranger: Client, django_assert_num_queries: CountQueries) -> None:
-    with django_assert_num_queries(1):  # the biggest price drops
+    with django_assert_num_queries(1 + 2 + 1):  # the biggest price drops; the catalogue; merchants’ credentials
         seen = page(stranger)
     assert "Get an email when the wine you want drops to your price" in seen.words
     assert [form["action"] for form in seen.all("form")] == ["/wines"]
@@ -55,8 +61,8 @@ def test_a_visitor_sees_the_biggest_price_drops_of_the_week(
         fell(number, "100", now)
     project()
     refresh_price_drops()
-    with django_assert_num_queries(4):  # the drops, their wines, their offers, their pictures
-        seen = words(stranger)
+    with django_assert_num_queries(3 + 4 + 2):  # drops, wines, offers; the catalogue; pictures, credentials
+        seen = drops(stranger)
     assert (
         "Biggest price drops this week Cru 1 2016 $50.00 $100.00 50% less Merchant X Create alert for Cru 1 2016 Cru 0"
         in seen
@@ -73,8 +79,8 @@ def test_order_and_threshold_of_the_drops_follow_the_prices_shown(stranger: Clie
     refresh_price_drops()
     Offer.objects.filter(wine=wine("1")).update(price_usd="99.95")
     Offer.objects.filter(wine=wine("2")).update(price_usd="95")
-    assert re.findall(r"(\d+)% less", words(stranger)) == ["30", "5"]
-    assert "Cru 1" not in words(stranger)
+    assert re.findall(r"(\d+)% less", drops(stranger)) == ["30", "5"]
+    assert "Cru 1" not in drops(stranger)
 
 
 @pytest.mark.django_db
@@ -83,9 +89,9 @@ def test_a_drop_that_is_over_is_not_shown(stranger: Client) -> None:
     project()
     refresh_price_drops()
     Offer.objects.update(price_usd="101")
-    assert "Cru 1" not in words(stranger)
+    assert "Cru 1" not in drops(stranger)
     Offer.objects.update(price_usd="50", withdrawn_at=timezone.now())
-    assert "Cru 1" not in words(stranger)
+    assert "Cru 1" not in drops(stranger)
 
 
 @pytest.mark.django_db
@@ -93,7 +99,6 @@ def test_a_new_account_sees_the_next_steps(as_alice: Client) -> None:
     seen = words(as_alice)
     for text in (
         "Find a wine and tell us your price. We’ll email you when a shop offers it for that or less.",
-        "No price drops among your wines.",
         "Add your bottles to see what they’re worth and what to drink next.",
     ):
         assert text in seen
@@ -120,29 +125,83 @@ def test_without_a_wine_at_my_price_the_page_says_so(as_alice: Client) -> None:
 
 
 @pytest.mark.django_db
-def test_my_price_drops_are_those_of_wines_in_my_alerts_and_cellar(as_alice: Client) -> None:
-    for number, now in enumerate(["90", "50", "70"]):
+def test_one_list_has_the_drops_of_my_alerts_and_cellar_and_then_the_others(as_alice: Client) -> None:
+    for number, now in enumerate(["98", "50", "70", "97"]):
         fell(str(number), "100", now)
     project()
+    refresh_price_drops()
     alert("20", wine=wine("0"))
     bottle(wine("2"), inside=cellar_of("alice"))
-    seen = words(as_alice)
-    assert "Price drops this week Cru 2 2016 $70.00 $100.00 30% less Cru 0 2016 $90.00 $100.00 10% less" in seen
-    assert "Cru 1" not in seen
+    assert (
+        "Price drops this week Cru 2 2016 My wine $70.00 at Merchant X 30% less $100.00"
+        " Cru 0 2016 My wine $98.00 at Merchant X 2% less $100.00"
+        " Cru 1 2016 $50.00 at Merchant X 50% less $100.00 My cellar"
+    ) in words(as_alice)
+    assert words(as_alice).count("30% less") == 1
 
 
 @pytest.mark.django_db
-def test_price_drops_are_those_since_the_last_visit(as_alice: Client) -> None:
+@pytest.mark.parametrize(("days_away", "heading", "percents"), [(1, "this week", ["10"]), (12, "since", ["30", "10"])])
+def test_my_drops_are_those_of_the_week_or_of_a_longer_absence(
+    as_alice: Client, days_away: int, heading: str, percents: list[str]
+) -> None:
     fell("0", "100", "90")
+    asked("100", days=20, by=merchant(), of=wine("1"))
+    offered("70", days=10, by=merchant(), of=wine("1"))
     project()
     alert("20", wine=wine("0"))
+    alert("20", wine=wine("1"))
     session = as_alice.session
-    session[views.VISITS] = [(timezone.now() - timedelta(days=1, hours=1)).isoformat()]
+    session[views.VISITS] = [(timezone.now() - timedelta(days=days_away)).isoformat()]
     session.save()
-    seen = words(as_alice)
-    assert "Price drops since" in seen
-    assert "No price drops among your wines." in seen  # it fell two days ago
-    assert "Price drops since" in words(as_alice)  # the same visit
+    seen = drops(as_alice)
+    assert f"Price drops {heading}" in seen
+    assert re.findall(r"(\d+)% less", seen) == percents
+    assert drops(as_alice) == seen  # the same visit
+
+
+@pytest.mark.django_db
+def test_a_site_shows_drops_on_its_first_day(as_alice: Client) -> None:
+    asked("100", days=0.02, by=merchant(), of=wine())
+    offered("60", days=0.01, by=merchant(), of=wine())
+    project()
+    alert("20")
+    assert "My wine $60.00 at Merchant X 40% less $100.00" in words(as_alice)
+    refresh_price_drops()
+    assert "$60.00 $100.00 40% less" in words(Client())
+
+
+@pytest.mark.django_db
+def test_a_site_without_drops_shows_wines_with_or_without_prices(as_alice: Client) -> None:
+    assert "There are no wines yet." in words(Client())
+    wine("1", name="Talbot", producer="")
+    offered("60", days=0.01, by=merchant(), of=wine())
+    project()
+    for client in (as_alice, Client()):
+        assert {"/wines/wn_1", "/wines/wn_4417"} <= {link["href"] for link in page(client).all("a")}
+        assert "$60.00" in words(client)
+        assert "rice drops" not in words(client)
+
+
+@pytest.mark.django_db
+def test_an_operator_is_asked_for_a_shop_until_there_are_prices(client: Client) -> None:
+    operator = with_app(person())
+    operator.is_superuser = True
+    operator.save()
+    client.force_login(operator)
+    wine()
+    assert "This site has no prices yet." in words(client)
+    offered("60", days=1, by=merchant(), of=wine())
+    assert "no prices" not in words(client)
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize("create", [create_key, create_secret])
+def test_merchants_are_invited_only_where_some_send_prices(stranger: Client, create: Callable[..., Any]) -> None:
+    credential, _ = create(merchant=merchant(), note="", now=timezone.now())
+    assert "Sell wine?" in words(stranger)
+    revoke(credential, now=timezone.now())
+    assert "Sell wine?" not in words(stranger)
 
 
 @pytest.mark.django_db
@@ -185,6 +244,6 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     as_alice.get("/")  # a new visit is written to the session
     # The session, the person, their address, that it works, what is unread; the drops with wines and offers, and all
     # pictures; their alerts: how many, those at their price, the offers; their wines, the drops, offers and names; the
-    # cellar, its bottles, rates and offers, its values.
-    with django_assert_num_queries(5 + 4 + 3 + 4 + 5):
+    # cellar, its bottles, rates and offers, its values; merchants' credentials.
+    with django_assert_num_queries(5 + 4 + 3 + 4 + 5 + 1):
         as_alice.get("/")

@@ -432,3 +432,15 @@ def test_an_unconfirmed_payment_is_canceled_when_the_reservation_ends(provider: 
     work()
     assert state_of(purchase) is PurchaseState.RELEASED
     assert provider.bank.net_charges() == {purchase.reference: 0}
+
+
+def test_without_payments_the_account_leads_only_former_buyers_to_purchases(
+    provider: PaymentServer, settings: Any
+) -> None:
+    alice = buyer(provider)
+    buy(alice, stock())
+    customer, other = signed_in(alice), signed_in(person("noor"))
+    assert "My purchases" in other.get("/account").text
+    settings.PAYMENTS = None
+    assert "My purchases" in customer.get("/account").text
+    assert "My purchases" not in other.get("/account").text

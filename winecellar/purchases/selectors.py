@@ -31,6 +31,13 @@ def available_stock(wine_id: str) -> dict[str, StockItem]:
     return {item.merchant_id: item for item in available.filter(merchant__seller__paused_because="")}
 
 
+def uses_purchases(user_id: int) -> bool:
+    """Returns whether a person can buy here, or has purchases or a card from a time when they could."""
+    if settings.PAYMENTS is not None:
+        return True
+    return Purchase.objects.filter(buyer_id=user_id).exists() or Card.objects.filter(user_id=user_id).exists()
+
+
 def is_selling(merchant_id: str) -> bool:
     return Seller.objects.filter(merchant=merchant_id, paused_because="").exists()
 

@@ -5,9 +5,11 @@ The home page reads from alerts and cellars, which may not import each other.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
+from typing import NamedTuple
 
 from django.conf import settings
 from django.http import Http404, HttpRequest, HttpResponse
@@ -17,6 +19,7 @@ from django.views.decorators.http import require_safe
 
 from alerts.models import Alert
 from alerts.selectors import AlertView, list_met_alerts
+from pricing.feeds.credentials import has_merchant_with_credentials
 from pricing.history.price_drops import (
     MAX_DROPS,
     MIN_PERCENT,
@@ -25,9 +28,10 @@ from pricing.history.price_drops import (
     biggest_drops_of_all,
     has_dropped,
 )
-from pricing.models import Wine
+from pricing.models import AnyOffer, Wine
 from pricing.pictures.selectors import find_pictures
-from pricing.selectors import list_wines
+from pricing.search.query import Query, find
+from pricing.selectors import ListedWine, list_wines
 from winecellar.cellars import selectors
 from winecellar.cellars.bottle_list import HeldBottles, Worth, list_ready_bottles, sum_worth
 from winecellar.cellars.labels import format_drink_window
@@ -35,21 +39,28 @@ from winecellar.cellars.models import Bottle, Cellar, Valuation
 
 LIST_LENGTH = 5  # of each list; the others are on pages of their own
 DROPS_SHOWN = 8
+WINES_SHOWN = 8  # while there are fewer than DROPS_SHOWN drops
 MAX_WINES = 2_000  # of one user, checked for price drops
-DAY, WEEK, LONGEST_ABSENCE = timedelta(days=1), timedelta(days=7), timedelta(days=30)
+WEEK, LONGEST_ABSENCE = timedelta(days=7), timedelta(days=30)
 VISIT = timedelta(hours=1)  # pages opened within this time belong to one visit
 VISITS = "visits"  # the session key of the times of the last two visits
 SECURITY_TXT_LIFETIME = timedelta(days=180)  # RFC 9116 recommends less than a year
 
 
+class HomeDrop(NamedTuple):
+    """A price drop. It `is_mine` if the reader has the wine in an alert or in the cellar."""
+
+    wine: Wine
+    drop: WinePriceDrop
+    is_mine: bool
+
+
 @dataclass(frozen=True, slots=True)
 class Home:
-    """What a signed-in user sees. `since` is about the last visit, `valuation` the cellar's last before today."""
+    """What a signed-in user sees. `valuation` is the cellar's last before today."""
 
     alert_count: int
     met_alerts: list[AlertView]
-    price_drops: list[tuple[Wine, WinePriceDrop]]
-    since: datetime | None
     cellar: Cellar | None
     worth: Worth
     valuation: Valuation | None
@@ -64,14 +75,25 @@ class Home:
 @require_safe
 def home(request: HttpRequest) -> HttpResponse:
     now = timezone.now()
-    drops = list_drops(now=now)
-    own = None
+    own, since, my_wine_ids = None, None, []
     if request.user.is_authenticated:
         assert request.user.pk is not None
-        own = read_home(request.user.pk, since=last_visit(request, now), now=now)
-    wine_ids = [wine.pk for wine, _ in drops] + [view.alert.wine_id for view in (own.met_alerts if own else [])]
-    needs_first_shop = request.user.is_superuser and not Wine.objects.exists()
-    context = {"home": own, "drops": drops, "pictures": find_pictures(wine_ids), "needs_first_shop": needs_first_shop}
+        own = read_home(request.user.pk, now=now)
+        since = _start_of_long_absence(last_visit(request, now), now)
+        my_wine_ids = _list_my_wine_ids(request.user.pk)
+    drops = list_drops(my_wine_ids, since=since or now - WEEK, now=now)
+    dropped_ids = [row.wine.pk for row in drops]
+    wines = _list_first_wines(except_ids=dropped_ids, now=now) if len(drops) < DROPS_SHOWN else []
+    met_ids = [view.alert.wine_id for view in own.met_alerts] if own else []
+    context = {
+        "home": own,
+        "drops": drops,
+        "since": since,
+        "wines": wines,
+        "pictures": find_pictures([*dropped_ids, *met_ids, *(row.wine.pk for row in wines)]),
+        "needs_first_shop": request.user.is_superuser and not AnyOffer.objects.exists(),
+        "do_merchants_send_prices": has_merchant_with_credentials(now),
+    }
     return render(request, "home.html", context)
 
 
@@ -84,7 +106,34 @@ def last_visit(request: HttpRequest, now: datetime) -> datetime | None:
     return times[0] if len(times) > 1 else None
 
 
-def list_drops(*, now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
+def _start_of_long_absence(last_visit_at: datetime | None, now: datetime) -> datetime | None:
+    """Returns since when to show a person's price drops, or None if the last week covers their absence."""
+    if last_visit_at is None or now - last_visit_at <= WEEK:
+        return None
+    return timezone.localtime(max(last_visit_at, now - LONGEST_ABSENCE))
+
+
+def _list_my_wine_ids(user_id: int) -> list[str]:
+    """Returns the wines in the user's alerts and cellar: 1 query."""
+    with_alerts = Alert.live.filter(user_id=user_id).order_by().values_list("wine_id")
+    in_cellar = Bottle.objects.filter(cellar__owner_id=user_id, quantity__gt=0, wine__isnull=False).order_by()
+    return [wine_id for (wine_id,) in with_alerts.union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]]
+
+
+def list_drops(my_wine_ids: Sequence[str], *, since: datetime, now: datetime) -> list[HomeDrop]:
+    """Returns the biggest drops of the reader's wines `since` then, followed by the week's of all: up to 6 queries."""
+    my_drops = biggest_drops(my_wine_ids, earlier=since, limit=DROPS_SHOWN) if my_wine_ids else []
+    wines = Wine.objects.in_bulk([drop.wine_id for drop in my_drops])
+    mine = [HomeDrop(wines[drop.wine_id], drop, is_mine=True) for drop in my_drops if drop.wine_id in wines]
+    others = [
+        HomeDrop(wine, drop, is_mine=wine.pk in my_wine_ids)
+        for wine, drop in _list_drops_of_all(now)
+        if wine.pk not in wines
+    ]
+    return [*mine, *others][:DROPS_SHOWN]
+
+
+def _list_drops_of_all(now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
     """Returns the wines whose price fell most this week: 3 queries.
 
     The stored list only names candidates. Order and threshold follow the prices that this reader sees now.
@@ -94,35 +143,28 @@ def list_drops(*, now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
         for row in list_wines(biggest_drops_of_all(MAX_DROPS), now=now)
         if row.best and row.week_ago and has_dropped(row.week_ago, row.best.price, percent=MIN_PERCENT)
     ]
-    return sorted(drops, key=lambda each: -each[1].percent)[:DROPS_SHOWN]
+    return sorted(drops, key=lambda pair: -pair[1].percent)
 
 
-def read_home(user_id: int, *, since: datetime | None, now: datetime) -> Home:
-    """Loads a person's lists: 10 queries."""
+def _list_first_wines(*, except_ids: Sequence[str], now: datetime) -> list[ListedWine]:
+    """Returns the wines with which the catalogue begins: 4 queries."""
+    wine_ids = [wine_id for wine_id in find(Query()).wine_ids if wine_id not in except_ids]
+    return list_wines(wine_ids[:WINES_SHOWN], now=now)
+
+
+def read_home(user_id: int, *, now: datetime) -> Home:
+    """Loads a person's alerts and cellar: 8 queries."""
     cellar, today = selectors.find_cellar(user_id), timezone.localdate(now)
     year = today.year
     bottles = selectors.list_bottles(cellar, now=now) if cellar else []
-    since = since and timezone.localtime(min(max(since, now - LONGEST_ABSENCE), now - DAY))
     return Home(
         alert_count=Alert.live.filter(user_id=user_id).count(),
         met_alerts=list_met_alerts(user_id=user_id, limit=LIST_LENGTH, now=now),
-        price_drops=_list_price_drops(user_id, since=since or now - WEEK),
-        since=since,
         cellar=cellar,
         worth=sum_worth(bottles),
         valuation=selectors.last_valuation(cellar, before=today) if cellar else None,
         ready=[(row, format_drink_window(row, year)) for row in list_ready_bottles(bottles, year)[:LIST_LENGTH]],
     )
-
-
-def _list_price_drops(user_id: int, *, since: datetime) -> list[tuple[Wine, WinePriceDrop]]:
-    """Returns the largest price drops among the wines in the user's alerts and cellar."""
-    with_alerts = Alert.live.filter(user_id=user_id).order_by().values_list("wine_id")
-    in_cellar = Bottle.objects.filter(cellar__owner_id=user_id, quantity__gt=0, wine__isnull=False).order_by()
-    wine_ids = [wine_id for (wine_id,) in with_alerts.union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]]
-    drops = biggest_drops(wine_ids, earlier=since, limit=LIST_LENGTH) if wine_ids else []
-    wines = Wine.objects.in_bulk([drop.wine_id for drop in drops]) if drops else {}
-    return [(wines[drop.wine_id], drop) for drop in drops if drop.wine_id in wines]
 
 
 @require_safe

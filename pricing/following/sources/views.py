@@ -16,6 +16,7 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 from pricing import labels
 from pricing.catalogues import importer, report, sheet_summaries
 from pricing.currencies import exchange_rates, old_rates
+from pricing.feeds.credentials import has_merchant_with_credentials
 from pricing.following.sources import preview, rates, selectors, services
 from pricing.following.sources.access import log_action, operator_page, require
 from pricing.following.sources.forms import FollowForm, ShopAddressForm
@@ -57,6 +58,7 @@ def shop_list(request: HttpRequest) -> HttpResponse:
         "latest_rate": dollar,
         "are_rates_old": old_rates.is_old(dollar, timezone.now()),
         "subscription": rates.subscriptions().first(),
+        "do_merchants_send_prices": has_merchant_with_credentials(timezone.now()),
     }
     return render(request, "shops/list.html", context)
 

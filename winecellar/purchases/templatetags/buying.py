@@ -3,11 +3,12 @@
 from django import template
 
 from winecellar.purchases.models import StockItem
-from winecellar.purchases.selectors import available_stock, list_deliveries
+from winecellar.purchases.selectors import available_stock, list_deliveries, uses_purchases
 
 register = template.Library()
 register.simple_tag(available_stock, name="stock_of")
 register.simple_tag(list_deliveries, name="deliveries_to")
+register.filter(uses_purchases)
 
 
 @register.filter
