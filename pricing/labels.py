@@ -12,7 +12,7 @@ ROW_COUNTS = {
     "changed": "with a new price, now online",
     "unchanged": "with the same price as before",
     "stale": "older than a price that we already have (added to the history)",
-    "held": "with an unusual price (we check these first)",
+    "held": "with an unusual price (held until an operator releases it)",
     "unmatched": "not matched to a wine yet (we check these)",
     "kept": "without a price, sold out, or not a wine that we list",
     "rejected": "not readable",
@@ -156,14 +156,17 @@ LIST_SIZE_ACCEPTED = "The normal number of products is now {count:,}. We’ll ch
 
 # Beside a number in the table of a preview.
 PREVIEW_COUNTS = {
-    "products": "products, of which {wines:,} are wine",
-    "prices": "with a price",
-    "prices_in": "with a price in {currencies}",
-    "sold_out": "out of stock",
-    "known": "already in your catalogue",
-    "new": "to be added to your catalogue",
-    "unclear": "not matched to a wine",
+    "products": "product{s}",
+    "products_in": "product{s}, with prices in {currencies}",
     "rejected": "unreadable: {reason}",
+    "unreadable": "unreadable",
+    "not_wine": "not wine",
+    "unlisted": "of a kind that we don’t list, such as mixed cases",
+    "unclear": "not matched to a wine",
+    "sold_out": "out of stock",
+    "no_price": "without a price",
+    "repeated": "the same wine as another product",
+    "wines": "wine{s} in stock: {known:,} already in your catalogue, {new:,} new",
 }
 
 # Why a check failed, or why we stopped checking.

@@ -1,6 +1,7 @@
 """Wines are created from the lists of shops that we follow, or merged with known ones."""
 
 import io
+from dataclasses import replace
 from datetime import timedelta
 from io import StringIO
 
@@ -12,6 +13,8 @@ from django.utils import timezone
 
 from jobs.models import LoggedMessage
 from pricing.catalogues import wine_tables
+from pricing.following.sources.preview import describe
+from pricing.following.sources.selectors import with_status
 from pricing.listings import identify
 from pricing.models import Listing, Merchant, Wine
 from pricing.tables.limits import UnreadableFileError
@@ -68,6 +71,32 @@ def test_a_followed_shop_adds_its_wines(open_shop: OpenShop) -> None:
     assert Listing.objects.get(title=GLASS.title).set_aside_at
     check(source)
     assert len(names()) == 3
+
+
+def test_the_figures_of_a_preview_add_up_to_the_wines_of_the_shop(open_shop: OpenShop) -> None:
+    cast.wine()
+    again = replace(CLEAR, title=f"{CLEAR.title} 75cl")
+    sold_out = replace(CRISTAL, in_stock=False)
+    mixed = ShopBottle("Mixed Case of 6 Reds", "120.00")
+    shop = open_with(open_shop, CLEAR, again, KNOWN, GLASS, UNCLEAR, sold_out, mixed)
+    figures = preview(shop).preview
+    assert figures is not None
+    assert list(describe(figures)) == [
+        (7, "products, with prices in USD"),
+        (-1, "not wine"),
+        (-1, "of a kind that we don’t list, such as mixed cases"),
+        (-1, "not matched to a wine"),
+        (-1, "out of stock"),
+        (-1, "the same wine as another product"),
+        (2, "wines in stock: 1 already in your catalogue, 1 new"),
+    ]
+    (status,) = with_status([follow(shop)])
+    assert status.wines == 2
+
+
+def test_a_stored_preview_with_fewer_figures_is_still_shown() -> None:
+    stored = {"products": 2, "currencies": {}, "sold_out": 0, "known": 1, "new": 0, "unclear": 1, "rejected": {}}
+    assert [count for count, _ in describe(stored)] == [2, -1, 1]
 
 
 def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> None:

@@ -15,17 +15,18 @@ from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
 from jobs.worker.worker import drain
+from pricing.feeds.credentials import create_key
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.scheduled_jobs import CLAIM_DUE
 from pricing.missing_prices import find_missing_prices
 from pricing.models import ExchangeRate, Merchant, Offer, PriceSource
 from tests import cast
 from tests.catalogues.importing import prices, shelf
-from tests.pages.html import unindent
+from tests.pages.html import Page, unindent
 from tests.pictures.shop import Shop
 from tests.pricing.test_admin import staff
 from tests.sources.conftest import OpenShop
-from tests.sources.following import SUBSCRIPTIONS, follow
+from tests.sources.following import SUBSCRIPTIONS, check, follow
 from winecellar.demo.stubs.shops import ShopBottle
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -41,8 +42,8 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     url = page.request["PATH_INFO"]
     text = unindent(client.get(url).text)
     for expected in (
-        "<td>3</td><td>products, of which 3 are wine</td>",
-        "with a price in EUR",
+        "<td>3</td><td>products, with prices in EUR</td>",
+        "<td>3</td><td>wines in stock: 2 already in your catalogue, 1 new</td>",
     ):
         assert expected in text
     client.post(url, {"act": "follow", "name": "", "currency": "USD"})
@@ -93,7 +94,7 @@ def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, o
     drain(SUBSCRIPTIONS)
     text = unindent(client.get(page.request["PATH_INFO"]).text)
     for expected in (
-        "<td>3</td><td>products, of which 3 are wine</td>",
+        "<td>3</td><td>products</td>",
         "doesn’t name its currency.",
         '<small>New: Krug Grande Cuvée NV, Magnum, 1.5\u00a0l</small></td><td class="number">450.00</td>',
         '<small>Domaine Essai Cuvée 1 2019</small></td><td class="number">20.00</td>',
@@ -174,6 +175,29 @@ def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client
 )
 def test_the_addresses_in_the_admin_lead_to_the_new_pages(client: Client, old: str, new: str) -> None:
     assert client.get(f"/admin/pricing/pricesource/{old}").url == new
+
+
+def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop: OpenShop) -> None:
+    staff(client, "view_pricesource", "view_heldprice")
+    shop = open_shop(count=2)
+    source = follow(shop.address)
+    other = follow(open_shop("woocommerce").address)
+    shop.change("Cuvée 1 2019", price="0.12")
+    check(source)
+    for path in ("/shops", reverse("followed-shop", args=[source.pk])):
+        page = Page(client.get(path).text)
+        assert page.words.count("1 price looks wrong, so it is not online. Review held prices") == 1
+        (link,) = [link["href"] for link in page.all("a") if "heldprice" in link["href"]]
+        assert client.get(link).context["cl"].result_count == 1
+    assert "looks wrong" not in client.get(reverse("followed-shop", args=[other.pk])).text
+
+
+def test_the_list_mentions_merchants_only_if_one_can_send_prices(client: Client) -> None:
+    staff(client, "view_pricesource", "view_merchant")
+    merchant = cast.merchant()
+    assert "Merchants" not in client.get("/shops").text
+    create_key(merchant=merchant, note="", now=timezone.now())
+    assert "Merchants" in client.get("/shops").text
 
 
 def test_users_and_other_staff_see_no_shops(client: Client) -> None:

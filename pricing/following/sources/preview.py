@@ -9,6 +9,8 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any, NamedTuple
 
+from django.template.defaultfilters import pluralize
+
 from pricing import labels
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
@@ -24,10 +26,13 @@ from pricing.names.matching import KnownWine
 
 ROWS_AT_ONCE = 1_000
 EXAMPLES = 8
+REASONS = 3  # for unreadable products; the others are counted together
+# Why a readable product adds nothing to the shop's wines in stock, in the order in which the preview shows it.
+DEDUCTIONS = ("not_wine", "unlisted", "unclear", "sold_out", "no_price", "repeated")
 
 
 def summarize(file: CatalogueFile) -> dict[str, Any]:
-    """Returns the numbers of products, prices and known wines, and some examples. Raises FileRefusedError."""
+    """Returns what an import would do with the products, and some examples. Raises FileRefusedError."""
     reader = CatalogueReader(file)
     try:
         rows = [row for batch in reader.batches(ROWS_AT_ONCE) for n, row in batch if n is not None]
@@ -41,14 +46,13 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
     shown = sorted(prices, key=lambda price: found[price.source_id].rank)
     return {
         "products": reader.rows + reader.unread,
+        "currencies": dict(Counter(each.currency for each in prices if each.price is not None).most_common()),
+        "rejected": dict(rejected.most_common(REASONS)),
+        "unreadable": reader.unread + sum(count for _, count in rejected.most_common()[REASONS:]),
+        **_count_outcomes(prices, found),
+        # Remove after 0.3.0: 0.2.0 shows these two.
         "wines": sum(each.is_wine for each in found.values()),
         "prices": sum(each.price is not None for each in prices),
-        "currencies": dict(Counter(each.currency for each in prices if each.price is not None).most_common()),
-        "sold_out": sum(not each.in_stock for each in prices),
-        "known": sum(each.is_known for each in found.values()),
-        "new": len({each.wine_id for each in found.values() if not each.is_known} - {""}),
-        "unclear": sum(each.is_unmatched for each in found.values()),
-        "rejected": dict(rejected.most_common(3)),
         "examples": [
             {
                 "title": each.listed.title,
@@ -109,21 +113,50 @@ def _identify(file: CatalogueFile, prices: list[ListedPrice]) -> dict[str, _Prev
     return found
 
 
+def _count_outcomes(prices: list[ListedPrice], products: Mapping[str, _PreviewProduct]) -> dict[str, int]:
+    """Counts each product once: as one of DEDUCTIONS, or as a known or new wine in stock."""
+    counts = dict.fromkeys((*DEDUCTIONS, "known", "new"), 0)
+    in_stock: set[str] = set()
+    for price in prices:
+        product = products[price.source_id]
+        if product.is_unmatched:
+            outcome = "unclear"
+        elif not product.wine_id:
+            outcome = "unlisted" if product.is_wine else "not_wine"
+        elif not price.in_stock:
+            outcome = "sold_out"
+        elif price.price is None:
+            outcome = "no_price"
+        elif product.wine_id in in_stock:
+            outcome = "repeated"
+        else:
+            outcome = "known" if product.is_known else "new"
+            in_stock.add(product.wine_id)
+        counts[outcome] += 1
+    return counts
+
+
 def _name(wine: KnownWine) -> str:
     name = with_producer(wine.full_name, wine.facts.producer)
     return name if wine.size_ml == BOTTLE_ML else f"{name}, {format_size(wine.size_ml)}"
 
 
 def describe(preview: Mapping[str, Any], *, currency: str = "") -> Iterator[tuple[int, str]]:
-    """Yields the numbers of a preview, and what each of them counts. `currency` replaces that of the list."""
+    """Yields a sum with a text for each number: the products, less those that add no wine, are the wines in stock.
+
+    `currency` replaces that of the list.
+    """
     currencies = [currency] if currency else sorted(filter(None, preview["currencies"]))
     texts = labels.PREVIEW_COUNTS
-    yield preview["products"], texts["products"].format(wines=preview["wines"])
-    yield preview["prices"], texts["prices_in" if currencies else "prices"].format(currencies=" and ".join(currencies))
-    yield from ((preview[name], texts[name]) for name in ("sold_out", "known"))
-    yield from ((preview[name], texts[name]) for name in ("new", "unclear") if preview[name])
+    products = texts["products_in" if currencies else "products"]
+    yield preview["products"], products.format(s=pluralize(preview["products"]), currencies=" and ".join(currencies))
     for reason, count in preview["rejected"].items():
-        yield count, texts["rejected"].format(reason=reason)
+        yield -count, texts["rejected"].format(reason=reason)
+    for name in ("unreadable", *DEDUCTIONS):
+        if count := preview.get(name):  # older previews lack some
+            yield -count, texts[name]
+    wines = preview["known"] + preview["new"]
+    yield wines, texts["wines"].format(s=pluralize(wines), known=preview["known"], new=preview["new"])
 
 
 def examples(preview: Mapping[str, Any]) -> Iterator[dict[str, Any]]:

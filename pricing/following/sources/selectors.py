@@ -8,14 +8,14 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from urllib.parse import urlsplit
 
-from django.db.models import Exists, OuterRef, Q, QuerySet
+from django.db.models import Count, Exists, OuterRef, Q, QuerySet
 
 from jobs.lib.database import fetch_tuples
 from pricing import labels
 from pricing.fetching.hosts import host_key
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.sources.services import is_importing
-from pricing.models import AnyOffer, CatalogueFile, FetchHost, PriceSource
+from pricing.models import AnyOffer, CatalogueFile, FetchHost, HeldPrice, PriceSource
 
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
 COUNT_WINES = """
@@ -36,10 +36,11 @@ class ShopState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ShopStatus:
-    """A source with the number of wines that its merchant has in stock."""
+    """A source with the number of wines that its merchant has in stock, and of its prices that wait for an operator."""
 
     source: PriceSource
     wines: int
+    held_prices: int
     has_alert: bool
 
     @property
@@ -86,9 +87,20 @@ def shops() -> QuerySet[PriceSource]:
 
 
 def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
-    """Counts the wines of rows of `for_status`: 1 query."""
-    counts = dict(fetch_tuples(COUNT_WINES, [[source.merchant_id for source in sources if source.merchant_id]]))
-    return [ShopStatus(each, counts.get(each.merchant_id, 0), getattr(each, "has_alert", False)) for each in sources]
+    """Counts the wines and the held prices of rows of `for_status`: 2 queries."""
+    merchant_ids = [source.merchant_id for source in sources if source.merchant_id]
+    wines = dict(fetch_tuples(COUNT_WINES, [merchant_ids]))
+    held_prices = HeldPrice.objects.filter(merchant__in=merchant_ids)
+    held: dict[str | None, int] = dict(held_prices.values_list("merchant").annotate(Count("pk")))
+    return [
+        ShopStatus(
+            source=source,
+            wines=wines.get(source.merchant_id, 0),
+            held_prices=held.get(source.merchant_id, 0),
+            has_alert=getattr(source, "has_alert", False),
+        )
+        for source in sources
+    ]
 
 
 def count_requests(source: PriceSource, now: datetime) -> int:
