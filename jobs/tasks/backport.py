@@ -4,7 +4,6 @@ Its `@task` asks the backend for the class, so its tasks are Django's. But it ha
 """
 
 import sys
-from functools import cache
 from typing import Any
 
 from django.dispatch import Signal
@@ -25,15 +24,12 @@ def result_does_not_exist(result_id: str) -> Exception:
 
 
 def _of_both_packages(error: type[Exception], name_in_package: str) -> type[Exception]:
-    # Code that catches the package's errors has imported them. Later versions of it use Django's names.
+    # Code that catches the package's errors has imported them. It may also use Django's name for one.
     exceptions = sys.modules.get("django_tasks.exceptions")
     twin = getattr(exceptions, name_in_package, None) or getattr(exceptions, error.__name__, error)
-    return error if twin is error else _subclass_of(error, twin)
-
-
-@cache
-def _subclass_of(error: type[Exception], twin: type[Exception]) -> type[Exception]:
-    """Returns a class that is stored and pickled as `error`, since nobody could import it."""
+    if twin is error:
+        return error
+    # Nobody could import this class, so it is stored and pickled as `error`.
     members = {"__module__": error.__module__, "__reduce__": lambda self: (error, self.args)}
     return type(error.__name__, (error, twin), members)
 

@@ -17,6 +17,7 @@ PARTITION = re.compile(
 )
 ALLOWED = {
     "pricing/admin/offers.py",
+    "pricing/management/commands/loaddata.py",  # the fixtures of all releases have the partitions
     "pricing/models/__init__.py",
     "pricing/models/offer_partitions.py",
     "winecellar/deployment/backups/archive.py",  # looks for a table that the backups of all releases have
