@@ -305,7 +305,7 @@ def test_adding_it_myself_comes_before_wines_that_are_only_guesses(alice: Client
 
 def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
     wine()
-    assert "We don’t have “zzz”. Add it yourself" in get(alice, "/cellar/add?wine=zzz").words
+    assert "No wines match. Add it yourself" in get(alice, "/cellar/add?wine=zzz").words
     assert get(alice, "/cellar/add/other?name=zzz").all("input")
     assert "Find this wine" in post(alice, "/cellar/add/other", **DETAILS).words
     assert Bottle.objects.get().wine is None
