@@ -26,7 +26,8 @@ def result_does_not_exist(result_id: str) -> Exception:
 def _of_both_packages(error: type[Exception], name_in_package: str) -> type[Exception]:
     # Code that catches the package's errors has imported them. It may also use Django's name for one.
     exceptions = sys.modules.get("django_tasks.exceptions")
-    twin = getattr(exceptions, name_in_package, None) or getattr(exceptions, error.__name__, error)
+    name = name_in_package if hasattr(exceptions, name_in_package) else error.__name__
+    twin: type[Exception] = getattr(exceptions, name, error)
     if twin is error:
         return error
     # Nobody could import this class, so it is stored and pickled as `error`.
