@@ -44,6 +44,7 @@ FILE_SHRUNKEN = (
     "The file has far fewer rows than the last one. Its prices were imported, but no offers were marked as out of"
     " stock. If the file is complete, contact us."
 )
+FILE_PARTIAL = "The shop has sent only a part of its list. These prices count, and no offer ends for being missing."
 FILE_LATE = "A newer file had already been imported. These prices were only added to the history."
 FILE_BROKEN = "The file is damaged. The rows before the error were imported, and no offers were marked as out of stock."
 CURRENCY_MISSING = "Prices without a currency: {count:,}."
@@ -137,6 +138,7 @@ SHOP_STATES = {
     "preview": "Not followed yet",
     "unreadable": "Can’t be followed",
     "followed": "Followed",
+    "waiting": "Waiting",
     "failing": "Has a problem",
     "paused": "Paused",
     "stopped": "No longer followed",
@@ -174,7 +176,22 @@ LIST_SHRUNKEN = (
     "The list has far fewer products than before. Prices were updated, but no offers were marked as out of stock. If"
     " the shop really sells fewer products, accept the new size."
 )
-HOST_PAUSED = "The site is busy, or has had enough requests from us for now. We can read it again in {duration}."
+HOST_PAUSED = "The site is busy, or has had enough requests from us for now."
+SHOP_LIMITS = "The shop limits automated readers."
+SHOPIFY_LIMITS = "Shopify limits automated readers, most of all on rented servers."
+SHOP_DOWN_OR_LIMITED = "The shop may be down, or may limit automated readers."
+LIMITED_SHOP_REMEDY = "If this lasts, follow its product feed instead, or ask the merchant to send us its webhooks."
+LIMITED_FEED_REMEDY = "If this lasts, ask the merchant to allow our requests, or to send us its prices."
+LIST_INCOMPLETE = "We have only a part of the shop’s list so far. {reason}"
+NO_PRICE_LIST = (
+    "There is no price list here. Enter the address of a Shopify or WooCommerce shop, a shop with a sitemap, or a"
+    " product feed."
+)
+LIST_CLOSED = (
+    "The shop’s product list is closed to us (HTTP {status}), and we found no sitemap with its products. Enter the"
+    " address of its sitemap or of its product feed."
+)
+LIST_CLOSED_LATER = "If only its product list is closed, remove the shop and add it again. We then read its sitemap."
 SITEMAP_PROGRESS = (
     "We have read {read:,} of the {pages:,} pages in the shop’s sitemap. At up to {daily:,} pages a day, a full pass"
     " takes about {duration}."
@@ -183,6 +200,7 @@ SITEMAP_NOTES = {
     "unclear": "Pages left out because their size or price is unclear: {count:,}.",
     "left_out": "Pages left out because they are in other folders, languages or markets: {count:,}.",
     "broken": "Parts of the sitemap that could not be read: {count:,}.",
+    "skipped": "Parts of the sitemap left out because they are not named for products: {count:,}.",
 }
 SITEMAP_EMPTY = "The shop’s sitemap is missing, or no longer lists any page that we follow."
 SITEMAP_WITHOUT_PRODUCTS = (

@@ -139,7 +139,8 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     file.style, file.reading, file.open_end = asdict(interpreter.style), interpreter.fingerprint(), reader.open_end
     file.broken, file.error = bool(reader.broken), reader.broken
     last_rows = merchant_settings.rows
-    file.shrunken = last_rows is not None and file.rows * 100 < last_rows * file.settings["smallest_share"]
+    is_small = last_rows is not None and file.rows * 100 < last_rows * file.settings["smallest_share"]
+    file.shrunken = is_small and not file.is_partial
     file.absent, file.status = None, Status.APPLYING
     with transaction.atomic():
         _save_unread(file, reader)
@@ -302,12 +303,12 @@ def _count_name(result: ListingResult) -> str:
 
 def _is_complete(file: CatalogueFile) -> bool:
     """Returns whether a listing that is missing from the file is really gone."""
-    return not (file.shrunken or file.broken or file.late)
+    return not (file.shrunken or file.broken or file.late or file.is_partial)
 
 
 def _end_gone_lots(file: CatalogueFile, now: datetime) -> None:
     """Ends the missing lots of wines that the file still has, whatever the settings say about missing wines."""
-    gone = [] if file.late else staging.find_gone_lots(file.stage, file.merchant_id)
+    gone = [] if file.late or file.is_partial else staging.find_gone_lots(file.stage, file.merchant_id)
     for start in range(0, len(gone), settings.CATALOGUE_CHUNK):
         with transaction.atomic():
             leases.renew(file)

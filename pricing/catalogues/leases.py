@@ -101,7 +101,8 @@ def finish(file: CatalogueFile, status: str, *, now: datetime) -> None:
     """Saves the result of an import, also with the followed shop that the file came from. Call it in a transaction."""
     file.status, file.finished_at = status, now
     file.save(update_fields=["status", "error", "finished_at"])
-    if (source_id := (file.settings or {}).get("source")) is not None:
+    source_id = (file.settings or {}).get("source")
+    if source_id is not None and not file.is_partial:  # the check of such a shop is still going on, or has failed
         source = PriceSource.objects.filter(pk=source_id)
         if status == Status.DONE and not (file.shrunken or file.broken):
             source.update(succeeded_at=now, failures=0, error="")

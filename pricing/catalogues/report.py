@@ -72,6 +72,8 @@ def notes(file: CatalogueFile) -> list[str]:
     policy = (file.settings or {}).get("absent")
     if file.shrunken:
         found.append(labels.FILE_SHRUNKEN)
+    if file.is_partial:
+        found.append(labels.FILE_PARTIAL)
     if file.late:
         found.append(labels.FILE_LATE)
     if file.broken:

@@ -14,6 +14,7 @@ from jobs.lib import tracing
 from jobs.lib.database import in_transaction
 from jobs.lib.http.client import NoAnswerError, RemoteResponse, TooLongError
 from pricing import labels
+from pricing.fetching import shopify_pace
 from pricing.fetching.addresses import resolve_location, to_ascii
 from pricing.fetching.cookies import Cookies
 from pricing.fetching.hosts import HostLease, host_key, lease_host, spend_budget
@@ -24,6 +25,8 @@ MAX_REDIRECTS = 8  # RFC 9309 asks for five. With their pauses, they fit into FE
 REDIRECTS = {301, 302, 303, 307, 308}
 NOT_MODIFIED = 304
 BUSY = (429, 430)  # Shopify answers 430 to a client that it takes for a bot
+DENIED = (401, 403)
+UNAVAILABLE = 503
 MAX_HEADER_LENGTH = 200
 MAX_CRAWL_DELAY = 30.0  # seconds; with longer pauses, a list of many pages could not be read in one go
 
@@ -43,6 +46,16 @@ class FetchError(Exception):
     def is_missing(self) -> bool:
         """Returns whether the site has nothing at this address, as opposed to being busy, down or refusing us."""
         return 200 < self.status < 500 and self.status not in (401, 402, 403, 408, 451, *BUSY) and not self.retry_after
+
+    @property
+    def is_refusal(self) -> bool:
+        """Returns whether the site asks us to come back later."""
+        return _is_refusal(self.status, self.retry_after)
+
+    @property
+    def is_denied(self) -> bool:
+        """Returns whether the site has closed this address to us."""
+        return self.status in DENIED and not self.is_refusal
 
 
 class OversizedError(FetchError):
@@ -88,8 +101,9 @@ def fetch(
     """Downloads a URL and follows its redirects, all within FETCH_TIMEOUT.
 
     With `obeys_robots`, robots.txt must allow it, since the merchant did not send us the URL, and it counts towards
-    the host's daily budget. With `priority`, it skips ahead of waiting picture downloads. Call it outside a
-    transaction, since it takes seconds. Raises FetchError, or HostBusyError if the host has to be left alone for now.
+    the host's daily budget. With `priority`, it is a page or a list: it skips ahead of waiting picture downloads, and
+    keeps the pace of all Shopify shops. Call it outside a transaction, since it takes seconds. Raises FetchError, or
+    HostBusyError if the host has to be left alone for now.
     """
     if in_transaction():
         raise TransactionManagementError("fetch() must not be called in a transaction")
@@ -114,6 +128,8 @@ def fetch(
                 delay = min(_check_robots(url, priority=priority), max_crawl_delay)
             if lease is None:
                 lease = lease_host(parts, priority=priority)
+                if priority and lease.is_shopify:
+                    shopify_pace.wait_for_turn()
             else:  # A redirect on the same host keeps its lease, so that no other request comes in between.
                 time.sleep(settings.FETCH_PAUSE.total_seconds())
             if obeys_robots:
@@ -121,6 +137,7 @@ def fetch(
             began_at = time.monotonic()
             response = _request(lease, url, headers | cookies.headers_for(url), max_bytes, seconds=max(seconds, 0.1))
             seconds -= time.monotonic() - began_at
+            _adjust_pace(lease, response, priority=priority)
             location = response.headers.get("Location")
             if response.status not in REDIRECTS or not location:
                 return _read(response, url)
@@ -180,18 +197,32 @@ def _read_url(url: str) -> SplitResult:
 
 
 def _request(lease: HostLease, url: str, headers: dict[str, str], max_bytes: int, *, seconds: float) -> RemoteResponse:
-    """Sends one request. If the host fails, releases its lease with a longer pause."""
+    """Sends one request. If the host does not answer, releases its lease with a longer pause."""
     try:
         with tracing.client_span("GET", **{"http.request.method": "GET"}):
-            response = safe_http.get(url, headers, seconds=seconds, max_bytes=max_bytes)
+            return safe_http.get(url, headers, seconds=seconds, max_bytes=max_bytes)
     except TooLongError as error:
         raise OversizedError(error) from error
     except (safe_http.RefusedAddressError, NoAnswerError) as error:
         lease.release(failed=True)
         raise FetchError(str(error)) from error
-    if response.status >= 500 or response.status in BUSY:
-        lease.release(failed=True, retry_after=response.retry_after)
-    return response
+
+
+def _adjust_pace(lease: HostLease, response: RemoteResponse, *, priority: bool) -> None:
+    """Pauses a host that fails or refuses us for longer than usual. Shopify's limit pauses all its shops."""
+    is_shopify = priority and (lease.is_shopify or shopify_pace.is_from_shopify(response))
+    if is_shopify and not lease.is_shopify:
+        shopify_pace.add_host(lease.host)
+    if _is_refusal(response.status, response.retry_after):
+        pause = lease.release(refused=True, retry_after=response.retry_after)
+        if is_shopify and response.status in BUSY:
+            shopify_pace.slow_down(pause)
+    elif response.status >= 500:
+        lease.release(failed=True)
+
+
+def _is_refusal(status: int, retry_after: float) -> bool:
+    return status in (*BUSY, UNAVAILABLE) or (status >= 400 and retry_after > 0)
 
 
 def _read(response: RemoteResponse, url: str) -> Download:

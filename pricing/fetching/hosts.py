@@ -15,7 +15,7 @@ from urllib.parse import SplitResult
 
 from django.conf import settings
 
-from jobs.lib.database import execute, fetch_tuples
+from jobs.lib.database import execute, fetch_all, fetch_tuples
 from security import safe_http
 
 # The lease is ours if `free_at` has the value that we wrote. If another request is running or the host is paused,
@@ -27,11 +27,13 @@ ON CONFLICT (host) DO UPDATE SET
     free_at = CASE WHEN h.free_at <= now() THEN excluded.free_at ELSE h.free_at END,
     next_start_at = CASE WHEN h.free_at <= now() THEN greatest(h.next_start_at, excluded.next_start_at)
                          ELSE greatest(h.next_start_at, now()) + %(interval)s END
-RETURNING free_at, free_at = now() + %(limit)s, failures, next_start_at - %(interval)s - now(), free_at - now()
+RETURNING free_at, free_at = now() + %(limit)s AS is_ours, failures, is_shopify, refused_at IS NOT NULL AS is_refusing,
+    next_start_at - %(interval)s - now() AS next_start_in, free_at - now() AS free_in
 """
 RELEASE = """
 UPDATE pricing_fetchhost
-SET free_at = now() + %(pause)s, next_start_at = greatest(next_start_at, now() + %(pause)s), failures = %(failures)s
+SET free_at = now() + %(pause)s, next_start_at = greatest(next_start_at, now() + %(pause)s), failures = %(failures)s,
+    refused_at = CASE WHEN %(refused)s THEN now() END
 WHERE host = %(host)s AND free_at = %(free_at)s
 """
 # Counts the request even if it is refused, which changes nothing. Returns the count and the rest of the day (UTC).
@@ -61,33 +63,40 @@ class HostLease:
     host: str
     free_at: datetime
     failures: int
+    is_shopify: bool
 
-    def release(self, *, failed: bool = False, retry_after: float = 0.0) -> None:
-        """Lets the next request begin after a pause, which doubles with each failure. Only the first call counts."""
-        failures = self.failures + 1 if failed else 0
+    def release(self, *, failed: bool = False, refused: bool = False, retry_after: float = 0.0) -> timedelta:
+        """Lets the next request begin after a pause, which doubles with each failure. Only the first call counts.
+
+        `refused`: the host has asked us to come back later. Returns the pause.
+        """
+        failures = self.failures + 1 if failed or refused else 0
         pause = max(pause_after(failures), timedelta(seconds=retry_after))
-        execute(RELEASE, {"host": self.host, "free_at": self.free_at, "pause": pause, "failures": failures})
+        lease = {"host": self.host, "free_at": self.free_at}
+        execute(RELEASE, {**lease, "pause": pause, "failures": failures, "refused": refused})
+        return pause
 
 
 def lease_host(url: SplitResult, *, priority: bool = False) -> HostLease:
     """Leases the URL's host. Waits up to FETCH_MAX_WAIT for it. Raises HostBusyError.
 
-    With `priority`, waits up to FETCH_PRIORITY_MAX_WAIT and skips ahead of other waiting requests.
+    With `priority`, waits up to FETCH_PRIORITY_MAX_WAIT and skips ahead of other waiting requests. It does not wait
+    that long for a host that is refusing us, since other shops need the thread.
     """
     max_wait = settings.FETCH_PRIORITY_MAX_WAIT if priority else settings.FETCH_MAX_WAIT
-    host, deadline = host_key(url), time.monotonic() + max_wait.total_seconds()
+    host, began_at = host_key(url), time.monotonic()
     parameters: dict[str, Any] = {
         "host": host,
         "limit": settings.FETCH_TURN_LIMIT + timedelta(microseconds=random.randrange(1_000_000)),  # noqa: S311
         "interval": NO_INTERVAL if priority else settings.FETCH_PAUSE * PAUSE_AND_REQUEST,
     }
     while True:
-        ((free_at, is_ours, failures, wait, busy_for),) = fetch_tuples(ACQUIRE, parameters)
-        if is_ours:
-            return HostLease(host, free_at, failures)
-        if priority:
-            wait = busy_for
-        if time.monotonic() + wait.total_seconds() > deadline:
+        (row,) = fetch_all(ACQUIRE, parameters)
+        if row.is_ours:
+            return HostLease(host, row.free_at, row.failures, row.is_shopify)
+        wait = row.free_in if priority else row.next_start_in
+        waited = timedelta(seconds=time.monotonic() - began_at)
+        if waited + wait > (settings.FETCH_MAX_WAIT if row.is_refusing else max_wait):
             raise HostBusyError(host, wait)
         time.sleep(POLL_SECONDS if priority else max(wait.total_seconds(), POLL_SECONDS))
 

@@ -50,13 +50,13 @@ def perform(source_id: int) -> timedelta | None:
 
 
 def check_any(source_id: int) -> timedelta | None:
-    """Checks a source of any kind. Returns the delay if its host is busy."""
+    """Checks a source of any kind. Returns the delay if it has to wait."""
     source = PriceSource.objects.filter(pk=source_id).only("kind").first()
     return CHECKS[type(source)](source_id) if source else None
 
 
 def record(pairs: Sequence[tuple[Message, timedelta | None]]) -> None:
-    """Queues the sources again whose hosts were busy."""
+    """Queues the sources again whose checks have to wait."""
     for message, delay in pairs:
         if delay is not None:
             publish([NewMessage(message.type, message.key, message.body)], delay=delay)

@@ -43,7 +43,7 @@ from pricing.models.projections import (
     SearchWord,
     WineDocument,
 )
-from pricing.models.sources import PastedPage, PriceSource, RatesFile, SitemapPage
+from pricing.models.sources import PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
 from pricing.names.display_names import missing_producer, with_producer
 
 __all__ = [
@@ -81,6 +81,7 @@ __all__ = [
     "RawBody",
     "RefusedRequests",
     "RemovedPrice",
+    "SavedDownload",
     "SearchWord",
     "ShopRhythm",
     "SigningSecret",

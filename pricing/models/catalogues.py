@@ -189,6 +189,11 @@ class CatalogueFile(models.Model):
     def __str__(self) -> str:
         return f"file {self.pk} of {self.merchant_id}: {self.name}"
 
+    @property
+    def is_partial(self) -> bool:
+        """Returns whether it has only what a followed shop had sent before it stopped answering."""
+        return bool((self.settings or {}).get("partial"))
+
 
 class CataloguePiece(models.Model):
     """One part of a file's bytes. Deleted after CATALOGUE_RETENTION."""

@@ -56,6 +56,8 @@ class FetchHost(models.Model):
     free_at = models.DateTimeField(help_text="The end of the pause, or the latest end of the request in progress.")
     next_start_at = models.DateTimeField(help_text="The next start for a request that has to wait.")
     failures = models.PositiveIntegerField(help_text="The number of consecutive failures.")
+    refused_at = models.DateTimeField(null=True, help_text="When it asked us to wait, if that is its last answer.")
+    is_shopify = models.BooleanField(db_default=False, help_text="Whether it shares the pace of all Shopify shops.")
     robots = models.TextField(blank=True, db_default="", help_text="The contents of the host's robots.txt.")
     robots_at = models.DateTimeField(null=True, help_text="When we read its robots.txt.")
     day = models.DateField(null=True, help_text="The day of the last request that counts towards its budget (UTC).")

@@ -74,6 +74,13 @@ class PriceSource(models.Model):
     failures = models.PositiveSmallIntegerField(
         db_default=0, default=0, editable=False, help_text="The number of consecutive failures."
     )
+    refusals = models.SmallIntegerField(
+        db_default=0,
+        default=0,
+        editable=False,
+        help_text="How often it has asked us to wait since its last page.",
+    )
+    resumes_at = models.DateTimeField(null=True, editable=False, help_text="When a check that has to wait continues.")
     error = models.TextField("problem", blank=True, db_default="", editable=False)
     etag = models.TextField(blank=True, db_default="", editable=False)
     last_modified = models.TextField(blank=True, db_default="", editable=False)
@@ -171,6 +178,24 @@ class RatesFile(PriceSource):
 
 
 MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource.Kind.RATES: RatesFile}
+
+
+class SavedDownload(models.Model):
+    """A shop's answer for a list that is not read to its end yet. See pricing/following/shops/downloader.py."""
+
+    # Without a constraint, since a preview can be discarded during a download. Rows without a source expire.
+    source = models.ForeignKey(PriceSource, models.CASCADE, related_name="+", db_index=False, db_constraint=False)
+    key = models.TextField(help_text="A hash of the request.")
+    read_at = models.DateTimeField()
+    error_status = models.SmallIntegerField(null=True, help_text="The HTTP status, if there is no document.")
+    details = models.TextField(help_text="The headers and the final address, as JSON.")
+    body = models.BinaryField(null=True, help_text="Compressed with gzip. Missing if the document has not changed.")
+
+    class Meta:
+        constraints = (models.UniqueConstraint(name="pricing_saveddownload_identity", fields=["source", "key"]),)
+
+    def __str__(self) -> str:
+        return f"download {self.pk} of source {self.source_id}"
 
 
 class SitemapPage(models.Model):

@@ -22,17 +22,22 @@ class Answer:
 
 
 class Shop:
-    """Answers by path; unknown paths get a 404. `requests` has the path and headers of each request."""
+    """Answers by path; unknown paths get a 404. `requests` has the path and headers of each request.
+
+    The answers in `first` are sent once each, before the usual one of their path.
+    """
 
     def __init__(self) -> None:
         self.answers: dict[str, Answer] = {}
+        self.first: dict[str, list[Answer]] = {}
         self.requests: list[tuple[str, Mapping[str, str]]] = []
         shop = self
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
                 shop.requests.append((self.path, dict(self.headers)))
-                answer = shop.answers.get(self.path, Answer(status=404))
+                first = shop.first.get(self.path)
+                answer = first.pop(0) if first else shop.answers.get(self.path, Answer(status=404))
                 if answer.before:
                     answer.before()
                 self.send_response(answer.status)

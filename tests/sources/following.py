@@ -6,6 +6,7 @@ from io import StringIO
 from django.core.management import call_command
 from django.utils import timezone
 
+from jobs.models import Delivery
 from jobs.worker.worker import drain
 from pricing.following.sources import services
 from pricing.models import FetchHost, Offer, PriceSource
@@ -33,6 +34,15 @@ def check(source: PriceSource) -> PriceSource:
     """Checks a source now, as a day later."""
     FetchHost.objects.update(free_at=timezone.now() - timedelta(days=1), next_start_at=timezone.now())
     services.check_now(source=source)
+    drain(SUBSCRIPTIONS)
+    source.refresh_from_db()
+    return source
+
+
+def after_the_wait(source: PriceSource) -> PriceSource:
+    """Lets the checks that wait continue, as if their time had come."""
+    FetchHost.objects.update(free_at=timezone.now() - timedelta(days=1), next_start_at=timezone.now())
+    Delivery.objects.update(visible_at=timezone.now() - timedelta(seconds=1))
     drain(SUBSCRIPTIONS)
     source.refresh_from_db()
     return source

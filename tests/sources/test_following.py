@@ -200,7 +200,7 @@ def test_a_failing_page_changes_nothing_and_is_tried_again(open_shop: OpenShop, 
     shop = open_shop()
     source = follow(shop)
     shop.bottles = cuvees(1, "1.00")
-    for failures, answer in enumerate(("ok, 503", "ok, garbage", "429:7200", "reset"), start=1):
+    for failures, answer in enumerate(("500", "ok, garbage", "reset"), start=1):
         shop.script = EmailScript(answer)
         check(source)
         assert source.failures == failures

@@ -108,6 +108,69 @@ def test_a_shop_without_markup_or_with_too_many_pages_is_refused(site, settings)
     assert not SitemapPage.objects.exists()
 
 
+def test_of_a_large_index_only_the_parts_for_products_are_read(site):
+    address = stock(site, 1)
+    posts = [site.url(f"/post-sitemap{number}.xml") for number in range(600)]
+    site.shows("/sitemap.xml", index(*posts, site.shows("/product-sitemap.xml", urlset(site.url("/w1")))))
+    source = follow(address)
+    assert quoted() == {"wn_1": "20.00 EUR"}
+    assert "not named for products: 600." in source.note
+    assert not any(path.startswith("/post") for path in site.paths)
+
+
+def test_a_large_index_whose_names_say_nothing_is_read_whole_up_to_a_limit(site, monkeypatch):
+    address = stock(site, 1)
+    parts = [site.shows(f"/part{number}.xml", urlset()) for number in range(60)]
+    site.shows("/sitemap.xml", index(*parts, site.shows("/part60.xml", urlset(site.url("/w1")))))
+    with monkeypatch.context() as limited:
+        limited.setattr(sitemaps, "MAX_FILES", 60)
+        assert "more than 60 parts" in preview(address).error
+    follow(address)
+    assert quoted() == {"wn_1": "20.00 EUR"}
+
+
+WORDPRESS = '<link rel="https://api.w.org/" href="/wp-json/">'
+STORE_API = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
+SHOPIFY, SHOPIFY_LIST = '<script src="//cdn.shopify.com/a.js"></script>', "/products.json?limit=250&page=1"
+
+
+@pytest.mark.parametrize(
+    ("mark", "api", "status", "in_robots"),
+    [
+        (WORDPRESS, STORE_API, 401, True),
+        (WORDPRESS, STORE_API, 403, False),
+        (SHOPIFY, SHOPIFY_LIST, 403, True),
+        ("", STORE_API, 403, False),
+        ("", SHOPIFY_LIST, 401, False),
+    ],
+)
+def test_a_shop_with_a_closed_api_is_read_by_its_sitemap(site, mark, api, status, in_robots):
+    stock(site, 1)
+    site.shows(api, status=status)
+    if in_robots:
+        site.shows("/robots.txt", f"Sitemap: {site.url('/sitemap.xml')}".encode())
+    assert follow(site.shows("/", page("Home", mark))).kind == "sitemap"
+    assert quoted() == {"wn_1": "20.00 EUR"}
+
+
+def test_no_system_is_guessed_at_if_robots_txt_names_a_sitemap(site):
+    site.shows("/robots.txt", f"Sitemap: {site.url('/sitemap.xml')}".encode())
+    follow(stock(site, 1))
+    assert site.paths == ["/robots.txt", "/", "/sitemap.xml", "/w1"]
+
+
+def test_a_closed_api_without_a_sitemap_says_what_to_enter(site):
+    site.shows(STORE_API, status=401)
+    error = preview(site.shows("/", page("Home", WORDPRESS))).error
+    assert error.startswith("The shop’s product list is closed to us (HTTP 401), and we found no sitemap")
+
+
+def test_a_closed_home_page_ends_everything(site):
+    stock(site, 1)
+    assert "denied us access" in preview(site.shows("/", status=403)).error
+    assert site.paths == ["/robots.txt", "/"]
+
+
 def test_only_the_pages_of_one_market_and_site_are_read(site):
     shelf(1)
     pages = sell(site, 1, folder="/de"), sell(site, 1, "17.00", folder="/en-gb", currency="GBP")

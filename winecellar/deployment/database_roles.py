@@ -105,7 +105,10 @@ RULES = (
         worker="SELECT (merchant_id)",
     ),
     TableRule("pricing_feedrate", "Only the web server counts requests.", worker=NOTHING),
-    TableRule("pricing_(rawbody|feedanswer|cataloguepiece|stage_.*)", "Merchants' raw requests and files are private."),
+    TableRule(
+        "pricing_(rawbody|feedanswer|cataloguepiece|saveddownload|stage_.*)",
+        "Merchants' raw requests and files are private.",
+    ),
     TableRule(
         "account_emailaddress",
         "Only the web server confirms addresses. Workers check the confirmation before sending alerts.",

@@ -1,6 +1,7 @@
 """Defines a price list, and downloads, parses and packs the documents that it is made of.
 
-A shop system's list is complete or an error: if one of its pages fails, or if it is cut off, nothing of it is used.
+If a shop stops sending pages, those before it make an incomplete list, which updates prices and ends no offer. Nothing
+is used of a list that is damaged or cut off.
 """
 
 from __future__ import annotations
@@ -9,13 +10,14 @@ import gzip
 import json
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, NamedTuple, TypedDict
 from urllib.parse import urlsplit
 
 from django.conf import settings
 
-from pricing.fetching.client import Download, FetchError, fetch
+from pricing.fetching.client import Download, FetchError
+from pricing.following.shops.downloader import Downloader
 from pricing.models import PriceSource
 
 Kind = PriceSource.Kind
@@ -58,7 +60,7 @@ class PriceList:
 
     `name`, `website`, `folder` and the `links` of some products tell which shop it is, if the list was found for the
     first time. `due_in` replaces the usual time until the next check, and `early_in` is how soon that can be for an
-    alert. `note` is for operators.
+    alert. `note` is for operators. `read_at` is when its first page was read. With an `interruption`, it is incomplete.
     """
 
     kind: str
@@ -77,6 +79,8 @@ class PriceList:
     early_in: timedelta | None = None
     note: str = ""
     cached_pages: bytes = b""
+    read_at: datetime | None = None
+    interruption: FetchError | None = None
 
 
 class ListPage(NamedTuple):
@@ -93,7 +97,8 @@ class PageCache:
     Only the ETag is used: a list's Last-Modified need not change when a sale starts or a product is deleted.
     """
 
-    def __init__(self, packed: bytes | memoryview = b"") -> None:
+    def __init__(self, downloader: Downloader, packed: bytes | memoryview = b"") -> None:
+        self.downloader = downloader
         stored = json.loads(gzip.decompress(packed)) if packed else {}
         self._before = {url: ListPage(*page) for url, page in stored.items()}
         self._now: dict[str, ListPage] = {}
@@ -101,7 +106,7 @@ class PageCache:
 
     def read(self, url: str, parse: Callable[[Download], ListPage]) -> ListPage:
         known = self._before.get(url)
-        download = download_document(url, etag=known.etag if known else "")
+        download = self.downloader.get(url, etag=known.etag if known else "")
         page = known if known and download.body is None else parse(download)
         self.downloads.append(replace(download, body=None))
         if page.etag:
@@ -111,13 +116,6 @@ class PageCache:
     def pack(self) -> bytes:
         """Returns the pages that were read, for the next check."""
         return gzip.compress(json.dumps(self._now).encode(), mtime=0)
-
-
-def download_document(url: str, *, etag: str = "", last_modified: str = "") -> Download:
-    max_bytes = settings.SOURCE_MAX_BYTES
-    return fetch(
-        url, accept="*/*", max_bytes=max_bytes, obeys_robots=True, priority=True, etag=etag, last_modified=last_modified
-    )
 
 
 def alert_interval(requests: int) -> timedelta:
@@ -133,9 +131,9 @@ def parse_json(page: Download) -> Any:
         raise NoPriceListError(f"{page.url} did not return valid JSON.") from error
 
 
-def probe(read: Callable[[PageCache], PriceList]) -> PriceList | None:
+def probe(source: PriceSource, read: Callable[[PageCache], PriceList]) -> PriceList | None:
     """Returns None if the first page shows that the shop has no such list. Raises if it is busy or refuses us."""
-    cache = PageCache()
+    cache = PageCache(Downloader(source))
     try:
         return read(cache)
     except (NoPriceListError, FetchError) as error:

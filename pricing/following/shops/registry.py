@@ -34,7 +34,7 @@ class ListReader(Protocol):
         """Reads the list of a source again."""
 
 
-# They are tried in this order, but first those whose marks the home page has.
+# They are tried in this order, but first those whose marks the home page has, and a sitemap that robots.txt names.
 PRICE_LISTS: dict[str, ListReader] = {
     PriceSource.Kind.SHOPIFY: shopify_list,
     PriceSource.Kind.WOOCOMMERCE: woocommerce_list,

@@ -21,8 +21,9 @@ from pricing.catalogues.files import FileTooLargeError
 from pricing.catalogues.row_source import FileRefusedError
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError
+from pricing.following.shops.downloader import forget_downloads
 from pricing.following.shops.price_lists import NoPriceListError, PriceList, ShopFacts
-from pricing.following.sources import rates, services, shop_facts
+from pricing.following.sources import rates, services, shop_facts, waiting
 from pricing.following.sources.discovery import find_price_list, read_price_list
 from pricing.following.sources.preview import summarize
 from pricing.following.sources.services import SourceRefusedError
@@ -39,7 +40,7 @@ IMPORT_WAIT = timedelta(seconds=30)
 
 
 def check_source(source_id: int) -> timedelta | None:
-    """Checks a shop, or a new address. Returns the delay before a retry if its host is busy, else None."""
+    """Checks a shop, or a new address. Returns the delay until the check continues if it has to wait, else None."""
     source = PriceSource.shops.select_related("merchant", "file").filter(pk=source_id).first()
     if source is None or source.paused_at:
         return None
@@ -49,72 +50,116 @@ def check_source(source_id: int) -> timedelta | None:
     if source.stopped_at:
         return _end_offers(source, timezone.now())
     try:
-        is_stored = CataloguePiece.objects.filter(file=source.file_id).exists()
-        found = read_price_list(source, is_stored=is_stored) if source.kind else find_price_list(source)
-        if found.kind == Kind.RATES:  # an operator has entered the file's address as that of a shop
-            rates.load_rates(source, found, now=timezone.now())
-        else:
-            _apply_list(source, found, timezone.now())
+        _read_and_apply(source)
     except HostBusyError as busy:
-        return services.postpone(source, busy)
+        return waiting.postpone(source, busy)
     except FetchError as error:
-        services.save_failure(source, str(error), error)
+        if error.is_refusal:
+            return waiting.wait_after_refusal(source, error)
+        services.save_failure(source, _describe_error(source, error), error)
     except (NoPriceListError, SourceRefusedError, FileRefusedError, FileTooLargeError, RatesError) as error:
         services.save_failure(source, str(error))
     return None
 
 
-def _apply_list(source: PriceSource, found: PriceList, now: datetime) -> None:
-    changes: dict[str, Any] = {
-        "etag": found.etag,
-        "last_modified": found.last_modified,
-        "cached_pages": found.cached_pages,
+def _read_and_apply(source: PriceSource) -> None:
+    """Raises what has interrupted the list, after its prices so far have been queued for import."""
+    is_stored = CataloguePiece.objects.filter(file=source.file_id).exists()
+    price_list = read_price_list(source, is_stored=is_stored) if source.kind else find_price_list(source)
+    interruption, now = price_list.interruption, timezone.now()
+    if not source.kind and not PriceSource.objects.filter(pk=source.pk, kind="").exists():
+        return  # its preview was discarded meanwhile, or another check has made it
+    if price_list.kind == Kind.RATES:  # an operator has entered the file's address as that of a shop
+        rates.load_rates(source, price_list, now=now)
+        forget_downloads(source)
+    elif interruption is None:
+        _finish_check(source, price_list, now)
+    elif source.followed_at:
+        PriceSource.objects.filter(pk=source.pk).update(**_take_list(source, price_list, now))
+        raise interruption
+    elif interruption.is_refusal and waiting.takes_long(source, interruption):
+        _preview_part(source, price_list, interruption, now)
+    else:
+        raise interruption
+
+
+def _describe_error(source: PriceSource, error: FetchError) -> str:
+    has_api = source.kind in (Kind.SHOPIFY, Kind.WOOCOMMERCE)
+    return f"{error} {labels.LIST_CLOSED_LATER}" if error.is_denied and has_api else str(error)
+
+
+def _finish_check(source: PriceSource, price_list: PriceList, now: datetime) -> None:
+    changes = _take_list(source, price_list, now)
+    read_at = price_list.read_at or now
+    changes |= {
+        "etag": price_list.etag,
+        "last_modified": price_list.last_modified,
+        "cached_pages": price_list.cached_pages,
         "forbidden_since": None,
+        "refusals": 0,
+        "resumes_at": None,
+        "checked_at": now,
+        "due_at": services.next_check_at(source, read_at) if price_list.due_in is None else now + price_list.due_in,
+        "early_at": None if price_list.early_in is None else now + price_list.early_in,
+        "note": price_list.note,
     }
+    with transaction.atomic():
+        PriceSource.objects.filter(pk=source.pk, resumes_at__isnull=False, failures=0).update(error="")  # why we waited
+        PriceSource.objects.filter(pk=source.pk).update(**changes)
+        forget_downloads(source)
+    log.info("source.checked", source=source.pk, kind=source.kind, is_same=price_list.data is None)
+
+
+def _preview_part(source: PriceSource, price_list: PriceList, refusal: FetchError, now: datetime) -> None:
+    """Shows what we have of a shop whose other pages would take long. They are read once it is followed."""
+    changes = _take_list(source, price_list, now)
+    note = labels.LIST_INCOMPLETE.format(reason=waiting.explain(source, refusal))
+    due_at = now + max(timedelta(seconds=refusal.retry_after), waiting.LONG_WAIT)
+    PriceSource.objects.filter(pk=source.pk).update(
+        **changes, note=note, checked_at=now, due_at=due_at, resumes_at=None
+    )
+
+
+def _take_list(source: PriceSource, price_list: PriceList, now: datetime) -> dict[str, Any]:
+    """Stores a list for its import or preview. Returns the changes that the caller has to save with the source."""
+    changes: dict[str, Any] = {}
     if not source.kind:
-        changes |= {"kind": found.kind, "url": found.url, "format": found.format, "folder": found.folder}
-        changes["merchant"] = source.merchant = services.find_merchant(found)
-        source.kind, source.format = found.kind, found.format
+        changes |= {name: getattr(price_list, name) for name in ("kind", "url", "format", "folder")}
+        changes["merchant"] = source.merchant = services.find_merchant(price_list)
+        source.kind, source.url, source.format = price_list.kind, price_list.url, price_list.format
     assert source.merchant is not None
     before = source.stated or ShopFacts()
-    changes["stated"] = source.stated = shop_facts.complete(found.facts, before, website=source.merchant.website)
+    changes["stated"] = source.stated = shop_facts.complete(price_list.facts, before, website=source.merchant.website)
     if source.followed_at:
         shop_facts.adopt(source.merchant, source.stated, before)
-    changes["early_at"] = None if found.early_in is None else now + found.early_in
-    changes["file"] = file = _store(source, found, now)
+    changes["file"] = file = _store(source, price_list, now)
     if source.followed_at is None:
         changes |= {"preview": summarize(file), "error": ""}
-    due_at = services.next_check_at(source, now) if found.due_in is None else now + found.due_in
-    changes |= {"checked_at": now, "due_at": due_at, "note": found.note}
-    PriceSource.objects.filter(pk=source.pk).update(**changes)
-    log.info("source.checked", source=source.pk, kind=source.kind, is_same=found.data is None)
+    return changes
 
 
-def _store(source: PriceSource, found: PriceList, now: datetime) -> CatalogueFile:
+def _store(source: PriceSource, price_list: PriceList, now: datetime) -> CatalogueFile:
     """Stores the list as a catalogue file, and queues its import if the source is followed."""
     last = source.file
-    is_same = last is not None and (found.data is None or hashlib.sha256(found.data).hexdigest() == last.sha256)
-    if last is not None and is_same and found.facts.get("currency") in (None, _stated_currency(last)):
-        is_preview = last.status == CatalogueFile.Status.UPLOADED and not last.queued
-        if last.status not in CatalogueFile.FINISHED and not (is_preview and source.followed_at):
-            if source.followed_at and now - last.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
-                services.queue_import(last)  # the last command may be a dead letter that was discarded
+    as_of = price_list.read_at or now  # so that a page that has waited does not replace a newer price from a webhook
+    is_partial = price_list.interruption is not None
+    if last is not None and _is_same(price_list, last):
+        if is_partial and last.queued:
             return last
-        last.settings = _file_settings(source, last.charset)  # the merchant's currency may have been corrected
-        if again := files.import_again(last, as_of=now, now=now):
-            return again
+        if is_partial == last.is_partial and (reused := _reuse(source, last, as_of=as_of, now=now)):
+            return reused
     assert source.merchant is not None
-    assert found.data is not None  # we only ask for changes while we have the content
-    file_settings = _file_settings(source, found.charset)
+    assert price_list.data is not None  # we only ask for changes while we have the content
+    file_settings = _file_settings(source, price_list.charset, is_partial=is_partial)
     file = files.receive(
         merchant=source.merchant,
         name=source.address,
-        data=[found.data],
-        as_of=now,
+        data=[price_list.data],
+        as_of=as_of,
         send=False,
         by=f"source {source.pk}",
         now=now,
-        charset=found.charset,
+        charset=price_list.charset,
     )
     file.settings = file_settings
     file.save(update_fields=["settings"])
@@ -123,11 +168,28 @@ def _store(source: PriceSource, found: PriceList, now: datetime) -> CatalogueFil
     return file
 
 
+def _is_same(price_list: PriceList, file: CatalogueFile) -> bool:
+    has_same_data = price_list.data is None or hashlib.sha256(price_list.data).hexdigest() == file.sha256
+    return has_same_data and price_list.facts.get("currency") in (None, _stated_currency(file))
+
+
+def _reuse(source: PriceSource, last: CatalogueFile, *, as_of: datetime, now: datetime) -> CatalogueFile | None:
+    """Returns the last file while it waits for its import, or else a new import of its content if we still have it."""
+    is_preview = last.status == CatalogueFile.Status.UPLOADED and not last.queued
+    if last.status not in CatalogueFile.FINISHED and not (is_preview and source.followed_at):
+        if source.followed_at and now - last.received_at > settings.CATALOGUE_ORDER_TIMEOUT:
+            services.queue_import(last)  # the last command may be a dead letter that was discarded
+        return last
+    # The merchant's currency may have been corrected.
+    last.settings = _file_settings(source, last.charset, is_partial=last.is_partial)
+    return files.import_again(last, as_of=as_of, now=now)
+
+
 def _stated_currency(file: CatalogueFile) -> str | None:
     return (file.settings or {}).get("stated_currency")
 
 
-def _file_settings(source: PriceSource, charset: str) -> dict[str, Any]:
+def _file_settings(source: PriceSource, charset: str, *, is_partial: bool) -> dict[str, Any]:
     """Returns the merchant's settings with those that a followed shop needs. Raises FileRefusedError."""
     stored, _ = CatalogueSettings.objects.select_related("merchant").get_or_create(merchant=source.merchant)
     stored.format = source.format  # a list in another format is refused, not misread
@@ -140,7 +202,8 @@ def _file_settings(source: PriceSource, charset: str) -> dict[str, Any]:
         snapshot["stated_currency"] = currency
         if not source.followed_at:  # the merchant gets it when the shop is followed
             snapshot["file"]["currency"] = currency
-    return {**snapshot, "absent": CatalogueSettings.Absent.WITHDRAW, "take_broken": False, "source": source.pk}
+    absent = CatalogueSettings.Absent.KEEP if is_partial else CatalogueSettings.Absent.WITHDRAW
+    return {**snapshot, "absent": absent, "partial": is_partial, "take_broken": False, "source": source.pk}
 
 
 def _sends_price_lists(merchant: Merchant) -> bool:

@@ -6,13 +6,14 @@ import html
 import re
 from dataclasses import replace
 
+from pricing import labels
 from pricing.catalogues.readers.detect_format import is_web_page
-from pricing.fetching.client import DisallowedError, Download
+from pricing.fetching.client import DisallowedError, Download, FetchError, load_robots
+from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.price_lists import (
     HomePage,
     NoPriceListError,
     PriceList,
-    download_document,
     host_name,
     website_of,
 )
@@ -21,6 +22,7 @@ from pricing.following.shops.sitemap.sitemaps import is_sitemap
 from pricing.following.sources.product_feeds import find_feed, read_feed
 from pricing.models import PriceSource
 
+Kind = PriceSource.Kind
 HEAD_LENGTH = 1 << 16  # enough to recognize a web page
 MAX_HOME_BYTES = 5_000_000
 _PAGE_TAG = re.compile(r"<(?:html|head|body)[\s>]", re.IGNORECASE)
@@ -32,28 +34,54 @@ _SITE_NAME = re.compile(
 def find_price_list(source: PriceSource) -> PriceList:
     """Returns the list at the address of a new source: a feed, or else the products of the shop there.
 
-    Raises NoPriceListError, FetchError or HostBusyError. A shop that is busy or refuses us gets no further request.
+    Raises NoPriceListError, FetchError or HostBusyError. A shop that is busy, or whose home page is closed to us, gets
+    no further request.
     """
-    page = download_document(source.address)
+    page = Downloader(source).get(source.address)
     home = HomePage(page.url, _decode(page), is_sitemap(page.body or b""))
     if not (home.is_sitemap or _is_shop(page, home.text[:HEAD_LENGTH])):
         return find_feed(page, source.address)
-    problem: Exception = NoPriceListError(
-        "There is no price list here. Enter the address of a Shopify or WooCommerce shop, a shop with a sitemap, or a"
-        " product feed."
-    )
-    systems = [PRICE_LISTS[PriceSource.Kind.SITEMAP]] if home.is_sitemap else PRICE_LISTS.values()
-    for system in sorted(systems, key=lambda system: not system.MARKS.search(home.text)):
+    price_list = _try_systems(source, home)
+    website, named = website_of(page.url), _SITE_NAME.search(home.text)
+    name = price_list.name or (html.unescape(named[2]) if named else host_name(website))
+    return replace(price_list, website=website, name=name)
+
+
+def _try_systems(source: PriceSource, home: HomePage) -> PriceList:
+    """Returns the first list that the shop shows us. Otherwise raises the problem of its most likely system."""
+    names_sitemap = bool(load_robots(home.url).sitemaps)
+    problems: list[Exception] = []
+    for kind in _order_kinds(home, names_sitemap=names_sitemap):
+        system = PRICE_LISTS[kind]
         try:
-            found = system.find(source, home)
+            if price_list := system.find(source, home):
+                return price_list
         except DisallowedError as error:  # robots.txt may allow another list
-            problem = error
-            continue
-        if found:
-            website, named = website_of(page.url), _SITE_NAME.search(home.text)
-            name = found.name or (html.unescape(named[2]) if named else host_name(website))
-            return replace(found, website=website, name=name)
-    raise problem
+            problems.append(error)
+        except NoPriceListError as error:
+            if kind != Kind.SITEMAP:
+                raise
+            problems.append(error)
+        except FetchError as error:
+            if not error.is_denied:
+                raise
+            is_marked = system.MARKS.search(home.text)
+            if is_marked and kind == Kind.SHOPIFY and not names_sitemap:  # Shopify always names a sitemap that it has
+                raise
+            if kind == Kind.SITEMAP:
+                problems.append(error)
+            elif is_marked:
+                problems.append(NoPriceListError(labels.LIST_CLOSED.format(status=error.status)))
+    raise problems[0] if problems else NoPriceListError(labels.NO_PRICE_LIST)
+
+
+def _order_kinds(home: HomePage, *, names_sitemap: bool) -> list[str]:
+    """Returns first the systems whose marks the home page has. A sitemap that robots.txt names comes before guesses."""
+    if home.is_sitemap:
+        return [Kind.SITEMAP]
+    marked = [kind for kind, system in PRICE_LISTS.items() if system.MARKS.search(home.text)]
+    named = [Kind.SITEMAP] if names_sitemap else []
+    return list(dict.fromkeys([*marked, *named, *PRICE_LISTS]))
 
 
 def _decode(page: Download) -> str:

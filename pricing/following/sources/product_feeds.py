@@ -16,12 +16,12 @@ from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.row_source import file_limits
 from pricing.fetching.client import Download
+from pricing.following.shops.downloader import download_document
 from pricing.following.shops.price_lists import (
     Kind,
     NoPriceListError,
     PriceList,
     alert_interval,
-    download_document,
     host_name,
     website_of,
 )

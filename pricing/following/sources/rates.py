@@ -15,7 +15,7 @@ from pricing.currencies import rate_loading
 from pricing.fetching.client import FetchError
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.shops.price_lists import NoPriceListError, PriceList
-from pricing.following.sources import services
+from pricing.following.sources import services, waiting
 from pricing.following.sources.product_feeds import read_feed
 from pricing.models import PriceSource, RatesFile
 from pricing.money import ecb_files
@@ -57,7 +57,7 @@ def check_rates(source_id: int) -> timedelta | None:
     try:
         load_rates(source, read_feed(source, is_stored=False), now=timezone.now())
     except HostBusyError as busy:
-        return services.postpone(source, busy)
+        return waiting.postpone(source, busy)
     except FetchError as error:
         services.save_failure(source, str(error), error)
     except (NoPriceListError, RatesError) as error:
@@ -77,6 +77,8 @@ def load_rates(source: PriceSource, download: PriceList, *, now: datetime) -> No
         checked_at=now,
         succeeded_at=now,
         due_at=services.next_check_at(source, now),
+        resumes_at=None,
+        refusals=0,
         failures=0,
         error="",
         forbidden_since=None,

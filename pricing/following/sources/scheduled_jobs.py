@@ -1,4 +1,4 @@
-"""Queues the checks of the sources that are due, and deletes old previews."""
+"""Queues the checks of the sources that are due, and deletes old previews and downloads."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from jobs.lib import database
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
 from pricing.following.shops.alerted import alerted_listings
+from pricing.following.shops.downloader import delete_old_downloads
 from pricing.following.sources.services import check_command, discard
 from pricing.models import PriceSource, RatesFile
 
@@ -36,4 +37,6 @@ def queue_due_sources(run: Run) -> None:
     for expired in [*PriceSource.shops.filter(is_expired), *RatesFile.objects.filter(is_expired)]:
         with run.fenced():
             discard(source=expired)
+    with run.fenced():
+        delete_old_downloads(now)
     run.progress(len(due))

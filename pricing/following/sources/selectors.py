@@ -6,16 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
-from urllib.parse import urlsplit
 
 from django.db.models import Count, Exists, OuterRef, Q, QuerySet
 
 from jobs.lib.database import fetch_tuples
 from pricing import labels
-from pricing.fetching.hosts import host_key
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.sources.services import is_importing
-from pricing.models import AnyOffer, CatalogueFile, FetchHost, HeldPrice, PriceSource
+from pricing.models import AnyOffer, CatalogueFile, HeldPrice, PriceSource, SavedDownload, SitemapPage
 
 INDEXING_TIME = timedelta(minutes=1)  # after an import, search has its wines much sooner, or never
 COUNT_WINES = """
@@ -29,6 +27,7 @@ class ShopState(StrEnum):
     PREVIEW = "preview"
     UNREADABLE = "unreadable"  # there is no preview
     FOLLOWED = "followed"
+    WAITING = "waiting"  # its check continues when the shop allows it
     FAILING = "failing"
     PAUSED = "paused"
     STOPPED = "stopped"
@@ -54,8 +53,12 @@ class ShopStatus:
             return ShopState.STOPPED
         if source.paused_at:
             return ShopState.PAUSED
+        if source.followed_at and source.resumes_at and not source.failures:
+            return ShopState.WAITING
         if source.followed_at:
             return ShopState.FAILING if source.error else ShopState.FOLLOWED
+        if source.resumes_at:
+            return ShopState.READING
         if source.error:
             return ShopState.UNREADABLE
         return ShopState.PREVIEW if source.kind else ShopState.READING
@@ -67,8 +70,10 @@ class ShopStatus:
     @property
     def next_check(self) -> datetime | None:
         source = self.source
-        if self.state not in (ShopState.FOLLOWED, ShopState.FAILING):
+        if self.state not in (ShopState.FOLLOWED, ShopState.WAITING, ShopState.FAILING):
             return None
+        if source.resumes_at:
+            return source.resumes_at
         return min(filter(None, (source.due_at, source.early_at if self.has_alert else None)), default=None)
 
 
@@ -103,10 +108,11 @@ def with_status(sources: Sequence[PriceSource]) -> list[ShopStatus]:
     ]
 
 
-def count_requests(source: PriceSource, now: datetime) -> int:
-    """Returns how many pages we have asked the source's host for today."""
-    today = FetchHost.objects.filter(host=host_key(urlsplit(source.address)), day=now.date())
-    return today.values_list("requests", flat=True).first() or 0
+def count_pages_read(source: PriceSource) -> int:
+    """Returns how many pages the shop has sent for the check that is going on."""
+    documents = SavedDownload.objects.filter(source=source.pk, error_status=None)
+    product_pages = SitemapPage.objects.filter(source=source.pk, read_at__gt=source.checked_at or source.created_at)
+    return documents.count() + product_pages.count()
 
 
 def last_file(source: PriceSource) -> CatalogueFile | None:

@@ -14,7 +14,6 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from jobs.lib.database import execute
-from jobs.lib.time_format import span_in_words
 from jobs.messages import NewMessage, replace_unstorable
 from jobs.outbox import publish
 from pricing import labels
@@ -22,7 +21,7 @@ from pricing.catalogues import files
 from pricing.constants import CURRENCIES
 from pricing.fetching.addresses import to_ascii
 from pricing.fetching.client import DisallowedError, FetchError
-from pricing.fetching.hosts import HostBusyError
+from pricing.following.shops.downloader import forget_downloads
 from pricing.following.shops.folders import are_separate
 from pricing.following.shops.price_lists import NoPriceListError, PriceList, ShopFacts
 from pricing.following.shops.registry import PRICE_LISTS
@@ -85,18 +84,11 @@ def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
     return delay * random.uniform(1.0, 1.2)  # noqa: S311
 
 
-def postpone(source: PriceSource, busy: HostBusyError) -> timedelta:
-    """Returns how long a check has to wait for its host. A long wait is shown to operators."""
-    if busy.wait > settings.FETCH_PRIORITY_MAX_WAIT:
-        error = labels.HOST_PAUSED.format(duration=span_in_words(busy.wait))
-        PriceSource.objects.filter(pk=source.pk).update(error=error)
-    return busy.wait
-
-
 def save_failure(source: PriceSource, reason: str, error: FetchError | None = None) -> None:
     """Saves why a source could not be read and when to try again, or stops following it.
 
-    We stop after robots.txt has forbidden us for ROBOTS_GRACE_PERIOD, without another result in between.
+    We stop after robots.txt has forbidden us for ROBOTS_GRACE_PERIOD, without another result in between. After a
+    refusal, the next check continues with the same page.
     """
     now = timezone.now()
     since: datetime | None = None
@@ -110,10 +102,13 @@ def save_failure(source: PriceSource, reason: str, error: FetchError | None = No
             checked_at=now,
             due_at=now + retry_delay(source, error),
             early_at=None,
+            resumes_at=None,
             failures=source.failures + 1,
             forbidden_since=since,
             error=reason,
         )
+        if not (error and error.is_refusal):
+            forget_downloads(source)
         if should_stop:
             stop(source=source, now=now, reason=reason)
     log.info("source.failed", source=source.pk, failures=source.failures + 1, reason=reason)
@@ -191,7 +186,7 @@ def _update_merchant(merchant: Merchant, name: str, currency: str, stated: ShopF
 def pause(*, source: PriceSource, now: datetime) -> bool:
     """Stops checking a followed shop, whose offers stay as they are. Returns False if there is nothing to pause."""
     followed = PriceSource.shops.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None, paused_at=None)
-    return bool(followed.update(paused_at=now))
+    return bool(followed.update(paused_at=now, resumes_at=None))
 
 
 def resume(*, source: PriceSource) -> bool:
@@ -218,7 +213,8 @@ def stop(*, source: PriceSource, now: datetime, reason: str = "") -> None:
     with transaction.atomic():
         followed = PriceSource.objects.filter(pk=source.pk, followed_at__isnull=False, stopped_at=None)
         is_blocked = source.IS_ADDED_BY_USERS and not reason
-        if followed.update(stopped_at=now, paused_at=None, error=reason, is_blocked=is_blocked):
+        if followed.update(stopped_at=now, paused_at=None, resumes_at=None, error=reason, is_blocked=is_blocked):
+            forget_downloads(source)
             publish([check_command(source)])
 
 

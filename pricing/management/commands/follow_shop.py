@@ -1,20 +1,24 @@
 """Reads a shop's price list, shows a preview and, once confirmed, follows the shop."""
 
 import sys
-import time
 from argparse import ArgumentParser
 from contextlib import suppress
+from datetime import timedelta
+from time import sleep
 from typing import Any
 
-from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
 
+from jobs.lib.time_format import span_in_words
 from pricing.catalogues import importer, report
+from pricing.catalogues.leases import ImportRunningError
 from pricing.constants import CURRENCIES
 from pricing.following import handler
-from pricing.following.sources import preview, services
-from pricing.models import PriceSource
+from pricing.following.sources import preview, selectors, services, waiting
+from pricing.models import CatalogueFile, PriceSource
+
+SHOWN_WAIT = timedelta(seconds=1)
 
 
 class Command(BaseCommand):
@@ -35,7 +39,11 @@ class Command(BaseCommand):
         except services.SourceRefusedError as error:
             raise CommandError(str(error)) from None
         self.stdout.write(f"Reading {source} … This can take a few minutes.")
-        _check(source)
+        try:
+            self._check(source)
+        except KeyboardInterrupt:
+            services.check_now(source=source)
+            raise CommandError("Stopped. A worker reads the rest, and the page Shops then has the preview.") from None
         if source.error:
             services.discard(source=source)
             raise CommandError(source.error)
@@ -59,14 +67,26 @@ class Command(BaseCommand):
             raise CommandError(str(error)) from None
         self._import(source)
 
+    def _check(self, source: PriceSource) -> None:
+        """Reads the shop and waits for it, but not for long: then the source has an error that says why."""
+        while (wait := handler.check_any(source.pk)) is not None:
+            source.refresh_from_db()
+            if wait > waiting.LONG_WAIT:
+                source.error = f"{source.error} We can read it again in {span_in_words(wait)}.".strip()
+                return
+            pages = f"Pages read so far: {selectors.count_pages_read(source):,}."
+            pause = f"Waiting {span_in_words(wait)} …" if wait >= SHOWN_WAIT else ""
+            self.stdout.write(" ".join(filter(None, [pages, source.error if pause else "", pause])))
+            self.stdout.flush()
+            sleep(wait.total_seconds())
+        source.refresh_from_db()
+
     def _import(self, source: PriceSource) -> None:
         source.refresh_from_db()
         if source.file_id is not None:
-            importer.run(file_id=source.file_id, now=timezone.now())
-            source.refresh_from_db()
-            assert source.file is not None
-            for line in report.as_lines(source.file):
-                self.stdout.write(line)
+            with suppress(ImportRunningError):
+                importer.run(file_id=source.file_id, now=timezone.now())
+            self._report(CatalogueFile.objects.get(pk=source.file_id))
         if source.kind == PriceSource.Kind.RATES:
             self.stdout.write("You now follow these exchange rates. We check once a day.")
         elif source.kind == PriceSource.Kind.SITEMAP:
@@ -75,12 +95,12 @@ class Command(BaseCommand):
             more = ", and more often for wines with an alert" if source.early_at else ""
             self.stdout.write(f"You now follow this shop. We check once a day{more}.")
 
-
-def _check(source: PriceSource) -> None:
-    """Waits for the host, but not for long: then the source has an error that says how long it takes."""
-    while (wait := handler.check_any(source.pk)) and wait <= settings.FETCH_PRIORITY_MAX_WAIT:
-        time.sleep(wait.total_seconds())
-    source.refresh_from_db()
+    def _report(self, file: CatalogueFile) -> None:
+        if file.status not in CatalogueFile.FINISHED:
+            self.stdout.write("A worker has taken over the import. The page Shops shows its progress.")
+            return
+        for line in report.as_lines(file):
+            self.stdout.write(line)
 
 
 def _confirm(source: PriceSource) -> bool:

@@ -8,16 +8,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from pricing.constants import CURRENCIES
 from pricing.fetching.client import DisallowedError, Download, FetchError
+from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import (
     HomePage,
     NoPriceListError,
     ShopFacts,
-    download_document,
     parse_json,
     website_of,
 )
@@ -27,38 +27,63 @@ _ACTIVE = re.compile(r"""Shopify\.currency\s*=\s*\{[^}]{0,200}?["']?active["']?\
 REST_OF_THE_WORLD = "*"
 
 
-def read_market(pages: Sequence[Download], home: HomePage | None) -> tuple[str, ShopFacts]:
-    """Returns the shop's name, and what it says about the market of a list's pages.
+class ShopMarket(NamedTuple):
+    """What a shop says about itself, and about the market of a list's pages."""
 
-    Raises NoPriceListError if it contradicts itself, and FetchError.
-    """
+    shop_name: str
+    facts: ShopFacts
+
+
+def read_market(downloader: Downloader, pages: Sequence[Download], home: HomePage | None) -> ShopMarket:
+    """Raises NoPriceListError if the shop contradicts itself, FetchError or HostBusyError."""
     website, market = website_of(pages[0].url), market_of(pages[0].url)
-    if any(market_of(page.url) != market for page in pages):
-        raise NoPriceListError("The pages of the product list belong to different markets, so it was not imported.")
-    cookies = (cookie for page in pages for cookie in page.headers.get_all("Set-Cookie", []))
-    sent = {found[1] for cookie in cookies if (found := _COOKIE.match(cookie))}  # with the prices, so it is theirs
-    currencies = sent or _shown_currency(website, market, home)
-    about = _read_about(website, is_needed=not (currencies or market))
+    sent = _sent_currencies(pages)
+    currencies = sent or _shown_currency(downloader, website, market, home)
+    about = _read_about(downloader, website, is_needed=not (currencies or market))
     if not (sent or market) and re.fullmatch("[A-Z]{3}", str(about.get("currency"))):
         currencies.add(about["currency"])
-    facts = _read_countries(about)
+    return ShopMarket(str(about.get("name") or ""), _read_countries(about) | _read_currency(currencies))
+
+
+def read_market_early(downloader: Downloader, pages: Sequence[Download], home: HomePage | None) -> ShopMarket:
+    """Returns the market after the first page, since the shop may stop answering. Raises as read_market() does."""
+    # A followed shop is asked again after the last page, so that we notice a change in between.
+    return sent_market(pages) or read_market(downloader if home else downloader.anew("early"), pages, home)
+
+
+def sent_market(pages: Sequence[Download]) -> ShopMarket | None:
+    """Returns the market if its currency came with the prices. Raises NoPriceListError."""
+    currencies = _sent_currencies(pages)
+    return ShopMarket("", _read_currency(currencies)) if currencies else None
+
+
+def _sent_currencies(pages: Sequence[Download]) -> set[str]:
+    """Returns the currencies in the pages' cookies. Raises NoPriceListError if the pages are of different markets."""
+    if len({market_of(page.url) for page in pages}) > 1:
+        raise NoPriceListError("The pages of the product list belong to different markets, so it was not imported.")
+    cookies = (cookie for page in pages for cookie in page.headers.get_all("Set-Cookie", []))
+    return {match[1] for cookie in cookies if (match := _COOKIE.match(cookie))}
+
+
+def _read_currency(currencies: set[str]) -> ShopFacts:
+    if not currencies:
+        return ShopFacts()
     if len(currencies) > 1:
         raise NoPriceListError(
             f"The shop names both {' and '.join(sorted(currencies))} as its currency, so its prices were not imported."
             " If this lasts, follow one of its markets, such as /en-us, or its product feed."
         )
-    if currencies:
-        facts["currency"] = currencies.pop()
-        if facts["currency"] not in CURRENCIES:
-            raise NoPriceListError(f"We do not know the shop’s currency, {facts['currency']}.")
-    return str(about.get("name") or ""), facts
+    (currency,) = currencies
+    if currency not in CURRENCIES:
+        raise NoPriceListError(f"We do not know the shop’s currency, {currency}.")
+    return ShopFacts(currency=currency)
 
 
-def _shown_currency(website: str, market: str, home: HomePage | None) -> set[str]:
+def _shown_currency(downloader: Downloader, website: str, market: str, home: HomePage | None) -> set[str]:
     """Returns the currency that the market's pages name, if any."""
     if home is None or market_of(home.url) != market:
         try:
-            page = download_document(f"{website}{market or '/'}")
+            page = downloader.get(f"{website}{market or '/'}")
         except FetchError as error:
             if error.is_missing or isinstance(error, DisallowedError):
                 return set()
@@ -68,15 +93,17 @@ def _shown_currency(website: str, market: str, home: HomePage | None) -> set[str
     return set(_ACTIVE.findall(home.text)) if is_same_market else set()
 
 
-def _read_about(website: str, *, is_needed: bool) -> dict[str, Any]:
+def _read_about(downloader: Downloader, website: str, *, is_needed: bool) -> dict[str, Any]:
+    url = f"{website}/meta.json"
     try:
-        about = parse_json(download_document(f"{website}/meta.json"))
+        page = downloader.get(url) if is_needed else downloader.get_optional(url)
+        about = parse_json(page) if page else {}
     except NoPriceListError:
         return {}
     except FetchError as error:
-        if is_needed and not (error.is_missing or isinstance(error, DisallowedError)):
-            raise
-        return {}
+        if error.is_missing or isinstance(error, DisallowedError):
+            return {}
+        raise
     return about if isinstance(about, dict) else {}
 
 

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
 from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
 from pricing.catalogues.readers.options import Format
+from pricing.fetching import shopify_pace
 from pricing.fetching.client import Download, FetchError
+from pricing.fetching.hosts import host_key
+from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import (
     MAX_PAGES,
@@ -29,7 +31,7 @@ from pricing.following.shops.price_lists import (
     website_of,
     with_one_picture,
 )
-from pricing.following.shops.shopify.market import read_market
+from pricing.following.shops.shopify.market import ShopMarket, read_market, read_market_early, sent_market
 from pricing.models import PriceSource
 
 MARKS = re.compile(r"cdn\.shopify\.com|/cdn/shop/|\bShopify\.(?:shop|currency|theme)\b")
@@ -51,31 +53,62 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
     market = market_of(home.url)
     collection = _COLLECTION.match(urlsplit(home.url).path, len(market))
     url = f"{website_of(home.url)}{market}{collection[0] if collection else ''}/products.json"
-    return probe(partial(_read, url, home=home))
+    if MARKS.search(home.text):
+        shopify_pace.add_host(host_key(urlsplit(url)))
+    return probe(source, partial(_read, url, home=home))
 
 
 def read(source: PriceSource) -> PriceList:
     """Reads the list again. Raises NoPriceListError if the shop no longer names the currency."""
+    shopify_pace.add_host(host_key(urlsplit(source.url)))
     known = (source.stated or {}).get("currency")
-    found = _read(source.url, PageCache(source.cached_pages))
-    if known and found.facts.get("currency") not in (known, None):  # it may have changed while we were reading
-        found = _read(source.url, PageCache())
-    if known and "currency" not in found.facts:
+    price_list = _read(source.url, PageCache(Downloader(source), source.cached_pages))
+    if known and price_list.facts.get("currency") not in (known, None) and not price_list.interruption:
+        # It may have changed while we were reading.
+        price_list = _read(source.url, PageCache(Downloader(source, "in the new currency")))
+    if price_list.interruption and price_list.facts.get("currency") != known:
+        raise price_list.interruption
+    if known and "currency" not in price_list.facts:
         raise NoPriceListError("The shop no longer says which currency its prices are in, so they were not imported.")
-    return found
+    return price_list
 
 
 def _read(url: str, cache: PageCache, home: HomePage | None = None) -> PriceList:
-    products = list(_shopify_products(url, cache))
-    if market := market_of(cache.downloads[0].url):
-        products = [{**each, "market": market} for each in products]
-    data = pack_products(iter(products))
-    name, facts = read_market(cache.downloads, home)
-    found = PriceList(Kind.SHOPIFY, url, Format.SHOPIFY_JSON, data, name=name, facts=facts, cached_pages=cache.pack())
-    return replace(found, early_in=alert_interval(len(cache.downloads) + 2))
+    """Reads the list. An incomplete one counts only if the shop has named its market by then."""
+    products: list[dict[str, Any]] = []
+    early_market: ShopMarket | None = None
+    try:
+        for page in _shopify_pages(url, cache):
+            products += page
+            early_market = early_market or read_market_early(cache.downloader, cache.downloads, home)
+        market = read_market(cache.downloader, cache.downloads, home)
+    except FetchError as error:
+        if early_market is None:
+            raise
+        return _to_price_list(url, cache, products, sent_market(cache.downloads) or early_market, error)
+    return _to_price_list(url, cache, products, market, None)
 
 
-def _shopify_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
+def _to_price_list(
+    url: str, cache: PageCache, products: list[dict[str, Any]], market: ShopMarket, interruption: FetchError | None
+) -> PriceList:
+    if folder := market_of(cache.downloads[0].url):
+        products = [{**product, "market": folder} for product in products]
+    return PriceList(
+        Kind.SHOPIFY,
+        url,
+        Format.SHOPIFY_JSON,
+        pack_products(iter(products)),
+        name=market.shop_name,
+        facts=market.facts,
+        early_in=alert_interval(len(cache.downloads) + 2),
+        cached_pages=cache.pack(),
+        read_at=cache.downloader.began_at,
+        interruption=interruption,
+    )
+
+
+def _shopify_pages(url: str, cache: PageCache) -> Iterator[list[dict[str, Any]]]:
     count = 0
     for number in range(1, MAX_PAGES + 1):
         try:
@@ -87,7 +120,7 @@ def _shopify_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]
         if page.is_last:
             return
         count += len(page.products)
-        yield from page.products
+        yield page.products
     raise CutOffError(count)
 
 

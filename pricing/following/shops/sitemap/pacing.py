@@ -41,6 +41,11 @@ class Pacing:
         listed_at = self._source.listed_at
         return listed_at is None or listed_at <= now - self._source.every * ALMOST or not self.due_pages(now).exists()
 
+    def count_read_since_last_check(self) -> int:
+        """Returns how many pages this check had read before it had to wait."""
+        checked_at = self._source.checked_at
+        return self._pages.filter(Q(read_at__gt=checked_at) if checked_at else Q(read_at__isnull=False)).count()
+
     def due_pages(self, now: datetime) -> QuerySet[SitemapPage]:
         """Returns first the pages with alerts, then changed ones, new ones, and those that were read longest ago."""
         is_due = (

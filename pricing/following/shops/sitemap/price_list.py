@@ -19,6 +19,7 @@ from pricing import labels
 from pricing.catalogues.readers.options import Format
 from pricing.fetching.client import FetchError, load_robots
 from pricing.fetching.hosts import HostBusyError
+from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import HomePage, Kind, NoPriceListError, PriceList, ShopFacts, website_of
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
@@ -37,30 +38,39 @@ _LANGUAGE = re.compile(r"""<html\b[^<>]{0,500}?\blang=["']?([\w-]+)""", re.IGNOR
 def find(source: PriceSource, home: HomePage) -> PriceList | None:
     """Reads the sitemap and a sample of its pages."""
     address = website_of(home.url) if home.is_sitemap else home.url
+    downloader = Downloader(source)
     for url in [home.url] if home.is_sitemap else sitemaps.candidates(address):
-        sitemap = sitemaps.read_sitemap(url, folder=market_of(address))
+        sitemap = sitemaps.read_sitemap(downloader, url, folder=market_of(address))
         if sitemap.pages:
             language = found[1].lower() if (found := _LANGUAGE.search(home.text)) else ""
             source.url, source.folder = url, sitemaps.choose_folder(list(sitemap.pages), address, language=language)
-            return _check(source, sitemap)
+            return _check(source, downloader, sitemap)
     return None
 
 
 def read(source: PriceSource) -> PriceList:
-    return _check(source)
+    return _check(source, Downloader(source))
 
 
-def _check(source: PriceSource, sitemap: sitemaps.Sitemap | None = None) -> PriceList:
+def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitemap | None = None) -> PriceList:
     began_at = timezone.now()
     daily = pages_a_day(load_robots(source.url).crawl_delay)
     pacing, visits = Pacing(source, daily), Visits(source)
     if sitemap is None and pacing.is_sitemap_due(began_at):
-        sitemap = sitemaps.read_sitemap(source.url, folder=source.folder)
-    if sitemap is not None:
+        sitemap = sitemaps.read_sitemap(downloader, source.url, folder=source.folder)
+    is_saved = source.listed_at is not None and source.listed_at > downloader.began_at  # before the check had to wait
+    if sitemap is not None and not is_saved:
         _save_sitemap(source, sitemap, daily)
-    pause, problem = _read_pages(source, pacing, visits)
+    read_before = pacing.count_read_since_last_check()
+    pause, problem, interruption = timedelta(0), "", None
+    try:
+        pause, problem = _read_pages(source, pacing, visits, read_before)
+    except FetchError as error:
+        if not (error.is_refusal and _has_prices_to_show(source, visits)):
+            raise
+        interruption = error
     now = timezone.now()
-    spent = pacing.time_for(visits.requests + (sitemap.files if sitemap else 0))
+    spent = pacing.time_for(read_before + visits.requests + (sitemap.files if sitemap else 0))
     due_at, early_at = pacing.next_checks(not_before=max(began_at + spent, now + pause), now=now)
     return PriceList(
         Kind.SITEMAP,
@@ -73,6 +83,7 @@ def _check(source: PriceSource, sitemap: sitemaps.Sitemap | None = None) -> Pric
         due_in=due_at - now,
         early_in=early_at - now,
         note=" ".join(filter(None, [*_describe_pass(source, pacing, daily), problem])),
+        interruption=interruption,
     )
 
 
@@ -81,26 +92,33 @@ def _save_sitemap(source: PriceSource, sitemap: sitemaps.Sitemap, daily: int) ->
     if not entries:
         raise NoPriceListError(labels.SITEMAP_EMPTY)
     save_pages(source, entries, most_changes=daily // 2, now=timezone.now())
-    counts = {"left_out": len(sitemap.pages) - len(entries), "broken": sitemap.broken}
+    counts = {"left_out": len(sitemap.pages) - len(entries), "broken": sitemap.broken, "skipped": sitemap.skipped}
     source.sitemap_note = " ".join(labels.SITEMAP_NOTES[name].format(count=n) for name, n in counts.items() if n)
     PriceSource.objects.filter(pk=source.pk).update(sitemap_note=source.sitemap_note)
 
 
-def _read_pages(source: PriceSource, pacing: Pacing, visits: Visits) -> tuple[timedelta, str]:
-    """Returns how long the shop has to be left alone, and why. Raises if there is nothing new to import."""
+def _read_pages(source: PriceSource, pacing: Pacing, visits: Visits, read_before: int) -> tuple[timedelta, str]:
+    """Returns how long the shop has to be left alone, and why. Raises if it refuses us, or nothing new was read."""
     count, time_limit = settings.SITEMAP_CHECK if source.followed_at else settings.SITEMAP_SAMPLE
     try:
-        visits.read(pacing.due_pages(timezone.now())[:count], time_limit)
+        visits.read(pacing.due_pages(timezone.now())[: max(count - read_before, 0)], time_limit)
     except HostBusyError as busy:
         if not (visits.products or (source.followed_at and visits.requests > 1)):
             raise
         return busy.wait, ""
     except (FetchError, NoPriceListError) as error:
-        if not (visits.products and source.followed_at):
+        is_refusal = isinstance(error, FetchError) and error.is_refusal
+        if is_refusal or not (visits.products and source.followed_at):
             raise
-        asked = timedelta(seconds=error.retry_after if isinstance(error, FetchError) else 0)
-        return max(settings.SOURCE_RETRY_DELAYS[0], asked), labels.CHECK_CUT_SHORT.format(reason=error)
+        return settings.SOURCE_RETRY_DELAYS[0], labels.CHECK_CUT_SHORT.format(reason=error)
     return timedelta(0), ""
+
+
+def _has_prices_to_show(source: PriceSource, visits: Visits) -> bool:
+    """Returns whether a check that has to wait has read prices that are neither imported nor in a preview yet."""
+    if source.followed_at:
+        return visits.products > 0
+    return SitemapPage.objects.filter(source=source).exclude(products=[]).exists()
 
 
 def _describe_pass(source: PriceSource, pacing: Pacing, daily: int) -> Iterator[str]:

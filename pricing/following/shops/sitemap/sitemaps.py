@@ -16,15 +16,17 @@ from django.conf import settings
 from pricing.catalogues.readers import xml_rows
 from pricing.fetching.addresses import to_ascii
 from pricing.fetching.client import DisallowedError, FetchError, load_robots
+from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import is_within, market_of
-from pricing.following.shops.price_lists import NoPriceListError, download_document, host_name
+from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.text_stream import Text, open_stream
 
 ROBOTS = "/robots.txt"
 # Where sitemaps are that robots.txt does not name: those of most systems, PrestaShop, BigCommerce, Magento, WordPress.
 USUAL_PATHS = ("/sitemap.xml", "/1_index_sitemap.xml", "/xmlsitemap.php", "/media/sitemap.xml", "/sitemap_index.xml")
-MAX_FILES = 50  # with the longest pause, they can be read within SOURCE_TIME_LIMIT
+MANY_PARTS = 50  # of more, we read only those that are named for products, if any are
+MAX_FILES = 500  # a sixth of a host's daily budget
 MAX_URL_LENGTH = 500
 LIMITS = FileLimits(text_bytes=52_428_800, inflation=1_000, rows=0)  # the size is that of the protocol
 _ROOT = re.compile(r"<(?:\w+:)?(urlset|sitemapindex)[\s>]")
@@ -39,11 +41,12 @@ class SitemapEntry(NamedTuple):
 
 @dataclass
 class Sitemap:
-    """The pages of all files, each once, and how many of the files could not be read completely."""
+    """The pages of all files, each once, and how many of the files could not be read completely or were left out."""
 
     pages: dict[str, SitemapEntry] = field(default_factory=dict)
     files: int = 0
     broken: int = 0
+    skipped: int = 0
 
 
 def is_sitemap(body: bytes) -> bool:
@@ -59,33 +62,47 @@ def candidates(home: str) -> list[str]:
     return [urljoin(home, path) for path in (ROBOTS, *own, *USUAL_PATHS)]
 
 
-def read_sitemap(url: str, *, folder: str) -> Sitemap:
+def read_sitemap(downloader: Downloader, url: str, *, folder: str) -> Sitemap:
     """Reads a sitemap with its parts, and returns the pages that are in a folder of its site and that we may read.
 
     A part that is missing or damaged only counts as broken. Raises NoPriceListError, FetchError or HostBusyError.
     """
-    site, robots, found = urljoin(url, "/"), load_robots(url), Sitemap()
-    queue = robots.sitemaps if urlsplit(url).path == ROBOTS else [url]
-    queue = list(dict.fromkeys(filter(None, (_absolute(url, each) for each in queue))))
+    site, robots, sitemap = urljoin(url, "/"), load_robots(url), Sitemap()
+    roots = robots.sitemaps if urlsplit(url).path == ROBOTS else [url]
+    queue = _choose_parts(sitemap, [_absolute(url, root) for root in roots], queued=[])
     for address in queue:  # which grows
-        if len(queue) > MAX_FILES:
-            raise NoPriceListError(f"The sitemap has more than {MAX_FILES} parts. Enter the address of one of them.")
-        found.files += 1
+        sitemap.files += 1
+        parts = []
         try:
-            download = download_document(address)
+            download = downloader.get(address)
             for is_part, entry in read_entries(download.body or b"", download.url):
                 if is_part:
-                    queue += [entry.url] if entry.url not in queue and len(queue) <= MAX_FILES else []
+                    parts.append(entry.url)
                 elif _belongs(entry.url, site, folder) and robots.allows(entry.url):
-                    _add(found, entry)
+                    _add(sitemap, entry)
         except UnreadableFileError:
-            found.broken += 1
+            sitemap.broken += 1
         except FetchError as error:
             is_forbidden = isinstance(error, DisallowedError) and robots.allows(site)
             if not (error.is_missing or is_forbidden):
                 raise
-            found.broken += 1
-    return found
+            sitemap.broken += 1
+        queue += _choose_parts(sitemap, parts, queued=queue)
+    return sitemap
+
+
+def _choose_parts(sitemap: Sitemap, addresses: list[str], *, queued: list[str]) -> list[str]:
+    """Returns the new parts to read, and counts the others. Raises NoPriceListError if there are too many."""
+    known = {"", *queued}
+    parts = [address for address in dict.fromkeys(addresses) if address not in known]
+    if len(parts) > MANY_PARTS:
+        named = [part for part in parts if _PRODUCT.search(part.removeprefix(website_of(part)))]
+        if named:
+            sitemap.skipped += len(parts) - len(named)
+            parts = named
+    if len(queued) + len(parts) > MAX_FILES:
+        raise NoPriceListError(f"The sitemap has more than {MAX_FILES} parts. Enter the address of one of them.")
+    return parts
 
 
 def _add(sitemap: Sitemap, entry: SitemapEntry) -> None:

@@ -15,11 +15,12 @@ from typing import Any
 from django.utils import timezone
 
 from pricing import labels
-from pricing.fetching.client import BUSY, DisallowedError, FetchError, fetch, load_robots
+from pricing.fetching.client import DisallowedError, FetchError, fetch, load_robots
 from pricing.fetching.hosts import HostBusyError
 from pricing.fetching.robots import LONGEST_CRAWL_DELAY
 from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
+from pricing.following.shops.downloader import note_progress
 from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
 from pricing.following.shops.sitemap.pages import page_key
 from pricing.following.shops.sitemap.products import PageListing, read_listings
@@ -28,7 +29,8 @@ from pricing.models import PriceSource, SitemapPage
 
 MAX_DOUBTS = 3  # failures in a row, before we test whether the shop works
 MAX_FAILURES = 3  # server errors of a page in a row, before its offers end
-FORBIDDEN, UNAVAILABLE = (401, 403, 451), 503
+MAX_PAGE_REFUSALS = 4  # then we go on with another page, since the shop may refuse only this one
+FORBIDDEN = (401, 403, 451)
 PageError = FetchError | UnreadablePageError
 
 
@@ -74,8 +76,9 @@ class Visits:
         except FetchError as error:
             if isinstance(error, DisallowedError) and not load_robots(page.url).allows(website_of(page.url)):
                 raise
-            if error.retry_after or error.status in (*BUSY, UNAVAILABLE):
-                self._save(page, failures=max(page.failures, 1))  # so that the next check begins with another page
+            if error.is_refusal:
+                if self._source.refusals + 1 >= MAX_PAGE_REFUSALS:
+                    self._save(page, failures=max(page.failures, 1))
                 raise
             return error
         except UnreadablePageError as error:
@@ -95,6 +98,7 @@ class Visits:
             max_crawl_delay=LONGEST_CRAWL_DELAY,
         )
         self.answered += 1
+        note_progress(self._source)
         if self._is_elsewhere(page, download.url):
             raise UnreadablePageError(labels.NO_PRODUCT)
         if download.body is None:

@@ -11,7 +11,8 @@ from typing import Any
 from urllib.parse import urljoin, urlsplit
 
 from pricing.catalogues.readers.options import Format
-from pricing.fetching.client import Download
+from pricing.fetching.client import Download, FetchError
+from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.price_lists import (
     MAX_PAGES,
     CutOffError,
@@ -57,18 +58,33 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
     except ValueError:
         return None
     url = f"{re.sub(r'(?:/|%2[Ff])$', '', root)}/wc/store/v1/products"
-    found = probe(partial(_read, url))
+    found = probe(source, partial(_read, url))
     return found and replace(found, folder=_API_FOLDER.sub("", urlsplit(root).path))
 
 
 def read(source: PriceSource) -> PriceList:
-    return _read(source.url, PageCache(source.cached_pages))
+    return _read(source.url, PageCache(Downloader(source), source.cached_pages))
 
 
 def _read(url: str, cache: PageCache) -> PriceList:
-    data = pack_products(_woocommerce_products(url, cache))
-    early_in = alert_interval(len(cache.downloads))
-    return PriceList(Kind.WOOCOMMERCE, url, Format.WOOCOMMERCE_JSON, data, early_in=early_in, cached_pages=cache.pack())
+    products, interruption = [], None
+    try:
+        for product in _woocommerce_products(url, cache):
+            products.append(product)
+    except FetchError as error:
+        if not products:
+            raise
+        interruption = error
+    return PriceList(
+        Kind.WOOCOMMERCE,
+        url,
+        Format.WOOCOMMERCE_JSON,
+        pack_products(iter(products)),
+        early_in=alert_interval(len(cache.downloads)),
+        cached_pages=cache.pack(),
+        read_at=cache.downloader.began_at,
+        interruption=interruption,
+    )
 
 
 def _woocommerce_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:

@@ -22,7 +22,8 @@ def answer_shopify(shop: Shop, path: str, query: Mapping[str, str]) -> Answer:
     if limit * page > 25_000:
         return to_json({"errors": "Page * Limit exceeds the 25000 limit."}, 400)
     wanted = shop.bottles[limit * (page - 1) : limit * page]
-    return to_json({"products": [_shopify_product(shop, bottle) for bottle in wanted]})
+    status, content, content_type, _ = to_json({"products": [_shopify_product(shop, bottle) for bottle in wanted]})
+    return status, content, content_type, {"Set-Cookie": f"cart_currency={shop.currency}; path=/"}
 
 
 def _shopify_product(shop: Shop, bottle: ShopBottle) -> dict[str, Any]:
