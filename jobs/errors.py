@@ -88,7 +88,11 @@ class StoppedError(Exception):
 
 
 class TimeLimitError(Exception):
-    """A scheduled run has taken longer than its job allows."""
+    """A task or a scheduled run has taken longer than it may."""
+
+
+class ChildDiedError(Exception):
+    """The child process that ran a task has ended without an answer."""
 
 
 class NotInTransactionError(Exception):

@@ -19,6 +19,8 @@ log = structlog.get_logger(__name__)
 
 POLL_SECONDS = 0.02
 STOP_SIGNALS = {signal.SIGTERM, signal.SIGINT, getattr(signal, "SIGQUIT", signal.SIGTERM)}  # Windows lacks SIGQUIT
+# Tells a stopping worker to give its messages back now. Programs without a handler for it ignore it.
+HURRY_SIGNAL = getattr(signal, "SIGURG", signal.SIGINT)
 
 
 def require_fork() -> None:
@@ -75,7 +77,7 @@ class Forked:
 
 def _run_forked(work: Callable[[], int]) -> None:
     os.setsid()
-    for number in (signal.SIGTERM, signal.SIGQUIT, signal.SIGALRM, signal.SIGCHLD):
+    for number in (signal.SIGTERM, signal.SIGQUIT, signal.SIGALRM, signal.SIGCHLD, HURRY_SIGNAL):
         signal.signal(number, signal.SIG_DFL)
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)

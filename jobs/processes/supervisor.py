@@ -18,7 +18,7 @@ import structlog
 
 from jobs.conf import settings
 from jobs.lib.garbage_collection import freeze_loaded_objects
-from jobs.processes.forks import STOP_SIGNALS, Forked
+from jobs.processes.forks import HURRY_SIGNAL, STOP_SIGNALS, Forked
 
 log = structlog.get_logger(__name__)
 
@@ -44,15 +44,16 @@ class Program:
 class Supervisor:
     """Keeps programs running, each in a process of its own. It does nothing else, so it does not hang.
 
-    After SIGTERM or SIGINT it stops them, the last one first; after SIGQUIT it kills them. A program without heartbeats
-    for settings.WORKER_WATCHDOG is killed: it was suspended, or is in a C extension that never returns. `lifeline` is
-    the end of a pipe: the supervisor stops when the other end is closed, even if its owner was killed.
+    After SIGTERM or SIGINT it stops them, the last one first. A further SIGINT ends the grace of workers, and SIGQUIT
+    kills all. A program without heartbeats for settings.WORKER_WATCHDOG is killed: it was suspended, or is in a C
+    extension that never returns. `lifeline` is the end of a pipe: the supervisor stops when the other end is closed,
+    even if its owner was killed.
     """
 
     def __init__(self, *programs: Program, lifeline: int | None = None) -> None:
         self._children = [_Child(program) for program in programs]
         self._lifeline = lifeline
-        self._is_stopping = self._is_urgent = False
+        self._is_stopping = self._is_hurried = self._is_urgent = False
         self._wake_reader, self._wake_writer = os.pipe()
         os.set_blocking(self._wake_writer, False)
         for number in (*STOP_SIGNALS, signal.SIGCHLD):
@@ -77,6 +78,8 @@ class Supervisor:
         while (code := process.poll()) is None:
             if self._is_urgent or time.monotonic() > deadline:
                 process.send(signal.SIGKILL)
+            elif self._is_hurried:
+                process.send(HURRY_SIGNAL)
             self._wait()
         return code
 
@@ -96,6 +99,7 @@ class Supervisor:
         return [child.beats for child in self._children if child.beats is not None]
 
     def _on_signal(self, signum: int, frame: FrameType | None) -> None:
+        self._is_hurried = self._is_hurried or (self._is_stopping and signum == signal.SIGINT)
         self._is_stopping = self._is_stopping or signum != signal.SIGCHLD
         self._is_urgent = self._is_urgent or signum == signal.SIGQUIT
         with suppress(BlockingIOError):  # the pipe is full, so the supervisor wakes up anyway

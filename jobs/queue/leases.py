@@ -22,10 +22,19 @@ SUSPECT_WINDOW = 500  # how many of the oldest deliveries a claim searches for s
 
 # Leases the oldest deliveries that are due. These subscriptions have no order, so keys do not matter. A delivery whose
 # worker crashed still has a token and is a suspect. Suspects are claimed separately: those with at most
-# `suspect_crashes` crashes. The first row describes the claim as JSON. The others are the messages, with columns in the
-# order of Message's fields.
+# `suspect_crashes` crashes. Beyond `batch`, only first receives are taken. The first row describes the claim as JSON.
+# The others are the messages, with columns in the order of Message's fields.
 CLAIM = f"""
 WITH token AS MATERIALIZED (SELECT %(worker)s + (nextval('jobs_lease_token') & {2**WORKER_SHIFT - 1}) AS value),
+due AS (
+    SELECT ctid, id, receive_count FROM jobs_delivery
+    WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s
+      AND visible_at <= clock_timestamp()
+      AND CASE %(suspect_crashes)s WHEN 0 THEN lease_token IS NULL
+                            ELSE lease_token IS NOT NULL AND receive_count <= %(suspect_crashes)s END
+      AND (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = %(subscription)s)
+    ORDER BY id LIMIT %(batch)s::int + %(ahead)s::int FOR UPDATE SKIP LOCKED
+),
 claimed AS (
     UPDATE jobs_delivery d
     SET visible_at = clock_timestamp() + %(lease)s * interval '1 second', lease_token = token.value,
@@ -37,13 +46,8 @@ claimed AS (
                 'worker', (SELECT max(owner) FROM jobs_process WHERE number = d.lease_token >> {WORKER_SHIFT})))) END
     FROM token
     WHERE d.ctid = ANY (ARRAY(
-        SELECT ctid FROM jobs_delivery
-        WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s
-          AND visible_at <= clock_timestamp()
-          AND CASE %(suspect_crashes)s WHEN 0 THEN lease_token IS NULL
-                                ELSE lease_token IS NOT NULL AND receive_count <= %(suspect_crashes)s END
-          AND (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = %(subscription)s)
-        ORDER BY id LIMIT %(batch)s FOR UPDATE SKIP LOCKED))
+        SELECT ctid FROM (SELECT ctid, receive_count, row_number() OVER (ORDER BY id) AS place FROM due) numbered
+        WHERE place <= %(batch)s::int OR receive_count = 0))
     RETURNING d.id, d.message_id, d.published_at, d.receive_count
 )
 SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NULL::int,
@@ -87,12 +91,19 @@ class Claim(HeldDeliveries):
 
 
 def claim(
-    partition: Partition, *, batch: int, from_id: int = 0, suspect_crashes: int = 0, worker_number: int = 0
+    partition: Partition,
+    *,
+    batch: int,
+    ahead: int = 0,
+    from_id: int = 0,
+    suspect_crashes: int = 0,
+    worker_number: int = 0,
 ) -> Claim:
     """Leases up to `batch` of the partition's oldest deliveries, or only suspects with at most so many crashes.
 
     It counts a receive and hides the deliveries for the visibility timeout, in a transaction of its own, so a later
-    crash is charged. `worker_number` is that of jobs_process, or 0.
+    crash is charged. Of the next `ahead` deliveries, it also takes those without a receive. `worker_number` is that of
+    jobs_process, or 0.
     """
     parameters = {
         **partition._asdict(),
@@ -100,6 +111,7 @@ def claim(
         "from_id": from_id,
         "window": SUSPECT_WINDOW,
         "batch": batch,
+        "ahead": ahead,
         "suspect_crashes": suspect_crashes,
         "lease": settings.VISIBILITY_TIMEOUT.total_seconds(),
         "worker": worker_number << WORKER_SHIFT,

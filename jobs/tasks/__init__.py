@@ -1,13 +1,14 @@
 """Is a backend for Django's Tasks API. A task is a message, and the queue's two consumers run it.
 
-backend     enqueues tasks and finds their results; the setting TASKS names it
-atomicity   lets a task ask to commit with its acknowledgement, and to be ordered
-routes      declares two subscriptions for each queue name
-handlers    runs tasks, and sends their signals
-messages    turns a call of a task into a message, and back
-results     builds the API's results from the rows of store.py
-api         finds the API: django.tasks, or its backport for Django 5.2
-backport    raises the errors and sends the signals of that backport on Django 6 too
+backend         enqueues tasks and finds their results; the setting TASKS names it
+atomicity       lets a task ask to commit with its acknowledgement, and to be ordered
+routes          declares two subscriptions for each queue name
+ordinary_tasks  is the handler of one, whose tasks run in child processes; atomic_tasks is that of the other
+attempts        calls a task and sends its signals, for both; bookkeeping notes attempts in the results
+messages        turns a call of a task into a message, and back
+results         builds the API's results from the rows of store.py
+api             finds the API: django.tasks, or its backport for Django 5.2
+backport        raises the errors and sends the signals of that backport on Django 6 too
 """
 
 from jobs.tasks.atomicity import atomic

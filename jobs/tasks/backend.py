@@ -25,7 +25,13 @@ from jobs.tasks.messages import TaskCall, read_call, write_call
 from jobs.tasks.results import build_result
 from jobs.tasks.store import TaskRow
 
-OPTION_TYPES = {"THREADS": int, "TIME_LIMIT": timedelta, "MAX_ATTEMPTS": int, "RETRY_BACKOFF": timedelta}
+OPTION_TYPES = {
+    "PROCESSES": int,
+    "THREADS": int,
+    "TIME_LIMIT": timedelta,
+    "MAX_ATTEMPTS": int,
+    "RETRY_BACKOFF": timedelta,
+}
 
 
 class QueueBackend(BaseTaskBackend):
@@ -66,7 +72,7 @@ class QueueBackend(BaseTaskBackend):
                 raise ImproperlyConfigured(
                     f"No subscription takes the tasks of the queue {task.queue_name!r}. Run manage.py migrate."
                 )
-        result = build_result(call, TaskRow(message.event_id, TaskResultStatus.READY, now))
+        result = build_result(call, TaskRow(message.event_id, TaskResultStatus.READY, now.isoformat()))
         task_enqueued.send(type(self), task_result=result)
         return result
 

@@ -8,6 +8,7 @@ from typing import Any
 
 from django.dispatch import Signal
 
+from jobs.lib.database.django_internals import modules_of_receivers
 from jobs.tasks import api
 
 SIGNALS = {api.task_enqueued: "task_enqueued", api.task_started: "task_started", api.task_finished: "task_finished"}
@@ -41,7 +42,16 @@ def forward_signals() -> None:
 
 
 def _forward(signal: Signal, sender: type, task_result: Any, **_: Any) -> None:
-    # Importing the package's signals here would connect its receivers, which log each task a second time.
-    twin = getattr(sys.modules.get("django_tasks.signals"), SIGNALS[signal], signal)
-    if twin is not signal:
+    if (twin := _twin_of(signal)) is not signal:
         twin.send_robust(sender, task_result=task_result)
+
+
+def is_received_by_the_project(signal: Signal) -> bool:
+    """Returns whether a signal of either package has other receivers than those that log or forward it."""
+    modules = [module for variant in {signal, _twin_of(signal)} for module in modules_of_receivers(variant)]
+    return not all(module.startswith(("django.tasks.", "django_tasks.", __name__)) for module in modules)
+
+
+def _twin_of(signal: Signal) -> Signal:
+    # Importing the package's signals here would connect its receivers, which log each task a second time.
+    return getattr(sys.modules.get("django_tasks.signals"), SIGNALS[signal], signal)

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from datetime import timedelta
-from functools import partial
 
 from jobs.subscriptions import Apply, External, Route
-from jobs.tasks import handlers
+from jobs.tasks import atomic_tasks, attempts, ordinary_tasks
 from jobs.tasks.api import DEFAULT_TASK_QUEUE_NAME, task_backends
 from jobs.tasks.backend import QueueBackend
 from jobs.tasks.messages import message_type, subscription_name
 
-THREADS = 8
+PROCESSES = 8
 TIME_LIMIT = timedelta(hours=1)
 ATOMIC_BATCH = 100  # tasks in a transaction. Each keeps its locks until the last has run
 
@@ -20,16 +19,10 @@ ATOMIC_BATCH = 100  # tasks in a transaction. Each keeps its locks until the las
 def task_routes() -> Iterator[Route]:
     for backend in task_backends.all():
         if isinstance(backend, QueueBackend):
-            external = External(
-                handlers.prepare,
-                handlers.perform,
-                handlers.record,
-                at_once=backend.options.get("THREADS", THREADS),
-                time_limit=backend.options.get("TIME_LIMIT", TIME_LIMIT),
-            )
+            ordinary = _ordinary_handler(backend)
             for queue in sorted(backend.queues or [DEFAULT_TASK_QUEUE_NAME]):  # without a list, all names share one
-                yield _route(backend, queue, external)
-                yield _route(backend, queue, handlers.apply_atomic)
+                yield _route(backend, queue, ordinary)
+                yield _route(backend, queue, atomic_tasks.apply)
 
 
 def message_types_by_queue() -> dict[str, list[str]]:
@@ -44,6 +37,15 @@ def message_types_by_queue() -> dict[str, list[str]]:
     return types
 
 
+def _ordinary_handler(backend: QueueBackend) -> External:
+    options = backend.options
+    return ordinary_tasks.make_handler(
+        processes=options.get("PROCESSES", 1 if "THREADS" in options else PROCESSES),
+        threads=options.get("THREADS", 1),
+        time_limit=options.get("TIME_LIMIT", TIME_LIMIT),
+    )
+
+
 def _route(backend: QueueBackend, queue: str, handler: Apply | External) -> Route:
     is_atomic = not isinstance(handler, External)
     name = subscription_name(backend.alias, queue, is_atomic=is_atomic)
@@ -55,8 +57,8 @@ def _route(backend: QueueBackend, queue: str, handler: Apply | External) -> Rout
         partitions=16 if is_atomic else 1,  # with one, tasks start in the order in which they were enqueued
         batch=ATOMIC_BATCH,
         long_running=not is_atomic,
-        check=handlers.check,
+        check=attempts.load_call,
         max_receives=backend.options.get("MAX_ATTEMPTS"),
         retry_backoff=backend.options.get("RETRY_BACKOFF"),
-        after_failure=partial(handlers.record_failure, is_atomic=is_atomic),
+        after_failure=atomic_tasks.record_failure if is_atomic else ordinary_tasks.record_failure,
     )

@@ -14,20 +14,23 @@ from jobs.outbox import PUBLISHING, REACHED, write_messages
 
 
 class TaskRow(NamedTuple):
-    """A row of jobs_task_result. The last three fields are JSON."""
+    """A row of jobs_task_result. The last three fields are JSON.
+
+    Times are texts in ISO 8601: loading and pickling them as datetimes would cost a sixth of a quick task.
+    """
 
     event_id: str
     status: str
-    enqueued_at: datetime
-    started_at: datetime | None = None
-    last_attempted_at: datetime | None = None
-    finished_at: datetime | None = None
+    enqueued_at: str
+    started_at: str | None = None
+    last_attempted_at: str | None = None
+    finished_at: str | None = None
     worker_ids: str = "[]"
     errors: str = "[]"
     return_value: str = "null"
 
 
-COLUMNS = ", ".join(f"r.{name}" for name in TaskRow._fields)
+COLUMNS = ", ".join(f"r.{name}::text" for name in TaskRow._fields)
 
 # Writes nothing if no subscription would receive the message.
 ENQUEUE = f"""
@@ -67,6 +70,20 @@ def start(event_ids: Sequence[str], *, worker: str, crash: Mapping[str, str], no
     return {row[0]: TaskRow(*row[: len(TaskRow._fields)]) for row in rows}
 
 
+UNDO_START = """
+UPDATE jobs_task_result
+SET status = 'READY', worker_ids = worker_ids - -1,
+    started_at = CASE WHEN jsonb_array_length(worker_ids) > 1 THEN started_at END,
+    last_attempted_at = CASE WHEN jsonb_array_length(worker_ids) > 1 THEN last_attempted_at END
+WHERE event_id = ANY (%s) AND status = 'RUNNING'
+"""
+
+
+def undo_start(event_ids: Sequence[str]) -> None:
+    """Takes back the note of an attempt that never began."""
+    execute(UNDO_START, [list(event_ids)])
+
+
 # With the ids as a list of their own, the planner knows how few they are.
 SUCCEED = """
 UPDATE jobs_task_result r SET status = 'SUCCESSFUL', finished_at = done.finished_at, return_value = done.return_value
@@ -77,7 +94,7 @@ WHERE r.event_id = done.event_id AND r.event_id = ANY (%(ids)s)
 
 class TaskSuccess(NamedTuple):
     event_id: str
-    finished_at: datetime
+    finished_at: str  # in ISO 8601
     return_value: str  # JSON
 
 
@@ -101,6 +118,13 @@ def fail(event_id: str, error: Mapping[str, str], *, is_final: bool, worker: str
     """Notes a failed attempt, and returns the row unless it was purged."""
     parameters = {"event_id": event_id, "error": dumps(error), "is_final": is_final, "worker": worker, "now": now}
     return next((TaskRow(*row) for row in fetch_tuples(FAIL, parameters)), None)
+
+
+READ = f"SELECT {COLUMNS} FROM jobs_task_result r WHERE r.event_id = %s"
+
+
+def read(event_id: str) -> TaskRow | None:
+    return next((TaskRow(*row) for row in fetch_tuples(READ, [event_id])), None)
 
 
 FIND = f"""

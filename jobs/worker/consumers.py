@@ -18,6 +18,7 @@ import structlog
 
 from jobs.conf import settings
 from jobs.lib.database import Recovery, close_connection
+from jobs.processes.fork_server import ForkServer
 from jobs.queue import ISOLATED, SHARED
 from jobs.worker.partitions import PartitionTracker
 from jobs.worker.watchdog import Activity
@@ -42,6 +43,7 @@ class Host:
     stopping: threading.Event = field(default_factory=threading.Event)  # take nothing more
     grace_over: threading.Event = field(default_factory=threading.Event)  # settle nothing more
     pool: Executor | None = None  # performs outside effects instead of each consumer's own threads
+    fork_server: ForkServer | None = None  # without one, ordinary tasks run in threads, as other outside effects do
 
     @property
     def suspect_crashes(self) -> int:

@@ -14,7 +14,7 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any
 
-from django.db import Error, connections
+from django.db import Error
 from django.db.backends.signals import connection_created
 from django.dispatch import receiver
 
@@ -25,15 +25,16 @@ Work = tuple[Future[Any], Callable[[], Any]]
 
 
 class _ThisThread(threading.local):
-    has_connected = False  # asking Django for a thread's connections would cost as much as the rest of a quick effect
+    def __init__(self) -> None:
+        self.databases: set[Any] = set()  # asking Django for them would cost as much as the rest of a quick effect
 
 
 _this_thread = _ThisThread()
 
 
 @receiver(connection_created)
-def _note_connection(**_: Any) -> None:
-    _this_thread.has_connected = True
+def _note_connection(connection: Any, **_: Any) -> None:
+    _this_thread.databases.add(connection)
 
 
 class EffectThreads(Executor):
@@ -65,7 +66,7 @@ class EffectThreads(Executor):
         while work := self._next_work():
             future, function = work
             try:
-                finish = partial(future.set_result, _with_usable_connections(function))
+                finish = partial(future.set_result, with_usable_connections(function))
             except BaseException as error:
                 finish = partial(future.set_exception, error)
             with self._lock:
@@ -87,18 +88,17 @@ class EffectThreads(Executor):
             return has_idle
 
 
-def _with_usable_connections(function: Callable[[], Any]) -> Any:
+def with_usable_connections(function: Callable[[], Any]) -> Any:
     """Calls a function as Django calls a view, always with a health check of the connections that were kept."""
-    if _this_thread.has_connected and not all(each.is_usable() for each in _open_connections()):
+    if not all(database.is_usable() for database in _open_connections()):
         close_connection()
     try:
         return function()
     finally:
-        if _this_thread.has_connected:
-            for database in _open_connections():
-                with suppress(Error):  # the effect has happened all the same
-                    database.close_if_unusable_or_obsolete()
+        for database in _open_connections():
+            with suppress(Error):  # the effect has happened all the same
+                database.close_if_unusable_or_obsolete()
 
 
 def _open_connections() -> list[Any]:
-    return [each for each in connections.all(initialized_only=True) if each.connection is not None]
+    return [database for database in _this_thread.databases if database.connection is not None]

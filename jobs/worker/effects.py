@@ -10,7 +10,8 @@ consumer goes on where it was, and nothing that has finished is performed again.
 from __future__ import annotations
 
 from concurrent.futures import Future
-from dataclasses import dataclass
+from contextvars import Context
+from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
 
@@ -32,6 +33,7 @@ class Effect:
     is_probe: bool = False  # of a half-open circuit
     stage: Stage = Stage.CLAIMED
     future: Future[Any] | None = None  # once it has begun
+    context: Context = field(default_factory=Context)  # so that it inherits no language or time zone from another
     began_at: float = 0.0
     has_slot: bool = True  # it counts toward `at_once`
     result: Any = None
@@ -42,6 +44,10 @@ class Effect:
     hook_failures: int = 0  # of `on_failure`, which gets a second try after a lost connection
     failed_records: int = 0
     record_at: float = 0.0  # not before
+    is_over: bool = False  # we have acknowledged or dead-lettered its message
+
+    def run(self, future: Future[Any]) -> None:
+        self.stage, self.future = Stage.RUNNING, future
 
     def finish(self, result: Any = None) -> None:
         self.stage, self.result, self.alone = Stage.FINISHED, result, False

@@ -14,6 +14,8 @@ from jobs.lib import deprecation
 from jobs.models import Subscription
 from jobs.queue import Partition, leases
 from jobs.subscriptions import External, Route
+from jobs.worker.children.executor import ChildExecutor
+from jobs.worker.children.handler import InChildren
 from jobs.worker.circuit_breaker import CircuitState
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.external_executor import ExternalExecutor, renewal_seconds
@@ -58,18 +60,20 @@ class ExternalConsumer:
         self.host = host
         self.claimed = self.applied = 0
         self.activity = Activity()
-        self.executor = ExternalExecutor(
-            route,
-            cast(External, route.handler),
-            self.activity,
-            self.partitions.wake,
-            pauses=host.mode is not Mode.DRAIN,
-            pool=host.pool,
-        )
+        self.executor = self._make_executor()
         # A worker may have started just after an outage. The one that asks for an isolated process has waited already.
         self._contact = Contact(since=time.monotonic() if host.mode is Mode.WORKER else float("-inf"))
         self._with_suspects: set[Partition] = set()  # their next claim takes one
         self._next_claim = 0.0  # not before
+
+    def _make_executor(self) -> ExternalExecutor:
+        route, host, wake = self.route, self.host, self.partitions.wake
+        if isinstance(route.handler, InChildren) and host.fork_server:
+            return ChildExecutor(route, self.activity, wake, host.fork_server)
+        pauses = host.mode is not Mode.DRAIN
+        return ExternalExecutor(
+            route, cast(External, route.handler), self.activity, wake, pauses=pauses, pool=host.pool
+        )
 
     def run_once(self) -> float:
         self._contact.note()
@@ -117,7 +121,8 @@ class ExternalConsumer:
 
     def _claim(self, partition: Partition, free: int, controls: Subscription, *, is_probe: bool) -> bool:
         """Claims new messages, or one suspect. Returns whether to look at the partition again at once."""
-        count = limit_to_rate(partition, free, controls)
+        allowed = limit_to_rate(partition, free + self.executor.room_ahead(free, controls.concurrency), controls)
+        count = min(allowed, free)
         is_isolated = self.host.mode is Mode.ISOLATED
         takes_suspect = (is_isolated or partition in self._with_suspects) and self._contact.is_steady()
         self._with_suspects.discard(partition)
@@ -127,6 +132,7 @@ class ExternalConsumer:
         claim = leases.claim(
             partition,
             batch=1 if takes_suspect else count,
+            ahead=0 if takes_suspect else allowed - count,
             from_id=self.partitions.low_water_mark(partition),
             suspect_crashes=self.host.suspect_crashes if takes_suspect else 0,
             worker_number=self.poller.worker_number,

@@ -27,6 +27,7 @@ from jobs.models import DeadLetter
 from jobs.queue import leases, rates, settle
 from jobs.subscriptions import External, Route
 from jobs.worker import failures
+from jobs.worker.children.handler import InChildren
 from jobs.worker.effect_breaker import EffectBreaker
 from jobs.worker.effect_threads import EffectThreads
 from jobs.worker.effects import Effect, Stage, in_groups
@@ -110,10 +111,10 @@ class ExternalExecutor:
             failures.postpone_unknown_types(claim, self.route, [effect.message for effect in unknown])
             self._forget(unknown)
         begun = {effect.message.event_id for effect in self._in(Stage.RUNNING, Stage.FINISHED)}
-        runnable = []
+        runnable, limit = [], self.route.receive_limit
         for effect in (each for each in group if each not in unknown):
-            if effect.message.receive_count > self.route.receive_limit:  # a failure would have dead-lettered it
-                effect.fail(failures.WorkerCrashError(self.route.receive_limit))
+            if effect.message.receive_count > limit:  # a failure would have dead-lettered it
+                effect.fail(failures.WorkerCrashError(limit))
             elif (
                 effect.message.event_id in begun
             ):  # such as a repeated redrive: it waits until the ledger has the first
@@ -145,15 +146,21 @@ class ExternalExecutor:
                 for effect in group:
                     self._prepare([effect])
             return
-        start_times = self._start_times(sum(task is not None for task in tasks))
+        wanted = []
         for effect, task in zip(group, tasks, strict=True):
             if task is None:
                 effect.finish()
             else:
-                effect.began_at = next(start_times)
-                effect.future = self._pool.submit(self._perform, effect, task)
-                effect.stage = Stage.RUNNING
-                effect.future.add_done_callback(lambda _: self._on_change())
+                wanted.append((effect, task))
+        for (effect, _), start_time in zip(wanted, self._start_times(len(wanted)), strict=False):
+            effect.began_at = start_time
+        self._begin(wanted)
+
+    def _begin(self, tasks: list[tuple[Effect, Any]]) -> None:
+        for effect, task in tasks:
+            future = self._pool.submit(effect.context.run, self._perform, effect, task)
+            effect.run(future)
+            future.add_done_callback(lambda _: self._on_change())
 
     def _start_times(self, count: int) -> Iterator[float]:
         """Yields when each effect may start, by our monotonic clock: at once, or at the shared rate."""
@@ -180,9 +187,8 @@ class ExternalExecutor:
 
     def _collect(self) -> int:
         """Takes the results and errors of the effects that have ended, and returns their number."""
-        ended = [
-            (effect, effect.future) for effect in self._in(Stage.RUNNING) if effect.future and effect.future.done()
-        ]
+        begun = [(effect, effect.future) for effect in self._in(Stage.RUNNING) if effect.future]
+        ended = [(effect, future) for effect, future in begun if future.done() and not future.cancelled()]
         succeeded = []
         for effect, future in ended:
             if (error := future.exception()) is None:
@@ -225,10 +231,13 @@ class ExternalExecutor:
             count, fresh = leases.ack(claim, name, messages)
             if fresh is not None and count == len(messages):  # otherwise another worker may record it
                 settle.record_suppressed(name, messages, fresh)
-            pairs = [(each.message, each.result) for each in group if fresh is None or each.message.event_id in fresh]
-            if pairs:
+            recorded = [effect for effect in group if fresh is None or effect.message.event_id in fresh]
+            if recorded:
+                pairs = [(effect.message, effect.result) for effect in recorded]
                 with self._in_handler(group):
                     call_in_transaction(self.handler.record, pairs, self._activity)
+        for effect in recorded:
+            effect.is_over = True
         worker_counters.count_applied(claim.partition, messages)
         if count < len(messages):
             log.warning("lease.lost_after_effect", subscription=name, count=len(messages) - count)
@@ -261,8 +270,11 @@ class ExternalExecutor:
             if effect.future and effect.future.exception() is None:
                 cause = DeadLetter.Cause.PERMANENT if isinstance(error, PermanentError) else DeadLetter.Cause.EXHAUSTED
                 failures.dead_letter(claim, self.route, message, cause, error, NOT_RECORDED)
+                effect.is_over = True
             elif not (effect.future and _did_not_happen(error) and self._settle_with_hook(effect, error)):
-                failures.settle_failure(claim, self.route, message, error, until_probe=effect.until_probe)
+                effect.is_over = failures.settle_failure(
+                    claim, self.route, message, error, until_probe=effect.until_probe
+                )
         except LeaseLostError:
             log.warning("lease.lost", subscription=self.route.name, event_ids=[message.event_id])
         self._forget([effect])
@@ -301,9 +313,9 @@ class ExternalExecutor:
 
     def give_back(self) -> None:
         """Settles what has ended, and puts the rest back uncharged. Leaves what hangs to the end of its lease."""
-        self.close()
         hangs, is_stuck = self._activity.find_hung(), self._activity.event_id is not None
         self._activity.cut()  # the consumer's transaction may have locked deliveries
+        self._stop_effects()
         self._collect()
         overdue = self._overdue()
         for effect in self._in(Stage.RUNNING) + ([] if hangs else self._in(Stage.CLAIMED)):
@@ -327,6 +339,10 @@ class ExternalExecutor:
             self._settle_failed(effect)
         self.breaker.release_probe()
 
+    def _stop_effects(self) -> None:
+        """Starts no more effects. Threads cannot be stopped, so those that run end with the process."""
+        self._pool.shutdown(wait=False)
+
     def free_slots(self, concurrency: int | None) -> int:
         """Returns how many effects may start now. The operator can lower the route's limit, not raise it."""
         at_once = min(concurrency or self.handler.at_once, self.handler.at_once)
@@ -334,6 +350,10 @@ class ExternalExecutor:
             at_once = min(at_once, max(int(self.handler.per_second), 1))
         waiting = sum(not effect.has_slot for effect in self._effects)
         return max(at_once + min(waiting, MAX_WAITING) - len(self._effects), 0)
+
+    def room_ahead(self, free: int, concurrency: int | None) -> int:
+        """Returns how many messages a claim may take beyond the `free` slots."""
+        return 0
 
     def find_hung(self) -> str | None:
         """Returns the event of an effect that has passed its time limit. Called by the worker's main thread."""
@@ -361,7 +381,7 @@ class ExternalExecutor:
         wait(self._futures(), timeout=seconds, return_when=ALL_COMPLETED)
 
     def close(self) -> None:
-        """Starts no more effects."""
+        """Ends what is idle. Call it last."""
         self._pool.shutdown(wait=False)
 
     def _futures(self) -> list[Future[Any]]:
@@ -373,6 +393,16 @@ class ExternalExecutor:
     def _forget(self, effects: list[Effect]) -> None:
         for effect in effects:
             self._effects.pop(effect, None)
+            self._conclude(effect)
+
+    def _conclude(self, effect: Effect) -> None:
+        """Calls `conclude` of a handler that is meant for children and runs without them, as in tests."""
+        if not isinstance(self.handler, InChildren) or not effect.is_over:
+            return
+        if effect.stage is Stage.FAILED:
+            effect.context.run(self.handler.conclude, effect.message, effect.error)
+        elif effect.future and self.handler.needs_conclusion(effect.result):
+            effect.context.run(self.handler.conclude, effect.message, None)
 
     def _in_handler(self, group: list[Effect]) -> AbstractContextManager[None]:
         return self._activity.in_handler(group[0].message.event_id, settings.HANDLER_TIME_LIMIT)

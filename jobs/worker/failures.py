@@ -6,7 +6,6 @@ Guarantee: it works for any error, whatever its attributes and methods do, and w
 from __future__ import annotations
 
 import random
-import traceback
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
@@ -26,10 +25,12 @@ from jobs.queue import settle
 from jobs.queue.settle import HeldDeliveries
 from jobs.subscriptions import Route
 from jobs.worker import retries
+from jobs.worker.error_copies import traceback_of
 from jobs.worker.handler_calls import HANDLER_ERRORS, current_session, handler_failed, raise_if_disconnected
 from jobs.worker.retries import FailureKind, Retry, classify, reason_of, shortest_wait
 
 log = structlog.get_logger(__name__)
+LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
 
 
 class WorkerCrashError(Exception):
@@ -73,22 +74,16 @@ def _wait_uncharged(message: Message, error: BaseException, until_probe: float) 
 
 def settle_failure(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, *, until_probe: float = 0.0
-) -> None:
-    """Puts the delivery back with a delay, or dead-letters it. Raises LeaseLostError if another worker has it.
+) -> bool:
+    """Puts the delivery back with a delay, or dead-letters it and returns True.
 
-    `until_probe`: the seconds for which the route's circuit breaker stays open.
+    `until_probe`: the seconds for which the route's circuit breaker stays open. Raises LeaseLostError if another worker
+    has the delivery.
     """
     decision = _wait_uncharged(message, error, until_probe) or decide(route, error, tries=message.receive_count)
     kind = classify(error)
-    details = {
-        "subscription": route.name,
-        "event_id": message.event_id,
-        "receive_count": message.receive_count,
-        "error_class": type(error).__name__,
-        **tracing.log_fields(message.attributes),
-    }
-    if kind in {FailureKind.UNCLASSIFIED, FailureKind.CRASH} and not isinstance(error, WorkerCrashError):
-        log.error(kind.value, **details, exc_info=error)
+    details = {"subscription": route.name, **_log_fields(message, error)}
+    log_if_unexpected(kind.value, message, error, subscription=route.name)
     match decision:
         case Retry(delay=delay, charged=charged):
             log.info("delivery.retry", **details, kind=kind.value, delay=round(delay, 3), charged=charged)
@@ -109,11 +104,34 @@ def settle_failure(
             handler_failed.send(None, error=error, event_id=message.event_id)
         case cause:
             dead_letter(held, route, message, cause, error)
+    return not isinstance(decision, Retry)
 
 
-def give_back(held: HeldDeliveries, route: Route, message: Message) -> None:
-    """Puts the delivery of a running effect back uncharged, because the worker stops."""
-    error = StoppedError("the worker was stopped before this had ended")
+def log_if_unexpected(event: str, message: Message, error: BaseException, **fields: str) -> None:
+    """Logs an error that no handler has classified, with its traceback, unless that was done for this receive."""
+    if classify(error) in {FailureKind.PERMANENT, FailureKind.TRANSIENT} or isinstance(error, WorkerCrashError):
+        return
+    if vars(error).get(LOGGED_FOR) != (message.id, message.receive_count):
+        note_logged(message, error)
+        log.error(event, **fields, **_log_fields(message, error), exc_info=error)
+
+
+def note_logged(message: Message, error: BaseException) -> None:
+    vars(error)[LOGGED_FOR] = (message.id, message.receive_count)
+
+
+def _log_fields(message: Message, error: BaseException) -> dict[str, object]:
+    return {
+        "event_id": message.event_id,
+        "receive_count": message.receive_count,
+        "error_class": type(error).__name__,
+        **tracing.log_fields(message.attributes),
+    }
+
+
+def give_back(held: HeldDeliveries, route: Route, message: Message, error: BaseException | None = None) -> None:
+    """Puts the delivery of an interrupted effect back uncharged. Without an error, the reason is the worker's stop."""
+    error = error or StoppedError("the worker was stopped before this had ended")
     with suppress(LeaseLostError), _telling_the_route(route, message, error, is_final=False):
         if not settle.put_back(held, [message], charged=False):
             raise LeaseLostError
@@ -160,7 +178,7 @@ def dead_letter(
         message,
         error,
         cause=cause,
-        traceback="".join(traceback.format_exception(error)),
+        traceback=traceback_of(error),
         receives=min(message.receive_count, route.receive_limit),
         note=note,
     )

@@ -58,6 +58,12 @@ class ConsumerGroup:
         if _are_slow(occupied) and self.subscriptions.keys() - self.partitions.served() and not self.is_external:
             self._start(DatabaseConsumer(self.poller, self.host, is_spare=True), lambda: _are_slow(occupied))
 
+    def close(self) -> None:
+        """Ends the idle threads and children of outside effects."""
+        for consumer in self.consumers:
+            if isinstance(consumer, ExternalConsumer):
+                consumer.executor.close()
+
     def has_lost_consumer(self) -> bool:
         return not all(self.threads[consumer].is_alive() for consumer in self.consumers)
 

@@ -17,7 +17,7 @@ from functools import partial
 import structlog
 
 from jobs.conf import settings
-from jobs.processes.forks import Forked
+from jobs.processes.forks import HURRY_SIGNAL, Forked
 from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat
 
 log = structlog.get_logger(__name__)
@@ -55,6 +55,14 @@ def _serve(requests: int, handle: HandleSuspects) -> int:
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, signal.SIG_IGN)  # the worker tells us, or its end closes the pipe
     running: dict[int, Forked] = {}
+
+    def pass_on(*_: object) -> None:
+        for process in running.values():
+            if process.code is None:
+                with suppress(ProcessLookupError):
+                    os.kill(process.pid, HURRY_SIGNAL)
+
+    signal.signal(HURRY_SIGNAL, pass_on)
     while True:
         has_request = bool(select.select([requests], [], [], BEAT_SECONDS)[0])
         for subscription, process in list(running.items()):

@@ -15,7 +15,7 @@ from datetime import timedelta
 from enum import StrEnum
 
 from jobs.conf import settings
-from jobs.errors import PermanentError, TransientError
+from jobs.errors import ChildDiedError, PermanentError, TransientError
 from jobs.lib.database import database_is_unavailable
 from jobs.models import DeadLetter
 
@@ -42,7 +42,7 @@ class Retry:
 def classify(error: BaseException) -> FailureKind:
     if isinstance(error, PermanentError):
         return FailureKind.PERMANENT
-    if isinstance(error, CRASHES):
+    if isinstance(error, (ChildDiedError, *CRASHES)):
         return FailureKind.CRASH
     if isinstance(error, TransientError | TimeoutError | ConnectionError) or database_is_unavailable(error):
         return FailureKind.TRANSIENT
@@ -57,15 +57,15 @@ def shortest_wait(error: BaseException) -> float:
     """
     if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
         return settings.VISIBILITY_TIMEOUT.total_seconds()
-    return min(_number(error, "retry_after") or 0.0, settings.MESSAGE_RETENTION.total_seconds())
+    return min(positive_number(error, "retry_after") or 0.0, settings.MESSAGE_RETENTION.total_seconds())
 
 
 def receive_limit(error: BaseException, limit: int) -> int:
     """Returns the route's limit of receives, or the error's own if that is lower."""
-    return min(limit, math.ceil(_number(error, "max_receives") or limit))
+    return min(limit, math.ceil(positive_number(error, "max_receives") or limit))
 
 
-def _number(error: BaseException, name: str) -> float | None:
+def positive_number(error: BaseException, name: str) -> float | None:
     """Returns an attribute of an error if it is a positive number. Errors of any library can have anything there."""
     try:
         value = getattr(error, name)

@@ -1,7 +1,8 @@
 """Runs a worker process with its consumers. `manage.py run_worker` starts one; any number can run on any host.
 
 After SIGTERM or SIGINT it takes no more messages, finishes what it can within settings.WORKER_GRACE, and gives the rest
-back uncharged. The main thread sends heartbeats to the supervisor, and stops the worker if a handler hangs.
+back uncharged. A second Ctrl-C ends that grace. The main thread sends heartbeats to the supervisor, and stops the
+worker if a handler hangs.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Executor
+from functools import partial
 from types import FrameType
 from typing import Any
 
@@ -24,25 +26,29 @@ from jobs.lib.database import Recovery, close_connection
 from jobs.lib.garbage_collection import freeze_loaded_objects
 from jobs.metrics.reporter import KIND, MetricsReporter
 from jobs.processes import registry
+from jobs.processes.fork_server import ForkServer
+from jobs.processes.forks import HURRY_SIGNAL
 from jobs.processes.registry import process_name
 from jobs.processes.supervisor import BEAT_SECONDS, Heartbeat
 from jobs.queue import Partition
 from jobs.queue.notifications import Listener
 from jobs.queue.ready import ready_partitions
+from jobs.worker.children.child import run_child
+from jobs.worker.children.handler import ChildLimits, InChildren
 from jobs.worker.consumers import Consumer, Host, Mode
-from jobs.worker.external_consumer import ExternalConsumer
 from jobs.worker.groups import ConsumerGroup, groups
 from jobs.worker.isolation import Isolation
 from jobs.worker.poller import PollThread
 
 log = structlog.get_logger(__name__)
 REPORT_SECONDS = 30
+HURRY_SECONDS = 0.1  # how soon a stopping worker notices that it should hurry
 LAST_ROUND_SECONDS = 1.5  # after the grace, for what consumers are just doing
 GIVE_BACK_SECONDS = 4.0  # after that
 # The grace of a worker that has to be replaced. It is short, because no new worker starts meanwhile.
 FAULT_GRACE_SECONDS = 3.0
 ISOLATED_IDLE_POLLS = 3  # an isolated process ends after so many poll intervals without a suspect
-# Exit codes: not all could be given back, a handler passed its deadline, a consumer or the helper ended by itself.
+# Exit codes: not all could be given back, a handler passed its deadline, a consumer or a helper ended by itself.
 NOT_GIVEN_BACK, HUNG, CONSUMER_ENDED = 1, 70, 71
 
 
@@ -50,12 +56,23 @@ class Worker:
     """A worker process. `run` returns the exit code; threads of effects that were given back may still run then."""
 
     def __init__(
-        self, names: Iterable[str] | None = None, heartbeat: Heartbeat | None = None, mode: Mode = Mode.WORKER
+        self,
+        names: Iterable[str] | None = None,
+        heartbeat: Heartbeat | None = None,
+        mode: Mode = Mode.WORKER,
+        limits: ChildLimits | None = None,
     ) -> None:
         self._names = sorted(names) if names else None
-        self._host = Host(mode, self._isolate)
+        self._limits = limits or ChildLimits()
+        self._fork_server = ForkServer(partial(run_child, self._limits))
+        self._host = Host(mode, self._isolate, fork_server=self._fork_server)
         self._groups = groups(self._names, settings.WORKER_CONSUMERS if mode is Mode.WORKER else 1, self._host)
         self._isolation = Isolation(self._handle_suspects) if mode is Mode.WORKER else None
+        handlers = [route.handler for group in self._groups for route in group.subscriptions.values()]
+        if any(isinstance(handler, InChildren) for handler in handlers):
+            self._fork_server.start()
+        self._interrupts = 0  # how often Ctrl-C was pressed
+        self._is_hurried = False  # the grace is cut short
         self._heartbeat = heartbeat or Heartbeat(None)
         self._progress = (0, time.monotonic())  # the number applied, and since when
         self._last_busy = (0, time.monotonic())  # the number claimed, and when it last had a message
@@ -63,8 +80,8 @@ class Worker:
         os.set_blocking(self._wake_writer, False)
 
     def run(self) -> int:
-        signal.signal(signal.SIGTERM, self._on_signal)
-        signal.signal(signal.SIGINT, self._on_signal)
+        for stop_signal in (signal.SIGTERM, signal.SIGINT, HURRY_SIGNAL):
+            signal.signal(stop_signal, self._on_signal)
         number = registry.register_process(KIND, process_name())
         close_connection()  # this thread needs it no more
         is_worker = self._host.mode is Mode.WORKER
@@ -83,6 +100,8 @@ class Worker:
         log.info("worker.started" if is_worker else "isolated.started", subscriptions=names)
         fault = self._supervise()
         unsettled = self._stop(after_fault=bool(fault))
+        for group in self._groups:
+            group.close()
         if not fault:  # otherwise the process stays listed as one that has died
             reporter.close()
             if listener:
@@ -103,7 +122,8 @@ class Worker:
                     return HUNG
                 consumer.activity.cut_if_stuck()
             has_lost_helper = self._isolation and self._isolation.helper.poll() is not None
-            if has_lost_helper or any(group.has_lost_consumer() for group in self._groups):
+            has_lost_consumer = any(group.has_lost_consumer() for group in self._groups)
+            if has_lost_helper or has_lost_consumer or self._fork_server.has_died():
                 log.error("consumer.ended")
                 return CONSUMER_ENDED
             if self._host.mode is Mode.ISOLATED and self._idle_polls() > ISOLATED_IDLE_POLLS:
@@ -129,9 +149,11 @@ class Worker:
             group.partitions.wake()
         threads = self._threads()
         working = [thread for consumer, thread in threads.items() if not consumer.activity.find_hung()]
-        join(working, grace, self._watch)
+        while join(working, min(HURRY_SECONDS, ends_at - time.monotonic()), self._watch):
+            if self._is_hurried or time.monotonic() >= ends_at:
+                break
         if self._isolation and not after_fault:  # or systemd would kill its processes while they give back
-            self._isolation.helper.ends_within(ends_at + 2 * LAST_ROUND_SECONDS - time.monotonic())
+            self._wait_for_isolated(self._isolation, until=ends_at + 2 * LAST_ROUND_SECONDS)
         self._host.grace_over.set()
         join(working, LAST_ROUND_SECONDS, self._heartbeat.beat)
         # In new threads, because a consumer's own may be in a handler, and because the database may not answer.
@@ -145,6 +167,11 @@ class Worker:
             helper.start()
         join(list(helpers.values()), GIVE_BACK_SECONDS, self._heartbeat.beat)
         return [threads[consumer].name for consumer in helpers if consumer not in done]
+
+    def _wait_for_isolated(self, isolation: Isolation, *, until: float) -> None:
+        while not isolation.helper.ends_within(HURRY_SECONDS) and time.monotonic() < until:
+            if self._is_hurried:
+                isolation.helper.send(HURRY_SIGNAL)
 
     def _watch(self) -> None:
         self._heartbeat.beat()
@@ -160,7 +187,7 @@ class Worker:
         names = [
             group.subscriptions[subscription].name for group in self._groups if subscription in group.subscriptions
         ]
-        return Worker(names, heartbeat, Mode.ISOLATED).run()
+        return Worker(names, heartbeat, Mode.ISOLATED, self._limits).run()
 
     def _idle_polls(self) -> float:
         """Returns for how many poll intervals the consumers have had no message."""
@@ -173,6 +200,8 @@ class Worker:
         return {consumer: thread for group in self._groups for consumer, thread in group.threads.items()}
 
     def _on_signal(self, signum: int, frame: FrameType | None) -> None:
+        self._interrupts += signum == signal.SIGINT
+        self._is_hurried = self._is_hurried or signum == HURRY_SIGNAL or self._interrupts > 1
         os.write(self._wake_writer, b".")
 
     def _on_notification(self, partitions: set[Partition]) -> None:
@@ -233,8 +262,7 @@ def drain(names: Iterable[str] | None = None, *, seconds: float = 60.0, pool: Ex
         if not any(claimed):
             break
     for group in all_groups:
-        if isinstance(group.consumers[0], ExternalConsumer):
-            group.consumers[0].executor.close()
+        group.close()
     return sum(group.applied for group in all_groups)
 
 

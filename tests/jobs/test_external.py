@@ -8,6 +8,7 @@ from time import monotonic, sleep
 from typing import Any
 
 import pytest
+from django.utils import translation
 
 from jobs.errors import PermanentError, TransientError
 from jobs.lib.database import in_transaction
@@ -150,3 +151,12 @@ def test_one_that_takes_long_does_not_hold_up_the_others(send: Any, consumer: Ex
         assert sorted(effects()) == sorted([ids[0], *ids[2:]])
     finally:
         answered.set()
+
+
+def test_an_effect_inherits_no_language_from_the_one_before(send: Any, settings: Any) -> None:
+    send(*"aaaaaaaa", type_="do_outside")  # more than there are threads
+    languages: list[str] = []
+    routes.perform_with.append(lambda task: languages.append(translation.get_language()))
+    routes.perform_with.append(lambda task: translation.activate("de"))
+    drain(["outside"])
+    assert languages == [settings.LANGUAGE_CODE] * 8

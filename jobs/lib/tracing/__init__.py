@@ -8,6 +8,7 @@ from jobs.lib.tracing.context import TRACE_CONTEXT, log_fields, parse_context, t
 from jobs.lib.tracing.spans import (
     add_ids,
     client_span,
+    context_with_current_span,
     inherited,
     process,
     request,
@@ -23,6 +24,7 @@ __all__ = [
     "TRACE_CONTEXT",
     "add_ids",
     "client_span",
+    "context_with_current_span",
     "inherited",
     "log_fields",
     "parse_context",

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import contextvars
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from typing import Any
 
 from opentelemetry import trace
-from opentelemetry.context import Context
+from opentelemetry.context import Context, attach
 from opentelemetry.trace import Link, SpanKind, StatusCode
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
@@ -140,6 +141,14 @@ def process(subscription: str, messages: Sequence[Message]) -> AbstractContextMa
 def settle(subscription: str, messages: Sequence[Message]) -> AbstractContextManager[None]:
     """Wraps recording the results of effects outside our Postgres in a span."""
     return NO_SPAN if _tracer is None else _consume(_tracer, "settle", subscription, messages)
+
+
+def context_with_current_span() -> contextvars.Context:
+    """Returns a fresh context for Python's context variables, in which only the current span is set."""
+    fresh = contextvars.Context()
+    if _tracer is not None:
+        fresh.run(attach, trace.set_span_in_context(trace.get_current_span(), ROOT))
+    return fresh
 
 
 def wrap_perform(subscription: str, message: Message, perform: Callable[[Any], Any]) -> Callable[[Any], Any]:

@@ -1,5 +1,6 @@
 import sys
 from argparse import ArgumentParser
+from functools import partial
 from typing import Any
 
 from django.core.management.base import CommandError
@@ -11,6 +12,7 @@ from jobs.processes.command import ProcessCommand
 from jobs.processes.forks import exit_now, require_fork
 from jobs.processes.loops import retry_until_database_answers
 from jobs.processes.supervisor import Heartbeat, Program, Supervisor
+from jobs.worker.children.handler import ChildLimits
 from jobs.worker.selection import UnknownNameError, select_subscriptions
 from jobs.worker.worker import Worker, drain
 
@@ -29,6 +31,16 @@ class Command(ProcessCommand):
         parser.add_argument(
             "--unsupervised", action="store_true", help="run one process, without a supervisor that restarts it"
         )
+        parser.add_argument(
+            "--max-tasks", type=int, metavar="N", help="replace a process for tasks after so many (default: never)"
+        )
+        parser.add_argument(
+            "--max-memory",
+            type=int,
+            default=ChildLimits.megabytes,
+            metavar="MB",
+            help="replace a process for tasks when it has grown by so much (default: %(default)s)",
+        )
 
     def handle(
         self,
@@ -36,6 +48,8 @@ class Command(ProcessCommand):
         subscriptions: list[str],
         until_empty: bool,
         unsupervised: bool,
+        max_tasks: int | None,
+        max_memory: int,
         heartbeat: Heartbeat | None = None,
         **_: Any,
     ) -> None:
@@ -43,9 +57,13 @@ class Command(ProcessCommand):
             subscriptions = select_subscriptions(subscriptions)
         except UnknownNameError as error:
             raise CommandError(str(error)) from error
+        if max_memory < 1 or (max_tasks is not None and max_tasks < 1):
+            raise CommandError("--max-tasks and --max-memory must be 1 or more.")
+        limits = ChildLimits(max_tasks, max_memory)
 
         def work(heartbeat: Heartbeat) -> int:
-            return retry_until_database_answers(lambda: Worker(subscriptions or None, heartbeat), heartbeat).run()
+            make_worker = partial(Worker, subscriptions or None, heartbeat, limits=limits)
+            return retry_until_database_answers(make_worker, heartbeat).run()
 
         if until_empty:
             self.stdout.write(f"{count_of(drain(subscriptions or None, seconds=24 * 3600), 'message')} processed.")

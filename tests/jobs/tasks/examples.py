@@ -1,15 +1,15 @@
 """Tasks for the tests. They write to test_effect."""
 
-import os
-import signal
 import time
 from contextlib import suppress
+from contextvars import ContextVar
 from pathlib import Path
 from typing import Any
 
 import django
 from asgiref.sync import sync_to_async
 from django.db import IntegrityError, connection, transaction
+from django.utils import timezone, translation
 
 from jobs.errors import PermanentError
 from jobs.models import Breaker
@@ -27,10 +27,12 @@ TASKS = {
 }
 broken: set[str] = set()  # the names for which `write` fails
 calls: list[str] = []
+customer: ContextVar[str] = ContextVar("customer")
 
 
 def _write(name: str, key: str = "") -> str:
     calls.append(name)
+    customer.set(name)
     with connection.cursor() as cursor:
         cursor.execute("INSERT INTO test_effect (event_id, key) VALUES (%s, %s)", [name, key])
     if name in broken:
@@ -125,7 +127,25 @@ def wait_for(file: str) -> None:
         time.sleep(0.02)
 
 
-@task(takes_context=True)
-def die_once(context: Any) -> None:
-    if context.attempt == 1:
-        os.kill(os.getpid(), signal.SIGKILL)
+@task
+def speak_german() -> None:
+    translation.activate("de")
+    timezone.activate("Europe/Berlin")
+    customer.set("alice")
+
+
+@task
+def read_state() -> list[str]:
+    return [translation.get_language(), timezone.get_current_timezone_name(), customer.get("")]
+
+
+@task
+@atomic
+def speak_german_atomic() -> None:
+    speak_german.call()
+
+
+@task
+@atomic
+def read_state_atomic() -> list[str]:
+    return read_state.call()

@@ -190,3 +190,14 @@ def test_run_pending_runs_tasks_in_a_tests_transaction_and_raises_their_errors(w
         assert (effects(), bad.status, bad.attempts) == (["a"], "READY", 1)
         assert [status for id_, status, _ in signals if id_ == good.id] == ["READY", "RUNNING", "SUCCESSFUL"]
         transaction.set_rollback(True)
+
+
+@pytest.mark.parametrize("suffix", ["", "_atomic"])
+def test_a_task_inherits_no_language_time_zone_or_context_variable(suffix: str, settings: Any) -> None:
+    for _ in range(20):  # so that every partition of atomic tasks has one
+        getattr(examples, f"speak_german{suffix}").enqueue()
+    results = [getattr(examples, f"read_state{suffix}").enqueue() for _ in range(20)]
+    run_pending()
+    for result in results:
+        result.refresh()
+        assert result.return_value == [settings.LANGUAGE_CODE, settings.TIME_ZONE, ""]

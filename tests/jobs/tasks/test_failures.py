@@ -9,11 +9,13 @@ import pytest
 from django.core.management import call_command
 from django.db import connection
 from django.utils import timezone
+from structlog.testing import capture_logs
 
 from jobs.errors import BrokenTransactionError, PermanentError
 from jobs.models import DeadLetter, Delivery, TaskRecord
 from jobs.tasks import handlers, store
 from jobs.tasks.api import task_finished, task_started
+from jobs.testing import run_pending
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.tasks import examples
@@ -177,3 +179,27 @@ def test_threads_keep_connections_as_django_is_set_and_replace_a_broken_one(
     finally:
         task_finished.disconnect(end_the_second)
     assert (len(seen), len(set(seen))) == (4, sessions)
+
+
+@both_kinds
+def test_an_error_is_logged_once_with_its_task_and_announced_in_the_context_of_the_attempt(writer: Any) -> None:
+    seen = []
+
+    def note_log_line(logger: Any, level: str, line: Any) -> Any:
+        if level == "error":
+            seen.append((line["event"], line.get("task"), examples.customer.get("")))
+        return line
+
+    def note_signal(task_result: Any, **_: Any) -> None:
+        seen.append((task_result.status, task_result.task.module_path, examples.customer.get("")))
+
+    examples.broken.add("b")
+    writer.enqueue("b")
+    task_finished.connect(note_signal)
+    try:
+        with capture_logs(processors=[note_log_line]):
+            run_pending(raise_errors=False)
+            run_pending(raise_errors=False, delayed=True)
+    finally:
+        task_finished.disconnect(note_signal)
+    assert seen == [(event, writer.module_path, "b") for event in ("task.failed", "task.failed", "FAILED")]

@@ -1,4 +1,4 @@
-"""Tasks in a real worker that is stopped or killed."""
+"""Tasks in a real worker that is stopped. tests/processes/test_children.py has crashes and time limits."""
 
 import signal
 from pathlib import Path
@@ -8,7 +8,6 @@ import pytest
 
 from jobs.errors import StoppedError
 from jobs.models import Delivery
-from jobs.worker.failures import WorkerCrashError
 from tests.jobs.tasks import examples
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, processes, wait_until
 
@@ -39,10 +38,3 @@ def test_a_long_task_keeps_its_lease_holds_up_no_other_and_is_given_back_by_a_st
     processes.worker("tasks-default", new=True, **UNDER_TEST)
     wait_for_status(result, "SUCCESSFUL")
     assert len(set(result.worker_ids)) == result.attempts == 2
-
-
-def test_a_task_whose_worker_dies_is_run_again_and_its_result_says_so(processes: Processes) -> None:
-    processes.worker("tasks-default", new=True, **UNDER_TEST)
-    result = examples.die_once.enqueue()
-    wait_for_status(result, "SUCCESSFUL")
-    assert (result.attempts, [error.exception_class for error in result.errors]) == (2, [WorkerCrashError])

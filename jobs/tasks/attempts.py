@@ -1,0 +1,91 @@
+"""Calls the function of a task and sends its signals, for ordinary and atomic tasks alike."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from datetime import timedelta
+from inspect import iscoroutinefunction
+from typing import Any, NamedTuple
+
+from asgiref.sync import async_to_sync
+from django.dispatch import Signal
+from django.utils import timezone
+from django.utils.module_loading import import_string
+
+from jobs.conf import settings
+from jobs.messages import Message
+from jobs.tasks.api import TaskContext, TaskResult, normalize_json, task_backends, task_finished
+from jobs.tasks.handlers import ReturnValueError, UnknownTaskError
+from jobs.tasks.messages import TaskCall, read_call
+from jobs.tasks.results import mark_successful
+from jobs.tasks.store import TaskSuccess
+from jobs.worker.children.child import ask_for_more_time
+from jobs.worker.children.slot import past_time_limit
+from jobs.worker.failures import log_if_unexpected
+
+CLEAN_UP_SECONDS = 5.0  # for an async task that is cancelled at its time limit
+
+
+class Succeeded(NamedTuple):
+    result: TaskResult[Any]  # still running, until it is announced
+    return_value: Any
+    success: TaskSuccess
+
+    def announce(self) -> None:
+        mark_successful(self.result, self.return_value, self.success.finished_at)
+        send(task_finished, self.result)
+
+
+def load_call(message: Message) -> TaskCall:
+    """Returns the call that a message asks for. This imports the task's module."""
+    try:
+        return read_call(message.body_text)
+    except ImportError as error:
+        raise UnknownTaskError(str(error), retry_after=settings.UNKNOWN_HANDLER_DELAY.total_seconds()) from error
+
+
+def run(result: TaskResult[Any], time_limit: timedelta | None = None) -> Succeeded:
+    """Calls a task. An async one is cancelled at `time_limit`."""
+    task = result.task
+    args = [TaskContext(task_result=result), *result.args] if task.takes_context else result.args
+    if time_limit and iscoroutinefunction(task.func):
+        ask_for_more_time(CLEAN_UP_SECONDS)
+        returned = async_to_sync(_await_within)(time_limit, result, args)
+    else:
+        returned = task.call(*args, **result.kwargs)
+    try:
+        value = normalize_json(returned)
+        return Succeeded(result, value, TaskSuccess(result.id, timezone.now().isoformat(), json.dumps(value)))
+    except (TypeError, ValueError) as error:
+        raise ReturnValueError(f"{task.module_path} has run, but did not return JSON. {error}") from error
+
+
+async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: list[Any]) -> Any:
+    timeout = asyncio.timeout(time_limit.total_seconds())
+    try:
+        async with timeout:
+            return await result.task.acall(*args, **result.kwargs)
+    except TimeoutError as error:
+        if timeout.expired():
+            raise past_time_limit(time_limit) from error.__cause__  # the cancellation shows where the task was
+        raise
+
+
+def log_failure(message: Message, error: BaseException) -> None:
+    """Logs an unexpected error with its task. In the task's context, error trackers add what the task has told them."""
+    log_if_unexpected("task.failed", message, error, task=str(message.body.get("task")))
+
+
+def announce_failure(result: TaskResult[Any], error: BaseException) -> None:
+    try:
+        raise error  # noqa: TRY301  (receivers read it from sys.exc_info())
+    except BaseException:
+        send(task_finished, result)
+
+
+def send(signal: Signal, result: TaskResult[Any]) -> None:
+    """Sends a signal. Django logs the error of a receiver, which changes nothing about the task."""
+    # In each fresh context, `get_backend` would create a backend.
+    backend_class = import_string(task_backends.settings[result.backend]["BACKEND"])
+    signal.send_robust(backend_class, task_result=result)

@@ -1,0 +1,59 @@
+"""Notes attempts and errors in the results of tasks. It runs in the worker, and imports no task."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from django.utils import timezone
+
+from jobs.messages import Message, replace_unstorable
+from jobs.processes.registry import process_name
+from jobs.tasks import store
+from jobs.tasks.api import TaskResultStatus
+from jobs.tasks.store import TaskRow
+from jobs.worker.error_copies import traceback_of
+from jobs.worker.failures import WorkerCrashError
+
+MAX_TRACEBACK = 20_000  # characters, from its end
+CRASH = {
+    "exception_class_path": "jobs.worker.failures.WorkerCrashError",
+    "traceback": "The worker stopped responding.\n",
+}
+
+
+class StartedTask(NamedTuple):
+    message: Message
+    row: TaskRow
+
+
+def note_starts(messages: Sequence[Message]) -> list[StartedTask]:
+    """Notes an attempt in the result of each message."""
+    now, worker = timezone.now(), process_name()
+    rows = store.start([message.event_id for message in messages], worker=worker, crash=CRASH, now=now)
+    # A replayed message may have outlived its result.
+    now_text = now.isoformat()
+    purged = TaskRow("", TaskResultStatus.RUNNING, now_text, now_text, now_text, worker_ids=json.dumps([worker]))
+    return [
+        StartedTask(message, rows.get(message.event_id) or purged._replace(event_id=message.event_id))
+        for message in messages
+    ]
+
+
+def note_failure(message: Message, error: BaseException, *, is_final: bool) -> TaskRow | None:
+    """Adds an error to the result of a message, and returns the row unless it was purged."""
+    failure = CRASH if isinstance(error, WorkerCrashError) else _describe_failure(error)
+    return store.fail(message.event_id, failure, is_final=is_final, worker=process_name(), now=timezone.now())
+
+
+def _describe_failure(error: BaseException) -> dict[str, str]:
+    """Returns the fields of a TaskError."""
+    return {
+        "exception_class_path": class_path(type(error)),
+        "traceback": replace_unstorable(traceback_of(error)[-MAX_TRACEBACK:]),
+    }
+
+
+def class_path(error_class: type[BaseException]) -> str:
+    return f"{error_class.__module__}.{error_class.__qualname__}"

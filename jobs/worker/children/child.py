@@ -1,0 +1,198 @@
+"""Is the loop of a child process: it answers the worker's requests until the worker closes its channels.
+
+Guarantee: an effect starts in a fresh context, with working database connections. In a child of its own, it also finds
+no alarm and no subprocess of an earlier one.
+"""
+
+from __future__ import annotations
+
+import faulthandler
+import os
+import signal
+import socket
+import sys
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from contextvars import Context
+from functools import partial
+from pathlib import Path
+from typing import Any, cast
+
+from django.db import connections
+
+from jobs.lib import tracing
+from jobs.lib.database import close_connection
+from jobs.messages import Message
+from jobs.subscriptions import load_routes
+from jobs.worker.children.handler import ChildLimits, InChildren
+from jobs.worker.children.protocol import (
+    IN_MAIN_THREAD,
+    TIME_LIMIT_SIGNAL,
+    ChildAnswer,
+    ChildChannel,
+    ChildReady,
+    ConcludeRequest,
+    EndOfRequest,
+    MoreTime,
+    PerformRequest,
+    encode,
+)
+from jobs.worker.effect_threads import with_usable_connections
+from jobs.worker.error_copies import describe
+
+if sys.platform != "win32":
+    import resource
+
+MEGABYTE = 2**20 if sys.platform == "darwin" else 2**10  # in the unit of ru_maxrss
+# Of one request, the child writes so much before it wakes the worker. More might not fit into the socket.
+UNREAD_BYTES = 2**16 if sys.platform == "linux" else 2**12
+_this_thread = threading.local()
+
+
+def ask_for_more_time(seconds: float) -> None:
+    """Lets this thread's effect outlast its time limit, in order to clean up. Does nothing outside a child."""
+    if server := getattr(_this_thread, "server", None):
+        server.send(MoreTime(seconds))
+
+
+def run_child(limits: ChildLimits, door_file: int, stacks_file: int) -> int:
+    """Serves each channel that arrives at the door. Where the threads were at a crash is written to `stacks_file`."""
+    with suppress(OSError):  # the name in `top` and `ps -o comm`, on Linux
+        Path("/proc/self/comm").write_text("task")
+    faulthandler.enable(stacks_file)
+    faulthandler.register(signal.Signals[TIME_LIMIT_SIGNAL], stacks_file, chain=True)
+    _leave_stopping_to_the_worker()
+    _keep_connections()
+    wear, door = _Wear(limits), socket.socket(fileno=door_file)
+    while True:
+        place, files, _, _ = socket.recv_fds(door, 1, 2)
+        if not files:
+            return 0
+        for file in files:
+            os.set_inheritable(file, False)
+        channel = ChildChannel(socket.socket(fileno=files[0]), socket.socket(fileno=files[1]))
+        server = _ChannelServer(channel, wear, is_alone=place == IN_MAIN_THREAD)
+        if place == IN_MAIN_THREAD:
+            server.run()
+        else:
+            threading.Thread(target=server.run, name="task", daemon=True).start()
+
+
+def _leave_stopping_to_the_worker() -> None:
+    """Ignores the SIGTERM that systemd sends to every process of a service. What a task starts does not ignore it."""
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
+
+
+def _keep_connections() -> None:
+    """Replaces Django's default of a connection for each request. A child ends when it is idle, and closes its own."""
+    for database in connections.settings.values():
+        if database["CONN_MAX_AGE"] == 0 and not database["OPTIONS"].get("pool"):
+            database["CONN_MAX_AGE"] = None
+
+
+class _Wear:
+    """Knows whether this process has reached its limits."""
+
+    def __init__(self, limits: ChildLimits) -> None:
+        self.tasks = 0
+        self._most_tasks = limits.tasks
+        self._most_memory = _peak_memory() + limits.megabytes * MEGABYTE
+
+    def is_too_high(self) -> bool:
+        has_run_enough = self._most_tasks is not None and self.tasks >= self._most_tasks
+        return has_run_enough or _peak_memory() > self._most_memory
+
+
+class _ChannelServer:
+    """Answers the requests of one channel. `is_alone`: in the main thread of a child that has no other channel."""
+
+    def __init__(self, channel: ChildChannel, wear: _Wear, *, is_alone: bool) -> None:
+        self._channel = channel
+        self._wear = wear
+        self._is_alone = is_alone
+        self._pid = os.getpid()
+        self._performed: Message | None = None  # the last one, which the next two belong to
+        self._context = Context()
+        self._error: BaseException | None = None
+        self._is_spent = False
+        self._written = 0  # bytes of this request
+        self._has_rung = True
+
+    def run(self) -> None:
+        _this_thread.server = self
+        with suppress(EOFError, ConnectionError):
+            self.send(ChildReady(threading.get_ident()))
+            while True:
+                self._serve(self._channel.receive())
+        self._channel.close()
+        close_connection()
+
+    def send(self, value: object) -> None:
+        data = encode(value)
+        self._written += len(data)
+        if not self._has_rung and (self._written > UNREAD_BYTES or isinstance(value, EndOfRequest)):
+            self._channel.bell.sendall(b".")
+            self._has_rung = True
+        self._channel.data.sendall(data)
+
+    def _serve(self, request: PerformRequest | ConcludeRequest) -> None:
+        self._written, self._has_rung = 0, False
+        handler = cast(InChildren, load_routes()[request.subscription].handler)
+        if isinstance(request, ConcludeRequest):
+            self._conclude(handler, request)
+        else:
+            self._perform(handler, request)
+        self.send(EndOfRequest(self._is_spent))
+
+    def _perform(self, handler: InChildren, request: PerformRequest) -> None:
+        for message, task in request.tasks:
+            self._wear.tasks += 1
+            self._performed, self._context, self._error = message, Context(), None
+            began_at = time.monotonic()
+            result = self._call(tracing.wrap_perform(request.subscription, message, handler.perform), task)
+            error = None if self._error is None else describe(self._error)
+            awaits_conclusion = error is not None or handler.needs_conclusion(result)
+            self.send(ChildAnswer(result, error, awaits_conclusion, time.monotonic() - began_at))
+            if awaits_conclusion or self._is_spent or time.monotonic() >= request.begin_by:
+                return
+
+    def _conclude(self, handler: InChildren, request: ConcludeRequest) -> None:
+        if request.message != self._performed:
+            self._context, self._error = Context(), request.error.make_copy() if request.error else None
+        self._call(handler.conclude, request.message, self._error)
+
+    def _call(self, function: Callable[..., Any], *arguments: object) -> Any:
+        """Calls the project's code, keeps its error, and cleans up after it."""
+        result = None
+        try:
+            result = with_usable_connections(partial(self._context.run, function, *arguments))
+        except BaseException as error:
+            self._error = error
+        if os.getpid() != self._pid:  # the code has forked, and this is the copy
+            os._exit(0 if self._error is None else 1)
+        has_started_processes = self._is_alone and _end_leftovers()
+        self._is_spent = self._is_spent or has_started_processes or self._wear.is_too_high()
+        return result
+
+
+def _end_leftovers() -> bool:
+    """Cancels an effect's alarm, and tells its subprocesses to end. Returns whether it has started any.
+
+    Only the end of this child makes sure that they are gone, with those that they have started in turn.
+    """
+    signal.alarm(0)
+    try:
+        os.waitpid(-1, os.WNOHANG)
+    except ChildProcessError:
+        if not resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss:  # of those that have ended
+            return False
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    os.killpg(0, signal.SIGTERM)
+    return True
+
+
+def _peak_memory() -> int:
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss

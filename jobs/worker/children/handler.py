@@ -1,0 +1,39 @@
+"""Declares a handler whose effects a worker performs in child processes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from jobs.messages import Message
+from jobs.subscriptions import External
+
+
+@dataclass(frozen=True, kw_only=True)
+class InChildren(External):
+    """An External handler whose `perform` runs in a child. What that takes and returns must suit pickle.
+
+    threads           how many of the `at_once` effects share a child
+    runs_alone        says of what `prepare` returned that it needs a child to itself, whatever `threads` says
+    undo_prepare      is called in the transaction that puts back messages whose effects never began
+    log_failure       logs an error that the child could not log, such as its own death
+    conclude          is called after the commit that has acknowledged or dead-lettered a message, with the error if
+                      there was one. It runs in the child and the context of `perform`, if those still exist
+    needs_conclusion  says of a result whether `conclude` has anything to do. The child waits for the commit then
+    """
+
+    threads: int
+    runs_alone: Callable[[Any], bool]
+    undo_prepare: Callable[[Sequence[Message]], None]
+    log_failure: Callable[[Message, BaseException], None]
+    conclude: Callable[[Message, BaseException | None], None]
+    needs_conclusion: Callable[[Any], bool]
+
+
+@dataclass(frozen=True)
+class ChildLimits:
+    """A child is replaced when it has run so many tasks, or has grown by so many megabytes since its start."""
+
+    tasks: int | None = None
+    megabytes: int = 256

@@ -1,0 +1,218 @@
+"""Hands the tasks of one subscription to slots, each of which has a thread in the worker and a place in a child.
+
+Guarantee: at most `at_once` tasks run at a time. The slot that was busy last gets the next assignment, so that the
+others fall idle and their children end.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Collection
+from concurrent.futures import Future
+from contextlib import suppress
+from dataclasses import dataclass, field
+from queue import Empty, SimpleQueue
+from typing import Any
+
+from jobs.conf import settings
+from jobs.errors import StoppedError
+from jobs.messages import Message
+from jobs.processes.fork_server import ForkServer
+from jobs.worker.children.handler import InChildren
+from jobs.worker.children.process import EXIT_SECONDS, ChildProcess
+from jobs.worker.children.protocol import ChildAnswer, ConcludeRequest, PerformRequest
+from jobs.worker.children.slot import ChildSlot
+from jobs.worker.failures import note_logged
+
+IDLE_SECONDS = 30.0  # a new child has to import its tasks' modules and to connect
+INTERRUPT_SECONDS = 1.0
+RECENT_TASKS = 64
+
+
+@dataclass(eq=False)
+class Assignment:
+    """A request with a future for each of its tasks. That of a task which never begins is cancelled."""
+
+    request: PerformRequest | ConcludeRequest
+    futures: deque[Future[Any]] = field(default_factory=deque)  # those without an outcome yet
+    alone: bool = False
+
+    def cancel(self, *, except_next: bool = False) -> None:
+        while len(self.futures) > except_next:
+            self.futures.pop().cancel()
+
+
+class ChildPool:
+    """The slots of one consumer. `on_change` is called when the consumer has something to settle, or room for more."""
+
+    def __init__(self, server: ForkServer, handler: InChildren, on_change: Callable[[], None]) -> None:
+        self._server = server
+        self._handler = handler
+        self._on_change = on_change
+        self._changed = threading.Condition()
+        self._waiting: deque[Assignment] = deque()  # rarely any, since claims follow the free slots
+        self._threads: dict[ChildSlot, threading.Thread] = {}
+        self._busy: dict[ChildSlot, Assignment] = {}
+        self._idle: dict[ChildSlot, SimpleQueue[Assignment | None]] = {}  # None ends a slot
+        self._held: dict[Future[Any], SimpleQueue[bool]] = {}  # slots that wait until their effect is settled
+        self._shared_children: list[ChildProcess] = []
+        self._choosing_child = threading.Lock()
+        self._is_closed = False
+        self.durations: deque[float] = deque(maxlen=RECENT_TASKS)  # of tasks whose child could begin the next at once
+
+    def submit(self, assignment: Assignment) -> None:
+        with self._changed:
+            if self._idle:
+                slot, inbox = self._idle.popitem()
+                self._busy[slot] = assignment
+                inbox.put(assignment)
+            elif len(self._threads) < self._handler.at_once:
+                self._start_slot(assignment)
+            else:
+                self._waiting.append(assignment)
+
+    def release(self, future: Future[Any], *, conclude: bool) -> bool:
+        """Lets the slot go on that waits until this effect is settled. Returns False if none does."""
+        with self._changed:
+            verdict = self._held.pop(future, None)
+        if verdict:
+            verdict.put(conclude)
+        return verdict is not None
+
+    def free_slots(self) -> int:
+        with self._changed:
+            return self._handler.at_once - len(self._threads) + len(self._idle)
+
+    def wait_for(self, assignments: Collection[Assignment], seconds: float) -> None:
+        """Waits until no slot is busy with one of these assignments, at most this many seconds."""
+        with self._changed:
+            self._changed.wait_for(lambda: set(self._busy.values()).isdisjoint(assignments), seconds)
+
+    def interrupt(self) -> None:
+        """Cancels what waits, kills what runs, and waits a moment until the futures show that."""
+        with self._changed:
+            while self._waiting:
+                self._waiting.pop().cancel()
+            busy = dict(self._busy)
+        for slot in busy:
+            slot.interrupt()
+        self.wait_for(list(busy.values()), INTERRUPT_SECONDS)
+
+    def close(self) -> None:
+        """Ends the slots, and waits a moment for their children to exit."""
+        with self._changed:
+            self._is_closed = True
+            while self._idle:
+                self._idle.popitem()[1].put(None)
+            while self._held:
+                self._held.popitem()[1].put(False)
+            threads = list(self._threads.values())
+        deadline = time.monotonic() + EXIT_SECONDS
+        for thread in threads:
+            thread.join(max(deadline - time.monotonic(), 0.0))
+
+    def _start_slot(self, first: Assignment) -> None:
+        slot = ChildSlot(self._enter_child, self._handler.time_limit or settings.EXTERNAL_TIME_LIMIT)
+        thread = threading.Thread(target=self._serve, args=(slot, first), name="slot", daemon=True)
+        thread.start()
+        self._threads[slot] = thread
+        self._busy[slot] = first
+
+    def _serve(self, slot: ChildSlot, assignment: Assignment | None) -> None:
+        """Runs in the slot's thread, as do the methods below."""
+        while assignment:
+            if isinstance(assignment.request, PerformRequest):
+                self._perform(slot, assignment, assignment.request)
+            else:
+                self._conclude(slot, assignment.request)
+            if slot.is_spent or assignment.alone:
+                slot.close()
+            assignment = self._next_assignment(slot)
+        slot.close()
+
+    def _perform(self, slot: ChildSlot, assignment: Assignment, request: PerformRequest) -> None:
+        def give_up_later_tasks() -> None:
+            if len(assignment.futures) > 1:
+                assignment.cancel(except_next=True)
+                self._on_change()
+
+        durations: list[float] = []
+        last = None
+        try:
+            for last in slot.perform(request, give_up_later_tasks, alone=assignment.alone):
+                if not last.awaits_conclusion:
+                    assignment.futures.popleft().set_result(last.result)
+                    durations.append(last.seconds)
+        except Exception as error:
+            if assignment.futures and not (last and last.awaits_conclusion):
+                self._log(request.tasks[len(durations)][0], error)
+                assignment.futures.popleft().set_exception(error)
+        if last and last.awaits_conclusion:
+            future, message = assignment.futures.popleft(), request.tasks[len(durations)][0]
+            assignment.cancel()
+            if self._hold_until_settled(slot, future, message, last):
+                self._conclude(slot, ConcludeRequest(request.subscription, message, last.error))
+        else:
+            assignment.cancel()
+            if not slot.is_spent:
+                self.durations.extend(durations)
+
+    def _hold_until_settled(self, slot: ChildSlot, future: Future[Any], message: Message, answer: ChildAnswer) -> bool:
+        """Reports an answer, and keeps the child's context for the conclusion. Returns whether there is to be one."""
+        verdict: SimpleQueue[bool] = SimpleQueue()
+        with self._changed:
+            del self._busy[slot]
+            self._held[future] = verdict
+            if answer.error:
+                error = answer.error.make_copy()
+                note_logged(message, error)  # by the child
+                future.set_exception(error)
+            else:
+                future.set_result(answer.result)
+            self._changed.notify_all()
+        self._on_change()
+        return verdict.get()
+
+    def _conclude(self, slot: ChildSlot, request: ConcludeRequest) -> None:
+        try:
+            slot.conclude(request)
+        except Exception as error:
+            self._log(request.message, error)
+
+    def _log(self, message: Message, error: Exception) -> None:
+        if not isinstance(error, StoppedError):
+            self._handler.log_failure(message, error)
+
+    def _next_assignment(self, slot: ChildSlot) -> Assignment | None:
+        """Returns the next one, or None when the slot is to end."""
+        with self._changed:
+            self._busy.pop(slot, None)
+            self._changed.notify_all()
+            if self._waiting:
+                assignment = self._busy[slot] = self._waiting.popleft()
+                return assignment
+            if self._is_closed:
+                return None
+            inbox = self._idle[slot] = SimpleQueue()
+        self._on_change()
+        with suppress(Empty):
+            return inbox.get(timeout=IDLE_SECONDS)
+        with self._changed:
+            if self._idle.pop(slot, None):
+                del self._threads[slot]
+                return None
+        return inbox.get()  # it has just been given one
+
+    def _enter_child(self, alone: bool) -> ChildProcess:
+        if alone or self._handler.threads == 1:
+            return ChildProcess(self._server, threads=1)
+        with self._choosing_child:
+            self._shared_children = [child for child in self._shared_children if not child.is_spent]
+            for child in self._shared_children:
+                if child.enter():
+                    return child
+            child = ChildProcess(self._server, self._handler.threads)
+            self._shared_children.append(child)
+            return child

@@ -1,0 +1,103 @@
+"""Starts a child, opens channels to it, and finds out how it has ended."""
+
+from __future__ import annotations
+
+import os
+import signal
+import socket
+import threading
+from contextlib import ExitStack, suppress
+
+from jobs.processes.fork_server import ForkServer
+from jobs.worker.children.protocol import IN_MAIN_THREAD, IN_NEW_THREAD, TIME_LIMIT_SIGNAL, ChildChannel
+
+EXIT_SECONDS = 3.0  # for a child's exit handlers, which send the last spans and error reports
+STACKS_SECONDS = 1.0  # for a child to write its stacks and die
+MOST_STACK_BYTES = 2**16  # what a pipe holds
+
+
+class ChildProcess:
+    """A child as the worker sees it. Up to `threads` slots use it, and it ends when the last one leaves.
+
+    Its creator has the first place. Creating it raises OSError if the system is out of memory, processes or files.
+    """
+
+    def __init__(self, server: ForkServer, threads: int) -> None:
+        self.is_spent = False  # it gets no further tasks
+        self.was_killed = False  # by the worker, so that its other tasks are not to blame
+        self._threads = threads
+        self._users = 1
+        self._stacks: str | None = None
+        self._lock = threading.Lock()
+        with ExitStack() as ours, ExitStack() as theirs:
+            self._door, their_door = socket.socketpair()
+            ours.enter_context(self._door)
+            theirs.enter_context(their_door)
+            self._stacks_reader, stacks_writer = os.pipe()
+            ours.callback(os.close, self._stacks_reader)
+            theirs.callback(os.close, stacks_writer)
+            os.set_blocking(self._stacks_reader, False)
+            os.set_blocking(stacks_writer, False)
+            self.leader = server.fork(their_door.fileno(), stacks_writer)
+            ours.enter_context(self.leader.reports)
+            self._files = ours.pop_all()
+
+    def enter(self) -> bool:
+        """Takes one of its places, if it can. Give it back with `leave`."""
+        with self._lock:
+            if self.is_spent or self._users == self._threads or self.leader.ends_within(0):
+                return False
+            self._users += 1
+            return True
+
+    def open_channel(self) -> ChildChannel:
+        data, their_data = socket.socketpair()
+        bell, their_bell = socket.socketpair()
+        place = IN_MAIN_THREAD if self._threads == 1 else IN_NEW_THREAD
+        with their_data, their_bell, suppress(ConnectionError):  # the channel then shows that the child has died
+            socket.send_fds(self._door, [place], [their_data.fileno(), their_bell.fileno()])
+        return ChildChannel(data, bell)
+
+    def leave(self) -> None:
+        with self._lock:
+            self._users -= 1
+            if self._users:
+                return
+            self.is_spent = True
+        self._door.close()
+        self.leader.ends_within(EXIT_SECONDS)
+        self.leader.kill()
+        with self._lock:
+            self._files.close()
+
+    def kill(self, *, with_stacks: bool = False) -> None:
+        """Ends the child and all that its tasks have started. Any thread may call it."""
+        with self._lock:
+            if self._users:
+                self.is_spent = self.was_killed = True
+                if with_stacks:
+                    self.leader.send(signal.Signals[TIME_LIMIT_SIGNAL])
+                    self.leader.ends_within(STACKS_SECONDS)
+                self.leader.kill()
+
+    def describe_end(self) -> str:
+        """Returns how a child has ended that no longer answers, such as "was killed by SIGSEGV"."""
+        self.is_spent = True
+        code = self.leader.kill()
+        if code >= 0:
+            return f"exited with code {code}"
+        if code == -signal.SIGKILL:
+            return "was killed by SIGKILL, perhaps for lack of memory"
+        names = {number.value: number.name for number in signal.Signals}
+        return f"was killed by {names.get(-code, f'signal {-code}')}"
+
+    def last_stacks(self, thread_id: int) -> str:
+        """Returns where a thread was when the child ended, or "". A child with one task shows all its threads."""
+        with self._lock:
+            if self._stacks is None:
+                self._stacks = ""
+                with suppress(BlockingIOError):
+                    self._stacks = os.read(self._stacks_reader, MOST_STACK_BYTES).decode(errors="replace").strip()
+        if self._threads == 1:
+            return self._stacks
+        return next((stack for stack in self._stacks.split("\n\n") if f"{thread_id:x}" in stack), "")

@@ -1,0 +1,108 @@
+"""Sends one request at a time to a child, and watches the time limit of its tasks.
+
+Guarantee: when a task has failed because of its child, that child and all that it had started have been killed.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from datetime import timedelta
+
+from jobs.errors import ChildDiedError, StoppedError, ThrottledError, TimeLimitError
+from jobs.worker.children.line import ChildLine
+from jobs.worker.children.process import ChildProcess
+from jobs.worker.children.protocol import (
+    ChildAnswer,
+    ConcludeRequest,
+    EndOfRequest,
+    MoreTime,
+    PerformRequest,
+)
+
+
+class ChildSlot:
+    """A channel to a child, from the first request until `close`. `enter_child(alone)` gives it a place in a child.
+
+    A request raises TimeLimitError or ChildDiedError, StoppedError if the worker has killed the child for another
+    reason, and ThrottledError if no child could be started.
+    """
+
+    def __init__(self, enter_child: Callable[[bool], ChildProcess], time_limit: timedelta) -> None:
+        self._enter_child = enter_child
+        self._time_limit = time_limit
+        self._line: ChildLine | None = None
+        self._is_interrupted = False
+
+    def perform(self, request: PerformRequest, on_late: Callable[[], None], *, alone: bool) -> Iterator[ChildAnswer]:
+        """Yields the answers. Calls `on_late` when no task after the next unanswered one can begin any more."""
+        if alone or self.is_spent:
+            self.close()
+        line = self._send(request, alone=alone)
+        line.wait_for_bell(request.begin_by)
+        while answer := self._next_answer(line, late_at=request.begin_by, on_late=on_late):
+            yield answer
+
+    def conclude(self, request: ConcludeRequest) -> None:
+        """Asks the child that has performed the message, even if it is spent. If it has died, a new one."""
+        self._next_answer(self._send(request, alone=False), late_at=0.0, on_late=lambda: None)
+
+    @property
+    def is_spent(self) -> bool:
+        return self._line is not None and self._line.child.is_spent
+
+    def interrupt(self) -> None:
+        """Kills the child, and lets no further request begin. Any thread may call it."""
+        self._is_interrupted = True
+        if line := self._line:
+            line.child.kill()
+
+    def close(self) -> None:
+        line, self._line = self._line, None
+        if line:
+            line.close()
+
+    def _send(self, request: PerformRequest | ConcludeRequest, *, alone: bool) -> ChildLine:
+        if self._line and self._line.send(request):
+            return self._line
+        self.close()  # its child has died while it was idle
+        try:
+            line = self._line = ChildLine(self._enter_child(alone))
+            line.wait_until_ready()
+        except (OSError, EOFError) as error:
+            self.close()
+            raise ThrottledError(f"No process could be started for the task: {error!r}") from error
+        if self._is_interrupted:
+            raise StoppedError("the worker was stopped before the task began")
+        line.send(request)
+        return line
+
+    def _next_answer(self, line: ChildLine, *, late_at: float, on_late: Callable[[], None]) -> ChildAnswer | None:
+        """Returns None at the end of the request."""
+        deadline = time.monotonic() + self._time_limit.total_seconds()
+        try:
+            while True:
+                if not line.has_news_by(late_at):
+                    on_late()
+                received = line.receive(deadline)
+                if not isinstance(received, MoreTime):
+                    break
+                deadline += received.seconds
+        except TimeoutError:
+            line.child.kill(with_stacks=True)
+            raise line.with_stacks(past_time_limit(self._time_limit)) from None
+        except (EOFError, ConnectionError):
+            end = line.child.describe_end()
+            if line.child.was_killed:
+                raise StoppedError("the task's process was ended because of another task, or of a stop") from None
+            raise line.with_stacks(ChildDiedError(f"The task's process {end}.")) from None
+        if isinstance(received, EndOfRequest):
+            if received.is_spent:
+                line.child.is_spent = True
+            return None
+        assert isinstance(received, ChildAnswer)
+        return received
+
+
+def past_time_limit(limit: timedelta) -> TimeLimitError:
+    return TimeLimitError(f"The task was ended at its time limit of {limit.total_seconds():g} s.")
