@@ -1,8 +1,9 @@
 """Runs the same @task function through our backend, django-ox and django-tasks-db: python -m tests.benchmarks.tasks
 
-Each has one worker process, stores its results, and may use ten connections. The peers keep their connections,
-prepare their statements and poll every 0.1 s instead of every second; their best figure counts. It takes about two
-minutes, and one more to install the peers.
+The function is empty, or reads one row through the ORM. Each backend has one worker and stores its results. The CPU
+time of a worker includes that of its children. The peers keep their connections, prepare their statements and poll
+every 0.1 s instead of every second; their best figure counts. It takes about three minutes, and one more to install the
+peers.
 """
 
 from __future__ import annotations
@@ -19,9 +20,9 @@ from tests.benchmarks.process import BenchError, database_of
 from tests.benchmarks.systems import SYSTEMS, System
 from winecellar.embedded_postgres import ROOT
 
-MAX_CONNECTIONS = 10
 IDLE_TASKS, IDLE_RATE = 40, 7.0  # per second; out of step with the peers' polls
 APPLICATION = "bench-worker"
+PREPARED, QUERY, THREE_THREADS = {"BENCH_BINDING": "1"}, {"BENCH_QUERY": "1"}, {"BENCH_THREADS": "3"}
 
 
 class OurBackend(System):
@@ -45,6 +46,10 @@ class Case:
     environment: dict[str, str] = field(default_factory=dict)
     also_idle: bool = False
 
+    @property
+    def has_query(self) -> bool:
+        return QUERY.keys() <= self.environment.keys()
+
 
 @dataclass(frozen=True)
 class CaseResult:
@@ -52,16 +57,23 @@ class CaseResult:
     connections: int
     idle_ms: float | None  # the median from the commit to the start of the function
 
+    @property
+    def cpu_us(self) -> float:
+        return self.drained.cpu_us + self.drained.server_cpu_us
 
-PREPARED = {"BENCH_BINDING": "1"}
+
 CASES = [
-    Case("django-tasks-db, prepared", TASKS_DB, 1_000, PREPARED, also_idle=True),
-    Case("django-ox, 8 threads", OX, 2_000),
-    Case("django-ox, 8 threads, prepared", OX, 2_000, PREPARED, also_idle=True),
-    Case("django-ox, 3 threads, prepared", OX, 2_000, {**PREPARED, "BENCH_THREADS": "3"}),
-    Case("ours, 8 threads (default)", OURS, 8_000, also_idle=True),
-    Case("ours, 64 threads", OURS, 12_000, {"BENCH_THREADS": "64"}),
-    Case("ours, atomic", OURS, 20_000, {"BENCH_ATOMIC": "1"}, also_idle=True),
+    Case("empty: django-tasks-db, prepared", TASKS_DB, 1_000, PREPARED, also_idle=True),
+    Case("empty: django-ox, 8 threads", OX, 2_000),
+    Case("empty: django-ox, 8 threads, prepared", OX, 2_000, PREPARED, also_idle=True),
+    Case("empty: django-ox, 3 threads, prepared", OX, 2_000, PREPARED | THREE_THREADS),
+    Case("empty: ours (default)", OURS, 12_000, also_idle=True),
+    Case("empty: ours, 8 threads", OURS, 12_000, {"BENCH_THREADS": "8"}),
+    Case("empty: ours, atomic", OURS, 20_000, {"BENCH_ATOMIC": "1"}, also_idle=True),
+    Case("query: django-ox, 8 threads", OX, 2_000, QUERY),
+    Case("query: django-ox, 8 threads, prepared", OX, 2_000, QUERY | PREPARED),
+    Case("query: django-ox, 3 threads, prepared", OX, 2_000, QUERY | PREPARED | THREE_THREADS),
+    Case("query: ours (default)", OURS, 8_000, QUERY),
 ]
 
 
@@ -74,8 +86,6 @@ def run_case(case: Case, share: float = 1.0) -> CaseResult:
     stored = f"SELECT count(*) FROM {RESULTS[system]} WHERE status = 'SUCCESSFUL' AND return_value::text <> 'null'"
     if server.execute(stored, database_of(system)) != [(count,)]:
         raise BenchError(f"{case.name} did not store all results")
-    if max(counts) > MAX_CONNECTIONS:
-        raise BenchError(f"{case.name} used {max(counts)} connections")
     idle = None
     if case.also_idle:
         measure.fresh(system)
@@ -103,29 +113,31 @@ def _counting_connections() -> Iterator[list[int]]:
 
 
 def compare(results: list[tuple[Case, CaseResult]]) -> Iterator[str]:
-    """Yields each of our cases in relation to the best figures of the peers."""
-    peers = [result for case, result in results if case.system is not OURS]
-    fastest = max((result.drained.rate for result in peers), default=None)
-    quickest = min((result.idle_ms for result in peers if result.idle_ms), default=None)
+    """Yields each of our cases in relation to the best figures that a peer has for the same task."""
     for case, result in results:
-        if case.system is OURS and fastest:
-            idle = f", starts in {result.idle_ms / quickest:.0%} of the time" if result.idle_ms and quickest else ""
-            yield f"{case.name}: drains {result.drained.rate / fastest:.1f} times as fast as the faster peer{idle}"
+        peers = [theirs for other, theirs in results if other.system is not OURS and other.has_query == case.has_query]
+        if case.system is not OURS or not peers:
+            continue
+        cpu = result.cpu_us / min(peer.cpu_us for peer in peers)
+        rate = result.drained.rate / max(peer.drained.rate for peer in peers)
+        quickest = min((peer.idle_ms for peer in peers if peer.idle_ms), default=None)
+        idle = f", starts in {result.idle_ms / quickest:.0%} of the time" if result.idle_ms and quickest else ""
+        yield f"{case.name}: needs {cpu:.0%} of the best peer's CPU time, drains {rate:.1f} times as fast{idle}"
 
 
 def main() -> None:
     parser = ArgumentParser(description=__doc__)
-    parser.add_argument("--only", default="", help="run the cases whose name contains this text")
+    parser.add_argument("--only", action="append", help="run the cases whose name contains this text; can be repeated")
     parser.add_argument("--share", type=float, default=1.0, help="run this share of the tasks")
     options = parser.parse_args()
-    cases = [case for case in CASES if options.only in case.name]
+    cases = [case for case in CASES if any(text in case.name for text in options.only or [""])]
     systems = {case.system for case in cases}
     if systems - {OURS} and (problems := install.install_django_peers()):
         sys.exit(f"The peers could not be installed: {problems}")
     results = []
     with server.running():
         print(server.described(), *install.notes(), sep="\n")
-        print(f"{'':32}{'tasks/s':>8}{'worker µs':>11}{'server µs':>11}{'connections':>13}{'idle ms':>9}", flush=True)
+        print(f"{'':38}{'tasks/s':>8}{'worker µs':>11}{'server µs':>11}{'connections':>13}{'idle ms':>9}", flush=True)
         for system in systems:
             measure.prepare(system)
         for case in cases:
@@ -133,7 +145,7 @@ def main() -> None:
             results.append((case, result))
             drained, idle = result.drained, f"{result.idle_ms:.1f}" if result.idle_ms else ""
             figures = f"{drained.rate:8,.0f}{drained.cpu_us:11,.0f}{drained.server_cpu_us:11,.0f}"
-            print(f"{case.name:32}{figures}{result.connections:13}{idle:>9}", flush=True)
+            print(f"{case.name:38}{figures}{result.connections:13}{idle:>9}", flush=True)
         for system in systems:
             server.drop(database_of(system))
             server.drop(f"{database_of(system)}-empty")

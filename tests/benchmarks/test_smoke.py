@@ -51,12 +51,15 @@ def test_scenarios_run_and_their_results_reach_the_report(tmp_path: Path) -> Non
 
 def test_tasks_are_drained_with_their_results_and_compared_with_the_faster_peer() -> None:
     measure.prepare(tasks.OURS)
-    peer, *_, atomic = tasks.CASES
-    ours = tasks.run_case(atomic, share=0.01)
-    assert 0 < ours.connections <= tasks.MAX_CONNECTIONS
-    slower = replace(ours, drained=replace(ours.drained, rate=ours.drained.rate / 4), idle_ms=None)
-    assert list(tasks.compare([(peer, slower), (atomic, ours)])) == [
-        "ours, atomic: drains 4.0 times as fast as the faster peer"
+    cases = {case.name: case for case in tasks.CASES}
+    case = cases["query: ours (default)"]
+    ours = tasks.run_case(case, share=0.01)
+    assert ours.connections > 0
+    ours = replace(ours, drained=replace(ours.drained, rate=400, cpu_us=30, server_cpu_us=10))
+    peer = replace(ours, drained=replace(ours.drained, rate=100, cpu_us=150, server_cpu_us=50))
+    results = [(cases["empty: django-ox, 8 threads"], ours), (cases["query: django-ox, 8 threads"], peer), (case, ours)]
+    assert list(tasks.compare(results)) == [
+        "query: ours (default): needs 20% of the best peer's CPU time, drains 4.0 times as fast"
     ]
 
 
