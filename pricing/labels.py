@@ -228,6 +228,7 @@ SEVERAL_PRODUCTS = "This page lists several products. Paste the address of a sin
 NO_PRICE = "This page shows no price. The shop may show prices only to customers who have signed in."
 ONLY_DAMAGED = "This page offers only damaged or used bottles. We don’t follow their prices."
 ONLY_LIST_PRICE = "We found only the crossed-out price on this page, not the current one."
+PRICE_CONTRADICTED = "This page gives different prices for the bottle, so we can’t tell which you would pay."
 TWO_CURRENCIES = "This page gives its price in two different currencies, so we can’t tell which is right."
 PAGE_TOO_COMPLEX = "This page is too large or too complex for us to read."
 LEADS_ELSEWHERE = "This address leads to {host}. Paste the address of the bottle’s page there."

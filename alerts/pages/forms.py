@@ -12,8 +12,9 @@ from alerts import labels
 from alerts.models import PageRequest
 from pricing.constants import CURRENCIES
 from pricing.currencies.price_field import PriceField, set_currency
-from pricing.following.pasted.bottles import PageBottle, read_bottle, read_details
+from pricing.following.pasted.bottles import PageBottle, read_bottle
 from pricing.following.pasted.pins import Pin
+from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import format_size

@@ -213,6 +213,7 @@ class SitemapPage(models.Model):
     failures = models.SmallIntegerField(db_default=0, help_text="The number of consecutive server errors.")
     etag = models.TextField(db_default="")
     products = models.JSONField(db_default=[])
+    taxes = models.JSONField(null=True, help_text="Whether prices include tax, by the names of its products.")
 
     class Meta:
         constraints = (models.UniqueConstraint(name="pricing_sitemappage_identity", fields=["source", "url_hash"]),)

@@ -30,9 +30,9 @@ NUMBER = re.compile(
     r"(?:(?P<mark>[.,])(?P<cents>[0-9]{1,2}))?(?![0-9])"
 )
 # In running text, a code must be in capitals, and “R” or “Franc” is more likely part of a name.
-_SIGN_IN_TEXT = f"(?-i:[A-Z]{{3}})|{pattern_of(CURRENCY_SIGNS.keys() - NAMES - {'r'})}"
-_SIGN_BEFORE = re.compile(rf"(?<![^\W\d])({_SIGN_IN_TEXT})\.?\s*$|([$€£])\s*$", re.IGNORECASE)
-_SIGN_AFTER = re.compile(rf"(?:[.,][-–]{{1,2}})?\s*({_SIGN_IN_TEXT})(?![^\W\d])", re.IGNORECASE)
+SIGN_IN_TEXT = f"(?-i:[A-Z]{{3}})|{pattern_of(CURRENCY_SIGNS.keys() - NAMES - {'r'})}"
+_SIGN_BEFORE = re.compile(rf"(?<![^\W\d])({SIGN_IN_TEXT})\.?\s*$|([$€£])\s*$", re.IGNORECASE)
+_SIGN_AFTER = re.compile(rf"(?:[.,][-–]{{1,2}})?\s*({SIGN_IN_TEXT})(?![^\W\d])", re.IGNORECASE)
 _SIGN_REACH = 10  # characters before a number
 
 

@@ -16,7 +16,7 @@ from pricing.following.shops.sitemap.sitemaps import SitemapEntry
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.services import discard
-from pricing.models import FetchHost, Listing, PriceSource, SitemapPage, Wine
+from pricing.models import AnyOffer, FetchHost, Listing, PriceSource, SitemapPage, Wine
 from tests import cast
 from tests.catalogues.importing import shelf
 from tests.sources import sitemap_shops as shops
@@ -350,6 +350,15 @@ def test_the_terms_of_variants_reach_their_listings(site):
 
 
 @pytest.mark.django_db(transaction=True)
+def test_a_price_that_its_page_shows_without_tax_is_listed_so(site):
+    shelf(1)
+    source = follow(site.shows("/all.xml", urlset(sell(site, 1))))
+    site.shows("/w1", product("Cuvée 1 2019", offer("20.00"), body="<p>20,00 € HT"))
+    check(source)
+    assert AnyOffer.objects.get(merchant=source.merchant).tax == "excluded"
+    assert "tax" not in SitemapPage.objects.get().products[0], "0.2.0 can still read it"
+
+
 def test_no_pages_are_saved_for_a_preview_that_was_discarded_meanwhile():
     source = PriceSource.objects.create(address="https://shop.example/", kind="sitemap")
     discard(source=PriceSource.objects.get())

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from pricing.following.product_pages.captions import name_with_options, read_caption
+from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import Vintage
-from pricing.names.listed import ListingDetails, read_listing
 from pricing.names.matching import Description, describe_listing
 
 
@@ -22,21 +21,6 @@ class PageBottle:
     size_ml: int
     terms: str
     currency: str
-
-
-def read_details(product: PageProduct, variant: Variant) -> ListingDetails:
-    """Reads a variant as a shop's listing. Its caption adds what its name leaves out."""
-    name, caption = name_with_options(variant), read_caption(variant)
-    named = read_listing(name)
-    return read_listing(
-        name,
-        size="" if named.packing and not caption.is_case else caption.size,
-        vintage="" if named.vintage else caption.vintage,
-        terms=caption.terms,
-        gtin=variant.gtin,
-        producer=product.producer,
-        category=product.category,
-    )
 
 
 def describe_variant(product: PageProduct, variant: Variant) -> Description:

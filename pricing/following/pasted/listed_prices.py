@@ -11,9 +11,9 @@ from pricing.catalogues.row_interpreter import MAX_NAME_LENGTH
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.following.pasted import documents, stored
-from pricing.following.pasted.bottles import read_details
 from pricing.following.pasted.pins import Pin
 from pricing.following.product_pages.captions import read_caption
+from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import Variant
 from pricing.following.sources.services import host_of
 from pricing.models import FollowedBottle

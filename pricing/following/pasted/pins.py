@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from pricing import labels
-from pricing.following.pasted.bottles import describe_variant, read_bottle, read_details
+from pricing.following.pasted.bottles import describe_variant, read_bottle
 from pricing.following.product_pages.addresses import split_address
-from pricing.following.product_pages.captions import read_caption
+from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
 from pricing.names.matching import KnownWine, SoughtWine, is_still_same_wine
@@ -69,7 +69,7 @@ def note_rivals(pin: Pin, reading: Reading) -> Pin:
 def is_unambiguous(pin: Pin) -> bool:
     """Returns whether the page alone says what the price is for, so that it does not rest on the user's word."""
     product, variant = pin.reading.product, pin.variant
-    if variant.range_end or variant.quantity > 1 or read_caption(variant).is_case:
+    if not is_price_clear(variant):
         return False
     if pin.is_provisional or not product.is_marked_up or read_details(product, variant).unclear:
         return False
@@ -86,7 +86,7 @@ def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
     """Compares wine, vintage, size and terms. A caption counts only while visitors see the price."""
     old, new = read_details(pin.reading.product, pin.variant), read_details(product, variant)
     before, now = describe_variant(pin.reading.product, pin.variant), describe_variant(product, variant)
-    has_lost_caption = not variant.shown_as and new.title == old.title
+    has_lost_caption = not any(map(str.isdigit, variant.shown_as)) and new.title == old.title
     is_same = (old.vintage, old.terms, old.unclear, before.size_ml) == (
         new.vintage,
         new.terms,

@@ -10,8 +10,9 @@ from pricing import labels
 from pricing.constants import LARGEST_PRICE
 from pricing.currencies import exchange_rates
 from pricing.following.pasted import documents, stored
-from pricing.following.pasted.bottles import PageBottle, describe_bottle, read_details
+from pricing.following.pasted.bottles import PageBottle, describe_bottle
 from pricing.following.pasted.listed_prices import evidence_for, link_to, listed_price
+from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import Variant
 from pricing.listings import services as listings
 from pricing.listings.wine_offers import row_time

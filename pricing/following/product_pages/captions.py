@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from dataclasses import dataclass
+from decimal import Decimal
 from urllib.parse import urlsplit
 
+from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.product import Variant
-from pricing.money.amount_text import NUMBER, amount_of, currencies_around
+from pricing.money.amount_text import NUMBER, SIGN_IN_TEXT, amount_of, currencies_around
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing
 from pricing.names.details import read_name_and_vintage, sort_options
 from pricing.names.listed import read_listing
@@ -17,7 +20,9 @@ from pricing.text import fold
 MAX_NAME_LENGTH = 400
 # PrestaShop marks up one combination, and names its options only in the link: #/25-contenance-37_5_cl/31-annee-2016
 _COMBINATION = re.compile(r"/(?:[0-9]+-)?\w+-(\w+)")
-_PER_BOTTLE = re.compile(r"(?:\b(?:per|a|la|par|pro|je|por|al|each)\s+|/\s*)(?:bot|bou|btl|fl)|\beach\b", re.IGNORECASE)
+PER_BOTTLE = re.compile(r"(?:\b(?:per|a|la|par|pro|je|por|al|each)\s+|/\s*)(?:bot|bou|btl|fl)|\beach\b", re.IGNORECASE)
+_SIGN = f"(?:{SIGN_IN_TEXT})"
+_AMOUNT_WITH_SIGN = re.compile(rf"(?<!\w){_SIGN}\.? ?\0|\0(?:[.,][-–]+)? ?{_SIGN}(?!\w)|\0", re.IGNORECASE)
 _UNIT = r"(?:1 ?|100 ?)?(?:l|lt|ltr|lit(?:er|re|ro)|ml)\b\.?"
 _PER_UNIT = re.compile(rf"(?:/|\b(?:per|pro|par|por|je|al|le)\b) ?{_UNIT}|(?<![\w.,]){_UNIT} ?=", re.IGNORECASE)
 
@@ -42,7 +47,7 @@ def read_caption(variant: Variant) -> Caption:
         packing = shown_packing(words)
     except UnclearSizeError:
         packing = None
-    count = packing.pack if packing and not _PER_BOTTLE.search(words) else 1
+    count = packing.pack if packing and not PER_BOTTLE.search(words) else 1
     vintage = read_name_and_vintage(fold(words)).vintage
     return Caption(
         size=f"{count} x {packing.size_ml} ml".removeprefix("1 x ") if packing else "",
@@ -55,6 +60,20 @@ def read_caption(variant: Variant) -> Caption:
 def shown_packing(line: str) -> Packing | None:
     """Returns the size in the line of a price, but not the unit of a price per litre. Raises UnclearSizeError."""
     return find_packing(_PER_UNIT.sub(" ", line))[0]
+
+
+def without_amount(caption: str, amount: Decimal) -> str:
+    """Returns the words of a price, without its number and its currency."""
+    words = NUMBER.sub(lambda number: "\0" if amount_of(number) == amount else number[0], caption)
+    return _AMOUNT_WITH_SIGN.sub(" ", words)
+
+
+def remove_known_words(words: str) -> str:
+    """Returns what a text says beyond a size, terms and words such as “our price”."""
+    rest = fold(split_terms(words)[1])
+    with suppress(UnclearSizeError):
+        rest = find_packing(rest)[1]
+    return " ".join(re.findall(r"[^\W_]+", shop_words.PRICE_LABEL.sub(" ", rest)))
 
 
 def name_with_options(variant: Variant) -> str:

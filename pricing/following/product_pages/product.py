@@ -29,9 +29,9 @@ class Variant:
     image_url: str = ""
     # A range of prices becomes two variants. The page does not say which sizes they are.
     range_end: Literal["", "low", "high"] = ""
-    # The markup ties the price to this many bottles. The price can be for one of them or for all.
+    # The page ties the price to this many bottles. The price can be for one of them or for all.
     quantity: int = 1
-    # The line in which visitors see the price, such as “Case of 6: €240”.
+    # The price as visitors see it, with what the page says about it: “Case of 6: €240 · ex VAT”.
     shown_as: str = ""
 
 

@@ -15,7 +15,11 @@ from pricing.following.product_pages.document import absolute_url, clean_text, p
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
 from pricing.following.product_pages.own_product import PageSubject, name_of
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
+from pricing.following.product_pages.product_area import find_area
 from pricing.following.product_pages.shown import ShownPrices
+from pricing.following.product_pages.shown_price import check_prices
+from pricing.following.product_pages.shown_stock import check_minimum, check_stock
+from pricing.following.product_pages.shown_terms import add_shown_terms
 from pricing.following.product_pages.unmarked import read_unmarked
 from pricing.following.product_pages.variants import VariantReader
 from pricing.names.shop_names import is_producer
@@ -24,7 +28,6 @@ from security.capped_process import CapExceededError, run_capped
 MAX_BYTES = 5_000_000
 CPU_SECONDS = 4
 MEMORY_BYTES = 300_000_000
-_MAGENTO_SOLD_OUT = ".product-info-main .product-info-stock-sku > .stock.unavailable"  # its markup does not say so
 # Magento marks up the cheapest variant as the price, and only the text says so.
 _FROM_PRICE = re.compile(
     r"\W*(?:as low as|(?:price[sd]? |starting )?from|starting at"
@@ -73,9 +76,14 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
     if not readings:
         raise UnreadablePageError(labels.ONLY_DAMAGED if reader.has_seen_damaged else labels.NO_PRICE)
     image_url = absolute_url(url, tags.get("og:image", ""))
-    variants = [_complete(each, readings, shown, image_url) for each in _choose_reading(readings, shown)]
-    if len(variants) == 1 and page.css_first(_MAGENTO_SOLD_OUT):
-        variants = [replace(variants[0], in_stock=False)]
+    variants = [_complete(variant, readings, image_url) for variant in _choose_reading(readings, shown)]
+    area = find_area(shown, name)
+    if is_marked_up:
+        variants = check_prices(variants, shown, area)
+    variants = add_shown_terms(variants, shown, area)
+    variants = [_check_signs(variant, shown) for variant in variants]
+    variants = check_stock(variants, page, shown, area)
+    variants = check_minimum(variants, page)
     categories = (text_of(each, "name") for node in nodes for each in list_of(node.get("category")))
     return PageProduct(
         name=name,
@@ -91,7 +99,7 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
 def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[Variant]:
     """Takes the first format. If it has one price and another format differs, visitors must see it to settle that.
 
-    Prices that remain in doubt become variants. Raises UnreadablePageError.
+    Prices that remain in doubt become variants.
     """
     first, *others = readings
     if len(first) > 1 or (price := first[0].price) is None:
@@ -100,34 +108,32 @@ def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[V
     candidates = [first[0], *rivals.values()]
     seen = [each for each in candidates if shown.current(each.price)]
     if seen and (len(seen) == 1 or "?" in first[0].url):  # other formats have the price of the default variant
-        return [replace(first[0], price=seen[0].price, currency=seen[0].currency)]
-    if not shown.is_former(price):
-        return seen or candidates
-    if reduced := shown.reduced_from(price):
-        return [replace(first[0], price=reduced)]
-    raise UnreadablePageError(labels.ONLY_LIST_PRICE)
+        return [replace(first[0], price=seen[0].price, currency=seen[0].currency, shown_as=seen[0].shown_as)]
+    return first if shown.is_former(price) else seen or candidates
 
 
-def _complete(variant: Variant, readings: list[list[Variant]], shown: ShownPrices, image_url: str) -> Variant:
-    """Adds what other formats and the visible text say about a price. Raises UnreadablePageError."""
-    places = shown.current(variant.price)
-    signs = frozenset().union(*(each.currencies for each in places))
-    same = [each for reading in readings for each in reading if each.price == variant.price]
-    currency = next(
-        (each.currency for each in (variant, *same) if each.currency), min(signs) if len(signs) == 1 else ""
-    )
-    if currency and signs and currency not in signs:
-        raise UnreadablePageError(labels.TWO_CURRENCIES)
+def _complete(variant: Variant, readings: list[list[Variant]], image_url: str) -> Variant:
+    """Adds what other formats say about a price."""
+    same = [variant, *(other for reading in readings for other in reading if other.price == variant.price)]
     is_only = all(len(reading) == 1 for reading in readings)
-    line = places[0].line if places else ""
     return replace(
         variant,
-        range_end=variant.range_end or ("low" if _FROM_PRICE.match(line) else ""),
-        currency=currency,
-        in_stock=all(each.in_stock for each in same) if is_only else variant.in_stock,
+        currency=next((other.currency for other in same if other.currency), ""),
+        in_stock=all(other.in_stock for other in same) if is_only else variant.in_stock,
         image_url=variant.image_url or image_url,
-        shown_as=line,
     )
+
+
+def _check_signs(variant: Variant, shown: ShownPrices) -> Variant:
+    """Reads the currency and a “from” beside the visible price. Raises UnreadablePageError."""
+    signs = frozenset().union(*(place.currencies for place in shown.current(variant.price)))
+    if variant.currency and signs and variant.currency not in signs:
+        raise UnreadablePageError(labels.TWO_CURRENCIES)
+    if not variant.currency and len(signs) == 1:
+        variant = replace(variant, currency=min(signs))
+    if not variant.range_end and _FROM_PRICE.match(variant.shown_as):
+        variant = replace(variant, range_end="low")
+    return variant
 
 
 def _select(variants: list[Variant], url: str) -> Variant | None:

@@ -1,4 +1,4 @@
-"""Finds the prices that visitors see, to check the markup against them."""
+"""Finds the amounts that visitors see, and tells by the words around each what it is."""
 
 from __future__ import annotations
 
@@ -7,85 +7,111 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 from decimal import Decimal
+from enum import Enum, auto
 
-from selectolax.lexbor import LexborHTMLParser, LexborNode
+from selectolax.lexbor import LexborHTMLParser
 
-from pricing.following.product_pages.document import attribute, clean_text
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.document import clean_text
+from pricing.following.product_pages.lines import Line, Looks, Piece, read_lines
 from pricing.money.amount_text import NUMBER, amount_of, currencies_around
+from pricing.text import fold
 
 MAX_LINE_LENGTH = 120
-_UNSEEN = frozenset({"script", "style", "template", "noscript", "svg", "aside", "nav", "footer"})
-_INLINE = frozenset(
-    {"a", "b", "bdi", "del", "em", "font", "i", "ins", "s", "small", "span", "strike", "strong", "sup", "td", "th"}
-)
-_STRUCK_TAGS = frozenset({"del", "s", "strike"})
-_FORMER = "old|was|original|compare|list|rrp|uvp|msrp|strike|crossed"
-_STRUCK = re.compile(
-    rf"(?<![a-z])(?:{_FORMER})[-_]*(?:at[-_]*)?price|price[-_]*(?:old|was|original|compare)|line-through"
-)
+LABEL_LENGTH = 30  # characters before an amount that can say what it is
+_MEASURE = re.compile(r"\s*(?:%|°|[cm]?l\b|lit|vol\b)", re.IGNORECASE)
+_NEXT_PART = re.compile(r"[(|·•;]|(?<=\))|,\s|\s[-–—/]\s|\b(?:or|oder|ou|soit)\b")
+_SIGN_AT_START = re.compile(r"\s*(?:[$€£]|[A-Z]{3}\b|kr\b\.?|zł|Kč)")
+_SIGN_AT_END = re.compile(r"(?:[$€£]|\b[A-Z]{3}|\bkr\.?)\s*$")
+
+
+class Role(Enum):
+    PRICE = auto()
+    FORMER = auto()  # also a list price
+    OTHER = auto()  # such as the cost of delivery, a saving, or the price of a litre
 
 
 @dataclass(frozen=True, slots=True)
 class ShownPrice:
     amount: Decimal
     currencies: frozenset[str]  # empty without a sign
-    is_struck: bool  # a former price or a list price
-    line: str
-    position: int  # among the page's prices
+    role: Role
+    looks: Looks
+    caption: str  # its part of the line, with the amount
+    line_number: int
 
 
 class ShownPrices:
     def __init__(self, page: LexborHTMLParser) -> None:
-        self._all: list[ShownPrice] = []
-        self._by_amount: defaultdict[Decimal, list[ShownPrice]] = defaultdict(list)
-        for pieces in _lines(page.body):
-            self._add_line(pieces)
-
-    def _add_line(self, pieces: list[tuple[str, bool]]) -> None:
-        # A line break between pieces keeps “2016” and “154.00” apart, and still lets a number find its sign.
-        text = "\n".join(piece for piece, _ in pieces)
-        struck = b"".join(bytes([is_struck]) * (len(piece) + 1) for piece, is_struck in pieces)
-        line = None
-        for number in NUMBER.finditer(text):
-            if (currencies := currencies_around(number)) or number["cents"]:
-                if line is None:
-                    line = clean_text(" ".join(piece for piece, is_struck in pieces if not is_struck))
-                    line = line if len(line) <= MAX_LINE_LENGTH else ""
-                price = ShownPrice(amount_of(number), currencies, bool(struck[number.start()]), line, len(self._all))
-                self._all.append(price)
-                self._by_amount[price.amount].append(price)
+        self.lines = list(read_lines(page))
+        self.all = [price for number, line in enumerate(self.lines) for price in _read_prices(line, number)]
+        self._by_amount: defaultdict[Decimal | None, list[ShownPrice]] = defaultdict(list)
+        for price in self.all:
+            self._by_amount[price.amount].append(price)
 
     def current(self, amount: Decimal | None) -> list[ShownPrice]:
-        """Returns the places that show an amount without striking it out."""
-        return [each for each in self._by_amount.get(amount or Decimal(-1), []) if not each.is_struck]
+        """Returns the places that show an amount, except as a former price."""
+        return [price for price in self._by_amount[amount] if price.role is not Role.FORMER]
 
-    def is_former(self, amount: Decimal) -> bool:
-        return amount in self._by_amount and not self.current(amount)
-
-    def reduced_from(self, amount: Decimal) -> Decimal | None:
-        """Returns the price next to a former one, unless it could be the saving or there are two."""
-        former = self._by_amount[amount][0]
-        near = self._all[max(former.position - 1, 0) : former.position + 2]
-        lower = {each.amount for each in near if not each.is_struck and amount / 2 <= each.amount < amount}
-        return lower.pop() if len(lower) == 1 else None
+    def is_former(self, amount: Decimal | None) -> bool:
+        return bool(self._by_amount[amount]) and not self.current(amount)
 
 
-def _lines(body: LexborNode | None) -> Iterator[list[tuple[str, bool]]]:
-    """Yields the pieces of text in each line, and whether they are struck out."""
-    line: list[tuple[str, bool]] = []
-    waiting: list[tuple[LexborNode | None, bool]] = [(None, False), (body, False)]  # None ends a line
-    while waiting:
-        node, is_struck = waiting.pop()
-        if node is not None and node.is_text_node:
-            if text := " ".join((node.text_content or "").split()):
-                line.append((text, is_struck))
-            continue
-        if line and (node is None or node.tag not in _INLINE):
-            yield line
-            line = []
-        if node is not None and node.is_element_node and node.tag not in _UNSEEN:
-            if node.tag not in _INLINE:
-                waiting.append((None, False))
-            looks = f"{attribute(node, 'class')} {attribute(node, 'style')}".lower()
-            is_struck = is_struck or node.tag in _STRUCK_TAGS or bool(_STRUCK.search(looks))
-            waiting += [(child, is_struck) for child in reversed(list(node.iter(include_text=True)))]
+def _read_prices(line: Line, line_number: int) -> Iterator[ShownPrice]:
+    pieces = [piece for piece in line.pieces if not piece.looks & Looks.MARGIN]
+    struck = _find_amounts([piece for piece in pieces if piece.looks & Looks.STRUCK])
+    struck_amounts = {amount_of(number) for number, _ in struck}
+    for number, looks in struck:
+        yield ShownPrice(amount_of(number), currencies_around(number), Role.FORMER, looks, "", line_number)
+
+    amounts = _find_amounts([piece for piece in pieces if not piece.looks & Looks.STRUCK])
+    numbers = [number for number, _ in amounts]
+    for at, (number, looks) in enumerate(amounts):
+        start = _find_cut(numbers, at - 1) if at else 0
+        end = _find_cut(numbers, at) if at + 1 < len(numbers) else len(number.string)
+        caption = clean_text(number.string[start:end]).strip(" ,;|·•-–—/")
+        role = _read_role(number, after=numbers[at - 1].end() if at else 0, struck_amounts=struck_amounts)
+        if len(caption) > MAX_LINE_LENGTH:
+            caption = ""
+        yield ShownPrice(amount_of(number), currencies_around(number), role, looks, caption, line_number)
+
+
+def _find_amounts(pieces: list[Piece]) -> list[tuple[re.Match[str], Looks]]:
+    # A line break between pieces keeps “2016” and “154.00” apart, and still lets a number find its sign.
+    text = "\n".join(piece.text for piece in pieces)
+    amounts, start = [], 0
+    for piece in pieces:
+        end = start + len(piece.text)
+        for number in NUMBER.finditer(text, start, end):
+            if (number["cents"] or currencies_around(number)) and not _MEASURE.match(text, number.end(), end):
+                amounts.append((number, piece.looks))
+        start = end + 1
+    return amounts
+
+
+def _read_role(number: re.Match[str], *, after: int, struck_amounts: set[Decimal]) -> Role:
+    """`after` is where the amount before it ends. Beside a struck amount, a word such as “was” is for that one."""
+    text = number.string
+    before = fold(" ".join(text[max(after, number.start() - LABEL_LENGTH) : number.start()].split()))
+    sign = _SIGN_AT_START.match(text, number.end())
+    end = sign.end() if sign else number.end()
+    behind = fold(" ".join(text[end : end + LABEL_LENGTH].split()))
+    if shop_words.FORMER_PRICE.search(before) and (not struck_amounts or amount_of(number) in struck_amounts):
+        return Role.FORMER
+    if shop_words.OTHER_AMOUNT.search(before) or shop_words.OTHER_AMOUNT_AFTER.match(behind):
+        return Role.OTHER
+    return Role.PRICE
+
+
+def _find_cut(numbers: list[re.Match[str]], at: int) -> int:
+    """Returns where the words of an amount end, and those of the next one in its line begin."""
+    text, start, end = numbers[at].string, numbers[at].end(), numbers[at + 1].start()
+    if separators := list(_NEXT_PART.finditer(text, start, end)):
+        return separators[-1].start()
+    last_sign = _SIGN_AT_START.match(text, numbers[-1].end())
+    if last_sign and (sign := _SIGN_AT_START.match(text, start)):
+        start = sign.end()
+    elif sign := _SIGN_AT_END.search(text, start, end):
+        end = sign.start()
+    are_words_behind = text[(last_sign or numbers[-1]).end() :].strip()
+    return end if are_words_behind else start

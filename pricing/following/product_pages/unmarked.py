@@ -11,6 +11,7 @@ import re
 from selectolax.lexbor import LexborHTMLParser, LexborNode
 
 from pricing.following.product_pages.document import attribute, clean_text
+from pricing.following.product_pages.lines import ADD_TO_CART
 from pricing.following.product_pages.markup import Node
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.money.amount_text import NUMBER, amount_of, currencies_around
@@ -19,7 +20,6 @@ _OTHER_PRICE = re.compile(
     r"[0-9]|ship|deliver|total|cart|basket|sav|unit|tax|vat|net|used|member|min|max|filter|relat|recomm|similar|sell",
     re.IGNORECASE,
 )
-_ADD_TO_CART = re.compile(r"add[-_ ]?to[-_ ]?(?:cart|basket|bag)|button-cart", re.IGNORECASE)
 _BESIDE = "a *, aside *, nav *, footer *"
 
 
@@ -42,4 +42,4 @@ def read_unmarked(page: LexborHTMLParser, shown: ShownPrices) -> list[Node]:
 def _adds_to_cart(control: LexborNode) -> bool:
     names = " ".join(attribute(control, each) for each in ("id", "name", "class"))
     is_usable = "disabled" not in control.attrs and attribute(control, "type") != "hidden"
-    return is_usable and bool(_ADD_TO_CART.search(names))
+    return is_usable and bool(ADD_TO_CART.search(names))

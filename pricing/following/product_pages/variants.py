@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from decimal import Decimal
 
+from pricing.constants import TAX_EXCLUDED
 from pricing.following.product_pages.amounts import PLAIN, read_amounts
 from pricing.following.product_pages.document import absolute_url, clean_text, words_of
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
@@ -15,6 +16,7 @@ from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.money.amount_text import NUMBER, currencies_around
 from pricing.money.currency_marks import currencies_of
+from pricing.names.stated_terms import StatedTerms
 
 MAX_VARIANTS = 100
 _OUT_OF_STOCK = re.compile(
@@ -92,13 +94,14 @@ class VariantReader:
 
         def rank(pair: tuple[Decimal, Node]) -> tuple[bool, ...]:
             price, node = pair
-            is_net = term_of(node.get("valueaddedtaxincluded")) == "false"
-            return price in former, _quantity(node) > 1, term_of(node.get("pricetype")) != "saleprice", is_net
+            return price in former, _quantity(node) > 1, term_of(node.get("pricetype")) != "saleprice", _is_net(node)
 
         if prices := prices or ([(low, offer)] if low else []):
             price, node = min(prices, key=rank)
             quantity = max(_quantity(node), _quantity(offer))
-            yield replace(variant, price=price, currency=_currency(node, offer), quantity=quantity)
+            is_net = any(_is_net(other) for amount, other in prices if amount == price)
+            shown_as = StatedTerms(tax=TAX_EXCLUDED).words if is_net else ""
+            yield replace(variant, price=price, currency=_currency(node, offer), quantity=quantity, shown_as=shown_as)
 
     def _amount(self, value: object) -> Decimal | None:
         """Lets what visitors see decide between several readings."""
@@ -130,6 +133,10 @@ def _join_names(name: str, part: str) -> str:
     if new <= words or part == "Default Title":  # Shopify's name for the only variant
         return name
     return part if len(words & new) * 2 > len(words) else clean_text(f"{name} {part}")
+
+
+def _is_net(specification: Node) -> bool:
+    return term_of(specification.get("valueaddedtaxincluded")) == "false"
 
 
 def _is_list(specification: Node) -> bool:

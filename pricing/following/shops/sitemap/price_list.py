@@ -26,12 +26,24 @@ from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
 from pricing.following.shops.sitemap import sitemaps
 from pricing.following.shops.sitemap.pacing import Pacing, pages_a_day
 from pricing.following.shops.sitemap.pages import PAGES_AT_ONCE, save_pages
-from pricing.following.shops.sitemap.products import PageListing, listing_id
+from pricing.following.shops.sitemap.products import listing_id, load_listings
 from pricing.following.shops.sitemap.visits import Visits
 from pricing.models import PriceSource, SitemapPage
 
 MARKS = re.compile(r"var prestashop\b|/bundles/storefront/|x-magento-init|static\.wixstatic\.com|\.bigcommerce\.com/")
-COLUMNS = ("id", "name", "gtin", "price", "currency", "availability", "link", "image link", "producer", "category")
+COLUMNS = (
+    "id",
+    "name",
+    "gtin",
+    "price",
+    "currency",
+    "availability",
+    "link",
+    "image link",
+    "producer",
+    "category",
+    "tax",
+)
 _LANGUAGE = re.compile(r"""<html\b[^<>]{0,500}?\blang=["']?([\w-]+)""", re.IGNORECASE)
 
 
@@ -162,8 +174,10 @@ def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
     names_currency = pages.filter(products__regex=r'"currency": "[A-Z]').exists()
     for page in pages.iterator(chunk_size=PAGES_AT_ONCE):
         is_fresh = not page.is_gone and page.read_at is not None and page.read_at >= fresh_since
-        for each in (PageListing(**stored) for stored in page.products if stored["url"]):  # others were never clear
+        for each in load_listings(page.products, page.taxes):
+            if not each.url:  # it was never clear
+                continue
             price = each.price if each.currency or not names_currency else ""
             availability = IN_STOCK if is_fresh and each.is_current and each.in_stock else SOLD_OUT
             offer = (price, each.currency, availability, each.url, each.image_url)
-            yield listing_id(page.url_hash, each), each.name, each.gtin, *offer, each.producer, each.category
+            yield listing_id(page.url_hash, each), each.name, each.gtin, *offer, each.producer, each.category, each.tax

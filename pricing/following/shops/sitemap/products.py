@@ -8,19 +8,21 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from decimal import ROUND_HALF_UP
 from hashlib import blake2b
+from typing import Any
 from urllib.parse import urlsplit
 
-from pricing.following.product_pages.captions import name_with_options, shown_packing
+from pricing.constants import TAX_UNKNOWN
+from pricing.following.product_pages.captions import name_with_options
+from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.following.product_pages.variant_codes import find_by_key, read_codes
 from pricing.money import CENT
-from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.listed import read_listing
-from pricing.names.stated_terms import split_title
+from pricing.names.stated_terms import StatedTerms, split_title
 
 PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
@@ -42,6 +44,18 @@ class PageListing:
     image_url: str = ""
     producer: str = ""
     category: str = ""
+    tax: str = TAX_UNKNOWN
+
+
+def load_listings(products: list[dict[str, Any]], taxes: dict[str, str] | None) -> list[PageListing]:
+    return [PageListing(**stored, tax=(taxes or {}).get(stored["name"], TAX_UNKNOWN)) for stored in products]
+
+
+def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
+    """Returns the columns of a SitemapPage. The taxes are apart, since 0.2.0 fails on a product with another key."""
+    products = [asdict(listing) for listing in listings]
+    taxes = {product["name"]: product.pop("tax") for product in products}
+    return {"products": products, "taxes": taxes}
 
 
 def listing_id(page_key: str, listing: PageListing) -> str:
@@ -76,20 +90,41 @@ def _group(product: PageProduct, before: Sequence[PageListing]) -> dict[str, lis
     """Groups the variants in the page's first currency by their names, with the size wherever the page tells it."""
     currency = next(filter(None, (each.currency for each in product.variants)), "")
     variants = [each for each in product.variants if each.currency in (currency, "")]
-    namesakes = Counter(map(name_with_options, variants))
+    names = [_name_with_terms(product, variant) for variant in variants]
+    namesakes = Counter(names)
     by_name: dict[str, list[Variant]] = defaultdict(list)
-    for variant in variants:
-        name = name_with_options(variant)
-        sized = _sizes_of(name, (each.name for each in before))
-        if not read_listing(name).packing and (namesakes[name] > 1 or sized):
-            key = read_codes(variant, product).key
-            same = [each.name for each in before if each.name in sized and key and each.identity == key]
-            with suppress(UnclearSizeError):
-                if (shown := shown_packing(variant.shown_as)) and shown.pack == 1:
-                    same = [f"{name} {shown.size_ml} ml"]
-            name = same[0] if len(same) == 1 else name
-        by_name[name].append(variant)
+    for name, variant in zip(names, variants, strict=True):
+        by_name[_add_size(name, product, variant, before, has_namesakes=namesakes[name] > 1)].append(variant)
     return by_name
+
+
+def _name_with_terms(product: PageProduct, variant: Variant) -> str:
+    """Adds the vintage and the terms that only the variant's caption has."""
+    name, details = name_with_options(variant), read_details(product, variant)
+    named = read_listing(name, category=product.category)
+    words = [name]
+    if details.vintage and not named.vintage:
+        words.append(str(details.vintage.year or "NV"))
+    if details.basis != named.basis:
+        words.append(StatedTerms(basis=details.basis).words)
+    if details.gift_box and not named.gift_box:
+        words.append(StatedTerms(gift_box=True).words)
+    return " ".join(words)
+
+
+def _add_size(
+    name: str, product: PageProduct, variant: Variant, before: Sequence[PageListing], *, has_namesakes: bool
+) -> str:
+    """Takes the size from the caption, or from an earlier listing. The only variant needs none to be a bottle."""
+    if read_listing(name).packing:
+        return name
+    sized = _sizes_of(name, (listing.name for listing in before))
+    packing = read_details(product, variant).packing
+    if packing and packing.pack == 1 and (has_namesakes or sized or packing != BOTTLE):
+        return f"{name} {packing.size_ml} ml"
+    key = read_codes(variant, product).key
+    same = [listing.name for listing in before if listing.name in sized and key and listing.identity == key]
+    return same[0] if len(same) == 1 else name
 
 
 def _sizes_of(name: str, names: Iterable[str]) -> list[str]:
@@ -112,25 +147,13 @@ def _has_clear_size(name: str, product_name: str, names: Iterable[str], known: I
 def _choose(name: str, product: PageProduct, variants: list[Variant], old: PageListing | None) -> Variant | None:
     """Returns the variant that a name stands for, or None if that is in doubt."""
     packing = read_listing(name).packing
-    if not all(_is_price_of(packing or BOTTLE, each) for each in variants):
+    if not all(map(is_price_clear, variants)):
         return None
     if len({each.price for each in variants}) == 1:
         only = max(variants, key=lambda each: each.in_stock)
         if packing or old is None or old.identity == read_codes(only, product).key or "" != old.price == _price(only):
             return only
     return find_by_key(old.identity, product, variants) if old and old.identity else None
-
-
-def _is_price_of(packing: Packing, variant: Variant) -> bool:
-    """Returns False if anything says that the price is a lowest one, or for another size or number of bottles."""
-    if variant.range_end or variant.quantity > 1:
-        return False
-    try:
-        shown = shown_packing(variant.shown_as)
-    except UnclearSizeError:
-        return False
-    # “€40 a bottle” reads as the standard size, but fits any.
-    return shown is None or shown == packing or (shown.pack == packing.pack and (shown.pack > 1 or shown == BOTTLE))
 
 
 def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: PageListing | None) -> PageListing:
@@ -147,6 +170,7 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
         image_url=variant.image_url,
         producer=product.producer,
         category=product.category,
+        tax=read_details(product, variant).tax,
     )
 
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable
-from dataclasses import asdict
 from datetime import timedelta
 from typing import Any
 
@@ -23,7 +22,7 @@ from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.shops.downloader import note_progress
 from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
 from pricing.following.shops.sitemap.pages import page_key
-from pricing.following.shops.sitemap.products import PageListing, read_listings
+from pricing.following.shops.sitemap.products import dump_listings, load_listings, read_listings
 from pricing.following.shops.sitemap.sitemaps import is_followed
 from pricing.models import PriceSource, SitemapPage
 
@@ -92,7 +91,7 @@ class Visits:
             page.url,
             accept="text/html",
             max_bytes=MAX_BYTES,
-            etag=page.etag,
+            etag="" if page.taxes is None else page.etag,  # without taxes, only its markup was read
             obeys_robots=True,
             priority=True,
             max_crawl_delay=LONGEST_CRAWL_DELAY,
@@ -107,8 +106,8 @@ class Visits:
         if not product.is_marked_up:
             raise UnreadablePageError(labels.NO_PRODUCT)
         self.delivers_to |= product.delivers_to
-        listings = read_listings(product, download.url, [PageListing(**each) for each in page.products])
-        return {"products": [asdict(each) for each in listings], "etag": download.etag}
+        listings = read_listings(product, download.url, load_listings(page.products, page.taxes))
+        return {**dump_listings(listings), "etag": download.etag}
 
     def _is_elsewhere(self, page: SitemapPage, url: str) -> bool:
         """Returns whether a redirect has led to another site or market, or to a page that we read anyway."""

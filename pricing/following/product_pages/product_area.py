@@ -1,0 +1,98 @@
+"""Finds the part of a page that offers its own product: from the heading to a little below the price."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from decimal import Decimal
+
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.document import words_of
+from pricing.following.product_pages.lines import Line, Looks
+from pricing.following.product_pages.shown import MAX_LINE_LENGTH, Role, ShownPrice, ShownPrices
+from pricing.text import fold
+
+MAX_LINES_TO_PRICE = 40
+LINES_BELOW_PRICE = 25
+LINES_ABOVE_HEADING = 2
+NOTES_ABOVE, NOTES_BELOW = 1, 3  # lines beside a price that can be about it
+ENOUGH_WORDS = 0.5  # of a heading and the product's name must be in both
+_APART = Looks.HIDDEN | Looks.MARGIN | Looks.OTHER_PRODUCTS
+_CONTROLS = Looks.CHOICE | Looks.BUTTON
+
+
+@dataclass(frozen=True, slots=True)
+class ProductArea:
+    """`lines` are by their numbers on the page, without hidden ones. `amounts` are all those in these lines."""
+
+    lines: dict[int, Line]
+    amounts: list[ShownPrice]
+
+    @property
+    def prices(self) -> list[ShownPrice]:
+        """Returns the amounts that have a currency and may be the product's price."""
+        return [price for price in self.amounts if price.role is Role.PRICE and price.currencies]
+
+    def find(self, amount: Decimal | None, role: Role = Role.PRICE) -> ShownPrice | None:
+        return next((price for price in self.amounts if (price.amount, price.role) == (amount, role)), None)
+
+    def notes_above(self, price: ShownPrice) -> list[str]:
+        return self._notes([number for number in reversed(self.lines) if number < price.line_number][:NOTES_ABOVE])
+
+    def notes_below(self, price: ShownPrice) -> list[str]:
+        return self._notes([number for number in self.lines if number > price.line_number][:NOTES_BELOW])
+
+    def notes(self, price: ShownPrice) -> list[str]:
+        return [*self.notes_above(price), *self.notes_below(price)]
+
+    def _notes(self, line_numbers: list[int]) -> list[str]:
+        """Returns the short texts without an amount, up to the next price or control."""
+        notes = []
+        for number in line_numbers:
+            line = self.lines[number]
+            if line.looks(_CONTROLS | Looks.TITLE) or any(price.line_number == number for price in self.prices):
+                break
+            if len(line.text) <= MAX_LINE_LENGTH and all(price.line_number != number for price in self.amounts):
+                notes.append(line.text)
+        return notes
+
+
+def find_area(shown: ShownPrices, name: str) -> ProductArea:
+    """Returns an empty area if no heading names the product."""
+    start = _find_heading(shown.lines, name)
+    if start is None:
+        return ProductArea({}, [])
+    apart = _APART & ~shown.lines[start].pieces[0].looks  # what the heading has too is of the whole page
+    amounts = [price for price in shown.all if not price.looks & (apart | Looks.LINK)]
+    priced_lines = {price.line_number for price in amounts if price.currencies and price.role is Role.PRICE}
+
+    lines, room, has_price = {start: shown.lines[start]}, MAX_LINES_TO_PRICE, False
+    for number, line in enumerate(shown.lines[start + 1 :], start + 1):
+        if line.looks(apart):
+            continue
+        if not room or _begins_other_products(line, has_price=has_price):
+            break
+        lines[number] = line
+        room -= 1
+        if number in priced_lines and not has_price:
+            room, has_price = LINES_BELOW_PRICE, True
+    if not has_price:
+        above = range(max(start - LINES_ABOVE_HEADING, 0), start)
+        lines = {number: shown.lines[number] for number in above} | lines
+    return ProductArea(lines, [price for price in amounts if price.line_number in lines])
+
+
+def _find_heading(lines: list[Line], name: str) -> int | None:
+    own_words = words_of(name)
+    for looks in (Looks.TITLE, Looks.HEADING):
+        for number, line in enumerate(lines):
+            words = words_of(line.text) if line.looks(looks) else frozenset()
+            if words and len(words & own_words) >= ENOUGH_WORDS * min(len(words), len(own_words)):
+                return number
+    return None
+
+
+def _begins_other_products(line: Line, *, has_price: bool) -> bool:
+    """Other products have a heading above them, or headings that link to their pages."""
+    if not line.looks(Looks.HEADING):
+        return False
+    return (has_price and line.looks(Looks.LINK)) or shop_words.OTHER_PRODUCTS.search(fold(line.text)) is not None

@@ -1,0 +1,86 @@
+"""Lists what shops write beside prices and on buttons, in the languages of wine shops.
+
+The patterns are for folded text: lower case, without accents, and with spaces for hyphens.
+"""
+
+from __future__ import annotations
+
+import re
+
+
+def _any_of(*lines: str) -> re.Pattern[str]:
+    return re.compile(rf"(?<!\w)(?:{'|'.join(lines)})(?!\w)")
+
+
+FORMER_PRICE = _any_of(
+    r"was|instead of|rrp|srp|msrp|list price|compare at|previously|originally|retail value|elsewhere",
+    r"uvp|(?:an)?statt|vorher|bisher|fruher|au lieu de|avant|ancien prix|prix (?:conseille|public|barre)",
+    r"invece di|anziche|prima|listino|antes|precio anterior|adviesprijs|tidigare|ord\.? ?pris|forpris",
+)
+_DELIVERY = (
+    r"shipping|deliver(?:y|ed)|postage|p&p|\w*versand\w*|liefer\w+|porto(?:frei)?|livraison|frais de port|franco"
+    r"|spedizion[ei]|consegna|envios?|portes|verzend\w*|bezorg\w+|fra[kg]t\w*|lever(?:ans|ing)|toimitus\w*"
+    r"|dostaw\w+|doprav\w+"
+)
+# Before an amount, these say that it is not the product's price.
+OTHER_AMOUNT = _any_of(
+    _DELIVERY,
+    r"sav(?:e|ings?)|discount|\w*spar(?:en|st|nis|a)?|rabatt|econom\w+|remise|risparmi\w*|ahorr\w+|bespaar",
+    r"orders?|over|above|spend|bestellwert|commande|ordin[ei]|pedidos?|deposit|pfand|consigne|statiegeld",
+    r"grundpreis|literpreis|unit price|(?:per|pro|au|al|por) lit(?:re|er|ro)|jamforpris|lowest|niedrigste\w*|plus bas",
+    r"payments? of|instal+ments? of|raten|[34] ?x|gift (?:wrap\w*|box|card)|geschenk\w+|cadeau|regalo|total|subtotal",
+)
+# The same, right after an amount.
+OTHER_AMOUNT_AFTER = re.compile(
+    rf"[^\w+(,.|]*(?:(?:for|de|di|frais|spese|gastos) )*(?:{_DELIVERY}|off|rabatt|gespart|reduction|remise|sconto"
+    r"|descuento|korting|deposit|pfand|voucher|gutschein|achats?|d'achats?|bestellwert|mtl)\b"
+    r"|[^\w(]*(?:/|(?:per|pro|par|por|je|al|le|a)\b) ?(?:1 ?|100 ?)?"
+    r"(?:l|lt|ltr|lit(?:er|re|ro)|ml|month|mo|monat|mois)\b"
+)
+# Not every buyer of one bottle gets such a price.
+CONDITION = _any_of(
+    r"mix\w*|(?<!non )member\w*|club\w*|subscri\w+|when you|if you|or more",
+    r"with code|coupon|voucher|loyalty|trade|angels?",
+    r"(?!nicht)\w*mitglied\w*|stammkunden\w*|\w*karte|abo|abnahme|gutschein\w*",
+    r"(?<!non )membres?|adherents?|abonnes?|fidelite|carte|code",
+    r"soci[oe]?s?|tesser\w+|codice|codigo|leden|medlem\w*|jasen\w*",
+)
+# Words that say no more than that an amount is the price.
+PRICE_LABEL = _any_of(
+    r"\w*(?:price|preis|prijs|pris)e?|prix|prezzo|precio|preco|cena|hinta|our|your|unser|ihr|notre|votre|sale|regular",
+    r"normaler|current|is|now|only|nur|jetzt|online|each|single|per|pro|je|par|por|a|la|al|le|de|unit\w*|stuck|stk?",
+    rf"{_DELIVERY}|free|plus|in[ck]l|ex[ck]l?|zzgl|hors",
+)
+# A line with these offers a case beside the bottle, or is about something else.
+ANOTHER_OFFER = _any_of(
+    _DELIVERY,
+    r"also|or|available|save|discount|free|stock|left|produc\w+|max\w*|limit\w*|auch|oder|erhaltlich|verfugbar|lager|noch",
+    r"rabatt|aussi|egalement|ou|disponibles?|remise|offerte?s?|anche|disponibil[ei]|sconto|tambien|descuento|ook|gratis",
+)
+SOLD_BY = _any_of(r"sold|only|minimum|nur|verkauf\w*|abgabe|vendue?s?|uniquement|solo|vendut[oi]|vende|alleen|saljs")
+PER_CASE = _any_of(
+    r"(?:per|pro|je|la|le|par|por|al?) (?:case|box|[ck]artone?|kiste|caisse|cassa|caja|caixa|doos|lada|kasse)",
+)
+ALL_PRICES = re.compile(
+    r"^\*|\b(?:prices|preise|preisangaben|(?:les|nos) (?:prix|tarifs)|prezzi|precios|precos|prijzen|priser|hinnat)\b"
+)
+BUY = _any_of(
+    r"add to (?:\w+ )?(?:cart|basket|bag|case|order)|buy|pre ?order",
+    r"\w*warenkorb|kaufen|\w*bestellen|panier|acheter|carrello|acquista|carrito|cesta|comprar",
+    r"carrinho|winkel\w+|\w*korg(?:en)?|\w*kurv(?:en)?|kop|\w*koriin|koszyka|kosiku",
+)
+SOLD_OUT = _any_of(
+    r"sold ?out|out of stock|unavailable|(?:not|no longer) (?:available|in stock)|(?:notify|email) me when",
+    r"ausverkauft|vergriffen|ausgetrunken|nicht (?:mehr )?(?:verfugbar|lieferbar|vorratig|auf lager)",
+    r"epuisee?s?|rupture|indisponi(?:ble|vel)|(?:non|no|plus) (?:disponi?bi?le|en stock)|esaurit[oa]|agotado|esgotado",
+    r"sin (?:stock|existencias)|uitverkocht|niet (?:op voorraad|leverbaar|beschikbaar)|slutsald|slut i lager",
+    r"u[dt]solgt|loppuunmyyty|wyprzedan[eoy]|niedostepny|vyprodano|elfogyott",
+)
+IN_STOCK = _any_of(
+    r"in stock|auf lager|lieferbar|vorratig|en stock|disponibile|disponible|op voorraad|i lager|pa lager",
+)
+OTHER_PRODUCTS = _any_of(
+    r"related|similar\w*|also (?:like|bought|viewed)|recommend\w*|recently viewed|more from",
+    r"ahnliche\w*|empfehl\w+|kauften auch|gefallen|aimerez|similaires",
+    r"correlati|simili|piacer\w+|relacionados|gustar\w*|gerelateerde",
+)

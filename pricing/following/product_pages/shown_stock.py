@@ -1,0 +1,79 @@
+"""Reads what a visitor can put into the cart, whatever the markup says: nothing, or only several bottles."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+
+from selectolax.lexbor import LexborHTMLParser
+
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.document import attribute
+from pricing.following.product_pages.lines import Line, Looks
+from pricing.following.product_pages.product import Variant
+from pricing.following.product_pages.product_area import ProductArea
+from pricing.following.product_pages.shown import ShownPrices
+from pricing.text import fold
+
+MAX_NOTICE_WORDS = 8
+_QUANTITY_FIELD = 'input[name="quantity"], input[name="qty"]'
+_MAGENTO_SOLD_OUT = ".product-info-main .product-info-stock-sku > .stock.unavailable"  # its markup does not say so
+
+
+def check_stock(
+    variants: list[Variant], page: LexborHTMLParser, shown: ShownPrices, area: ProductArea
+) -> list[Variant]:
+    """Among several variants, the page speaks of the one whose price it shows first."""
+    if len(variants) == 1:
+        if page.css_first(_MAGENTO_SOLD_OUT) or _says_sold_out(shown, area) or _has_only_disabled_button(area):
+            return [replace(variants[0], in_stock=False)]
+    elif area.prices and _says_sold_out(shown, area):
+        shown = [variant for variant in variants if variant.price == area.prices[0].amount]
+        return [replace(variant, in_stock=False) if [variant] == shown else variant for variant in variants]
+    return variants
+
+
+def check_minimum(variants: list[Variant], page: LexborHTMLParser) -> list[Variant]:
+    """Reads the least number that the field for the quantity accepts."""
+    field = page.css_first(_QUANTITY_FIELD)
+    minimum = attribute(field, "min") if field else ""
+    if len(variants) == 1 and re.fullmatch("[0-9]{1,2}", minimum):
+        return [replace(variants[0], quantity=max(variants[0].quantity, int(minimum)))]
+    return variants
+
+
+def _says_sold_out(shown: ShownPrices, area: ProductArea) -> bool:
+    """Themes hide such a notice by style sheets that we do not read, so a button that works outweighs it."""
+    lines = [line for line in area.lines.values() if not line.looks(Looks.CHOICE | Looks.LINK | Looks.TITLE)]
+    notices = [line for line in lines if _says(line, shop_words.SOLD_OUT)]
+    if not notices or any(map(_can_buy, lines)):
+        return False
+    if any(line.looks(Looks.BUTTON) for line in notices):
+        return True
+    own_lines = (line for line in shown.lines if not line.looks(Looks.OTHER_PRODUCTS | Looks.MARGIN))
+    return not (_says_in_stock(area) or any(map(_can_buy, own_lines)))
+
+
+def _has_only_disabled_button(area: ProductArea) -> bool:
+    """Works in any language. A shop that says “In stock” enables its button with a script."""
+    buttons = [line for line in area.lines.values() if line.looks(Looks.BUTTON) and any(map(str.isalpha, line.text))]
+    to_buy = [line for line in buttons if line.looks(Looks.BUYS) or _says(line, shop_words.BUY)] or buttons
+    return bool(to_buy) and all(line.looks(Looks.DISABLED) for line in to_buy) and not _says_in_stock(area)
+
+
+def _can_buy(line: Line) -> bool:
+    if not line.looks(Looks.BUTTON) or line.looks(Looks.DISABLED):
+        return False
+    if _says(line, shop_words.BUY):
+        return True
+    return line.looks(Looks.BUYS) and not _says(line, shop_words.SOLD_OUT)
+
+
+def _says_in_stock(area: ProductArea) -> bool:
+    return any(
+        _says(line, shop_words.IN_STOCK) and not _says(line, shop_words.SOLD_OUT) for line in area.lines.values()
+    )
+
+
+def _says(line: Line, words: re.Pattern[str]) -> bool:
+    return len(line.text.split()) <= MAX_NOTICE_WORDS and words.search(fold(line.text)) is not None

@@ -1,0 +1,144 @@
+"""Adds to a variant what the lines around its price say about tax, terms, size and the number of bottles."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from decimal import Decimal
+
+from pricing.constants import TAX_EXCLUDED, TAX_INCLUDED, TAX_UNKNOWN
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.captions import PER_BOTTLE, remove_known_words, shown_packing
+from pricing.following.product_pages.lines import Looks
+from pricing.following.product_pages.product import Variant
+from pricing.following.product_pages.product_area import ProductArea
+from pricing.following.product_pages.shown import Role, ShownPrice, ShownPrices
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError
+from pricing.names.listed import read_listing
+from pricing.names.stated_terms import StatedTerms, split_terms, split_title
+from pricing.text import fold
+
+MAX_TAX_FACTOR = Decimal("1.28")  # Hungary's VAT is 27%
+TAX_RATES = (*range(5, 28), Decimal("8.1"), Decimal("25.5"))  # in per cent
+MAX_FOOTNOTE_LENGTH = 300
+MAX_LABEL_LENGTH = 60  # in longer texts, “net” and “gross” are ordinary words
+MAX_OTHER_WORDS = 3  # in a line about the size or the case
+ROUNDING = Decimal("0.01")
+
+
+def find_price_with_tax(price: ShownPrice, area: ProductArea) -> ShownPrice | None:
+    """Returns the price with tax, if the page shows it beside this one."""
+    tax = _stated_tax(price, area)
+    for other in area.prices:
+        if price.amount < other.amount <= price.amount * MAX_TAX_FACTOR:
+            other_tax = _stated_tax(other, area)
+            if tax == TAX_EXCLUDED and other_tax != TAX_EXCLUDED:
+                return other
+            if tax == TAX_UNKNOWN and other_tax == TAX_INCLUDED and _differ_by_tax(price.amount, other.amount):
+                return other
+    return None
+
+
+def _differ_by_tax(net: Decimal, gross: Decimal) -> bool:
+    return any(abs(net * (100 + rate) / 100 - gross) <= ROUNDING for rate in TAX_RATES)
+
+
+def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductArea) -> list[Variant]:
+    """Sets `shown_as`, and `quantity` where the price may be for a case."""
+    main = next(filter(None, (area.find(variant.price) for variant in variants)), None)
+    page_tax = (main and _stated_tax(main, area)) or _tax_of_all_prices(shown)
+    has_one_price = len({variant.price for variant in variants}) == 1
+    described = []
+    for variant in variants:
+        own = area.find(variant.price)
+        place = own or next((price for price in shown.current(variant.price) if price.role is Role.PRICE), None)
+        texts = [place.caption] if place else []
+        quantity = variant.quantity
+        if own and has_one_price:  # among several variants, a line of its own may be about any
+            count, packing_note = _find_packing(variant, own, area)
+            quantity = max(quantity, count)
+            texts += [packing_note, *filter(_names_basis, area.notes(own))]
+        if not read_listing(variant.name, terms=" ".join(texts)).tax:
+            tax_in_markup = split_terms(variant.shown_as)[0].tax
+            tax = (own and _stated_tax(own, area)) or page_tax or tax_in_markup
+            texts.append(StatedTerms(tax=tax).words if place or tax == TAX_EXCLUDED else "")
+        described.append(replace(variant, shown_as=" · ".join(filter(None, texts)), quantity=quantity))
+    return described
+
+
+def _stated_tax(price: ShownPrice, area: ProductArea) -> str:
+    """Reads the price's own words, or else the lines beside it if they agree."""
+    if tax := split_terms(price.caption)[0].tax:
+        return tax
+    below = {split_title(note)[0].tax or _tax_of_label(note) for note in area.notes_below(price)}
+    above = {_tax_of_label(note) for note in area.notes_above(price)}
+    taxes = (below | above) - {TAX_UNKNOWN}
+    return taxes.pop() if len(taxes) == 1 else TAX_UNKNOWN
+
+
+def _tax_of_label(note: str) -> str:
+    """Abbreviations such as “HT” count only in a line without other words."""
+    return TAX_UNKNOWN if remove_known_words(note) else split_terms(note)[0].tax
+
+
+def _tax_of_all_prices(shown: ShownPrices) -> str:
+    """Reads a footnote such as “* All prices plus VAT”. A switch between both kinds says nothing."""
+    lines = (line for line in shown.lines if not line.looks(Looks.HIDDEN | Looks.CHOICE | Looks.BUTTON | Looks.LINK))
+    notes = (line.text for line in lines if len(line.text) <= MAX_FOOTNOTE_LENGTH)
+    about_prices = [note for note in notes if shop_words.ALL_PRICES.search(fold(note))]
+    stated = [(split_terms if len(note) <= MAX_LABEL_LENGTH else split_title)(note)[0] for note in about_prices]
+    taxes = {terms.tax for terms in stated if not terms.basis} - {TAX_UNKNOWN}
+    return taxes.pop() if len(taxes) == 1 else TAX_UNKNOWN
+
+
+def _names_basis(note: str) -> bool:
+    return bool(split_terms(note)[0].basis) and not remove_known_words(note)
+
+
+def _find_packing(variant: Variant, own: ShownPrice, area: ProductArea) -> tuple[int, str]:
+    """Returns how many bottles the price is tied to, and the line that says what it is for, if the name does not."""
+    named = read_listing(variant.name).packing
+    if named and named.pack > 1:
+        return 1, ""
+    notes = [note for note in area.notes(own) if not shop_words.ANOTHER_OFFER.search(fold(note))]
+    packings = {packing: note for note in notes if (packing := _read_packing(note))}
+    cases = {packing.pack: note for packing, note in packings.items() if packing.pack > 1}
+    for count, note in cases.items():
+        if shop_words.SOLD_BY.search(fold(note)):
+            return count, ""
+    if not PER_BOTTLE.search(own.caption):
+        if count := _count_by_bottle_price(own, area):
+            return count, cases.get(count, "")
+        for count, note in cases.items():
+            if not _shows_case_price(own, count, area):
+                return count, note
+        for note in notes:
+            if shop_words.PER_CASE.search(fold(note)) and not cases:
+                return 1, note
+    if len(packings) == 1 and not (named or cases):
+        [(packing, note)] = packings.items()
+        return 1, note if packing.size_ml != BOTTLE_ML else ""
+    return 1, ""
+
+
+def _read_packing(note: str) -> Packing | None:
+    """Ignores a sentence that only mentions a number or a size."""
+    with suppress(UnclearSizeError):
+        if len(remove_known_words(note).split()) <= MAX_OTHER_WORDS:
+            return shown_packing(note)
+    return None
+
+
+def _count_by_bottle_price(own: ShownPrice, area: ProductArea) -> int:
+    """Returns the number of bottles if the price of one, beside this price, is a part of it. Otherwise 0."""
+    for other in area.prices:
+        count = round(own.amount / other.amount) if other.amount else 0
+        is_part = count > 1 and abs(own.amount / count - other.amount) <= ROUNDING
+        if is_part and PER_BOTTLE.search(other.caption):
+            return count
+    return 0
+
+
+def _shows_case_price(own: ShownPrice, count: int, area: ProductArea) -> bool:
+    """A case may cost less than its bottles."""
+    return any(own.amount * count / 2 < price.amount <= own.amount * count + 1 for price in area.prices)
