@@ -14,12 +14,12 @@ from django.db import transaction
 from django.utils import timezone
 
 from alerts import services
-from alerts.models import Alert
+from alerts.models import Alert, PageRequest
 from jobs.messages import Message
 from pricing.following import handler
-from pricing.following.pasted import checks, hosts, prices, publishing
+from pricing.following.pasted import checks, prices, publishing
 from pricing.following.pasted.services import lock_page
-from pricing.models import FollowedBottle, Merchant, Wine
+from pricing.models import FollowedBottle, Merchant, PastedPage, Wine
 
 
 def record(pairs: Sequence[tuple[Message, timedelta | None]]) -> None:
@@ -32,7 +32,10 @@ def record(pairs: Sequence[tuple[Message, timedelta | None]]) -> None:
 
 def settle_page(source_id: int) -> None:
     with transaction.atomic():
-        for followed in lock_page(source_id).bottles.order_by("pk"):
+        page = lock_page(source_id)
+        if any(map(publishing.is_personal, page.bottles.exclude(listing_id=""))):
+            take_back(page, now=timezone.now())
+        for followed in page.bottles.order_by("pk"):
             _settle(followed, timezone.now())
 
 
@@ -42,7 +45,7 @@ def _settle(followed: FollowedBottle, now: datetime) -> None:
         _join_alerts(followed, listed, now)
         return
     variant = checks.last_variant(followed)
-    if followed.listing_id and not hosts.may_publish(followed.host, prices.merchant_of(followed)):
+    if followed.listing_id and not publishing.may_be_public(followed):
         alerts = list(Alert.live.filter(user=followed.user_id, wine=prices.wine_of(followed)))
         publishing.make_private(followed, now=now)
         prices.record_price(followed, variant, now=now)
@@ -50,6 +53,20 @@ def _settle(followed: FollowedBottle, now: datetime) -> None:
     elif followed.private_wine and variant and (public := publishing.publish(followed, variant, now=now)):
         _join_alerts(followed, public, now)
     add_other_shops(followed, now=now)
+
+
+def take_back(page: PastedPage, *, now: datetime) -> None:
+    """Makes private what a page has published from a personal address. Its users keep their alerts."""
+    # As they are now: taking a listing from its wine resets the alerts that its price has met.
+    alerts = {
+        followed.pk: list(Alert.live.filter(user=followed.user_id, wine=prices.wine_of(followed)))
+        for followed in page.bottles.exclude(listing_id="")
+    }
+    # The alert of a request would move with the listing, even one for all shops.
+    PageRequest.objects.filter(source=page, alert__isnull=False).delete()
+    for followed in publishing.take_back(page, now=now):
+        prices.record_price(followed, checks.last_variant(followed), now=now)
+        give_alerts(followed, alerts[followed.pk], keeps_originals=True)
 
 
 def add_other_shops(followed: FollowedBottle, *, now: datetime) -> None:

@@ -9,7 +9,7 @@ from django.utils import timezone
 from alerts.models import Alert
 from jobs.testing import run_job
 from pricing import labels
-from pricing.following.pasted import checks, hosts
+from pricing.following.pasted import checks, hosts, publishing
 from pricing.models import FollowedBottle, Offer, PageHost, PastedPage, Wine
 from pricing.offers import store
 from tests import cast
@@ -43,6 +43,12 @@ def personal_link(site, price="154.00", *, path="/figeac"):
     return show(site, offer(price), path=f"{path}?customer={MARKER}")
 
 
+@pytest.fixture
+def _personal_links_are_published(monkeypatch):
+    """As in 0.2.0, and on a page whose personal address is its canonical one."""
+    monkeypatch.setattr(publishing, "is_personal", lambda followed: False)
+
+
 def trust():
     hosts.decide(host=PageHost.objects.get(), decision=PageHost.Decision.TRUSTED)
     work()
@@ -74,6 +80,7 @@ def test_erasure_removes_the_addresses_and_names_of_private_bottles(site):
 
 
 @pytest.mark.parametrize("is_trusted_first", [True, False])
+@pytest.mark.usefixtures("_personal_links_are_published")
 def test_erasure_removes_the_address_of_a_public_listing(site, is_trusted_first):
     alice, url = signed_in(), personal_link(site)
     if is_trusted_first:
@@ -100,6 +107,7 @@ def test_another_user_of_the_same_page_keeps_it(site):
     assert "Bob’s own" in email
 
 
+@pytest.mark.usefixtures("_personal_links_are_published")
 def test_a_public_offer_gets_the_link_of_another_user(site):
     plain_url = show(site, offer())
     follow_page(signed_in("bob"), plain_url, target="120")
@@ -164,6 +172,7 @@ def test_a_page_that_is_deleted_while_it_is_read_leaves_no_dead_letter(site, mon
     assert columns_with_marker() == set()
 
 
+@pytest.mark.usefixtures("_personal_links_are_published")
 def test_what_an_earlier_release_has_left_of_an_erased_account_is_removed(site, monkeypatch):
     """That release put the names into events. After an erasure, it only stopped the pages and retired the wines."""
     fetch_names = store._fetch_names

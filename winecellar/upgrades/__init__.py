@@ -12,7 +12,7 @@ from datetime import timedelta
 
 from jobs.scheduler.job import Job, Run
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
-from winecellar.upgrades.from_0_2 import private_names
+from winecellar.upgrades.from_0_2 import personal_links, private_names
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
@@ -26,5 +26,6 @@ CONVERSIONS = [
     conversion("private-pages", pages.make_pages_private),
     conversion("session-keys", sessions.hash_keys),
     conversion("cancelled-sales", purchases.cancel_sales),
+    conversion("personal-links", personal_links.take_back_personal_links),
     conversion("private-names", private_names.blank_private_names),
 ]

@@ -2,5 +2,6 @@
 
 services.py adds a page and the bottle that the user confirms. checks.py reads the page every day,
 pins.py finds the bottle on it again, and prices.py records its price. That price is private until an operator trusts
-the host: hosts.py, publishing.py, pricing/visibility.py. cleanup.py deletes what nobody follows any more.
+the host: hosts.py, public_addresses.py, publishing.py, pricing/visibility.py.
+cleanup.py deletes what nobody follows any more.
 """

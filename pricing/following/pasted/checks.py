@@ -18,8 +18,8 @@ from pricing import labels
 from pricing.feeds.errors import FeedError
 from pricing.fetching.client import FetchError, fetch
 from pricing.fetching.hosts import HostBusyError
-from pricing.following.pasted import hosts, prices, services, stored
-from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, note_rivals
+from pricing.following.pasted import hosts, prices, publishing, services, stored
+from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, note_rivals, renew
 from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.sources import services as sources
@@ -82,7 +82,8 @@ def last_variant(followed: FollowedBottle) -> Variant | None:
 def _download(source: PastedPage) -> tuple[Reading, str]:
     if hosts.is_blocked(source.address):
         raise UnreadablePageError(labels.PAGE_BLOCKED)
-    etag = source.etag if source.product and not source.cached_pages else ""  # else the ETag is the cached page's
+    # With cached pages, the ETag is theirs. A reading without the canonical address has to be made again.
+    etag = source.etag if "canonical_url" in (source.product or {}) and not source.cached_pages else ""
     page = fetch(source.address, accept="text/html", max_bytes=MAX_BYTES, etag=etag, obeys_robots=True, priority=True)
     if (host := sources.host_of(page.url)) != sources.host_of(source.address):
         raise UnreadablePageError(labels.LEADS_ELSEWHERE.format(host=host))
@@ -125,7 +126,7 @@ def _record_bottle(followed: FollowedBottle, found: Reading | str, now: datetime
         return labels.PAGE_BLOCKED
     try:
         variant = _find_variant(followed, found, now)
-        if not followed.listing_id or hosts.may_publish(followed.host, prices.merchant_of(followed)):
+        if not followed.listing_id or publishing.may_be_public(followed):
             with transaction.atomic():
                 prices.record_price(followed, variant, now=now)
     except (MissingError, FeedError) as error:
@@ -138,7 +139,7 @@ def _find_variant(followed: FollowedBottle, reading: Reading | str, now: datetim
     """Returns the bottle's variant. Updates its pin, which the caller saves. Raises MissingError."""
     if isinstance(reading, str):
         raise MissingError(reading)
-    pin = note_rivals(stored.load_pin(followed.pin), reading)
+    pin = note_rivals(renew(stored.load_pin(followed.pin), reading), reading)
     followed.pin = stored.dump(pin)
     variant = find_variant(pin, reading)
     if variant.price and pin.variant.price:

@@ -52,17 +52,12 @@ def end_leftovers(*, requested_pages: QuerySet[Any], now: datetime) -> int:
 
 def whole_page_listings() -> QuerySet[Listing]:
     """Returns the listings whose pages have no bottles until the job `private-pages` has converted them."""
-    return _page_listings().filter(WHOLE_PAGE_ID).order_by("pk")
-
-
-def _page_listings() -> QuerySet[Listing]:
-    merchants = PastedPage.objects.values("merchant")
-    return Listing.objects.filter(merchant__in=merchants, source_id__startswith=documents.PREFIX)
+    return prices.page_listings().filter(WHOLE_PAGE_ID).order_by("pk")
 
 
 def _end_listings(now: datetime) -> int:
     is_followed = Exists(FollowedBottle.objects.filter(listing_id=OuterRef("source_id")))
-    listings = _page_listings().filter(~is_followed, price__isnull=False).exclude(WHOLE_PAGE_ID)[:AT_ONCE]
+    listings = prices.page_listings().filter(~is_followed, price__isnull=False).exclude(WHOLE_PAGE_ID)[:AT_ONCE]
     for listing in listings:
         prices.end_listing(listing.merchant, listing.source_id, now=now)
     return len(listings)
@@ -78,9 +73,9 @@ def _stop_pages(unfollowed: QuerySet[PastedPage], now: datetime) -> int:
 def _forget_pages(unwanted: QuerySet[PastedPage], now: datetime) -> int:
     """Deletes pages with all that has their addresses. One that an operator has blocked stays, without its shop."""
     pages = _lock(unwanted.exclude(is_blocked=True, merchant=None))
-    _delete_evidence(pages)
+    delete_evidence(pages)
     for page in pages:
-        _delete_listings(page, now)
+        delete_listings(page, now)
         if page.is_blocked:
             _keep_only_block(page)
         else:
@@ -94,28 +89,29 @@ def _lock(pages: QuerySet[PastedPage]) -> list[PastedPage]:
     return list(pages.filter(pk__in=list(locked.values_list("pk", flat=True))).order_by("pk").defer("cached_pages"))
 
 
-def _delete_evidence(pages: Sequence[PastedPage]) -> None:
+def delete_evidence(pages: Sequence[PastedPage]) -> None:
     page_ids = {page.pk for page in pages}
     merchant_ids = {page.merchant_id for page in pages if page.merchant_id}
     bodies = RawBody.objects.filter(merchant__in=merchant_ids, source=documents.SYSTEM).values_list("pk", "body")
     RawBody.objects.filter(pk__in=[pk for pk, body in bodies if documents.page_of(bytes(body)) in page_ids]).delete()
 
 
-def _delete_listings(page: PastedPage, now: datetime) -> None:
-    """The offers that link to the page get the link of another listing of their wine at that shop, or none."""
+def delete_listings(page: PastedPage, now: datetime) -> None:
+    """The public offers that link to the page get the link of another listing of their wine at that shop, or none."""
     if page.merchant is None:
         return
     of_shop = Listing.objects.filter(merchant=page.merchant)
-    of_page = of_shop.filter(source_id__startswith=f"{documents.source_id(page.pk)}/")
+    of_page = prices.listings_of(page)
     links = {page.address}
-    for listing in of_page.order_by("source_id"):
+    for listing in of_page:
         prices.end_listing(page.merchant, listing.source_id, now=now)
         links.add(listing.url)
     of_page.delete()
 
     links -= {"", *of_shop.filter(url__in=links).values_list("url", flat=True)}  # other listings have them too
     HeldPrice.objects.filter(merchant=page.merchant, url__in=links).delete()
-    for offer in AnyOffer.objects.filter(merchant=page.merchant, url__in=links).order_by("wine"):
+    linking = AnyOffer.objects.filter(merchant=page.merchant, url__in=links)
+    for offer in linking.exclude(wine__visibility=Wine.Visibility.PRIVATE).order_by("wine"):
         other = of_shop.filter(wine=offer.wine_id, terms=offer.terms, price__isnull=False).first()
         offer.url = other.url if other else ""
         offer.save(update_fields=["url"])

@@ -36,7 +36,7 @@ class _Confirmed:
 def listed_price(followed: FollowedBottle, variant: Variant, *, now: datetime) -> ListedPrice:
     """Returns the bottle's listing with the variant's price. Raises FeedError if they cannot be stored."""
     pin = stored.load_pin(followed.pin)
-    confirmed, currency = _read_confirmed(pin), pin.variant.currency
+    confirmed, currency = _read_confirmed(pin, variant), pin.variant.currency
     listed = read_listing(
         confirmed.name,
         size=confirmed.size,
@@ -61,12 +61,12 @@ def listed_price(followed: FollowedBottle, variant: Variant, *, now: datetime) -
     )
 
 
-def evidence_for(price: ListedPrice, followed: FollowedBottle) -> dict[str, object]:
+def evidence_for(price: ListedPrice, followed: FollowedBottle, variant: Variant) -> dict[str, object]:
     """Returns the document from which `documents.read_evidence` makes the same price."""
     return {
         "id": followed.source_id,
         "variant": price.source_id.rpartition("/")[2],
-        **asdict(_read_confirmed(stored.load_pin(followed.pin))),
+        **asdict(_read_confirmed(stored.load_pin(followed.pin), variant)),
         "currency": price.currency,
         "price": str(price.price or ""),
         "in_stock": price.in_stock,
@@ -78,14 +78,16 @@ def link_to(pin: Pin, variant: Variant) -> str:
     return variant.url if host_of(variant.url) == host_of(pin.reading.url) else pin.reading.url
 
 
-def _read_confirmed(pin: Pin) -> _Confirmed:
+def _read_confirmed(pin: Pin, variant: Variant) -> _Confirmed:
+    """The terms are today's if the page says anything about tax: a shop may begin to show prices without it."""
     product = pin.reading.product
     details = read_details(product, pin.variant)
+    described = variant if read_details(product, variant).tax else pin.variant
     return _Confirmed(
         name=details.title,
         size=f"{details.packing.pack} x {details.packing.size_ml} ml" if details.packing else "",
         vintage=str(details.vintage.year or "NV") if details.vintage else "",
-        terms=read_caption(pin.variant).terms.strip(),
+        terms=read_caption(described).terms.strip(),
         gtin=pin.variant.gtin,
         producer=product.producer[:MAX_PRODUCER_LENGTH],
         category=product.category[:MAX_CATEGORY_LENGTH],

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from decimal import Decimal
+from operator import attrgetter
 
 from pricing import labels
 from pricing.following.pasted.bottles import describe_variant, read_bottle
@@ -64,6 +65,21 @@ def note_rivals(pin: Pin, reading: Reading) -> Pin:
     namesakes = [each for each in _namesakes(product, pin.variant) if each.currency == pin.variant.currency]
     has_more = len(namesakes) > len(_namesakes(pin.reading.product, pin.variant))
     return replace(pin, has_met_rivals=True) if has_more and not _by_identifier(pin, product, namesakes) else pin
+
+
+def renew(pin: Pin, reading: Reading) -> Pin:
+    """Completes a pin from a reading that had neither the canonical address nor the lines around the price.
+
+    Those lines must not make the same offer at the same price count as missing.
+    """
+    if pin.reading.product.canonical_url is not None:
+        return pin
+    offer = attrgetter("name", "price", "currency", "sku", "url")
+    unchanged = [variant for variant in reading.product.variants if offer(variant) == offer(pin.variant)]
+    if len(unchanged) == 1 and reading.url == pin.reading.url:
+        return replace(pin, reading=reading, variant=unchanged[0])
+    product = replace(pin.reading.product, canonical_url=reading.product.canonical_url)
+    return replace(pin, reading=replace(pin.reading, product=product))
 
 
 def is_unambiguous(pin: Pin) -> bool:

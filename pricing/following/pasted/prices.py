@@ -5,6 +5,8 @@ from __future__ import annotations
 import secrets
 from datetime import datetime
 
+from django.db.models import QuerySet
+
 from jobs.lib.database import pipelined
 from pricing import labels
 from pricing.constants import LARGEST_PRICE
@@ -16,7 +18,7 @@ from pricing.following.product_pages.details import read_details
 from pricing.following.product_pages.product import Variant
 from pricing.listings import services as listings
 from pricing.listings.wine_offers import row_time
-from pricing.models import FollowedBottle, Listing, Merchant, Wine
+from pricing.models import FollowedBottle, Listing, Merchant, PastedPage, Wine
 from pricing.names import keys
 from pricing.offers.services import record_observations, withdraw_offers
 from pricing.offers.store import lock_wines
@@ -35,6 +37,16 @@ def wine_of(followed: FollowedBottle) -> Wine | None:
         return followed.private_wine
     listing = Listing.objects.filter(merchant=merchant_of(followed), source_id=followed.listing_id).first()
     return listing.wine if listing else None
+
+
+def page_listings() -> QuerySet[Listing]:
+    merchants = PastedPage.objects.values("merchant")
+    return Listing.objects.filter(merchant__in=merchants, source_id__startswith=documents.PREFIX)
+
+
+def listings_of(page: PastedPage) -> QuerySet[Listing]:
+    prefix = f"{documents.source_id(page.pk)}/"
+    return Listing.objects.filter(merchant=page.merchant_id, source_id__startswith=prefix).order_by("source_id")
 
 
 def add_private_wine(bottle: PageBottle, *, category: str) -> Wine:
@@ -99,7 +111,7 @@ def record_price(followed: FollowedBottle, variant: Variant | None, *, now: date
 
 def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime) -> None:
     merchant, price = merchant_of(followed), listed_price(followed, variant, now=now)
-    attributes = documents.save_evidence(merchant, evidence_for(price, followed), now=now)
+    attributes = documents.save_evidence(merchant, evidence_for(price, followed, variant), now=now)
     listings.record_prices(merchant=merchant, prices=[price], attributes=attributes, now=now)
 
 

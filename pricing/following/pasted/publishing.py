@@ -1,6 +1,7 @@
 """Moves a followed bottle between its private wine and the public catalogue. Each function needs a transaction.
 
-Only what we read ourselves on a trusted host becomes public. What a user has corrected stays private for good.
+Only what we read ourselves on a trusted host, at an address that is the same for everybody, becomes public. What a
+user has corrected stays private for good.
 """
 
 from __future__ import annotations
@@ -14,29 +15,47 @@ from pricing import callbacks
 from pricing.corrections import services as corrections
 from pricing.currencies import exchange_rates
 from pricing.feeds.errors import FeedError
-from pricing.following.pasted import hosts, prices, shop_lists, stored
-from pricing.following.pasted.bottles import describe_bottle, describe_variant, read_bottle
+from pricing.following.pasted import cleanup, hosts, prices, shop_lists, stored
+from pricing.following.pasted.bottles import PageBottle, describe_bottle, describe_variant, read_bottle
 from pricing.following.pasted.listed_prices import listed_price
 from pricing.following.pasted.pins import is_unambiguous
+from pricing.following.pasted.public_addresses import is_public_address
+from pricing.following.product_pages.details import is_price_clear
 from pricing.following.product_pages.product import Variant
 from pricing.listings import identify
 from pricing.listings.known_wines import KnownWines
-from pricing.models import IN_CATALOGUE, FollowedBottle, Merchant, Wine
+from pricing.models import IN_CATALOGUE, FollowedBottle, Listing, Merchant, PastedPage, Wine, WineAlias
+from pricing.names.details import Vintage
 from pricing.names.listed import ListedPrice
 from pricing.names.matching import SoughtWine, find_wine
 from pricing.offers.selectors import load_offers
 from pricing.price_rules import PriceObservation
 from pricing.shopper import Shopper
+from pricing.terms import PLAIN
 
 
 class _StaysPrivateError(Exception):
     """Rolls back an attempt to publish."""
 
 
+def may_be_public(followed: FollowedBottle) -> bool:
+    """Returns whether the bottle's price can reach others. Its first publication needs more."""
+    is_clear = is_price_clear(stored.load_pin(followed.pin).variant)
+    return is_clear and not is_personal(followed) and hosts.may_publish(followed.host, prices.merchant_of(followed))
+
+
+def is_personal(followed: FollowedBottle) -> bool:
+    """Returns whether the bottle's address may be its user's own. So may one that we can no longer check."""
+    reading = stored.load_pin(followed.pin).reading
+    if reading.product.canonical_url is None and followed.missing_since:
+        return True
+    return not is_public_address(followed.source.address, reading)
+
+
 def publish(followed: FollowedBottle, variant: Variant, *, now: datetime) -> Wine | None:
     """Gives the bottle a public listing if it may have one, and merges its private wine into that listing's."""
     merchant, pin = prices.merchant_of(followed), stored.load_pin(followed.pin)
-    if not (hosts.may_publish(followed.host, merchant) and _is_as_read(followed) and is_unambiguous(pin)):
+    if not (may_be_public(followed) and _is_as_read(followed) and is_unambiguous(pin)):
         return None
     if not pin.variant.currency or merchant.currency not in ("", pin.variant.currency):  # one shop, one market
         return None
@@ -66,6 +85,45 @@ def make_private(followed: FollowedBottle, *, now: datetime) -> Wine:
     followed.private_wine, followed.listing_id = wine, ""
     followed.save()
     return wine
+
+
+def take_back(page: PastedPage, *, now: datetime) -> list[FollowedBottle]:
+    """Removes all that a page has published: its prices, their history and its link.
+
+    Returns the bottles that were public, with new private wines. The caller sees to their prices and alerts.
+    """
+    bottles = list(page.bottles.exclude(listing_id="").order_by("pk"))
+    heirs: dict[str, Wine] = {}
+    for followed in bottles:
+        listing_id = followed.listing_id
+        heirs.setdefault(listing_id, make_private(followed, now=now))
+    for listing in prices.listings_of(page).select_related("wine", "merchant"):
+        if listing.wine:
+            take_prices(listing, heirs.get(listing.source_id) or _add_private_copy(listing.wine), now=now)
+    cleanup.delete_evidence([page])
+    cleanup.delete_listings(page, now)
+    return bottles
+
+
+def take_prices(listing: Listing, heir: Wine, *, now: datetime) -> bool:
+    """Moves a listing's offer, history and picture to a private wine, as an operator would. Returns whether it could.
+
+    The caller deletes the listing.
+    """
+    rows, has_moved = Wine.objects.filter(pk=heir.pk), False
+    if listing.wine and not listing.wine.retired_at:
+        try:
+            with transaction.atomic():
+                rows.update(visibility=Wine.Visibility.UNLISTED)  # corrections refuse a private wine
+                corrections.move_listings(
+                    listing_ids=[listing.pk], wine_id=listing.wine.pk, to_id=heir.pk, now=now
+                ).delete()
+                rows.update(visibility=Wine.Visibility.PRIVATE)
+                has_moved = True
+        except corrections.CorrectionError:
+            prices.end_listing(listing.merchant, listing.source_id, now=now)
+    WineAlias.objects.filter(merchant_id=listing.merchant_id, source_id=listing.source_id).delete()
+    return has_moved
 
 
 def end(followed: FollowedBottle, *, successor: Wine | None = None, now: datetime) -> None:
@@ -105,6 +163,12 @@ def find_public_wine(followed: FollowedBottle) -> Wine | None:
 def _is_as_read(followed: FollowedBottle) -> bool:
     pin = stored.load_pin(followed.pin)
     return stored.load_bottle(followed.details) == read_bottle(pin.reading.product, pin.variant)
+
+
+def _add_private_copy(wine: Wine) -> Wine:
+    """Returns a wine for prices that nobody follows."""
+    vintage = None if wine.vintage_unknown else Vintage(wine.vintage)
+    return prices.add_private_wine(PageBottle(wine.name, "", vintage, wine.size_ml, PLAIN, ""), category="")
 
 
 def _check_listing(merchant: Merchant, price: ListedPrice, now: datetime) -> None:

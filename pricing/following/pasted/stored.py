@@ -15,7 +15,16 @@ Json = dict[str, Any]
 
 
 def dump(value: Reading | Pin | PageBottle) -> Json:
-    return asdict(value, dict_factory=lambda items: {name: _to_json(each) for name, each in items})
+    dumped: Json = asdict(value, dict_factory=lambda items: {name: _to_json(each) for name, each in items})
+    if not isinstance(value, PageBottle):
+        _move_canonical_url(dumped.get("reading", dumped))
+    return dumped
+
+
+def _move_canonical_url(reading: Json) -> None:
+    """Stores it beside the product, since 0.2.0 fails on a product with another key."""
+    if (url := reading["product"].pop("canonical_url")) is not None:
+        reading["canonical_url"] = url
 
 
 def _to_json(value: object) -> object:
@@ -27,7 +36,7 @@ def load_reading(stored: Json) -> Reading:
     variants = tuple(map(_load_variant, product["variants"]))
     selected = product["selected"] and _load_variant(product["selected"])
     loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
-    return Reading(stored["url"], PageProduct(**product | loaded))
+    return Reading(stored["url"], PageProduct(**product | loaded, canonical_url=stored.get("canonical_url")))
 
 
 def load_pin(stored: Json) -> Pin:

@@ -28,8 +28,9 @@ class PageSubject:
 
     def __init__(self, page: LexborHTMLParser, tags: dict[str, str], url: str) -> None:
         self._page, self.url = page, url
-        canonical = [attribute(each, "href") for each in page.css('link[rel="canonical" i]')[:1]]
-        self._addresses = [url, *filter(None, (absolute_url(url, each) for each in canonical))]
+        canonical = page.css_first('link[rel="canonical" i]')
+        self.canonical_url = absolute_url(url, attribute(canonical, "href")) if canonical else ""
+        self._addresses = [url, self.canonical_url] if self.canonical_url else [url]
         elements = [*page.css("h1")[:MAX_HEADINGS], *page.css("head title")[:1]]
         texts = [clean_text(each.text(separator=" ")) for each in elements] + [clean_text(tags.get("og:title", ""))]
         self.heading = next(filter(None, texts), "")

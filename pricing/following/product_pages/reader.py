@@ -93,6 +93,7 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         category=clean_text(", ".join(dict.fromkeys(filter(None, categories)))),
         is_marked_up=is_marked_up,
         delivers_to=_destinations(nodes),
+        canonical_url=subject.canonical_url,
     )
 
 

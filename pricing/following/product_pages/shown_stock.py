@@ -28,8 +28,8 @@ def check_stock(
         if page.css_first(_MAGENTO_SOLD_OUT) or _says_sold_out(shown, area) or _has_only_disabled_button(area):
             return [replace(variants[0], in_stock=False)]
     elif area.prices and _says_sold_out(shown, area):
-        shown = [variant for variant in variants if variant.price == area.prices[0].amount]
-        return [replace(variant, in_stock=False) if [variant] == shown else variant for variant in variants]
+        chosen = [variant for variant in variants if variant.price == area.prices[0].amount]
+        return [replace(variant, in_stock=False) if [variant] == chosen else variant for variant in variants]
     return variants
 
 

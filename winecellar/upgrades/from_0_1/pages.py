@@ -12,7 +12,6 @@ from alerts.pages import upkeep
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
-from pricing.corrections import services as corrections
 from pricing.following.pasted import documents, prices, publishing, services, stored
 from pricing.following.pasted.bottles import read_bottle
 from pricing.following.pasted.cleanup import WHOLE_PAGE_ID, whole_page_listings
@@ -20,7 +19,7 @@ from pricing.following.pasted.pins import Pin, Reading
 from pricing.following.product_pages.product import PageProduct, Variant
 from pricing.following.sources import services as sources
 from pricing.listings import wines
-from pricing.models import FollowedBottle, Listing, Merchant, PriceSource, Wine, WineAlias
+from pricing.models import FollowedBottle, Listing, Merchant, PriceSource, Wine
 
 FIRST_ALERT_WITHIN = timedelta(minutes=5)  # of a page's first reading
 
@@ -94,7 +93,8 @@ def _make_private(listing: Listing, user_ids: Collection[int], *, now: datetime)
     pin = _pin_of(listing)
     bottle = read_bottle(pin.reading.product, pin.variant)
     heir = prices.add_private_wine(bottle, category=listing.category)
-    has_prices = _take_prices(listing, heir, now)
+    has_prices = publishing.take_prices(listing, heir, now=now)
+    Listing.objects.filter(pk=listing.pk).delete()
     bottles: list[FollowedBottle] = []
     for user_id in user_ids:
         assert page is not None
@@ -117,22 +117,3 @@ def _pin_of(listing: Listing) -> Pin:
     variant = Variant(listing.title, listing.price, currency, in_stock, image_url=listing.image_url)
     product = PageProduct(listing.title, (variant,), variant, listing.producer, listing.category)
     return Pin(Reading(listing.url, product), variant, is_provisional=True)
-
-
-def _take_prices(listing: Listing, heir: Wine, now: datetime) -> bool:
-    """Moves offer, history and picture as an operator would, and deletes the listing. Returns whether they moved."""
-    rows, has_moved = Wine.objects.filter(pk=heir.pk), False
-    if listing.wine and not listing.wine.retired_at:
-        try:
-            with transaction.atomic():
-                rows.update(visibility=Wine.Visibility.UNLISTED)  # corrections refuse a private wine
-                corrections.move_listings(
-                    listing_ids=[listing.pk], wine_id=listing.wine.pk, to_id=heir.pk, now=now
-                ).delete()
-                rows.update(visibility=Wine.Visibility.PRIVATE)
-                has_moved = True
-        except corrections.CorrectionError:
-            prices.end_listing(listing.merchant, listing.source_id, now=now)
-    WineAlias.objects.filter(merchant_id=listing.merchant_id, source_id=listing.source_id).delete()
-    Listing.objects.filter(pk=listing.pk).delete()
-    return has_moved
