@@ -26,13 +26,13 @@ class AlertOffers:
         self._countries = find_countries([alert.pk for alert in alerts], self.offers.of(*wine_ids))
 
     def wine_ids(self, alert: Alert) -> tuple[str, ...]:
-        return alert.wine_id, *(wine.pk for wine in self._other_vintages(alert))
+        return alert.wine_id, *(wine.pk for wine in self.other_vintages(alert))
 
     def wine_of(self, alert: Alert, offer: CurrentOffer | None) -> Wine:
         """Returns the wine of an offer, which may be another vintage than the alert's."""
-        return next((wine for wine in self._other_vintages(alert) if offer and wine.pk == offer.wine_id), alert.wine)
+        return next((wine for wine in self.other_vintages(alert) if offer and wine.pk == offer.wine_id), alert.wine)
 
-    def _other_vintages(self, alert: Alert) -> list[Wine]:
+    def other_vintages(self, alert: Alert) -> list[Wine]:
         return self._vintages[alert.wine_id] if alert.any_vintage else []
 
     def shopper(self, alert: Alert) -> Shopper:

@@ -1,4 +1,4 @@
-"""Moves alerts along with a correction of wines, and adjusts them to the offers that their wine has now.
+"""Moves alerts along with a correction, and adjusts them to the offers that their wine and its vintages have now.
 
 A correction is not a price change, so it causes no “new low” and no “down another 5%”. It causes an email only if an
 alert that was waiting is met by a current offer of its wine.
@@ -6,18 +6,19 @@ alert that was waiting is met by a current offer of its wine.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 
-from django.db.models import Q
+from django.db.models import Q, QuerySet
+from django.utils import timezone
 
 from alerts import services
 from alerts.alert_offers import AlertOffers
 from alerts.models import Alert, Notification, PageRequest
-from pricing.models import FollowedBottle, Wine
-from pricing.money.conversion import original_of
-from pricing.offers.selectors import WineOffers
-from pricing.vintages import vintage_name
+from jobs.messages import Message
+from pricing.models import IN_CATALOGUE, FollowedBottle, Wine
+from pricing.money.conversion import CurrencyAmount, original_of
+from pricing.offers.selectors import CurrentOffer, WineOffers
 
 State = Alert.State
 
@@ -45,17 +46,27 @@ def move_alerts(
         moving = moving.filter(Q(pk__in=ids) | Q(pk__in=for_pages) | Q(user__in=followers))
     moved = list(moving.values_list("pk", flat=True))
     Alert.objects.filter(pk__in=moved).update(wine=target_id)
-    if any_vintage := list(Alert.objects.filter(pk__in=moved).exclude(vintage_name="").values_list("pk", flat=True)):
-        Alert.objects.filter(pk__in=any_vintage).update(vintage_name=vintage_name(Wine.objects.get(pk=target_id)))
     for wine_id in (source_id, target_id):
-        _adjust(wine_id, divided_shops, now)
+        _adjust(Alert.objects.filter(wine=wine_id), divided_shops, now)
     return moved
 
 
-def _adjust(wine_id: str, divided_shops: Collection[str], now: datetime) -> None:
-    alerts = list(Alert.objects.filter(wine=wine_id).order_by("pk"))
+def follow_vintages(messages: Sequence[Message]) -> None:
+    """Adjusts the alerts for any vintage of the wines that are the messages' keys (vintage-alerts)."""
+    wines = Wine.objects.filter(pk__in={message.key for message in messages})
+    related = Wine.objects.filter(family_id__in=wines.values("family_id"))
+    alerts = Alert.live.filter(wine__in=related).exclude(vintage_name="")
+    if alert_ids := [alert.pk for alert in services.lock_alerts(alerts)]:
+        # An upgrade may not have reached the vintage of an alert's last email. Armed now, it would repeat that email.
+        unplaced = Wine.objects.filter(IN_CATALOGUE, family_id=None)
+        waiting = Notification.objects.filter(alert__in=alert_ids, vintage__in=unplaced).values("alert")
+        _adjust(Alert.objects.filter(pk__in=alert_ids).exclude(pk__in=waiting), (), timezone.now())
+
+
+def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime) -> None:
+    alerts = list(rows.order_by("pk"))
     offers = AlertOffers(alerts)
-    misled = _find_misled(wine_id, offers.offers, divided_shops)
+    misled = _find_misled(rows, {alert.pk: alert for alert in alerts}, offers, divided_shops)
     to_arm, to_check = set(misled), []
     for alert in alerts:
         if alert.state == State.PAUSED or alert.deleted_at or (alert.expires_at and alert.expires_at <= now):
@@ -75,17 +86,33 @@ def _adjust(wine_id: str, divided_shops: Collection[str], now: datetime) -> None
     services.check_again(to_check)
 
 
-def _find_misled(wine_id: str, offers: WineOffers, divided_shops: Collection[str]) -> set[int]:
-    """Returns the alerts whose last notification was about a price that has left the wine."""
-    by_name = {(offer.merchant_name, offer.terms): offer for offer in offers.of(wine_id)}
-    sent = Notification.objects.filter(alert__wine=wine_id, alert__last_notified_at__isnull=False, withdrawn=False)
+def _find_misled(
+    rows: QuerySet[Alert], alerts: Mapping[int, Alert], offers: AlertOffers, divided_shops: Collection[str]
+) -> set[int]:
+    """Returns the alerts whose last notification was about a price that has left their wine or its vintages."""
+    sent = Notification.objects.filter(alert__in=rows.filter(last_notified_at__isnull=False), withdrawn=False)
     misled = set()
-    for row in sent.order_by("alert_id", "-id").distinct("alert_id"):
-        if row.vintage_id:
-            continue
-        offer, emailed = by_name.get((row.merchant_name, row.facts.terms)), original_of(row.price, row.currency)
-        if offer is None or (
-            offer.merchant_id in divided_shops and offers.priced(offer, emailed.currency).price > emailed.amount
-        ):
+    for row in sent.select_related("vintage").order_by("alert_id", "-id").distinct("alert_id"):
+        wine_ids = offers.wine_ids(alerts[row.alert_id])
+        wine_id = _current_wine_id(row, alerts[row.alert_id])
+        candidates = offers.offers.of(wine_id) if wine_id in wine_ids else []
+        at_shop = [
+            offer for offer in candidates if (offer.merchant_name, offer.terms) == (row.merchant_name, row.facts.terms)
+        ]
+        emailed = original_of(row.price, row.currency)
+        if all(_is_other_listing(offer, emailed, offers.offers, divided_shops) for offer in at_shop):
             misled.add(row.alert_id)
     return misled
+
+
+def _current_wine_id(notification: Notification, alert: Alert) -> str:
+    """Returns the wine that a notification was about, or the one that has replaced it."""
+    vintage = notification.vintage
+    return (vintage.merged_into_id or vintage.pk) if vintage else alert.wine_id
+
+
+def _is_other_listing(
+    offer: CurrentOffer, emailed: CurrencyAmount, offers: WineOffers, divided_shops: Collection[str]
+) -> bool:
+    """Returns whether the shop's offer is now that of a listing which costs more than the one that has left."""
+    return offer.merchant_id in divided_shops and offers.priced(offer, emailed.currency).price > emailed.amount

@@ -299,6 +299,12 @@ def headline(notification: Notification, *, wine: str | None = None) -> str:
     return one_line(f"{wine or notification.wine} is {offer(notification)}")
 
 
+def push_text(notification: Notification) -> str:
+    """Returns what follows the headline in a chat: the shop's title, and the link."""
+    title = notification.facts.title
+    return f"Shop’s title: {title}\n{wine_url(notification)}" if title else wine_url(notification)
+
+
 def alert_subject(notification: Notification) -> str:
     """Returns the headline within MAIL_SUBJECT_LONGEST. Shortens the wine's name first, so that the rest stays."""
     wine = one_line(str(notification.wine))
@@ -366,6 +372,7 @@ def offer_rows(notification: Notification) -> list[tuple[str, str]]:
     """Returns what an email lists about its offer, so that the reader can decide without the site."""
     facts, currency, target = notification.facts, notification.currency, chosen_price(notification)
     rows = (
+        ("Shop’s title", facts.title),
         ("Shop’s price", _shop_price(notification)),
         ("Shop’s country", country_name(facts.country)),
         _earlier_price(notification),

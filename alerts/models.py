@@ -79,7 +79,7 @@ class Alert(models.Model):
         blank=True,
         default="",
         db_default="",
-        help_text="For an alert for any vintage, the name by which the prices of other vintages find it.",
+        help_text="Set for an alert for any vintage, and empty for others.",
     )
     state = models.CharField(max_length=10, choices=State, default=State.PENDING)
     snoozed_until = models.DateTimeField(null=True, blank=True)
@@ -115,8 +115,9 @@ class Alert(models.Model):
                 fields=["wine", "merchant", "low_days"],
                 condition=Q(target__isnull=True, deleted_at__isnull=True),
             ),
-            # Matching finds the alerts for any vintage: first their wines by the name, then the alerts of those.
+            # Remove after 0.3.0: 0.2.0 finds the alerts for any vintage by their name.
             models.Index(name="alerts_alert_vintage_name", fields=["vintage_name"], condition=~Q(vintage_name="")),
+            # Matching finds the alerts for any vintage.
             models.Index(name="alerts_alert_any_vintage", fields=["wine"], condition=~Q(vintage_name="")),
             # Matching finds the currencies in use.
             models.Index(name="alerts_alert_currency", fields=["currency"], condition=~Q(currency=PRICE_CURRENCY)),

@@ -26,7 +26,7 @@ class OfferFacts(NamedTuple):
 
     The originals are those of the price, of the offer's price before it, and of the alert's last price. `rate_day` is
     the date of the exchange rate. `case_price` is in the merchant's currency. `low_rank` compares the price with those
-    of the `recorded_days` before it.
+    of the `recorded_days` before it. `title` is the merchant's, in quotes.
     """
 
     terms: str = PLAIN
@@ -40,6 +40,7 @@ class OfferFacts(NamedTuple):
     rate_day: date | None = None
     low_rank: str = LowRank.UNKNOWN
     recorded_days: int = 0
+    title: str = ""
 
     @property
     def terms_label(self) -> str:

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from django.conf import settings
-from django.db.models import F, QuerySet
+from django.db.models import QuerySet
 
 from alerts import services
 from alerts.email.eligibility import gets_alert_emails
@@ -15,8 +15,6 @@ from alerts.pages.scheduled_jobs import stop_unwatched_pages
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks, delete_first
 from jobs.scheduler.job import Run
-from pricing.models import Wine
-from pricing.vintages import vintage_name
 from winecellar.accounts import services as accounts
 
 DELETED_AT_ONCE = 200  # each with some hundred decisions
@@ -31,15 +29,6 @@ def end_snoozes(run: Run) -> None:
     chunks = Chunks(run)
     chunks.repeat(lambda: services.end_snoozes(now=database.now()), of="snoozes ended")
     chunks.repeat(lambda: services.recheck_returns(now=database.now()), of="returns checked again")
-
-
-def follow_renamed_wines(run: Run) -> None:
-    """Gives alerts for any vintage the new name of their wine, by which the prices of other vintages find them."""
-    alerts = Alert.objects.exclude(vintage_name="")
-    renamed = alerts.exclude(wine__names__contains=[F("vintage_name")])
-    for wine in Wine.objects.filter(pk__in=renamed.values("wine")):
-        with run.fenced():
-            alerts.filter(wine=wine).update(vintage_name=vintage_name(wine))
 
 
 def purge_deleted(run: Run) -> None:

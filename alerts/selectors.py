@@ -56,6 +56,7 @@ class AlertView:
     offer: CurrentOffer | None = None
     has_other_offers: bool = False
     spark: Sparkline | None = None
+    other_vintages: Sequence[Wine] = ()  # that the alert covers
 
     @property
     def price(self) -> Decimal | None:
@@ -251,6 +252,7 @@ def _make_views(alerts: Sequence[Alert], *, confirmed: bool, now: datetime, spar
                     for each in found.offers.of(*found.wine_ids(alert))
                 ),
                 spark=sparklines.draw(steps, until=now),
+                other_vintages=found.other_vintages(alert),
             )
         )
     return views

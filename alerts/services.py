@@ -33,7 +33,7 @@ from pricing.shopper import Shopper
 from pricing.vintages import find_other_vintages, vintage_name
 
 # The columns that tell two alerts of a person on a wine apart, besides the currency.
-CONDITION = ("kind", "target", "low_days", "merchant", "includes_untaxed", "includes_cases", "vintage_name")
+CONDITION = ("kind", "target", "low_days", "merchant", "includes_untaxed", "includes_cases")
 
 
 class AlertRefusedError(Exception):
@@ -150,7 +150,7 @@ def restore(*, user_id: int, ids: Iterable[int], now: datetime) -> list[Alert]:
     with transaction.atomic():
         _lock_user(user_id)
         deleted = Alert.objects.filter(pk__in=list(ids), user_id=user_id, deleted_at__gt=now - settings.ALERT_UNDO)
-        alerts = _lock_alerts(deleted)
+        alerts = lock_alerts(deleted)
         _refuse_too_many(user_id, more=len(alerts))
         for alert in alerts:
             _update(alert, deleted_at=None, **({} if alert.state == Alert.State.PAUSED else PENDING))
@@ -164,7 +164,7 @@ AlertAction = Callable[[Alert, datetime], bool]  # changes a locked alert, and r
 def apply_to_alerts(*, user_id: int, ids: Iterable[int], action: AlertAction, now: datetime) -> list[int]:
     """Applies an action to several alerts of a person and returns their ids. Skips those of other people."""
     with transaction.atomic():
-        alerts = _lock_alerts(Alert.live.filter(pk__in=list(ids), user_id=user_id))
+        alerts = lock_alerts(Alert.live.filter(pk__in=list(ids), user_id=user_id))
         _publish_checks([alert for alert in alerts if action(alert, now)])
     return [alert.pk for alert in alerts]
 
@@ -232,7 +232,7 @@ def recheck_alerts_of(user_ids: Collection[int]) -> None:
 
 def follow_new_country(user_id: int) -> None:
     """Adjusts a person's alerts to the shops that deliver to their new country, in the caller's transaction."""
-    alerts = _lock_alerts(Alert.live.filter(user_id=user_id).exclude(state=Alert.State.PAUSED))
+    alerts = lock_alerts(Alert.live.filter(user_id=user_id).exclude(state=Alert.State.PAUSED))
     offers = AlertOffers(alerts)
     check_again([alert for alert in alerts if alert.state != Alert.State.FIRED or not is_met(alert, offers)])
 
@@ -254,7 +254,7 @@ def check_again(alerts: Sequence[Alert]) -> None:
 
 def _apply(alert: Alert, action: AlertAction, now: datetime) -> None:
     with transaction.atomic():
-        found = _lock_alerts(Alert.live.filter(pk=alert.pk))
+        found = lock_alerts(Alert.live.filter(pk=alert.pk))
         if not found:
             raise Alert.DoesNotExist
         _publish_checks([each for each in found if action(each, now)])
@@ -270,7 +270,7 @@ def _lock_wines(wine_ids: Iterable[str]) -> list[Wine]:
     return list(Wine.objects.select_for_update(no_key=True).filter(pk__in=set(wine_ids)).order_by("pk"))
 
 
-def _lock_alerts(alerts: QuerySet[Alert]) -> list[Alert]:
+def lock_alerts(alerts: QuerySet[Alert]) -> list[Alert]:
     """Locks alerts, which are named by their ids, after their wines."""
     _lock_wines(alerts.values_list("wine_id", flat=True))
     return list(alerts.select_for_update(no_key=True, of=("self",)).order_by("pk"))
@@ -336,9 +336,9 @@ def _refuse_duplicate(
     user_id: int, wine_id: str, currency: str, columns: dict[str, object], *, except_id: int = 0
 ) -> None:
     condition = {"currency": currency} | {name: columns[name] for name in CONDITION}
-    duplicate = Alert.live.filter(user_id=user_id, wine_id=wine_id, **condition).exclude(pk=except_id).first()
-    if duplicate:
-        raise DuplicateAlertError(duplicate)
+    for other in Alert.live.filter(user_id=user_id, wine_id=wine_id, **condition).exclude(pk=except_id):
+        if other.any_vintage == bool(columns["vintage_name"]):
+            raise DuplicateAlertError(other)
 
 
 def _refuse_too_many(user_id: int, *, more: int = 1) -> None:

@@ -23,6 +23,7 @@ from pricing.events import (
     SPECIAL_TERMS,
     WINE_CORRECTED,
     WINE_DESCRIBED,
+    WINE_REGROUPED,
 )
 from pricing.terms import KEY_PATTERN
 from pricing.times import TIME_PATTERN
@@ -200,6 +201,17 @@ SCHEMAS: dict[str, Schema] = {
             "to_wine_id": contract("The ID of the wine that got them.", type="string", maxLength=LONGEST_ID),
             "merged": contract("Whether the first wine was merged into the second one and retired.", type="boolean"),
             "type": convenience("The message type.", const=WINE_CORRECTED),
+        },
+    ),
+    WINE_REGROUPED: event(
+        WINE_REGROUPED,
+        "1.0",
+        "A wine was joined with other vintages and sizes, or separated from them. Not published for a shop's new wine.",
+        {
+            "event_id": _EVENT_ID,
+            "wine_id": _WINE_ID,
+            "occurred_at": contract("When the wine was joined or separated.", type="string", pattern=TIME_PATTERN),
+            "type": convenience("The message type.", const=WINE_REGROUPED),
         },
     ),
     REFRESH_CATALOGUE: event(

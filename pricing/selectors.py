@@ -12,7 +12,7 @@ from pricing.currencies.display_currency import current_reader
 from pricing.history.observations import load_observations
 from pricing.models import AnyOffer, Wine
 from pricing.offers.price_steps import ObservedPrice, PriceStep, best_price_steps
-from pricing.offers.selectors import CurrentOffer, load_offers
+from pricing.offers.selectors import CurrentOffer, WineOffers, load_offers
 from pricing.shopper import Shopper
 from pricing.terms import PLAIN
 from pricing.times import WEEK
@@ -22,12 +22,19 @@ CHART_PERIOD = timedelta(days=90)
 
 @dataclass(frozen=True, slots=True)
 class ListedWine:
-    """A wine with the reader's best price now and a week ago. `offers` are in stock, but may not count for them."""
+    """A wine with the reader's best price now and a week ago. `offers` are in stock, but may not count for them.
+
+    In a list of families, `found_id` is the member that search has found, and `vintages` are those of the family, if it
+    has several. `stands_for_all`: the wine was chosen among them for its price, and not for its vintage.
+    """
 
     wine: Wine
     best: CurrentOffer | None
     week_ago: Decimal | None
     offers: Sequence[CurrentOffer] = ()
+    found_id: str = ""
+    vintages: str = ""
+    stands_for_all: bool = False
 
     @property
     def has_untaxed_offer(self) -> bool:
@@ -75,13 +82,16 @@ class WinePrices:
 
 def list_wines(wine_ids: Sequence[str], *, now: datetime) -> list[ListedWine]:
     """Returns these wines in this order, with their best prices now and a week ago: 2 queries."""
-    wines, offers, reader = Wine.objects.in_bulk(wine_ids), load_offers(wine_ids, earlier=now - WEEK), current_reader()
-    listed = []
-    for wine_id in filter(wines.__contains__, wine_ids):
-        in_stock = offers.in_stock(reader, wine_id)
-        best = next(filter(reader.counts, in_stock), None)
-        listed.append(ListedWine(wines[wine_id], best, offers.earlier_best(reader, wine_id), in_stock))
-    return listed
+    wines = Wine.objects.in_bulk(wine_ids)
+    offers = load_offers(wine_ids, earlier=now - WEEK)
+    return [price_for_reader(wines[wine_id], offers) for wine_id in wine_ids if wine_id in wines]
+
+
+def price_for_reader(wine: Wine, offers: WineOffers) -> ListedWine:
+    reader = current_reader()
+    in_stock = offers.in_stock(reader, wine.pk)
+    best = next(filter(reader.counts, in_stock), None)
+    return ListedWine(wine, best, offers.earlier_best(reader, wine.pk), in_stock)
 
 
 def best_offer(wine_id: str) -> CurrentOffer | None:

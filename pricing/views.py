@@ -15,13 +15,14 @@ from django.views.decorators.http import require_safe
 from pricing import labels
 from pricing.currencies.price_field import PriceField
 from pricing.exports import price_history
+from pricing.family_lists import list_families
 from pricing.following.pasted import shop_lists
 from pricing.following.sources.services import SourceRefusedError
 from pricing.models import Wine
 from pricing.pictures.selectors import find_pictures
 from pricing.search import query as search_query
-from pricing.search.query import BY_MATCH, BY_NAME, BY_PRICE, Query
-from pricing.selectors import list_wines
+from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, MAX_COUNT
+from pricing.search.query import Query
 from pricing.visibility import get_visible_wine
 
 WEB_ADDRESS = re.compile(r"(?:https?://|www\.)\S+", re.IGNORECASE)
@@ -77,6 +78,7 @@ class WineFilterForm(forms.Form):
             low=search_query.to_dollars(values.get("low")),
             high=search_query.to_dollars(values.get("high")),
             order=values.get("order") or BY_MATCH,
+            one_per_family=True,
         )
 
 
@@ -90,17 +92,16 @@ def wine_list(request: HttpRequest) -> HttpResponse:
     filters = WineFilterForm(request.GET)
     query = filters.query(text)
     results = search_query.find(query, after=request.GET.get("after", ""))
-    wine_ids = [*results.wine_ids, *results.similar_ids]
-    listed = list_wines(wine_ids, now=timezone.now())
+    rows = list_families([*results.wine_ids, *results.similar_ids], is_narrow=results.is_narrow, now=timezone.now())
     context = {
         "search": text,
         "filters": filters,
         "query": query,
         "found": results,
-        "wines": [row for row in listed if row.wine.pk not in results.similar_ids],
-        "similar": [row for row in listed if row.wine.pk in results.similar_ids],
-        "pictures": find_pictures(wine_ids),
-        "max_count": search_query.MAX_COUNT,
+        "wines": [row for row in rows if row.found_id in results.wine_ids],
+        "similar": [row for row in rows if row.found_id in results.similar_ids],
+        "pictures": find_pictures([row.wine.pk for row in rows]),
+        "max_count": MAX_COUNT,
         "has_new_wines": bool(request.user.is_staff and not results.wine_ids) and Wine.objects.exists(),
     }
     return render(request, "wines/list.html", context)

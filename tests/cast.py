@@ -10,6 +10,7 @@ from django.db import transaction
 from alerts.models import Alert
 from jobs.outbox import publish
 from pricing.events import PriceChanged
+from pricing.listings.wines import describe
 from pricing.models import Merchant, Offer, Wine
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
@@ -57,6 +58,14 @@ def wine(number: str = "4417", **fields: Any) -> Wine:
     }
     there = Wine.objects.filter(pk=f"wn_{number}").first()
     return there or Wine.objects.create(id=f"wn_{number}", **{**facts, **fields})
+
+
+def described(*wines: Wine) -> None:
+    """Lets the matcher and search know these wines, which puts them into their families."""
+    with transaction.atomic():
+        describe(wines=wines, now=NOW)
+    for one in wines:
+        one.refresh_from_db()
 
 
 def alert(target: str | None = "160.00", *, state: str = "armed", owner: str = "alice", **fields: Any) -> Alert:

@@ -2,6 +2,7 @@
 
 from django.conf import settings
 
+from alerts import corrections as alerts_corrections
 from alerts.channels import handler as channels_handler
 from alerts.digest import handler as digest_handler
 from alerts.email import handler as email_handler
@@ -23,6 +24,7 @@ from pricing.events import (
     REFRESH_CATALOGUE,
     WINE_CORRECTED,
     WINE_DESCRIBED,
+    WINE_REGROUPED,
     on_any_terms,
 )
 from pricing.following import handler as sources_handler
@@ -152,6 +154,15 @@ ROUTES = [
         partitions=2,
         batch=20,
         check=matching_handler.check_confirmation,
+    ),
+    # Checks the alerts for any vintage when a wine's vintages, or their offers, have changed without a new price.
+    Route(
+        "vintage-alerts",
+        (WINE_REGROUPED, WINE_CORRECTED),
+        alerts_corrections.follow_vintages,
+        ordered=False,
+        partitions=1,
+        batch=200,
     ),
     # Sends account emails. Separate, so that a sign-up confirmation never waits behind alert emails.
     Route(

@@ -88,9 +88,6 @@ SCHEDULE = [
     # Matches the waiting listings of merchants that an operator has allowed to add wines.
     Job("waiting-listings", "*/5 * * * *", listings_scheduled_jobs.match_waiting,
         heartbeat=6 * HOUR, time_limit=4 * HOUR),
-    # Lets alerts for any vintage follow a wine that was renamed.
-    Job("alert-vintages", "20 * * * *", alerts_scheduled_jobs.follow_renamed_wines,
-        heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Queues checks of the shops that we follow, each on its own schedule.
     Job("due-sources", "*/5 * * * *", sources_scheduled_jobs.queue_due_sources,
         heartbeat=HOUR, time_limit=4 * MINUTE),

@@ -157,7 +157,7 @@ def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
     if notification is None:
         return PushMessage(address, "Winecellar", labels.TEST_TEXT)
     with written_for(channel.user.format_region):
-        return PushMessage(address, labels.headline(notification), labels.wine_url(notification))
+        return PushMessage(address, labels.headline(notification), labels.push_text(notification))
 
 
 def _sealed_secrets(channel: Channel, now: datetime) -> list[str]:

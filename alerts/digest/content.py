@@ -43,6 +43,7 @@ class SentAlert:
     target: Decimal | None  # None: the alert has another condition, such as a new low
     merchant: str
     terms: str = ""
+    title: str = ""  # the shop's
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +121,10 @@ def select_content(
 
 def to_json(week: Week) -> dict[str, Any]:
     """Returns the week as JSON values, with amounts as strings."""
-    return {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
+    stored = {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
+    # Apart from their lines, in which 0.2.0 accepts no new key.
+    stored["titles"] = {str(line["alert_id"]): line.pop("title") for line in stored["fired"]}
+    return stored
 
 
 def _as_json(value: Any) -> Any:
@@ -139,10 +143,12 @@ def from_json(stored: dict[str, Any]) -> Week:
 
     cellar = stored.get("cellar")
     lines = stored.get("lines", stored)  # some stored weeks have their lists under this key
+    titles = stored.get("titles", {})
+    fired = [load(entry) | {"title": titles.get(str(entry["alert_id"]), "")} for entry in lines.get("fired", [])]
     return Week(
         drops=[DigestDrop(**load(entry)) for entry in lines.get("drops", [])],
         drop_count=stored.get("drop_count", 0),
-        fired=[SentAlert(**load(entry)) for entry in lines.get("fired", [])],
+        fired=[SentAlert(**entry) for entry in fired],
         fired_count=stored.get("fired_count", 0),
         close=[NearTarget(**load(entry)) for entry in lines.get("close", [])],
         cellar=CellarChange(**load(cellar)) if cellar else None,

@@ -58,7 +58,14 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
             listed.add(row.alert_id)
             wine, merchant = one_line(str(row.wine)), one_line(row.merchant_name)
             alert = content.SentAlert(
-                row.alert_id, wine, row.currency, row.price, chosen_price(row), merchant, row.facts.terms_label
+                row.alert_id,
+                wine,
+                row.currency,
+                row.price,
+                chosen_price(row),
+                merchant,
+                row.facts.terms_label,
+                row.facts.title,
             )
             of_person.alerts.append(alert)
     return fired

@@ -27,11 +27,11 @@ SELECT wine.id FROM unnest(%(wines)s::text[]) AS wine (id) CROSS JOIN LATERAL (
     SELECT FROM alerts_alert WHERE wine_id = wine.id AND NOT (state = 'paused') AND deleted_at IS NULL LIMIT 1
 ) AS alert
 """
-# The wines with an alert for any vintage that may include these wines.
+# Those of these wines, and of their other vintages, that have an alert for any vintage.
 WINES_WITH_VINTAGE_ALERTS = """
-SELECT DISTINCT alert.wine_id FROM pricing_wine wine, unnest(wine.names) AS name (text), LATERAL (
-    SELECT wine_id FROM alerts_alert WHERE vintage_name = name.text AND NOT (vintage_name = '') OFFSET 0
-) alert
+SELECT DISTINCT other.id FROM pricing_wine wine, LATERAL (
+    SELECT id FROM pricing_wine WHERE family_id = wine.family_id AND size_ml = wine.size_ml OFFSET 0
+) other, LATERAL (SELECT FROM alerts_alert WHERE wine_id = other.id AND NOT (vintage_name = '') LIMIT 1) alert
 WHERE wine.id = ANY(%(wines)s)
 """
 # Armed alerts whose target is reached, fired alerts, which may arm, alerts without a target, those for any vintage,

@@ -29,6 +29,7 @@ from jobs.lib.database import by_index, pipelined, run
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies.display_currency import latest_converter
 from pricing.events import PriceChanged
+from pricing.listings.shop_titles import load_titles
 from pricing.money.conversion import Converted, CurrencyAmount, stated_price
 from pricing.offers.store import SHOP_OFFERS
 from pricing.price_rules import OfferState
@@ -161,15 +162,26 @@ class MatchingContext:
         return view
 
     def facts_with_lows(self, views: Collection[OfferView]) -> dict[OfferView, OfferFacts]:
-        """Returns the facts of these offers, with whether each is a record low: at most 2 queries."""
+        """Returns `facts_with_titles`, and whether each offer is a record low: at most 3 queries."""
         questions = {view: question for view in views if (question := self._question(*self._viewed[view]))}
         self._lows.load((question, None) for question in questions.values())
+        facts = self.facts_with_titles(questions)
         return {
-            view: view.facts._replace(
+            view: facts[view]._replace(
                 low_rank=self._lows.rank(question, None), recorded_days=self._lows.recorded_days(question)
             )
             for view, question in questions.items()
         }
+
+    def facts_with_titles(self, views: Collection[OfferView]) -> dict[OfferView, OfferFacts]:
+        """Returns the facts of these offers, with what their shops call the wine: 1 query, or none."""
+        titles = load_titles({view.wine_id for view in views})
+        facts = {}
+        for view in views:
+            offer = self._subject(*self._viewed[view])
+            assert offer is not None  # it has a view
+            facts[view] = view.facts._replace(title=titles.get((offer.wine_id, offer.key), ""))
+        return facts
 
     def _counts(self, shopper: Shopper, wine_id: str, key: OfferKey) -> bool:
         return shopper.counts(self.conditions_of(wine_id, key))

@@ -70,9 +70,11 @@ def find_met(notifications: Sequence[Notification]) -> list[Notification]:
         if offer is None or offer.price is None:
             continue
         if row.alert.kind == Alert.Kind.BACK or offer.price <= (prices.today(row) if target is None else target):
-            row.set_offer(offer, offer.facts)
-            met.append(row)
-    return met
+            met.append((row, offer))
+    facts = prices.facts_with_titles({offer for _, offer in met})
+    for row, offer in met:
+        row.set_offer(offer, facts[offer])
+    return [row for row, _ in met]
 
 
 def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
@@ -111,6 +113,9 @@ class _CurrentPrices:
         return self._context.facts_with_lows(
             {best for row in notifications if not self.is_current(row) and (best := self.best(row))}
         )
+
+    def facts_with_titles(self, offers: Collection[OfferView]) -> dict[OfferView, OfferFacts]:
+        return self._context.facts_with_titles(offers)
 
     def is_current(self, notification: Notification) -> bool:
         """Returns whether a notification's price is still current and no other offer is cheaper."""

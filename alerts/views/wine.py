@@ -8,6 +8,7 @@ from urllib.parse import urlencode
 
 from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
+from django.db import router
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.shortcuts import redirect, render
 from django.urls import reverse
@@ -20,22 +21,23 @@ from alerts.selectors import list_alerts_on_wine
 from alerts.views.forms import AlertForm
 from alerts.views.person import is_confirmed
 from alerts.views.widgets import YES
+from pricing.corrections.selectors import find_near_names
 from pricing.currencies import display_currency
+from pricing.family_lists import list_relatives
 from pricing.history.chart import daily_steps, find_range, first_price_at, is_worth_a_chart, list_ranges, lowest_step
 from pricing.history.chart_drawing import draw
 from pricing.history.daily_store import all_days
 from pricing.history.target_prices import compare_target, suggest_targets
-from pricing.models import Wine
+from pricing.listings.shop_titles import load_titles
+from pricing.models import Listing, Wine
 from pricing.offers.labels import describe_terms
 from pricing.offers.price_steps import PriceStep, price_at
 from pricing.pictures.selectors import find_pictures
-from pricing.selectors import WinePrices, shop_url, wine_prices
+from pricing.selectors import WinePrices, list_wines, shop_url, wine_prices
 from pricing.shopper import Shopper
 from pricing.times import WEEK
-from pricing.vintages import find_other_vintages
 from pricing.visibility import SHOP_LINKS, get_visible_wine
 
-MAX_VINTAGES = 12
 TABLE_LENGTH = 100  # rows of the table below the chart
 
 
@@ -105,9 +107,12 @@ def render_wine_page(request: HttpRequest, page: WinePage, **context: Any) -> Ht
         user_id=request.user.pk, wine_id=wine.pk, confirmed=is_confirmed(request), now=timezone.now()
     )
     on_chart = next((view for view in own_alerts if _is_on_chart(view.alert, currency)), None)
+    near_ids = find_near_names(wine.pk)
     defaults = {
         "wine": wine,
-        "vintages": find_other_vintages([wine])[wine.pk][:MAX_VINTAGES],
+        "relatives": list_relatives(wine),
+        "near_wines": list_wines(near_ids, now=prices.until) if near_ids else [],
+        "titles": load_titles([wine.pk], using=router.db_for_read(Listing)),
         "pictures": find_pictures([wine.pk]),
         "prices": prices,
         "currency": currency,

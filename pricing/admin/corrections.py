@@ -1,4 +1,4 @@
-"""Lets operators merge wines, move listings, undo both, and decide about likely duplicates and users' reports."""
+"""Lets operators make and undo corrections, and decide about likely duplicates and users' reports."""
 
 from __future__ import annotations
 
@@ -22,11 +22,12 @@ from django.views.decorators.http import require_POST
 
 from jobs.admin.base import ReadOnlyAdmin
 from jobs.lib.plurals import count_of
-from pricing.corrections import labels, reports, rules, selectors, services
-from pricing.corrections.services import CorrectionError
+from pricing.corrections import families, labels, reports, rules, selectors, services
+from pricing.corrections.errors import CorrectionError
 from pricing.listings.state import listing_details
 from pricing.models import Correction, LikelyDuplicate, Wine
 from pricing.names.matching import find_mismatch
+from pricing.vintages import members_of
 
 CORRECT = "pricing.add_correction"  # the permission for everything here
 AT_ONCE = 50  # corrections in one request, which must end within seconds
@@ -77,8 +78,9 @@ class CorrectingAdmin(ReadOnlyAdmin):
 
 @admin.register(Correction)
 class CorrectionAdmin(CorrectingAdmin):
-    list_display = ("summary", "created_at", "undone_at")
-    fields = ("summary", "source", "target", "created_at", "undone_at")
+    list_display = ("summary", "is_automatic", "created_at", "undone_at")
+    list_filter = ("is_automatic", "kind")
+    fields = ("summary", "source", "target", "is_automatic", "created_at", "undone_at")
     search_fields = ("summary", "=source__id", "=target__id")
     actions = ("undo",)
 
@@ -90,6 +92,7 @@ class CorrectionAdmin(CorrectingAdmin):
         return [
             path("merge/<slug:wine_id>/", protect(self.merge_view), name="pricing_correction_merge"),
             path("move/<slug:wine_id>/", protect(self.move_view), name="pricing_correction_move"),
+            path("family/<slug:wine_id>/", protect(self.family_view), name="pricing_correction_family"),
             path("<int:pk>/undo/", require_POST(protect(self.undo_view)), name="pricing_correction_undo"),
             *super().get_urls(),
         ]
@@ -128,6 +131,24 @@ class CorrectionAdmin(CorrectingAdmin):
         return self._render(
             request, "move", "Move a listing", wine, text=text, shop=shop, listings=choices, cards=cards
         )
+
+    def family_view(self, request: HttpRequest, wine_id: str) -> HttpResponse:
+        """Separates some of a wine's vintages and sizes, or joins them all with those of another wine."""
+        _check_permission(request)
+        wine = get_object_or_404(Wine, pk=wine_id)
+        if request.method == "POST":
+            if other_id := _read(request.POST, "join"):
+                action = partial(families.join, wine_id=wine.pk, other_id=other_id)
+            else:
+                action = partial(families.separate, wine_ids=request.POST.getlist("member"), from_id=wine.pk)
+            if self._try(request, action):
+                return redirect("wine", wine.pk)
+        member_ids = list(members_of([wine.family_id]).values_list("pk", flat=True))
+        cards = selectors.load_cards(member_ids)
+        members = [cards[member_id] for member_id in member_ids]
+        text = _read(request.GET, "q") or wine.producer or wine.name
+        others = selectors.find_other_families(wine, text)
+        return self._render(request, "family", "Vintages and sizes", wine, text=text, members=members, others=others)
 
     def undo_view(self, request: HttpRequest, pk: int) -> HttpResponse:
         _check_permission(request)

@@ -30,6 +30,7 @@ from pricing.offers import release_held_prices
 from pricing.offers.services import UnknownWineError
 from pricing.price_rules import PriceVerdict
 from pricing.text import fold
+from pricing.vintages import members_of
 
 COUNTRY_GROUPS = {"EU": "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK", "UK": "GB"}
 
@@ -121,6 +122,9 @@ class WineAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
         return redirect("wines")
 
     def save_model(self, request: HttpRequest, obj: Wine, form: forms.ModelForm, change: bool) -> None:  # type: ignore[type-arg]
+        is_renamed = not {"name", "producer"}.isdisjoint(form.changed_data)
+        if is_renamed and not members_of([obj.family_id]).exclude(pk=obj.pk).exists():
+            obj.family_id = None  # the new name may be that of other vintages
         super().save_model(request, obj, form, change)
         wines.describe(wines=[obj], now=timezone.now())
 

@@ -23,6 +23,7 @@ from pricing.catalogues.readers.rows import PER_BOTTLE, RawRow, RejectedRow
 from pricing.catalogues.staging import DETAILS_IN_FILES
 from pricing.models import CatalogueFile
 from pricing.money.number_format import NumberStyle
+from pricing.names import keys
 from pricing.names.bottle_sizes import Packing
 from pricing.names.listed import ListedPrice, read_listing
 
@@ -48,7 +49,7 @@ class RowInterpreter:
     def fingerprint(self) -> int:
         """Returns a number that changes whenever a row may be interpreted in another way."""
         relevant = {name: value for name, value in asdict(self.settings).items() if name not in TEXT_SETTINGS}
-        text = json.dumps([READER_VERSION, relevant, asdict(self.style)], sort_keys=True, default=dict)
+        text = json.dumps([READER_VERSION, keys.VERSION, relevant, asdict(self.style)], sort_keys=True, default=dict)
         return int.from_bytes(hashlib.sha256(text.encode()).digest()[:8], "big", signed=True)
 
 

@@ -24,8 +24,7 @@ from pricing.models import Merchant
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import NON_VINTAGE, UnclearVintageError, read_vintage
 from pricing.names.listed import ListingDetails, read_listing
-from pricing.names.matching import FoundWine, SoughtWine, describe_listing, find_wine
-from pricing.names.new_wines import WineProfile
+from pricing.names.matching import FoundWine, KnownWine, SoughtWine, describe_listing, find_wine
 from pricing.names.products import is_wine
 
 STARTER_FILE = Path(__file__).with_name("starter_wines.csv")
@@ -89,7 +88,7 @@ def _add_rows(rows: list[tuple[str, TableRow]], result: TableResult, now: dateti
         if finding.wine and finding.wine.is_retired:
             result.problems.append(f"{line}: {labels.WINE_RETIRED}")
             continue
-        wine = finding.wine or identifier.add_wine(product, finding, _facts(row, product, finding))
+        wine = finding.wine or _add_wine(identifier, row, product, finding)
         identifier.known.by_id[wine.id] = wine
         wine.shop_names[product.source_id] = product.description.name
         wines.append(wine)
@@ -118,11 +117,13 @@ def _invalid_codes(row: TableRow, listed: ListingDetails) -> Iterator[str]:
             yield f"“{row[kind][:20]}” is not a valid {name}, so the wine has none."
 
 
-def _facts(row: TableRow, product: SoughtWine, finding: FoundWine) -> WineProfile:
-    """Returns the facts of a new wine, with the origin as the table has it."""
-    facts = finding.family.facts if finding.family else product.description.facts
+def _add_wine(identifier: identify.Identifier, row: TableRow, product: SoughtWine, finding: FoundWine) -> KnownWine:
+    """Plans a new wine, with the origin as the table has it."""
+    family = identifier.find_family(product)
+    facts = identify.name_new_wine(product.description, family)
     country = row.get(ColumnKind.COUNTRY, "")[:MAX_COUNTRY] or facts.country
-    return replace(facts, country=country, region=row.get(ColumnKind.REGION, "")[:MAX_REGION] or facts.region)
+    region = row.get(ColumnKind.REGION, "")[:MAX_REGION] or facts.region
+    return identifier.add_wine(product, finding, family, replace(facts, country=country, region=region))
 
 
 def _split_years(row: TableRow) -> list[str]:

@@ -14,8 +14,10 @@ from pricing.listings.state import listing_details
 from pricing.models import IN_CATALOGUE, AnyOffer, Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from pricing.names.matching import find_mismatch
 from pricing.search import query as search_query
+from pricing.vintages import members_of
 
 MAX_REPORTS = 50
+MAX_NEAR_NAMES = 6
 
 
 @dataclass(frozen=True)
@@ -62,6 +64,18 @@ def load_cards(wine_ids: Collection[str]) -> dict[str, WineCard]:
 
 
 def open_duplicates() -> QuerySet[LikelyDuplicate]:
+    """Returns the pairs that operators are asked about."""
+    return _open_pairs().filter(is_remote=False)
+
+
+def find_near_names(wine_id: str) -> list[str]:
+    """Returns the IDs of the wines that may be the same as this one, the likeliest first: 1 query."""
+    pairs = _open_pairs().filter(Q(wine=wine_id) | Q(other=wine_id)).order_by("is_remote", "pk")
+    paired_ids = (id_ for pair in pairs.values_list("wine", "other")[:MAX_NEAR_NAMES] for id_ in pair)
+    return [id_ for id_ in dict.fromkeys(paired_ids) if id_ != wine_id]
+
+
+def _open_pairs() -> QuerySet[LikelyDuplicate]:
     """Returns the pairs that nobody has decided about, and whose wines are both listed."""
     return LikelyDuplicate.objects.filter(dismissed_at=None, wine__retired_at=None, other__retired_at=None)
 
@@ -89,15 +103,26 @@ def find_other_wines(wine: Wine, text: str, *, vintages: Iterable[int | None]) -
 
     Each of the `vintages` has a search of its own, so that other years do not fill the page. None stands for any.
     """
-    wine_id = urlsplit(text).path.rpartition("/")[2] if text.startswith(("http://", "https://")) else text
-    ids = list(Wine.objects.filter(pk=wine_id).values_list("pk", flat=True))
+    ids = _find_by_id(text)
     if not ids:
-        pairs = open_duplicates().filter(Q(wine=wine) | Q(other=wine)).values_list("wine", "other")
-        ids = [id_ for pair in pairs for id_ in pair]
+        ids = find_near_names(wine.pk)
         for vintage in dict.fromkeys(vintages):
             ids += search_query.find(search_query.Query(text=text, vintage=vintage)).wine_ids
     cards = load_cards(set(ids) - {wine.pk})
     return [cards[id_] for id_ in dict.fromkeys(ids) if id_ in cards and not cards[id_].wine.retired_at]
+
+
+def find_other_families(wine: Wine, text: str) -> list[WineCard]:
+    """Returns the wine with the ID or address `text`, or else one wine of each other family that search finds."""
+    ids = _find_by_id(text) or search_query.find(search_query.Query(text=text, one_per_family=True)).wine_ids
+    own_ids = {wine.pk, *members_of([wine.family_id]).values_list("pk", flat=True)}
+    cards = load_cards(set(ids) - own_ids)
+    return [cards[id_] for id_ in ids if id_ in cards and not cards[id_].wine.retired_at]
+
+
+def _find_by_id(text: str) -> list[str]:
+    wine_id = urlsplit(text).path.rpartition("/")[2] if text.startswith(("http://", "https://")) else text
+    return list(Wine.objects.filter(pk=wine_id).values_list("pk", flat=True))
 
 
 def suggest_wines(listing: Listing, *, limit: int = 5) -> list[Wine]:

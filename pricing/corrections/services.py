@@ -12,7 +12,8 @@ from django.db import OperationalError, transaction
 from django.db.models import Q
 
 from jobs.lib.database import is_locked
-from pricing.corrections import labels, rules
+from pricing.corrections import families, labels, rules
+from pricing.corrections.errors import CorrectionError
 from pricing.corrections.offers import list_offers
 from pricing.corrections.selectors import standing_corrections
 from pricing.corrections.transfer import Transfer
@@ -23,19 +24,18 @@ from pricing.names.listed import MatchedBy
 from pricing.names.matching import find_mismatch
 
 
-class CorrectionError(Exception):
-    """Nothing was changed. The message tells the operator why."""
+def merge(*, wine_id: str, into_id: str, now: datetime, is_automatic: bool = False) -> Correction:
+    """Retires a duplicate, and gives everything that it has to the wine that stays.
 
-
-def merge(*, wine_id: str, into_id: str, now: datetime) -> Correction:
-    """Retires a duplicate, and gives everything that it has to the wine that stays."""
+    `is_automatic`, here and below: the matcher has decided, and not a person.
+    """
     with transaction.atomic():
         source, target = _lock_wines(wine_id, into_id)
         _check_listed(source, target)
         if obstacle := rules.find_obstacle(source, target):
             raise CorrectionError(obstacle)
         summary = labels.MERGED.format(source=source, target=target)
-        correction = _begin(Correction.Kind.MERGE, source, target, summary, now)
+        correction = _begin(Correction.Kind.MERGE, source, target, summary, now, is_automatic)
         name = WineAlias.objects.create(
             wine=target, title=source.name, producer=source.producer, gtin=source.gtin, lwin=source.lwin
         )
@@ -57,7 +57,9 @@ def choose_direction(*, newer_id: str, older_id: str) -> tuple[str, str] | None:
     return None if kept == other else (other.pk, kept.pk)
 
 
-def move_listings(*, listing_ids: Collection[int], wine_id: str, to_id: str | None, now: datetime) -> Correction:
+def move_listings(
+    *, listing_ids: Collection[int], wine_id: str, to_id: str | None, now: datetime, is_automatic: bool = False
+) -> Correction:
     """Moves listings out of the wine `wine_id`, to another wine or, without `to_id`, to one new wine."""
     with transaction.atomic():
         _lock_listings([wine_id, to_id or wine_id])
@@ -73,7 +75,8 @@ def move_listings(*, listing_ids: Collection[int], wine_id: str, to_id: str | No
                 raise CorrectionError(mismatch)
         kind, text = (Correction.Kind.MOVE, labels.MOVED) if to_id else (Correction.Kind.SPLIT, labels.SPLIT)
         what = f"“{first.title}” at {first.merchant}" if len(listings) == 1 else f"{len(listings)} listings"
-        correction = _begin(kind, source, target, text.format(listings=what, source=source, target=target), now)
+        summary = text.format(listings=what, source=source, target=target)
+        correction = _begin(kind, source, target, summary, now, is_automatic)
         correction.moved = Transfer(correction, source, target, listings, now).run()
         correction.save(update_fields=["moved"])
     return correction
@@ -86,11 +89,15 @@ def undo(*, correction_id: int, now: datetime) -> Correction:
     """
     with transaction.atomic():
         correction = Correction.objects.get(pk=correction_id)
+        if correction.kind in families.KINDS:
+            families.undo(correction, now=now)
+            return correction
         source, target = _lock_wines(correction.source_id, correction.target_id)
         correction.refresh_from_db()
         if correction.undone_at:
             raise CorrectionError(labels.ALREADY_UNDONE)
-        if later := standing_corrections([source.pk, target.pk]).filter(pk__gt=correction.pk).first():
+        of_listings = standing_corrections([source.pk, target.pk]).exclude(kind__in=families.KINDS)
+        if later := of_listings.filter(pk__gt=correction.pk).first():
             raise CorrectionError(labels.UNDO_LATER_FIRST.format(correction=later))
         moved = correction.moved
         if correction.kind == Correction.Kind.MERGE:
@@ -110,8 +117,12 @@ def undo(*, correction_id: int, now: datetime) -> Correction:
     return correction
 
 
-def _begin(kind: Correction.Kind, source: Wine, target: Wine, summary: str, now: datetime) -> Correction:
-    return Correction.objects.create(kind=kind, source=source, target=target, summary=summary, created_at=now)
+def _begin(
+    kind: Correction.Kind, source: Wine, target: Wine, summary: str, now: datetime, is_automatic: bool
+) -> Correction:
+    return Correction.objects.create(
+        kind=kind, source=source, target=target, summary=summary, is_automatic=is_automatic, created_at=now
+    )
 
 
 def _retire(wine: Wine, into: Wine, now: datetime) -> list[str]:

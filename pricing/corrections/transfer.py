@@ -119,9 +119,16 @@ class Transfer:
         before = {str(listing.pk): listing.matched_by for listing in self.listings}
         for listing in self.listings:
             listing.wine = self.target
-            listing.matched_by = self._earlier("listings", {}).get(str(listing.pk), MatchedBy.PERSON.value)
+            listing.matched_by = self._find_matched_by(listing)
         Listing.objects.bulk_update(self.listings, ["wine", "matched_by"])
         return before
+
+    def _find_matched_by(self, listing: Listing) -> str:
+        """A person who undoes the matcher's correction has decided too."""
+        if self.correction.is_automatic:
+            return MatchedBy.PERSON.value if self.undoing else MatchedBy.NAME.value
+        matched_by: str = self._earlier("listings", {}).get(str(listing.pk), MatchedBy.PERSON.value)
+        return matched_by
 
     def _move_aliases(self) -> list[int]:
         aliases = WineAlias.objects.filter(wine=self.source)

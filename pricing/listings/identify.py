@@ -22,13 +22,13 @@ from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching
 from pricing.names.bottle_sizes import KNOWN_ML, Packing
 from pricing.names.details import NON_VINTAGE
+from pricing.names.families import Family, NewFamilies, find_family
 from pricing.names.listed import ListingDetails, MatchedBy
 from pricing.names.matching import Description, KnownWine, SoughtWine
 from pricing.names.new_wines import WineProfile
 from pricing.names.products import is_mixed_case, is_wine, names_one_wine
 from pricing.names.shop_names import is_producer
 
-MAX_DUPLICATES = 2  # that are noted for one new wine
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day
 # A merchant's files and its webhooks have different IDs for the same products, so they are not compared.
 FIND_SHOP_LISTINGS = """
@@ -67,10 +67,13 @@ class Identifier:
     To store the results, call `lock` before `identify`, and pass `changes` to the functions of wine_store.py.
     """
 
-    def __init__(self, merchant: Merchant, *, now: datetime, in_file: FindInFile | None = None) -> None:
+    def __init__(
+        self, merchant: Merchant, *, now: datetime, in_file: FindInFile | None = None, known: KnownWines | None = None
+    ) -> None:
         self.merchant, self.now, self.in_file = merchant, now, in_file
-        self.known = KnownWines()
+        self.known = known or KnownWines()
         self.changes = wine_store.WineChanges()
+        self._new_families = NewFamilies(self.known.near)
         self._has_shop_names: set[str] = set()
         self._merged: dict[str, str] = {}  # the wines that replace merged ones whose IDs the merchant sent
 
@@ -86,19 +89,34 @@ class Identifier:
         # Single bottles come first, since their prices tell whether those of cases and boxes are plausible.
         order = sorted(range(len(items)), key=lambda index: items[index].listed.terms.key)
         found = {index: kept[index] or self._find(items[index], products[index]) for index in order}
+        self._new_families.join_others()
         return [found[index] for index in range(len(items))]
 
-    def add_wine(self, product: SoughtWine, finding: matching.FoundWine, facts: WineProfile | None = None) -> KnownWine:
-        """Plans a new wine, with the name of its other vintages if we know them."""
+    def find_family(self, product: SoughtWine) -> Family | None:
+        return find_family(product, self.known.near(product.description))
+
+    def find_besides(self, item: Item, wine_id: str | None) -> KnownWine | None:
+        """Returns the listed wine that a product would get if there were no wine with this ID."""
+        [product] = self._make_products([item])
+        self.known.load_near([product.description])
+        self._load_shop_names({item.source_id})
+        others = (wine for wine in self.known.near(product.description) if wine.id != wine_id and not wine.is_retired)
+        return matching.find_wine(product, others).wine
+
+    def add_wine(
+        self, product: SoughtWine, finding: matching.FoundWine, family: Family | None, facts: WineProfile | None = None
+    ) -> KnownWine:
+        """Plans a new wine, in the family and with the name of its other vintages if we know them."""
         described = product.description
-        facts = facts or (finding.family.facts if finding.family else described.facts)
+        facts = facts or name_new_wine(described, family)
         year = described.vintage.year if described.vintage else None
         wine_id = wine_store.make_id(described, self.merchant.pk or "")
         wine = KnownWine(wine_id, facts, year, described.vintage is None, described.size_ml)
+        self._new_families.place(wine, product, family)
         wine.descriptions.append(matching.describe_facts(facts, wine))
         self.known.index(wine, described.keys.stored)
         self.changes.new_wines[wine] = described
-        self.changes.duplicates += [(wine, other) for other in finding.doubtful[:MAX_DUPLICATES]]
+        self.changes.near_names += wine_store.list_near_names(wine, finding)
         return wine
 
     def note(self, wine: KnownWine, product: SoughtWine) -> None:
@@ -193,14 +211,18 @@ class Identifier:
             for candidate in [finding.wine] if finding.wine else finding.doubtful:
                 if doubt := matching.doubt_price(product, listed.terms, candidate):
                     return Identified(unmatched=doubt)
-        if finding.wine is None and (refusal := self._refuse_to_add(listed, product, finding, is_a_wine)):
-            return refusal
-        wine = finding.wine or self.add_wine(product, finding)
+        wine = finding.wine
+        if wine is None:
+            family = self.find_family(product)
+            is_a_wine = bool(is_a_wine or finding.doubtful or family)
+            if refusal := self._refuse_to_add(listed, product, family, is_a_wine=is_a_wine):
+                return refusal
+            wine = self.add_wine(product, finding, family)
         self.note(wine, product)
         return Identified(wine, finding.by.value)
 
     def _refuse_to_add(
-        self, listed: ListingDetails, product: SoughtWine, finding: matching.FoundWine, is_a_wine: bool | None
+        self, listed: ListingDetails, product: SoughtWine, family: Family | None, *, is_a_wine: bool
     ) -> Identified | None:
         if not self.merchant.adds_wines:
             return Identified(unmatched=labels.ADDING_WINES_OFF)
@@ -208,9 +230,9 @@ class Identifier:
             return Identified(unmatched=labels.NAME_MISSING)
         if not min(KNOWN_ML) <= product.description.size_ml <= max(KNOWN_ML):
             return Identified(unmatched=labels.DEFAULT_SIZE_INVALID)
-        if not (is_a_wine or finding.doubtful or finding.family):
+        if not is_a_wine:
             return Identified(unlisted=labels.MAYBE_NOT_A_WINE)
-        if listed.terms.is_case and not (finding.family or names_one_wine(listed, product.description.name)):
+        if listed.terms.is_case and not (family or names_one_wine(listed, product.description.name)):
             return Identified(unmatched=labels.MAYBE_MIXED_CASE)
         return None
 
@@ -243,13 +265,30 @@ def item_of(listing: Listing) -> Item:
     return Item(listing.source_id, state.listing_details(listing), listing.price, listing.currency)
 
 
+def name_new_wine(described: Description, family: Family | None) -> WineProfile:
+    return family.facts if family and family.facts else described.facts
+
+
 def add_wine_for(listing: Listing, *, now: datetime) -> Wine:
-    """Adds a wine with the listing's name, whichever wines exist. Changes nothing else. Call it in a transaction."""
+    """Adds a wine with the listing's name, whichever wines exist. Changes nothing else. Call it in a transaction.
+
+    It does not join the family of the wine that the listing has now.
+    """
     identifier = Identifier(listing.merchant, now=now)
-    wine = identifier.add_wine(identifier.make_product(item_of(listing)), matching.FoundWine())
+    product = identifier.make_product(item_of(listing))
+    identifier.known.load_near([product.description])
+    old_family_id = listing.wine.family_id if listing.wine else None
+    others = (wine for wine in identifier.known.near(product.description) if wine.family_id != old_family_id)
+    wine = identifier.add_wine(product, matching.FoundWine(), find_family(product, others))
     wine_store.save_wines(identifier.changes)
     wine_store.remember(identifier.changes, now=now)
     return Wine.objects.get(pk=wine.id)
+
+
+def find_other_wine(listing: Listing, *, now: datetime) -> KnownWine | None:
+    """Returns the wine that a listing is, apart from the one that it has. Changes nothing."""
+    identifier = Identifier(listing.merchant, now=now, in_file=set if listing.in_file else None)
+    return identifier.find_besides(item_of(listing), listing.wine_id)
 
 
 def find_new_aliases(listings: Iterable[Listing], *, now: datetime) -> wine_store.WineChanges:
@@ -258,8 +297,8 @@ def find_new_aliases(listings: Iterable[Listing], *, now: datetime) -> wine_stor
     known, changes = KnownWines(), wine_store.WineChanges()
     known.load({each.wine_id for each in matched if each.wine_id})
     for listing in matched:
-        identifier = Identifier(listing.merchant, now=now)
-        identifier.known, identifier.changes = known, changes
+        identifier = Identifier(listing.merchant, now=now, known=known)
+        identifier.changes = changes
         if wine := known.by_id.get(listing.wine_id or ""):
             identifier.note(wine, identifier.make_product(item_of(listing)))
     return changes

@@ -27,7 +27,7 @@ UNION SELECT id FROM pricing_wine WHERE gtin = ANY (%(codes)s) AND gtin <> ''
 UNION SELECT id FROM pricing_wine WHERE lwin = ANY (%(codes)s) AND lwin <> ''
 """
 LOAD_WINES = """
-SELECT id, vintage, vintage_unknown, size_ml, retired_at IS NOT NULL, gtin, lwin,
+SELECT id, vintage, vintage_unknown, size_ml, retired_at IS NOT NULL, family_id, gtin, lwin,
        name, producer, colour, country, region
 FROM pricing_wine WHERE id = ANY (%(ids)s) AND merged_into_id IS NULL AND visibility = 'public'
 """
@@ -81,8 +81,10 @@ class KnownWines:
         ids = {"ids": sorted(set(wine_ids) - self.by_id.keys())}
         if not ids["ids"]:
             return
-        for wine_id, vintage, is_unknown, size_ml, is_retired, gtin, lwin, *facts in fetch_by_index(LOAD_WINES, ids):
-            wine = KnownWine(wine_id, WineProfile(*facts), vintage, is_unknown and not vintage, size_ml, is_retired)
+        for row in fetch_by_index(LOAD_WINES, ids):
+            wine_id, vintage, is_unknown, size_ml, is_retired, family_id, gtin, lwin, *facts = row
+            is_unknown = is_unknown and not vintage
+            wine = KnownWine(wine_id, WineProfile(*facts), vintage, is_unknown, size_ml, is_retired, family_id)
             wine.descriptions.append(describe_facts(wine.facts, wine, gtin=gtin, lwin=lwin))
             self.by_id[wine_id] = wine
         for wine_id, title, *details, merchant_id, source_id in fetch_by_index(LOAD_ALIASES, ids):

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from hashlib import blake2b
+from typing import NamedTuple
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
@@ -12,14 +14,15 @@ from pricing.listings.known_wines import AliasSource, save_keys
 from pricing.listings.wines import publish_described
 from pricing.models import Wine
 from pricing.names import keys
-from pricing.names.matching import Description, KnownWine, describe_facts
+from pricing.names.matching import Description, FoundWine, KnownWine, describe_facts
 
 # One JSON parameter each: model instances would take longer than everything else.
 INSERT_WINES = """
 INSERT INTO pricing_wine (id, name, producer, vintage, vintage_unknown, size_ml, colour, country, region, gtin, lwin,
-                          keys_version)
-SELECT id, name, producer, vintage, vintage_unknown, size_ml, colour, country, region, gtin, lwin, %s
-FROM jsonb_populate_recordset(NULL::pricing_wine, %s::jsonb) ON CONFLICT (id) DO NOTHING RETURNING id
+                          family_id, keys_version, matched_version)
+SELECT id, name, producer, vintage, vintage_unknown, size_ml, colour, country, region, gtin, lwin,
+       family_id, %(version)s, %(version)s
+FROM jsonb_populate_recordset(NULL::pricing_wine, %(wines)s::jsonb) ON CONFLICT (id) DO NOTHING RETURNING id
 """
 INSERT_ALIASES = """
 INSERT INTO pricing_winealias (wine_id, merchant_id, source_id, title, producer, category, gtin, lwin)
@@ -27,10 +30,19 @@ SELECT wine_id, merchant_id, source_id, title, producer, category, gtin, lwin
 FROM jsonb_populate_recordset(NULL::pricing_winealias, %s::jsonb)
 """
 INSERT_DUPLICATES = """
-INSERT INTO pricing_likelyduplicate (wine_id, other_id) SELECT * FROM unnest(%s::text[], %s::text[])
-ON CONFLICT DO NOTHING
+INSERT INTO pricing_likelyduplicate (wine_id, other_id, is_remote)
+SELECT * FROM unnest(%s::text[], %s::text[], %s::boolean[]) ON CONFLICT DO NOTHING
 """
 MISSING_FACTS = ("colour", "country", "region")  # that a later listing may add
+MAX_NEAR_NAMES = 2  # doubtful ones that are noted for one wine, and as many remote ones
+
+
+class NearName(NamedTuple):
+    """A row of LikelyDuplicate."""
+
+    wine: KnownWine
+    other: KnownWine
+    is_remote: bool
 
 
 @dataclass
@@ -39,7 +51,7 @@ class WineChanges:
 
     new_wines: dict[KnownWine, Description] = field(default_factory=dict)
     aliases: list[tuple[KnownWine, AliasSource, Description]] = field(default_factory=list)
-    duplicates: list[tuple[KnownWine, KnownWine]] = field(default_factory=list)
+    near_names: list[NearName] = field(default_factory=list)
     non_vintage: set[KnownWine] = field(default_factory=set)  # whose vintage was not stated until now
 
 
@@ -49,13 +61,18 @@ def make_id(described: Description, *more: str) -> str:
     return "wn_" + blake2b("\x1f".join(words).encode(), digest_size=6).hexdigest()
 
 
+def list_near_names(wine: KnownWine, finding: FoundWine) -> list[NearName]:
+    doubtful = [NearName(wine, other, is_remote=False) for other in finding.doubtful[:MAX_NEAR_NAMES]]
+    return doubtful + [NearName(wine, other, is_remote=True) for other in finding.related[:MAX_NEAR_NAMES]]
+
+
 def save_wines(changes: WineChanges) -> None:
     """Inserts the new wines. One whose ID is taken gets another."""
     waiting = dict(changes.new_wines)
     while waiting:
         by_id = {wine.id: wine for wine in waiting}
         rows = [_columns(wine, waiting[wine]) for wine in by_id.values()]
-        for (wine_id,) in fetch_tuples(INSERT_WINES, [keys.VERSION, dumps(rows)]):
+        for (wine_id,) in fetch_tuples(INSERT_WINES, {"version": keys.VERSION, "wines": dumps(rows)}):
             del waiting[by_id[wine_id]]
         for wine, described in waiting.items():
             wine.id = make_id(described, wine.id)
@@ -75,8 +92,7 @@ def remember(changes: WineChanges, *, now: datetime) -> None:
     described += changes.new_wines.items()
     save_keys((key, wine.id) for wine, description in described for key in description.keys.stored)
     save_aliases(changes)
-    if changes.duplicates:
-        execute(INSERT_DUPLICATES, [[each.id for each in side] for side in zip(*changes.duplicates, strict=True)])
+    save_near_names(changes.near_names)
     publish_described({wine.id: wine.full_name for wine, _ in described}, now=now)
 
 
@@ -85,8 +101,14 @@ def save_aliases(changes: WineChanges) -> None:
         execute(INSERT_ALIASES, [dumps([_alias_columns(*alias) for alias in changes.aliases])])
 
 
+def save_near_names(pairs: Sequence[NearName]) -> None:
+    if pairs:
+        wine_ids, other_ids = [pair.wine.id for pair in pairs], [pair.other.id for pair in pairs]
+        execute(INSERT_DUPLICATES, [wine_ids, other_ids, [pair.is_remote for pair in pairs]])
+
+
 def _add_missing_facts(wine: KnownWine, description: Description) -> None:
-    """Fills in what the first shop has left out. Names stay, since they link the vintages of a wine."""
+    """Fills in what the first shop has left out. The name stays."""
     missing = [name for name in MISSING_FACTS if not getattr(wine.facts, name)]
     if not missing:
         return
@@ -102,9 +124,18 @@ def _add_missing_facts(wine: KnownWine, description: Description) -> None:
 def _columns(wine: KnownWine, described: Description) -> dict[str, object]:
     facts = wine.facts
     return {
-        **{"id": wine.id, "name": facts.name, "producer": facts.producer, "colour": facts.colour},
-        **{"vintage": wine.vintage, "vintage_unknown": wine.vintage_unknown, "size_ml": wine.size_ml},
-        **{"country": facts.country, "region": facts.region, "gtin": described.gtin, "lwin": described.lwin},
+        "id": wine.id,
+        "name": facts.name,
+        "producer": facts.producer,
+        "colour": facts.colour,
+        "country": facts.country,
+        "region": facts.region,
+        "vintage": wine.vintage,
+        "vintage_unknown": wine.vintage_unknown,
+        "size_ml": wine.size_ml,
+        "gtin": described.gtin,
+        "lwin": described.lwin,
+        "family_id": str(wine.family_id),
     }
 
 

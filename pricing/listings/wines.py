@@ -1,38 +1,44 @@
 """Announces new and changed wines. Call `describe()` after creating or changing a wine in code, or search misses it."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime
 
 from jobs import outbox
 from jobs.messages import NewMessage, new_event_id
-from pricing.events import WINE_DESCRIBED
+from pricing.events import WINE_DESCRIBED, WINE_REGROUPED
+from pricing.listings.families import place_in_families
 from pricing.listings.known_wines import refresh_keys
 from pricing.models import Wine
 from pricing.times import format_time
 
 
 def describe(*, wines: Iterable[Wine], now: datetime) -> None:
-    """Lets the matcher and search find these wines as they are now. Call it in the transaction that changes them."""
+    """Lets the matcher and search find these wines as they are now. Call it in the transaction that changes them.
+
+    A wine without a family gets one.
+    """
     if names := {wine.pk: wine.name_in_events for wine in wines}:
         refresh_keys(list(names))
+        publish_regrouped(place_in_families(names), now=now)
         publish_described(names, now=now)
 
 
 def publish_described(names: Mapping[str, str], *, now: datetime) -> None:
     """Publishes `wine.described` for wines, whose full names are given by their IDs."""
-    messages = []
     occurred_at = format_time(now)
-    for wine_id, name in sorted(names.items()):
-        event_id = new_event_id()
-        body = {
-            "event_id": event_id,
-            "type": WINE_DESCRIBED,
-            "occurred_at": occurred_at,
-            "wine_id": wine_id,
-            "wine_name": name,
-        }
-        messages.append(NewMessage(type=WINE_DESCRIBED, key=wine_id, body=body, event_id=event_id))
-    outbox.publish(messages)
+    outbox.publish([_event(WINE_DESCRIBED, id_, occurred_at, wine_name=name) for id_, name in sorted(names.items())])
+
+
+def publish_regrouped(wine_ids: Collection[str], *, now: datetime) -> None:
+    if wine_ids:
+        occurred_at = format_time(now)
+        outbox.publish([_event(WINE_REGROUPED, wine_id, occurred_at) for wine_id in sorted(wine_ids)])
+
+
+def _event(type_: str, wine_id: str, occurred_at: str, **more: str) -> NewMessage:
+    event_id = new_event_id()
+    body = {"event_id": event_id, "type": type_, "occurred_at": occurred_at, "wine_id": wine_id, **more}
+    return NewMessage(type=type_, key=wine_id, body=body, event_id=event_id)
 
 
 def follow_merges(wine_ids: Iterable[str]) -> dict[str, str]:

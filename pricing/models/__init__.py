@@ -234,7 +234,11 @@ class Wine(models.Model):
     created_at = models.DateTimeField(db_default=Now())
     # The version of the matcher that wrote the wine's keys. 0: it has none yet.
     keys_version = models.IntegerField(db_default=0, editable=False)
-    # The name with and without producer and region, normalized. They link the vintages of a wine.
+    # The version of the matcher that has given the wine its listings.
+    matched_version = models.IntegerField(db_default=0, editable=False)
+    # The vintages and sizes of one wine share it. NULL until `describe()` has looked for them.
+    family_id = models.UUIDField(null=True, editable=False)
+    # Remove after 0.3.0: 0.2.0 finds the vintages of a wine by its names, with and without producer and region.
     names = models.GeneratedField(
         expression=Func(F("name"), F("producer"), F("region"), function="pricing_wine_names"),
         output_field=ArrayField(models.TextField()),
@@ -249,6 +253,7 @@ class Wine(models.Model):
             models.Index(name="pricing_wine_by_lwin", fields=["lwin"], condition=~Q(lwin="")),
             models.Index(name="pricing_wine_by_vintage", fields=["vintage"]),
             models.Index(name="pricing_wine_by_keys_version", fields=["keys_version"]),
+            models.Index(name="pricing_wine_by_family", fields=["family_id"]),
             models.Index(name="pricing_wine_merged", fields=["merged_into"], condition=Q(merged_into__isnull=False)),
         )
         constraints = (
@@ -281,6 +286,11 @@ class Wine(models.Model):
     @property
     def vintage_note(self) -> str:
         return "" if self.vintage_label else labels.VINTAGE_NOT_STATED
+
+    @property
+    def family_byline(self) -> str:
+        """Returns the `byline` of all its vintages together."""
+        return " · ".join(filter(None, (missing_producer(self.name, self.producer), self.origin)))
 
     @property
     def credit(self) -> str:

@@ -8,18 +8,21 @@ from pricing.models.fields import terms_field
 
 
 class Correction(models.Model):
-    """A merge of two wines, or the move of a listing to another wine, with what is needed to undo it."""
+    """A merge of two wines, the move of a listing or a change of families, with what is needed to undo it."""
 
     class Kind(models.TextChoices):
         MERGE = "merge", "Merged"
         MOVE = "move", "Moved a listing"
         SPLIT = "split", "Moved a listing to a new wine"
+        JOIN = "join", "Joined vintages and sizes"
+        PART = "part", "Separated vintages and sizes"
 
     kind = models.CharField(max_length=5, choices=Kind)
     source = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="+")
     target = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, related_name="+")
     summary = models.TextField()
     moved = models.JSONField(default=dict, help_text="The rows that were moved from the source to the target.")
+    is_automatic = models.BooleanField("made by an upgrade", default=False, db_default=False)
     created_at = models.DateTimeField()
     undone_at = models.DateTimeField(null=True)
 

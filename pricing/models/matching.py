@@ -37,10 +37,14 @@ class WineKey(models.Model):
 
 
 class LikelyDuplicate(models.Model):
-    """A new wine that may be the same as an older one. The matcher was not sure, so both have their own prices."""
+    """A new wine that may be the same as an older one. The matcher was not sure, so both have their own prices.
+
+    The page of each shows the other. Operators are asked about the pair unless it `is_remote`.
+    """
 
     wine = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="+", db_index=False)
     other = models.ForeignKey("pricing.Wine", on_delete=models.CASCADE, related_name="+")
+    is_remote = models.BooleanField(db_default=False, help_text="One name has words that the other lacks.")
     created_at = models.DateTimeField(db_default=Now())
     dismissed_at = models.DateTimeField(null=True, help_text="When an operator decided that they are different wines.")
 

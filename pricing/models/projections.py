@@ -12,6 +12,8 @@ from django.db.models.functions import Now
 
 from pricing.models.fields import PRICE_DECIMALS, PRICE_DIGITS, OptionalAmount, native_price_field, terms_field
 
+MAX_SHOPS = 99  # more make no difference to the rank of a wine
+
 
 def price_field() -> OptionalAmount:
     return models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS, null=True)
@@ -37,7 +39,12 @@ class WineDocument(models.Model):
     words = SearchVectorField(help_text="Search terms by weight: A name and vintage, B producer, C region and country.")
     place = models.TextField(db_collation="C", unique=True, help_text="The sort key: name, vintage, size and ID.")
     vintage = models.PositiveSmallIntegerField(null=True)
+    size_ml = models.PositiveIntegerField(db_default=750)
     colour = models.CharField(max_length=10)
+    family_id = models.UUIDField(null=True)
+    rank = models.PositiveSmallIntegerField(
+        db_default=2 * MAX_SHOPS, help_text="The sort key: the more shops sell the family, the lower. 75 cl is first."
+    )
     offers = models.PositiveIntegerField(default=0)
     best_usd = price_field()
     price_band = models.PositiveSmallIntegerField(
@@ -49,6 +56,8 @@ class WineDocument(models.Model):
             GinIndex(name="pricing_document_words", fields=["words"], fastupdate=False),
             models.Index(name="pricing_document_vintage", fields=["vintage", "place"]),
             models.Index(name="pricing_document_price", fields=["price_band"]),
+            models.Index(name="pricing_document_rank", fields=["rank", "place"]),
+            models.Index(name="pricing_document_family", fields=["family_id"]),
         )
         constraints = (
             models.CheckConstraint(

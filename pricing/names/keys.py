@@ -9,12 +9,16 @@ from typing import NamedTuple
 from pricing.names.vocabulary import DATA, WordKind, read_terms, spell, spell_words
 from pricing.names.wine_names import WineName
 
-# Raise it when the same name gets other keys. Changes of the data files count by themselves.
-RULES = 1
+# Raise it when the same name gets other keys, or another wine. Changes of the data files count by themselves.
+RULES = 2
 PREFIX = 4  # letters of each word, so that most misspellings have the same key
 MAX_WORDS = 4  # of a name that is also found without one of them
 # How many wines of one key are compared. The largest producers have about a hundred wines a year.
-MAX_SAME, MAX_WITHOUT_PRODUCER, MAX_RELATED, MAX_FAMILY = 100, 5, 2, 1
+MAX_SAME = 100
+MAX_WITHOUT_PRODUCER = 5
+MAX_RELATED = 2
+MAX_FAMILY = 20
+ANY_BOTTLING = "family"
 # They are words in some names, and left out in others.
 _GIVEN_NAMES = frozenset(spell(name) for name, term in read_terms() if term.kind is WordKind.GIVEN_NAME)
 
@@ -28,16 +32,28 @@ class Keys(NamedTuple):
 
 def make_keys(name: WineName, *, year: int | None, size_ml: int, gtin: str, lwin: str) -> Keys:
     """Returns keys for the same wine, for names with one word more or less, and for other vintages and sizes."""
-    bottling, codes = f"{year} {size_ml}", filter(None, (gtin, lwin))
     stems = _stems(name.words | name.producer) or _stems(spell_words(" ".join(name.places)))
     # The other side may leave out the producer, or name the estate's owner instead.
-    parts = filter(None, map(_stems, (name.words, name.words - name.common, name.own_words - name.common)))
+    parts = {_stems(words) for words in (name.words, name.words - name.common, name.own_words - name.common)}
+    parts -= {stems, ()}
     shorter = [stems[:at] + stems[at + 1 :] for at in range(len(stems))] if 1 < len(stems) <= MAX_WORDS else []
-    same = {_hash(bottling, *each): MAX_WITHOUT_PRODUCER for each in set(parts) - {stems}}
-    same |= {_hash(bottling, *stems): MAX_SAME, **{_hash(bottling, "code", code): MAX_SAME for code in codes}}
-    same[_hash("family", *stems, *sorted(name.places | name.grapes | name.tiers), name.colour)] = MAX_FAMILY
-    sought = {_hash(bottling, *each): MAX_RELATED for each in (*shorter, ("and one more", *stems))} | same
-    return Keys(frozenset({*same, *(_hash(bottling, "and one more", *each) for each in shorter)}), sought)
+    bottling = f"{year} {size_ml}"
+
+    same = {_hash(bottling, *part): MAX_WITHOUT_PRODUCER for part in parts}
+    same[_hash(bottling, *stems)] = MAX_SAME
+    same |= {_hash(bottling, "code", code): MAX_SAME for code in (gtin, lwin) if code}
+
+    family = {_hash(ANY_BOTTLING, *part): MAX_WITHOUT_PRODUCER for part in parts}
+    family[_hash(ANY_BOTTLING, *stems)] = MAX_FAMILY
+    # A large producer has more wines under that key than are compared.
+    details = sorted(name.places | name.grapes | name.tiers)
+    family[_hash(ANY_BOTTLING, *stems, *details, name.colour)] = MAX_WITHOUT_PRODUCER
+    if lwin:
+        family[_hash(ANY_BOTTLING, "code", lwin)] = MAX_WITHOUT_PRODUCER
+
+    related = {_hash(bottling, *words): MAX_RELATED for words in (*shorter, ("and one more", *stems))}
+    as_longer_name = {_hash(bottling, "and one more", *words) for words in shorter}
+    return Keys(stored=frozenset({*same, *family, *as_longer_name}), sought=related | family | same)
 
 
 def _stems(words: Iterable[str]) -> tuple[str, ...]:

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Literal, NamedTuple, Protocol
+from uuid import UUID
 
 from pricing import labels
 from pricing.names.bottle_sizes import BOTTLE_ML, find_packing_words
@@ -97,6 +98,7 @@ class KnownWine:
     vintage_unknown: bool
     size_ml: int
     is_retired: bool = False
+    family_id: UUID | None = None
     descriptions: list[Description] = field(default_factory=list)
     prices: dict[str, list[float]] = field(default_factory=dict)
     shop_names: dict[str, WineName] = field(default_factory=dict)
@@ -115,19 +117,20 @@ class SoughtWine:
     has_size: bool = True
     prices: dict[str, float] = field(default_factory=dict)
     is_untaxed: bool = False
+    price_leeway: float = 1  # multiplies how far apart prices may be
 
 
 @dataclass(frozen=True, slots=True)
 class FoundWine:
     """The wine of a product, if it is certain. Otherwise the wines that it may be, the most likely first.
 
-    `family` is the same wine in another vintage or size.
+    `related` wines have a word more or less, such as a village or a second wine's name.
     """
 
     wine: KnownWine | None = None
     by: MatchedBy = MatchedBy.NAME
     doubtful: tuple[KnownWine, ...] = ()
-    family: KnownWine | None = None
+    related: tuple[KnownWine, ...] = ()
 
 
 def describe_listing(listed: ListingDetails, *, shop: str, default_size_ml: int | None) -> Description:
@@ -162,29 +165,45 @@ def find_mismatch(listed: ListingDetails, wine: Bottling) -> str | None:
 
 
 def find_wine(product: SoughtWine, candidates: Iterable[KnownWine]) -> FoundWine:
-    """Chooses among the wines that share a key with the product. If two fit equally well, neither is certain.
-
-    But wines with the product's very name were kept apart only by their prices, so the nearest price decides.
-    """
-    rated: list[tuple[_Rating, KnownWine]] = []
-    family = None
-    for wine in candidates:
-        if _is_same_bottling(product.description, wine):
-            rated.append((_rate(product, wine), wine))
-        elif family is None and not wine.is_retired and _is_same_family(product, wine):
-            family = wine
-    rated.sort(key=lambda each: each[0], reverse=True)
-    if rated and (best := rated[0][0]).likeness >= Likeness.LIKELY:
-        first, *others = tied = [wine for rating, wine in rated if rating == best]
-        are_namesakes = best.likeness is Likeness.SAME and all(each.facts == first.facts for each in others)
-        if not others or (are_namesakes and best.has_near_price):
-            nearest = min(tied, key=lambda wine: _price_factor(product, wine.prices) or math.inf) if others else first
-            return FoundWine(nearest, best.code or MatchedBy.NAME)
-    doubtful = (wine for rating, wine in rated if rating.likeness >= Likeness.DOUBTFUL and rating.is_listed)
-    return FoundWine(doubtful=tuple(doubtful), family=family)
+    """Chooses among the wines that share a key with the product, and have its vintage and size."""
+    wines = keep_colours_apart(product, list(candidates))
+    return choose_wine(product, (wine for wine in wines if is_same_bottling(product.description, wine)))
 
 
-def fits_several_colours(product: SoughtWine, wines: Iterable[KnownWine]) -> bool:
+def choose_wine(product: SoughtWine, wines: Iterable[KnownWine]) -> FoundWine:
+    """Chooses by names, codes and prices. If two wines fit equally well, neither is certain."""
+    ratings = {wine: _rate(product, wine) for wine in wines}
+    ranked = sorted(ratings, key=ratings.__getitem__, reverse=True)
+    if ranked and (best := ratings[ranked[0]]).likeness >= Likeness.LIKELY:
+        tied = [wine for wine in ranked if ratings[wine] == best]
+        if chosen := _break_tie(product, tied, best):
+            return FoundWine(chosen, best.code or MatchedBy.NAME)
+    listed = [wine for wine in ranked if not wine.is_retired]
+    return FoundWine(
+        doubtful=tuple(wine for wine in listed if ratings[wine].likeness >= Likeness.DOUBTFUL),
+        related=tuple(wine for wine in listed if ratings[wine].likeness is Likeness.RELATED),
+    )
+
+
+def _break_tie(product: SoughtWine, tied: list[KnownWine], rating: _Rating) -> KnownWine | None:
+    """Wines with the product's very name were kept apart only by their prices, so the nearest price decides."""
+    first, *others = tied
+    if not others:
+        return first
+    are_namesakes = rating.likeness is Likeness.SAME and all(other.facts == first.facts for other in others)
+    if not (are_namesakes and rating.has_near_price):
+        return None
+    return min(tied, key=lambda wine: _price_factor(product, wine.prices) or math.inf)
+
+
+def keep_colours_apart(product: SoughtWine, wines: list[KnownWine]) -> list[KnownWine]:
+    """A title without a colour joins none of several colours, in whichever vintages we know them."""
+    if _fits_several_colours(product, wines):
+        return [wine for wine in wines if not wine.facts.colour]
+    return wines
+
+
+def _fits_several_colours(product: SoughtWine, wines: Iterable[KnownWine]) -> bool:
     """Returns whether a product has no colour, and would be one or another of these wines if it had theirs."""
     name = product.description.name
     if name.colour or name.style:
@@ -238,7 +257,7 @@ def doubt_price(product: SoughtWine, terms: Terms, wine: KnownWine) -> str | Non
     return labels.BOX_PRICE_UNCLEAR if terms.gift_box else None
 
 
-def _is_same_bottling(description: Description, wine: KnownWine) -> bool:
+def is_same_bottling(description: Description, wine: KnownWine) -> bool:
     """Compares size and vintage. Shops leave out “NV” for sparkling and fortified wines, and the year for others."""
     if description.size_ml != wine.size_ml or (description.vintage and description.vintage.year) != wine.vintage:
         return False
@@ -274,7 +293,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
     factor = _price_factor(product, wine.prices)
     if likeness is Likeness.RELATED and factor and factor <= MAX_PRICE_FACTOR_OF_RELATED:
         likeness = Likeness.DOUBTFUL
-    elif factor and factor > _max_price_factor(product, likeness, has_code=bool(code)):
+    elif factor and factor > product.price_leeway * _max_price_factor(product, likeness, has_code=bool(code)):
         likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
     if _has_other_name_in_shop(product, wine):
         likeness = Likeness.DOUBTFUL if max(found) is Likeness.SAME else Likeness.DIFFERENT
@@ -303,12 +322,6 @@ def _max_price_factor(product: SoughtWine, likeness: Likeness, *, has_code: bool
     name = product.description.name
     has_one_word = len((name.words | name.producer) - name.common) < 2
     return MAX_PRICE_FACTOR_OF_ONE_WORD if has_one_word and not has_code else math.inf
-
-
-def _is_same_family(product: SoughtWine, wine: KnownWine) -> bool:
-    name = product.description.name
-    is_same = any(compare(name, each.name) is Likeness.SAME for each in reversed(wine.descriptions))
-    return is_same and not any(contradict(name, each.name) for each in wine.descriptions)
 
 
 def _shared_code(described: Description, wine: KnownWine) -> MatchedBy | Literal[""]:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from decimal import Decimal
 from itertools import combinations
 from typing import Any, NamedTuple
+from uuid import UUID
 
 from jobs.lib.database import fetch_tuples
 from pricing.search.keywords import SearchTerm, TermRole, required
@@ -15,6 +16,7 @@ MAX_FREQUENCY = 1_000  # words that more wines have count as equally common
 NAMING = {TermRole.OWN, TermRole.ORIGIN, TermRole.CODE}
 RAREST_TERMS = 3  # of those that name a wine; a result has at least one of them
 MAX_CANDIDATES = 400  # for each combination of those
+MAX_RESULTS = 200  # many of them are vintages of one wine
 MIN_SHARE = 0.5  # of the best result's score
 # A vintage counts as much as a word that about 70 wines have, however many wines are from that year.
 FIXED_WEIGHTS = {TermRole.VINTAGE: 4.0, TermRole.SIZE: 2.0, TermRole.TYPE: 2.0, TermRole.DETAIL: 2.0}
@@ -27,29 +29,28 @@ FROM unnest(%s::text[]) WITH ORDINALITY AS terms (term, number) ORDER BY number
 SCORE_WINES = """
 WITH candidates AS (
     SELECT DISTINCT ON (wine_id) found.* FROM unnest(%(seeds)s::text[]) AS seed, LATERAL (
-        SELECT wine_id, place, vintage, best_usd, words FROM pricing_winedocument
+        SELECT wine_id, family_id, place, rank, vintage, best_usd, words FROM pricing_winedocument
         WHERE words @@ seed::tsquery {conditions} LIMIT %(candidates)s
     ) AS found
 ),
 terms AS MATERIALIZED (
     SELECT term::tsquery, weight FROM unnest(%(terms)s::text[], %(weights)s::numeric[]) AS given (term, weight)
 )
-SELECT wine_id, place, vintage, best_usd, (SELECT sum(weight) FROM terms WHERE words @@ term) AS score FROM candidates
-ORDER BY score DESC, best_usd IS NULL, strpos(place, chr(9)), place LIMIT %(limit)s
+SELECT wine_id, family_id, place, vintage, best_usd, (SELECT sum(weight) FROM terms WHERE words @@ term) AS score
+FROM candidates ORDER BY score DESC, best_usd IS NULL, strpos(place, chr(9)), rank, place LIMIT %(limit)s
 """
 
 
 class CloseWine(NamedTuple):
     wine_id: str
+    family_id: UUID | None
     place: str
     vintage: int | None
     best_usd: Decimal | None
     score: Decimal
 
 
-def find_closest(
-    terms: Sequence[SearchTerm], conditions: Sequence[str], values: dict[str, Any], *, limit: int
-) -> list[CloseWine]:
+def find_closest(terms: Sequence[SearchTerm], conditions: Sequence[str], values: dict[str, Any]) -> list[CloseWine]:
     """Returns the best partial matches that meet the SQL conditions, the best first: up to 2 queries.
 
     A vintage, size or colour alone makes no match.
@@ -70,11 +71,20 @@ def find_closest(
         "terms": [term.query() for term in weights],
         "weights": list(weights.values()),
         "candidates": MAX_CANDIDATES,
-        "limit": limit,
+        "limit": MAX_RESULTS,
     }
     statement = SCORE_WINES.format(conditions="".join(f" AND {condition}" for condition in conditions))
     found = [CloseWine(*row) for row in fetch_tuples(statement, values)]
     return [wine for wine in found if wine.score >= MIN_SHARE * float(found[0].score)]
+
+
+def one_per_family(wines: Sequence[CloseWine], *, besides: Collection[str]) -> list[CloseWine]:
+    """Returns the first wine of each family, except of those of the wines with the IDs `besides`."""
+    shown = {wine.family_id or wine.wine_id for wine in wines if wine.wine_id in besides}
+    first: dict[UUID | str, CloseWine] = {}
+    for wine in wines:
+        first.setdefault(wine.family_id or wine.wine_id, wine)
+    return [wine for family, wine in first.items() if family not in shown]
 
 
 def _seeds(rarest: list[SearchTerm], counts: dict[SearchTerm, int], vintages: list[SearchTerm]) -> list[str]:

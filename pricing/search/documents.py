@@ -6,9 +6,11 @@ import re
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import NamedTuple
+from uuid import UUID
 
 from pricing import text
 from pricing.names import vocabulary
+from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.vocabulary import COLOURS, PLACES, Place, WordKind
 from pricing.search.keywords import (
     NAME_MARK,
@@ -23,7 +25,7 @@ from pricing.search.keywords import (
 )
 
 # Every document has this tag. Raise the number when documents change, and the old ones are rebuilt.
-VERSION_TAG = f"{TAG_MARK * 3}2"
+VERSION_TAG = f"{TAG_MARK * 3}3"
 MAX_ALIASES = 200  # a tsvector holds at most 1 MB
 MAX_NAME_LENGTH = 120  # in the sort key, since an index entry holds at most 2,700 bytes
 LWIN_NO_VINTAGE = 1000
@@ -47,6 +49,7 @@ class WineFacts(NamedTuple):
     region: str
     gtin: str
     lwin: str
+    family_id: UUID | None = None
 
 
 class AliasFacts(NamedTuple):
@@ -93,10 +96,11 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts]) -> tuple[str, frozense
 
 
 def sort_key(wine: WineFacts) -> str:
-    """Returns a unique key that sorts wines by name, newest vintage and size when it is compared by bytes."""
+    """Returns a unique key that sorts wines by name, newest vintage and size, 75 cl first. It is compared by bytes."""
     normalized = " ".join(text.fold(wine.name)[:MAX_NAME_LENGTH].split())
     age = 9999 - wine.vintage if wine.vintage else 0
-    return f"{normalized}\t{age:04d}\t{wine.size_ml:05d}\t{wine.id}"
+    size = 0 if wine.size_ml == BOTTLE_ML else wine.size_ml
+    return f"{normalized}\t{age:04d}\t{size:05d}\t{wine.id}"
 
 
 @lru_cache(maxsize=2_000)

@@ -19,7 +19,7 @@ from pricing.currencies.exchange_rates import latest_rates
 from pricing.events import WINE_DESCRIBED
 from pricing.models import IN_CATALOGUE, Wine, WineAlias, WineDocument
 from pricing.offers.store import SHOP_OFFERS
-from pricing.search import documents, spelling
+from pricing.search import documents, ranks, spelling
 from pricing.search.documents import AliasFacts, WineFacts
 
 WINES_PER_TRANSACTION = 1_000
@@ -34,12 +34,16 @@ CURRENT_OFFERS = f"""LATERAL (
     WHERE offer.wine_id = given.wine_id AND withdrawn_at IS NULL
 ) current"""  # noqa: S608  (constants)
 UPSERT_DOCUMENTS = f"""
-INSERT INTO pricing_winedocument (wine_id, words, place, vintage, colour, offers, best_usd, price_band)
-SELECT wine_id, words::tsvector, place, vintage, colour, offers, best_usd, pricing_price_band(best_usd)
+INSERT INTO pricing_winedocument (wine_id, words, place, vintage, size_ml, colour, family_id, offers, best_usd,
+                                  price_band, rank)
+SELECT wine_id, words::tsvector, place, vintage, size_ml, colour, family_id, offers, best_usd,
+       pricing_price_band(best_usd), {ranks.FIRST_RANK}
 FROM jsonb_to_recordset(%(documents)s::jsonb) AS given (
-    wine_id text, words text, place text, vintage smallint, colour text), {CURRENT_OFFERS}
+    wine_id text, words text, place text, vintage smallint, size_ml integer, colour text, family_id uuid
+), {CURRENT_OFFERS}
 ON CONFLICT (wine_id) DO UPDATE SET words = excluded.words, place = excluded.place, vintage = excluded.vintage,
-    colour = excluded.colour, offers = excluded.offers, best_usd = excluded.best_usd, price_band = excluded.price_band
+    size_ml = excluded.size_ml, colour = excluded.colour, family_id = excluded.family_id, offers = excluded.offers,
+    best_usd = excluded.best_usd, price_band = excluded.price_band, rank = excluded.rank
 """  # noqa: S608
 FIND_NEW_WORDS = """
 SELECT given FROM unnest(%s::text[]) AS given WHERE (SELECT true FROM pricing_searchword WHERE word = given) IS NULL
@@ -50,7 +54,7 @@ INSERT INTO pricing_searchword (word, parts)
 SELECT word, parts FROM jsonb_to_recordset(%s::jsonb) AS w (word text, parts text[]) ORDER BY word
 ON CONFLICT (word) DO NOTHING
 """
-# Returns the wines that have a document.
+# Returns the wines that have a document, each with whether its number of offers has changed.
 UPDATE_OFFERS = f"""
 WITH current AS (
     SELECT wine_id AS id, offers, best_usd FROM unnest(%(wines)s::text[]) AS given (wine_id), {CURRENT_OFFERS}
@@ -59,7 +63,7 @@ updated AS (
     UPDATE pricing_winedocument d SET offers = current.offers, best_usd = current.best_usd FROM current
     WHERE d.wine_id = current.id AND (d.offers, d.best_usd) IS DISTINCT FROM (current.offers, current.best_usd)
 )
-SELECT wine_id FROM pricing_winedocument WHERE wine_id IN (SELECT id FROM current)
+SELECT wine_id, d.offers <> current.offers FROM current JOIN pricing_winedocument d ON d.wine_id = current.id
 """  # noqa: S608
 FIND_CONVERTED = """
 SELECT DISTINCT wine_id FROM pricing_anyoffer offer WHERE native_currency <> '' AND withdrawn_at IS NULL ORDER BY 1
@@ -79,8 +83,10 @@ def index(messages: Sequence[Message]) -> None:
     with pipelined(), by_index():
         run(LOCK_FOR_UPDATE, [])
         existing = run(UPDATE_OFFERS, {"wines": sorted(wine_ids - described), "dollars": dollars})
-    if to_index := wine_ids - {wine_id for (wine_id,) in existing.fetchall()}:
-        _index_documents(to_index)
+    has_other_shops: dict[str, bool] = dict(existing.fetchall())
+    to_index = wine_ids - has_other_shops.keys()
+    _index_documents(to_index)
+    ranks.update([*to_index, *(wine_id for wine_id, is_changed in has_other_shops.items() if is_changed)])
 
 
 def _dollar_values() -> str:
@@ -101,6 +107,7 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
         with transaction.atomic():
             execute(LOCK_FOR_REBUILD)
             count += _index_documents(batch)
+            ranks.update(batch)
         if progress:
             progress(start + len(batch), len(wines))
     if wine_ids is None:
@@ -111,19 +118,25 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
 
 
 def update_outdated(job: Run) -> None:
-    """Rebuilds the documents of another VERSION_TAG, and converts prices by the latest rates. A scheduled job."""
+    """Rebuilds the documents of another VERSION_TAG, converts prices by the latest rates, and mends ranks. A job."""
     wine_ids = [wine_id for (wine_id,) in fetch_tuples(FIND_OUTDATED, [documents.VERSION_TAG])]
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         batch = wine_ids[start : start + WINES_PER_TRANSACTION]
         with job.fenced():
             execute(LOCK_FOR_REBUILD)
             _index_documents(batch)
+            ranks.update(batch)
         job.progress(start + len(batch), len(wine_ids))
     wine_ids, dollars = [wine_id for (wine_id,) in fetch_tuples(FIND_CONVERTED)], _dollar_values()
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         with job.fenced():
             execute(LOCK_FOR_REBUILD)
             execute(UPDATE_OFFERS, {"wines": wine_ids[start : start + WINES_PER_TRANSACTION], "dollars": dollars})
+    wine_ids = ranks.find_uneven()
+    for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
+        with job.fenced():
+            execute(LOCK_FOR_REBUILD)
+            ranks.update(wine_ids[start : start + WINES_PER_TRANSACTION])
 
 
 def _index_documents(wine_ids: Iterable[str]) -> int:
@@ -140,9 +153,16 @@ def _index_documents(wine_ids: Iterable[str]) -> int:
     built, words = [], set[str]()
     for wine in wines:
         vector, of_wine = documents.build(wine, aliases[wine.id])
-        place = documents.sort_key(wine)
         built.append(
-            {"wine_id": wine.id, "words": vector, "place": place, "vintage": wine.vintage, "colour": wine.colour}
+            {
+                "wine_id": wine.id,
+                "words": vector,
+                "place": documents.sort_key(wine),
+                "vintage": wine.vintage,
+                "size_ml": wine.size_ml,
+                "colour": wine.colour,
+                "family_id": wine.family_id and str(wine.family_id),
+            }
         )
         words |= of_wine
     execute(UPSERT_DOCUMENTS, {"documents": dumps(built), "dollars": _dollar_values()})

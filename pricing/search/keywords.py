@@ -21,6 +21,7 @@ MAX_SEARCH_LENGTH = 500
 MAX_TERMS = 24
 NAME_MARK, TAG_MARK = "=", "#"  # no word can contain them
 NICKNAMES = {"claret": ("red", "Bordeaux"), "bubbly": ("sparkling",), "fizz": ("sparkling",)}
+NARROWER_THAN_MEANING = {("orange", "wine")}  # it is matched as white, but few white wines are orange
 SHOPPING_WORDS = {"buy", "best", "good", "cheap", "price", "for"}
 _VINTAGE = re.compile(r"1[89][0-9]{2}|20[0-9]{2}|nv")
 _MEASURE = re.compile(
@@ -130,6 +131,8 @@ def _read_phrase(words: tuple[str, ...], meaning: vocabulary.Term | None) -> Sea
     word, spelled = words[0], vocabulary.spell(words[0])
     if len(words) == 1 and spelled in NICKNAMES:
         return SearchTerm(words, TermRole.TYPE, tuple(map(tag, NICKNAMES[spelled])))
+    if words in NARROWER_THAN_MEANING:
+        return SearchTerm(words[:1], TermRole.TYPE, meaning=meaning)
     if meaning:
         role = ROLES.get(meaning.kind, TermRole.DETAIL)
         # “Mont” may begin Montrose, but “Port” does not begin Portugal. Whole words are also found faster.
@@ -209,8 +212,11 @@ def query(terms: Sequence[SearchTerm], *, weights: str = "") -> str:
 def rank_queries(terms: Sequence[SearchTerm]) -> list[str]:
     """Returns tsqueries from the best results to all: a title, words of the name, their beginnings, any match."""
     found = query(terms)
-    in_name = (" & ".join(term.name_query(whole=whole) for term in terms) for whole in (True, False))
-    return list(dict.fromkeys((f"'{title_tag(terms)}' & {found}", *in_name, found)))
+    in_name = [" & ".join(term.name_query(whole=whole) for term in terms) for whole in (True, False)]
+    # A grape or place is no title: “Spätburgunder” would find the wines called “Pinot Nero” first.
+    is_kind = all(term.role in {TermRole.ORIGIN, TermRole.TYPE} for term in terms)
+    as_title = [] if is_kind else [f"'{title_tag(terms)}' & {found}"]
+    return list(dict.fromkeys((*as_title, *in_name, found)))
 
 
 def _all(lexemes: Iterable[str], flags: str) -> str:

@@ -10,10 +10,12 @@ from django.utils.cache import patch_cache_control
 from django.views.decorators.http import require_safe
 
 from pricing.currencies.display_currency import shown_currency
+from pricing.family_lists import list_families
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size
+from pricing.names.display_names import missing_producer
 from pricing.search.query import suggest
-from pricing.selectors import ListedWine, list_wines
+from pricing.selectors import ListedWine
 from security import rate_limits
 
 MIN_LENGTH = 2
@@ -27,8 +29,8 @@ def suggestions(request: HttpRequest) -> JsonResponse:
         return JsonResponse({"wines": []})
     if not rate_limits.consume(request, action="suggestions", key="", rates={"suggestions": settings.SUGGESTION_RATE}):
         return JsonResponse({"wines": []}, status=429)
-    wine_ids = suggest(text)
-    listed = list_wines(wine_ids, now=timezone.now()) if wine_ids else []
+    results = suggest(text)
+    listed = list_families(results.wine_ids, is_narrow=results.is_narrow, now=timezone.now())
     response = JsonResponse({"wines": [_describe(row) for row in listed]})
     patch_cache_control(response, private=True, max_age=CACHE_SECONDS)
     return response
@@ -38,9 +40,15 @@ def _describe(row: ListedWine) -> dict[str, str]:
     wine = row.wine
     size = "" if wine.size_ml == BOTTLE_ML else format_size(wine.size_ml)
     terms = row.best.terms_label if row.best else ""
+    price = format_money(row.best.price, shown_currency()) if row.best else ""
+    if row.stands_for_all:
+        name, about = wine.name, (missing_producer(wine.name, wine.producer), row.vintages)
+        price = price and f"from {price}"
+    else:
+        name, about = wine.full_name, (wine.credit or wine.origin, "")
     return {
         "url": reverse("wine", args=[wine.pk]),
-        "name": wine.full_name,
-        "about": " · ".join(filter(None, (wine.credit or wine.origin, size, terms))),
-        "price": format_money(row.best.price, shown_currency()) if row.best else "",
+        "name": name,
+        "about": " · ".join(filter(None, (*about, size, terms))),
+        "price": price,
     }

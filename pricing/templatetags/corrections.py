@@ -5,7 +5,9 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from pricing.corrections.selectors import standing_corrections
+from pricing.listings.shop_titles import ShopTitles
 from pricing.models import Correction, Listing
+from pricing.offers.selectors import CurrentOffer
 
 register = template.Library()
 
@@ -14,6 +16,11 @@ register = template.Library()
 def last_correction(wine_id: str) -> Correction | None:
     """Returns the wine's latest correction that is not undone: 1 query."""
     return standing_corrections([wine_id]).first()
+
+
+@register.filter
+def title_of(titles: ShopTitles, offer: CurrentOffer) -> str:
+    return titles.get((offer.wine_id, offer.key), "")
 
 
 @register.filter

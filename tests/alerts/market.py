@@ -19,7 +19,14 @@ from tests.pages.html import Page
 from tests.pricing.observed import load_rates
 
 CURRENCIES = {"DE": "EUR", "FR": "EUR", "GB": "GBP", "US": "USD", "CH": "CHF", "JP": "JPY"}
-SUBSCRIPTIONS = ("price-history", "analytics-rollup", "search-index", "alert-matching", "notification-delivery")
+SUBSCRIPTIONS = (
+    "price-history",
+    "analytics-rollup",
+    "search-index",
+    "vintage-alerts",
+    "alert-matching",
+    "notification-delivery",
+)
 _seconds = count()
 
 

@@ -1,19 +1,16 @@
 """Which offers count for a person: by their terms, by where the shop delivers, and by the vintage."""
 
 from decimal import Decimal
-from types import SimpleNamespace
 
 import pytest
-from django.db import transaction
 from django.test import Client
 from django.urls import reverse
 
 from alerts.models import Alert
-from alerts.scheduled_jobs import follow_renamed_wines
 from pricing.models import Wine
 from pricing.terms import Basis, Terms
 from tests.alerts.market import ask, emails, page, plain, sell, sell_out, set_rates, shop, subjects
-from tests.cast import person, wine
+from tests.cast import described, person, wine
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -200,9 +197,9 @@ def test_alerts_follow_their_owner_to_another_country():
 
 
 def tignanello(vintage, **fields):
-    return wine(
-        f"t{vintage}{len(fields)}", **{"name": "Tignanello", "producer": "Antinori", "vintage": vintage} | fields
-    )
+    facts = {"name": "Tignanello", "producer": "Antinori", "vintage": vintage} | fields
+    described(one := wine(f"t{vintage}{len(fields)}", **facts))
+    return one
 
 
 def test_an_alert_for_any_vintage_fires_for_one_that_appears_later():
@@ -248,7 +245,7 @@ def test_a_low_of_any_vintage_is_below_those_of_all_of_them():
 def test_an_alert_for_any_vintage_follows_a_new_name():
     ask("150", of=tignanello(2021), any_vintage=True)
     Wine.objects.update(name="Tignanello Toscana")
-    follow_renamed_wines(SimpleNamespace(fenced=transaction.atomic))
+    described(*Wine.objects.all())
     assert subjects() == []
     sell("DE", "141.00", of=tignanello(2022, name="Tignanello Toscana"))
     assert len(emails()) == 1

@@ -73,7 +73,7 @@ def test_the_other_wine_is_found_by_its_address_and_merged_into_this_one(operato
 @pytest.mark.parametrize("choice", [{"to": B}, {"new": "1"}])
 def test_an_operator_moves_a_listing_out(operator, choice):
     sell("x", A, 35)
-    assert f"{MOVE}?shop=mch_x" in text(operator.get(f"/wines/{A}"))
+    assert f'href="{MOVE}"' in text(operator.get(f"/wines/{A}"))
     assert f'name="to" value="{B}"' in text(operator.get(MOVE, {"shop": "mch_x", "q": B}))
     listing = Listing.objects.get()
     assert "Moved “" in text(operator.post(MOVE, {"listing": listing.pk, **choice}, follow=True))

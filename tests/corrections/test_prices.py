@@ -10,7 +10,7 @@ from django.core.management import call_command
 from django.utils import timezone
 
 from jobs.testing import run_pending
-from pricing.corrections.services import CorrectionError
+from pricing.corrections.errors import CorrectionError
 from pricing.history import price_drops, removing
 from pricing.models import (
     Availability,

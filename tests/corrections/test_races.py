@@ -7,7 +7,7 @@ from threading import Event
 from django.db import connection
 
 from jobs.testing import run_pending
-from pricing.corrections.services import CorrectionError
+from pricing.corrections.errors import CorrectionError
 from tests.corrections.shops import (
     A,
     B,

@@ -52,6 +52,7 @@ from jobs.scheduler import store
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.runner import recover_expired_runs
 from jobs.worker.worker import drain
+from pricing.corrections import families
 from pricing.corrections import services as corrections
 from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body
@@ -201,6 +202,13 @@ def woken() -> Any:
     return list(Alert.objects.values_list("state")), asked
 
 
+def joined_vintages() -> None:
+    alert("160.00", vintage_name="ch montrose")
+    price("150.00", of=wine("2", name="Other", vintage=2015))
+    drain(["alert-matching"])
+    families.join(wine_id="wn_2", other_id="wn_4417", now=NOW)
+
+
 def queue_account_email() -> None:
     accounts.queue_email(
         to="alice@winecellar.example",
@@ -323,6 +331,7 @@ ROUTES = [
     route("channel-delivery", notified_channel, posted),
     route("digest-delivery", a_week, digests),
     route("alert-waking", an_unconfirmed_watcher, woken),
+    route("vintage-alerts", joined_vintages, woken),
     route("account-mail", queue_account_email, account_mails),
     route("catalogue-refresh", a_list_of_wines, offered, turns=True),
     route("picture-fetching", a_new_picture, picture_attempts),

@@ -12,7 +12,7 @@ from jobs.worker.worker import drain
 from pricing.models import Wine
 from pricing.names.display_names import with_producer
 from pricing.offers import services as offers
-from tests.cast import NOW, alert, merchant, price, wine
+from tests.cast import NOW, alert, described, merchant, price, wine
 from tests.cellars.cast import bottle
 from tests.pages.cellar import asked, offered, project, refresh_price_drops
 from tests.pages.html import Page, unindent
@@ -111,8 +111,9 @@ def test_other_vintages_have_one_producer_and_no_other_colour(stranger: Client, 
         "5": {"vintage": 2017, "name": "Hermitage", "producer": ""},
         "6": {"vintage": 2016, "name": "Hermitage"},
     }.items():
-        wine(number, **{"name": "Sorrel Hermitage", "producer": "Sorrel", **facts})
-    assert "Other vintages: 2019 2016 Not stated " in Page(html(stranger, "/wines/wn_1")).words
+        described(wine(number, **{"name": "Sorrel Hermitage", "producer": "Sorrel", "region": "", **facts}))
+    words = Page(html(stranger, "/wines/wn_1")).words.replace(" Out of stock", "")
+    assert "Other vintages 2019 2016 Not stated Offers" in words
     assert "Other vintages" not in html(stranger, "/wines/wn_5")
 
 

@@ -287,7 +287,7 @@ def test_an_empty_list_takes_two_queries(stranger: Client, django_assert_num_que
     [
         ("vintage=2016", ["wn_4417"]),
         ("vintage=1999", []),
-        ("colour=red", ["wn_2", "wn_4417"]),
+        ("colour=red", ["wn_4417", "wn_2"]),  # the one that shops sell comes first
         ("colour=white", []),
         ("region=saint-estephe", ["wn_4417"]),
         ("region=provence+france", ["wn_2"]),

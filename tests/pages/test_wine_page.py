@@ -13,7 +13,7 @@ from django.test import Client
 from django.utils import timezone
 
 from pricing.models import Merchant, Offer
-from tests.cast import alert, merchant, wine
+from tests.cast import alert, described, merchant, wine
 from tests.cellars.cast import bottle
 from tests.cellars.cast import cellar as cellar_of
 from tests.pages.cellar import asked, came_back, left, offered, project
@@ -50,17 +50,18 @@ def range_shown(page: Page) -> str:
 
 
 @pytest.mark.usefixtures("cellar")
-def test_the_page_begins_with_the_price_and_the_alert(stranger: Client) -> None:
+def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
     seen = words(stranger)
     order = [
         "Ch. Montrose 2016",
         "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
         "down 5% this week",
-        "Create alert",
-        "Offers 2 offers, price per bottle (75 cl)",
+        "Create an alert",
         "Price history",
         "Show as table",
+        "Offers 2 offers, price per bottle (75 cl)",
+        "Create alert",
         "My cellar Add to my cellar",
     ]
     places = [seen.find(part) for part in order]
@@ -77,7 +78,7 @@ def test_each_offer_links_to_the_wine_at_the_shop(stranger: Client) -> None:
     to_x, to_cave = "https://www.shop-x.example/montrose?year=2016&size=75", "https://cave.example"
     assert [link["href"] for link in links] == [to_x, to_x, to_cave]  # the best price, and the list of offers
     assert {link["rel"] for link in links} == {"nofollow noopener"}
-    assert [(row[0].split(" In stock")[0], row[-1]) for row in seen.table("Shop")] == [
+    assert [(row[0].split(" In stock")[0], row[-1]) for row in seen.table("Order")] == [
         ("Merchant X shop-x.example", "Go to shop : Merchant X"),
         ("La Cave du Pont cave.example", "Go to shop : La Cave du Pont"),
     ]
@@ -235,7 +236,7 @@ def test_a_price_in_another_currency_is_shown_beside_that_in_the_readers(strange
     type(offer).objects.update(native_price="1100.00", native_currency="EUR")
     load_rates(timezone.now().date().isoformat(), USD="1.20")
     assert "$1,320.00 €1,100.00 at Merchant X" in words(stranger)
-    assert page(stranger).table("Shop")[0][1].split() == ["≈", "$1,320.00", "€1,100.00"]
+    assert page(stranger).table("Order")[0][1].split() == ["≈", "$1,320.00", "€1,100.00"]
 
 
 @pytest.mark.django_db
@@ -271,20 +272,21 @@ def test_the_page_takes_a_fixed_number_of_queries(
     for number in range(40):
         asked("99.00", days=number + 0.5, by=merchant("083"), of=wine())
         alert(str(20 + number))
-    # The wine, its offers, their history, other vintages, the picture, its days, how often it is checked.
-    with django_assert_num_queries(7):
+    described(wine(), *(wine(str(year), vintage=year) for year in range(2000, 2010)))
+    # The wine, its offers, their titles and history, near names, other vintages and their offers, the picture, its
+    # days, how often it is checked.
+    with django_assert_num_queries(10):
         stranger.get(f"{MONTROSE}?target=100&merchant=mch_083")
-    with django_assert_num_queries(7):
+    with django_assert_num_queries(10):
         stranger.get(f"{MONTROSE}?range=all")
-    # The session, the person, their address, what is unread; their alerts and bottles.
-    with django_assert_num_queries(7 + 4 + 2):
+    # The session, the person, their address, what is unread; their alerts, bottles, diary and notes.
+    with django_assert_num_queries(10 + 4 + 4):
         as_alice.get(MONTROSE)
 
 
 @pytest.mark.usefixtures("cellar")
-def test_other_vintages_are_linked_the_newest_first(stranger: Client) -> None:
+def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client) -> None:
     for number, fields in {
-        "1": {"vintage": 2018},
         "2018": {"vintage": 2018},
         "2009": {"vintage": 2009},
         "nv": {"vintage": None},
@@ -293,8 +295,11 @@ def test_other_vintages_are_linked_the_newest_first(stranger: Client) -> None:
         "second": {"vintage": 2012, "name": "La Dame de Montrose"},
         "gone": {"vintage": 2013, "retired_at": timezone.now()},
     }.items():
-        wine(number, **fields)
-    assert "Other vintages: 2018 2018 2009 NV" in words(stranger)
+        described(wine(), wine(number, **fields))
+    offered("120.00", days=1, by=merchant(), of=wine("2009"))
+    offered("300.00", days=1, by=merchant(), of=wine("magnum"))
+    vintages = "Other vintages 2009 $120.00 2018 Out of stock NV Out of stock"
+    assert f"{vintages} Other sizes 2010 · 1.5 l $300.00 Offers" in words(stranger)
     links = [link["href"] for link in page(stranger).all("a")]
     assert "/wines/wn_2009" in links
     assert "Other vintages" not in words(stranger, "/wines/wn_magnum")
@@ -384,7 +389,7 @@ def test_a_wine_known_for_minutes_has_no_chart_and_no_low(stranger: Client) -> N
     project()
     seen = words(stranger)
     assert "Price history No changes yet. First price: " in seen
-    assert "Lowest price" not in seen.partition("Price history")[2]
+    assert "Lowest price" not in seen.partition("Price history")[2].partition("Offers")[0]
 
 
 @pytest.mark.usefixtures("cellar")

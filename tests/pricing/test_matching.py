@@ -11,7 +11,6 @@ from pricing.names.matching import (
     describe_facts,
     describe_listing,
     find_wine,
-    fits_several_colours,
     is_still_same_wine,
 )
 
@@ -219,8 +218,10 @@ def test_a_name_without_a_colour_is_neither_the_red_nor_the_white_wine():
         ("Rivetto Solenne 2020 | | Red", "Rivetto Solenne Bianco 2020", False),
     ],
 )
-def test_a_name_without_a_colour_fits_wines_that_differ_only_in_theirs(title, other, fits_several):
-    assert fits_several_colours(product(title), [wine("Rivetto Solenne Rosso 2020"), wine(other)]) is fits_several
+@pytest.mark.parametrize("year", ["2020", "2019"])
+def test_a_name_without_a_colour_joins_none_of_several_colours(title, other, fits_several, year):
+    red = wine("Rivetto Solenne Rosso 2020")
+    assert find(product(title), red, wine(other.replace("2020", year))).wine is (None if fits_several else red)
 
 
 def test_a_vague_name_does_not_join_two_wines():
@@ -290,12 +291,6 @@ def test_a_listing_without_a_size_is_a_standard_bottle_only_at_a_near_price():
     assert find(product("Château Lestage Darquier 2016 | | | 90", size_ml=None), known).wine
     assert find(product("Château Lestage Darquier 2016 | | | 45", size_ml=None), known).wine is None
     assert find(product("Château Lestage Darquier 2016 | | | 45"), known).wine
-
-
-def test_another_vintage_or_size_is_of_the_same_family():
-    known = wine("Château Lestage 2016")
-    assert find(product("CHATEAU LESTAGE 2018 Magnum"), known).family is known
-    assert find(product("Petit Lestage 2018"), known).family is None
 
 
 def test_a_field_beats_the_title():

@@ -14,22 +14,17 @@ from django.utils import timezone
 from jobs.lib.database import execute, fetch_value
 from jobs.scheduler.job import load_schedule
 from jobs.testing import run_pending
-from pricing.listings import wines
 from pricing.models import SearchWord, Wine, WineAlias, WineDocument
 from pricing.offers import services as offers_services
 from pricing.search import index as search_index
 from pricing.search import keywords, spelling
-from pricing.search.query import BY_MATCH, BY_NAME, BY_PRICE, Query, find
-from tests.cast import NOW, merchant, price, wine, with_app
+from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE
+from pricing.search.query import Query, find
+from tests.cast import NOW, described, merchant, price, wine, with_app
 from tests.pricing.observed import received
 from winecellar.accounts.models import User
 
 pytestmark = pytest.mark.django_db(transaction=True)
-
-
-def described(one: Wine) -> None:
-    with transaction.atomic():
-        wines.describe(wines=[one], now=NOW)
 
 
 def documents() -> list[tuple[str, int, str]]:
@@ -132,7 +127,7 @@ def test_adding_and_changing_a_wine_in_the_admin_publishes_events(admin_client: 
 def test_pages_continue_from_whole_names_to_prefixes_to_other_matches(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("pricing.search.query.PAGE_SIZE", 1)
+    monkeypatch.setattr("pricing.search.pages.PAGE_SIZE", 1)
     names = {"1": ("Mont", "Q"), "2": ("A Mont", "Q"), "3": ("Montrose", "Q"), "4": ("Talbot", "Mont")}
     for number, (name, producer) in names.items():
         described(wine(number, name=name, producer=producer, region="R"))
@@ -148,7 +143,7 @@ def test_pages_continue_from_whole_names_to_prefixes_to_other_matches(
 
 
 def test_pages_by_price_have_the_order_of_the_latest_prices(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("pricing.search.query.PAGE_SIZE", 1)
+    monkeypatch.setattr("pricing.search.pages.PAGE_SIZE", 1)
     for number, amount in {"1": "20.00", "2": "11.00", "3": "900.00", "4": "21.00"}.items():
         price(amount, of=wine(number))
     described(wine("5"))
@@ -194,7 +189,7 @@ def test_search_texts_never_become_operators() -> None:
 def test_pages_are_the_same_when_there_are_too_many_results_to_count(
     monkeypatch: pytest.MonkeyPatch, order: str, text: str
 ) -> None:
-    monkeypatch.setattr("pricing.search.query.PAGE_SIZE", 2)
+    monkeypatch.setattr("pricing.search.pages.PAGE_SIZE", 2)
     chance = random.Random(7)
     for number in range(40):
         name, producer = chance.choice([("Mont", "Q"), ("A Mont", "Q"), ("Montrose", "Q"), ("Talbot", "Mont")])
@@ -215,5 +210,5 @@ def test_pages_are_the_same_when_there_are_too_many_results_to_count(
     expected = pages()
     assert sum(map(len, expected)) == 40
     for max_count in (1, 3, 10):
-        monkeypatch.setattr("pricing.search.query.MAX_COUNT", max_count)
+        monkeypatch.setattr("pricing.search.pages.MAX_COUNT", max_count)
         assert pages() == expected

@@ -8,8 +8,9 @@ import pytest
 from pricing.currencies import display_currency
 from pricing.models import Wine, WineAlias
 from pricing.search import index as search_index
+from pricing.search.pages import BY_PRICE
 from pricing.search.price_limits import find_price_limit
-from pricing.search.query import BY_PRICE, Query, find
+from pricing.search.query import Query, find
 from pricing.shopper import Shopper
 from tests.cast import merchant, wine
 from tests.pricing.observed import load_rates, make_offer
@@ -220,3 +221,36 @@ def test_a_price_limit_is_taken_out_of_the_search(search: str, limit: str, rest:
 )
 def test_other_numbers_are_no_price_limit(search: str) -> None:
     assert find_price_limit(search) == (None, search)
+
+
+def test_orange_wine_is_not_any_white_wine() -> None:
+    add("white", name="Gufo Ribolla", colour="white")
+    add("orange", name="Gufo Ribolla Orange", colour="white")
+    add("named", name="Civetta Orange Wine", colour="white")
+    search_index.rebuild()
+    assert sorted(found("orange wine").split()) == ["named", "orange"]
+
+
+def test_a_grape_finds_the_wines_with_the_name_that_was_typed_first() -> None:
+    add("nero", name="Pinot Nero", producer="Gufo")
+    add("spaet", name="Specht Spätburgunder")
+    search_index.rebuild()
+    assert found("spätburgunder") == "spaet nero"
+
+
+def test_a_name_that_is_typed_as_one_word_is_split() -> None:
+    add("1", name="Misty Cove Sauvignon Blanc")
+    add("2", name="Misty Peak Merlot")
+    search_index.rebuild()
+    results = find(Query("mistycove"))
+    assert (results.corrected, results.wine_ids) == ("misty cove", ["wn_1"])
+
+
+def test_a_typo_that_a_shop_shares_is_followed_by_the_wines_in_the_usual_spelling() -> None:
+    add("typo", name="Château Montrse")
+    for vintage in (2014, 2015, 2016):
+        add(str(vintage), name="Château Montrose", vintage=vintage)
+    search_index.rebuild()
+    results = find(Query("montrse"))
+    assert (results.wine_ids, results.similar_ids) == (["wn_typo"], ("wn_2016", "wn_2015", "wn_2014"))
+    assert find(Query("montrose")).similar_ids == ()

@@ -12,15 +12,20 @@ from datetime import timedelta
 
 from jobs.scheduler.job import Job, Run
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
-from winecellar.upgrades.from_0_2 import personal_links, private_names
+from winecellar.upgrades.from_0_2 import matches, personal_links, private_names
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
     return Job(name, "*/5 * * * *", convert, until_done=True, time_limit=timedelta(hours=4))
 
 
+def match_listings(run: Run) -> None:
+    listings.match_listings(run)
+    matches.match_again(run)
+
+
 CONVERSIONS = [
-    conversion("match-listings", listings.match_listings),
+    conversion("match-listings", match_listings),
     conversion("waiting-prices", held_prices.release_waiting),
     conversion("history-amounts", amounts.restore_amounts),
     conversion("private-pages", pages.make_pages_private),

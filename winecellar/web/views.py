@@ -19,6 +19,7 @@ from django.views.decorators.http import require_safe
 
 from alerts.models import Alert
 from alerts.selectors import AlertView, list_met_alerts
+from pricing.family_lists import list_families
 from pricing.feeds.credentials import has_merchant_with_credentials
 from pricing.history.price_drops import (
     MAX_DROPS,
@@ -147,9 +148,9 @@ def _list_drops_of_all(now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
 
 
 def _list_first_wines(*, except_ids: Sequence[str], now: datetime) -> list[ListedWine]:
-    """Returns the wines with which the catalogue begins: 4 queries."""
-    wine_ids = [wine_id for wine_id in find(Query()).wine_ids if wine_id not in except_ids]
-    return list_wines(wine_ids[:WINES_SHOWN], now=now)
+    """Returns the wines with which the catalogue begins: 5 queries."""
+    wine_ids = [wine_id for wine_id in find(Query(one_per_family=True)).wine_ids if wine_id not in except_ids]
+    return list_families(wine_ids[:WINES_SHOWN], is_narrow=False, now=now)
 
 
 def read_home(user_id: int, *, now: datetime) -> Home:

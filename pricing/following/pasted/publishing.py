@@ -13,6 +13,7 @@ from django.db import transaction
 
 from pricing import callbacks
 from pricing.corrections import services as corrections
+from pricing.corrections.errors import CorrectionError
 from pricing.currencies import exchange_rates
 from pricing.feeds.errors import FeedError
 from pricing.following.pasted import cleanup, hosts, prices, shop_lists, stored
@@ -71,7 +72,7 @@ def publish(followed: FollowedBottle, variant: Variant, *, now: datetime) -> Win
             if private:
                 _merge(private, wine, now)
             followed.save()
-    except (_StaysPrivateError, Wine.DoesNotExist, FeedError, corrections.CorrectionError):
+    except (_StaysPrivateError, Wine.DoesNotExist, FeedError, CorrectionError):
         followed.private_wine, followed.listing_id = private, ""
         return None
     return wine
@@ -120,7 +121,7 @@ def take_prices(listing: Listing, heir: Wine, *, now: datetime) -> bool:
                 ).delete()
                 rows.update(visibility=Wine.Visibility.PRIVATE)
                 has_moved = True
-        except corrections.CorrectionError:
+        except CorrectionError:
             prices.end_listing(listing.merchant, listing.source_id, now=now)
     WineAlias.objects.filter(merchant_id=listing.merchant_id, source_id=listing.source_id).delete()
     return has_moved

@@ -1,9 +1,10 @@
-"""Provides a user's bottles of a wine to the templates of other apps, which cannot import cellars."""
+"""Provides a user's bottles and notes of a wine to the templates of other apps, which cannot import cellars."""
 
 from django import template
 
 from winecellar.cellars.models import Bottle
 from winecellar.cellars.selectors import bottles_of_wine
+from winecellar.cellars.selectors.diary import Note, find_last_note
 
 register = template.Library()
 
@@ -13,3 +14,10 @@ def bottles_held(context: template.Context, wine_id: str) -> list[Bottle]:
     """Returns the signed-in user's bottles of a wine: 1 query, or none for visitors."""
     user = context["user"]
     return bottles_of_wine(user_id=user.pk, wine_id=wine_id) if user.is_authenticated else []
+
+
+@register.simple_tag(takes_context=True)
+def last_note(context: template.Context, wine_id: str) -> Note | None:
+    """Returns the signed-in user's last rating or note of a wine: at most 2 queries, and none for visitors."""
+    user = context["user"]
+    return find_last_note(user_id=user.pk, wine_id=wine_id) if user.is_authenticated else None

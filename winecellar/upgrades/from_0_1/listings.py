@@ -14,7 +14,7 @@ from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.listings import identify, known_wines, wine_store
 from pricing.listings.scheduled_jobs import match_in_chunks, waiting_listings
-from pricing.listings.wines import describe
+from pricing.listings.wines import publish_described
 from pricing.models import Listing, Wine
 from pricing.terms import PLAIN
 from winecellar.upgrades.from_0_1 import terms
@@ -49,4 +49,5 @@ def _add_keys(wine_ids: Sequence[str], now: datetime) -> None:
     wines = list(Wine.objects.select_for_update(no_key=True).filter(pk__any_of=wine_ids).order_by("id"))
     listings = Listing.objects.filter(wine__pk__any_of=wine_ids).select_related("merchant").order_by("pk")
     wine_store.save_aliases(identify.find_new_aliases(listings, now=now))
-    describe(wines=wines, now=now)
+    known_wines.refresh_keys(wine_ids)
+    publish_described({wine.pk: wine.name_in_events for wine in wines}, now=now)

@@ -46,12 +46,7 @@ def correct(wine: Wine, known: KnownWines, now: datetime) -> None:
     real = _find_real_wine(wine, name, known)
     wine = services.lock([wine.pk, *([real.id] if real else [])])[wine.pk]
     listings = list(wine.listings.select_related("merchant").order_by("pk"))
-    for listing in listings:
-        listed = with_terms_of_title(state.listing_details(listing))
-        listing.terms, listing.tax = listed.terms.key, listed.tax
-    state.save(listings)
-    for merchant_id in {listing.merchant_id for listing in listings}:
-        _give_terms(wine, [listing for listing in listings if listing.merchant_id == merchant_id])
+    give_terms_of_titles(wine, listings)
     if any(Terms.parse(listing.terms).basis for listing in listings):
         # The wine's alerts keep counting its prices, which turn out to be without tax.
         Alert.objects.filter(wine=wine).update(includes_untaxed=True)
@@ -63,6 +58,16 @@ def correct(wine: Wine, known: KnownWines, now: datetime) -> None:
     wine.save(update_fields=["name"])
     publish_corrected(wine, wine, merged=False, now=now)
     known.by_id.pop(wine.pk, None)  # so that it is loaded with its new name
+
+
+def give_terms_of_titles(wine: Wine, listings: Sequence[Listing]) -> None:
+    """Gives a locked wine's listings the terms in their titles, and their shops' offers and history too."""
+    for listing in listings:
+        listed = with_terms_of_title(state.listing_details(listing))
+        listing.terms, listing.tax = listed.terms.key, listed.tax
+    state.save(listings)
+    for merchant_id in {listing.merchant_id for listing in listings}:
+        _give_terms(wine, [listing for listing in listings if listing.merchant_id == merchant_id])
 
 
 def _bare_name(name: str) -> str:

@@ -1,0 +1,200 @@
+"""Counts the documents that meet the conditions of a search, and returns a sorted page of them.
+
+Pages continue after the sort key and `place` of the last result, so that each costs about the same.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any, NamedTuple
+
+from jobs.lib.database import fetch_tuples, fetch_value
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.search.ranks import LAST_RANK
+
+PAGE_SIZE = 24
+MAX_COUNT = 1_000  # counting more results would take longer than finding them
+NO_OFFER_PRICE = 10**9  # sorts wines without an offer last
+BY_MATCH, BY_NAME, BY_PRICE = "match", "name", "price"
+
+DOCUMENTS = "pricing_winedocument document"
+PRICE_KEY = f"coalesce(best_usd, {NO_OFFER_PRICE})"
+# Within a group of equally good matches: wines in stock first, each by their rank.
+KEY_IN_GROUP = f"(offers = 0)::int * {LAST_RANK + 1} + rank"
+GROUP_SIZE = 2 * (LAST_RANK + 1)
+# Which vintage and size stands for its family: one in stock, of 75 cl, and the cheapest.
+PREFERENCE = f"({{0}}.offers = 0, {{0}}.size_ml <> {BOTTLE_ML}, coalesce({{0}}.best_usd, 0), {{0}}.place)"
+# OFFSET 0 keeps the planner from searching all wines again for each result.
+BEST_OF_FAMILY = f"""NOT EXISTS (
+    SELECT FROM (SELECT * FROM pricing_winedocument WHERE family_id = document.family_id OFFSET 0) other
+    WHERE {PREFERENCE.format("other")} < {PREFERENCE.format("document")} AND {{conditions}}
+)"""  # noqa: S608  (constants)
+COUNT = f"SELECT count(*) FROM (SELECT FROM {DOCUMENTS} WHERE {{where}} LIMIT %(max_count)s) results"  # noqa: S608
+# Counts the results up to a limit, and sorts those that it read for that. Without results, it returns one empty row.
+FIRST_RESULTS = f"""
+WITH results AS MATERIALIZED (
+    SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} LIMIT %(max_count)s
+)
+SELECT counted.results, page.* FROM (SELECT count(*) AS results FROM results) AS counted
+LEFT JOIN (SELECT * FROM results WHERE {{beyond}} ORDER BY key, place LIMIT %(limit)s) AS page ON true
+ORDER BY key, place
+"""  # noqa: S608
+# OFFSET 0 keeps the planner from walking all wines in order in the hope of finding enough matches.
+SORTED_PAGE = f"""
+(SELECT * FROM (SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} OFFSET 0) results
+ ORDER BY key, place LIMIT %(limit)s)
+"""  # noqa: S608
+INDEX_PAGE = f"""
+SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} ORDER BY {{order}} LIMIT %(limit)s
+"""  # noqa: S608
+
+
+class IndexOrder(NamedTuple):
+    """How to walk the wines by an index, which is the fastest way without a search text."""
+
+    key: str
+    order: str
+    beyond: str
+
+
+INDEX_ORDERS = {
+    BY_MATCH: IndexOrder("rank", "rank, place", "(rank, place) > (%(from_key)s::bigint, %(from_place)s)"),
+    BY_NAME: IndexOrder("0", "place", "place > %(from_place)s"),
+    # Postgres sorts one price band after the other, until the page is full.
+    BY_PRICE: IndexOrder(
+        PRICE_KEY,
+        "price_band, best_usd, place",
+        f"price_band >= pricing_price_band(%(from_key)s) AND ({PRICE_KEY}, place) > (%(from_key)s, %(from_place)s)",
+    ),
+}
+_POSITION = re.compile(r"([0-9]{1,10}(?:\.[0-9]{1,2})?)~([^\x00]{1,400})")
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """The SQL conditions of a search by name, with their values."""
+
+    conditions: dict[str, str]
+    values: dict[str, Any]
+    order: str
+    one_per_family: bool
+
+    def where(self, *more: str, text: str = "") -> str:
+        """Returns all conditions as one. `text` is a stricter one that replaces the search text."""
+        own = self.conditions | {"text": text} if text else self.conditions
+        conditions = [*own.values(), *more]
+        if self.one_per_family:
+            conditions.append(BEST_OF_FAMILY.format(conditions=_all_of(self.conditions.values())))
+        return _all_of(conditions)
+
+
+class Result(NamedTuple):
+    wine_id: str
+    place: str
+    key: int | Decimal
+
+
+class Page(NamedTuple):
+    """`after` is the position of the next page, or "". `total` stops at one more than MAX_COUNT."""
+
+    wine_ids: list[str]
+    after: str
+    total: int
+
+
+def browse(selection: Selection, *, after: str) -> Page:
+    """Returns a page in the order of an index: 2 queries."""
+    values, index = _values(selection, after), INDEX_ORDERS[selection.order]
+    count = fetch_value(COUNT.format(where=selection.where()), values)
+    where = selection.where(index.beyond) if "from_key" in values else selection.where()
+    rows = fetch_tuples(INDEX_PAGE.format(key=index.key, where=where, order=index.order), values)
+    return _make_page(rows, count)
+
+
+def search(selection: Selection, matches: list[str], *, after: str) -> Page:
+    """Returns a page: 1 query, or 2 if there are too many results to count. `matches` are tsqueries, the best first.
+
+    The first query finds a page among the results that it counted. The real page cannot end after that one, so the
+    second query sorts only results up to there.
+    """
+    groups = _match_groups(matches) if selection.order == BY_MATCH else {}
+    values = _values(selection, after) | groups
+    key = _match_key(list(groups)) if groups else INDEX_ORDERS[selection.order].key
+    first_results = FIRST_RESULTS.format(key=key, where=selection.where(), beyond=_all_of(_bounds("key", values)))
+    counted = fetch_tuples(first_results, values)
+    count, rows = counted[0][0], [row[1:] for row in counted if row[1] is not None]
+    if count <= MAX_COUNT:
+        return _make_page(rows, count)
+    if len(rows) > PAGE_SIZE:
+        last = Result(*rows[-1])
+        rows = _sort(selection, key, list(groups), values | {"last_key": last.key, "last_place": last.place})
+    if len(rows) <= PAGE_SIZE:  # too few were counted, or a result has changed since
+        rows = _sort(selection, key, list(groups), values)
+    return _make_page(rows, count)
+
+
+def _sort(selection: Selection, key: str, groups: list[str], values: dict[str, Any]) -> list[tuple[Any, ...]]:
+    """Returns the first results within the bounds in `values`.
+
+    Each group of matches is a branch of a UNION ALL, which keeps their order. Those outside the bounds are left out.
+    """
+    if not groups:
+        bounds = _bounds(key, values)
+        if selection.order == BY_PRICE and "last_key" in values:
+            bounds.append("price_band <= pricing_price_band(%(last_key)s)")
+        return fetch_tuples(SORTED_PAGE.format(key=key, where=selection.where(*bounds)), values)
+    first_group = int(values.get("from_key", 0)) // GROUP_SIZE
+    last_group = values["last_key"] // GROUP_SIZE if "last_key" in values else len(groups) - 1
+    branches = []
+    for number, name in enumerate(groups):
+        if first_group <= number <= last_group:
+            group_key = f"{number * GROUP_SIZE} + {KEY_IN_GROUP}"
+            where = selection.where(*_bounds(group_key, values), text=f"words @@ %({name})s::tsquery")
+            branches.append(SORTED_PAGE.format(key=group_key, where=where))
+    if not branches:
+        return []
+    return fetch_tuples(f"SELECT * FROM ({' UNION ALL '.join(branches)}) AS groups LIMIT %(limit)s", values)  # noqa: S608
+
+
+def _bounds(key: str, values: dict[str, Any]) -> list[str]:
+    bounds = []
+    if "from_key" in values:
+        bounds.append(f"({key}, place) > (%(from_key)s, %(from_place)s)")
+    if "last_key" in values:
+        bounds.append(f"({key}, place) <= (%(last_key)s, %(last_place)s)")
+    return bounds
+
+
+def _match_groups(matches: list[str]) -> dict[str, str]:
+    """Returns tsqueries by name, each without the results of the better ones."""
+    return {
+        f"group_{number}": " & ".join([f"({match})", *(f"!({better})" for better in matches[:number])])
+        for number, match in enumerate(matches)
+    }
+
+
+def _match_key(groups: list[str]) -> str:
+    cases = " ".join(f"WHEN words @@ %({name})s::tsquery THEN {number}" for number, name in enumerate(groups[:-1]))
+    group = f"CASE {cases} ELSE {len(groups) - 1} END" if cases else "0"
+    return f"{group} * {GROUP_SIZE} + {KEY_IN_GROUP}"
+
+
+def _values(selection: Selection, after: str) -> dict[str, Any]:
+    """Adds the limits, and where the page begins. An invalid position is that of the first page."""
+    values = selection.values | {"max_count": MAX_COUNT + 1, "limit": PAGE_SIZE + 1}
+    if position := _POSITION.fullmatch(after):
+        values |= {"from_key": Decimal(position[1]), "from_place": position[2]}
+    return values
+
+
+def _make_page(rows: list[tuple[Any, ...]], count: int) -> Page:
+    results = [Result(*row) for row in rows[:PAGE_SIZE]]
+    after = f"{results[-1].key}~{results[-1].place}" if len(rows) > PAGE_SIZE else ""
+    return Page([result.wine_id for result in results], after, count)
+
+
+def _all_of(conditions: Iterable[str]) -> str:
+    return " AND ".join(conditions) or "true"

@@ -1,0 +1,71 @@
+"""The matcher puts the vintages and sizes of one wine into a family, and other wines into theirs."""
+
+import pytest
+
+from pricing.models import Wine
+from tests.cast import described, wine
+from tests.families.shops import families, sell, wine_of
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "price"),
+    [
+        ("Château d'Orvanne 2016", "Orvanne 2011", 80),
+        ("Château Lestage 2016", "CHATEAU LESTAGE 2018 Magnum", 230),
+        ("Château Lestage 2016", "Ch. Lestage 37.5cl 2016", 55),
+        ("Solenne 2020 | Rivetto", "Rivetto Solenne", 100),
+        ("Aubertin Côte-Rôtie La Combe 2015", "Aubertin La Combe 1999", 280),
+        ("Aubertin Vintage Port 2016", "Aubertin Vintage Port", 100),
+    ],
+)
+def test_vintages_and_sizes_of_two_shops_are_one_family(one, other, price):
+    sell("a", {one: 100})
+    sell("b", {other: price})
+    assert Wine.objects.count() == 2
+    assert len(families()) == 1
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "price"),
+    [
+        ("Château Lestage 2016", "Petit Lestage 2018", 100),
+        ("Château Lestage 2016 | | Red", "Château Lestage 2018 | | White", 100),
+        ("Barolo Cannubi 2016 | Rivetto", "Barolo Cannubi 2018 | Gufo", 100),
+        ("Aubertin Champagne Brut 2015", "Aubertin Champagne Brut NV", 70),
+        ("Aubertin Champagne Brut 2015", "Aubertin Champagne Brut", 70),
+        ("Château Bellerive 2016", "Château Bellerive 2018", 9),
+    ],
+)
+def test_other_wines_are_other_families(one, other, price):
+    sell("a", {one: 100})
+    sell("b", {other: price})
+    assert len(families()) == 2
+
+
+def test_a_shops_old_vintage_joins_at_any_price_and_in_any_order():
+    sell("a", {"Château Bellerive 2018": 40})
+    sell("b", {"Château Bellerive 1961": 900, "Château Bellerive 2017": 45})
+    assert len(families()) == 1
+
+
+def test_other_names_in_one_shop_are_other_wines():
+    sell("a", {"Rivetto Solenne Frizzante 2021": 10, "Rivetto Solenne Spumante 2022": 12})
+    assert len(families()) == 2
+
+
+def test_a_wine_that_its_price_has_kept_apart_does_not_join_by_another_vintage():
+    sell("a", {"Château Bellerive 2016": 100, "Château Bellerive 2013": 40})
+    sell("b", {"Château Bellerive 2016": 20})
+    assert families() == [["Château Bellerive 2013", "Château Bellerive 2016"], ["Château Bellerive 2016"]]
+
+
+def test_a_title_without_a_colour_joins_neither_the_red_nor_the_white_family():
+    sell("a", {"Rivetto Solenne Rosso 2019": 20, "Rivetto Solenne Bianco 2020": 20})
+    sell("b", {"Rivetto Solenne 2021": 20})
+    assert len(families()) == 3
+
+
+def test_a_wine_that_code_creates_joins_when_it_is_described():
+    sell("a", {"Montrose 2015": 150})
+    described(own := wine())
+    assert own.family_id == wine_of("Montrose 2015").family_id

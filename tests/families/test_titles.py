@@ -1,0 +1,55 @@
+"""Offers and alerts show what the shop calls the wine."""
+
+from datetime import timedelta
+
+from django.utils import timezone
+
+from alerts import labels
+from alerts.digest import content
+from alerts.digest.refresh import load_fired_alerts
+from alerts.models import Notification
+from tests import cast
+from tests.families.shops import ask, emails, sell, signed_in, wine_of, words
+from winecellar.cellars.models import Bottle, Cellar, Consumption
+
+TITLE = "Château Lestage 2016"
+
+
+def test_each_offer_has_the_title_of_its_cheapest_listing():
+    sell("a", {TITLE: 100, f"{TITLE} 75cl": 95, f"{TITLE} In Bond": 80})
+    sell("b", {"LESTAGE 2016 | Famille Corvel": 110})
+    offers = words(f"/wines/{wine_of(TITLE).pk}").partition("Offers")[2]
+    assert f"Shop a “{TITLE} 75cl” In stock" in offers
+    assert f"Shop a “{TITLE} In Bond” In stock" in offers
+    assert "Shop b “LESTAGE 2016” by Famille Corvel In stock" in offers
+
+
+def test_emails_chats_and_summaries_have_the_title():
+    sell("a", {TITLE: 100})
+    ask(95, TITLE)
+    assert emails() == []
+    sell("b", {"CH. LESTAGE 2016": 90})
+    [email] = emails()
+    assert "Shop’s title: “CH. LESTAGE 2016”" in email.body
+    assert "“CH. LESTAGE 2016”" in email.alternatives[0].content
+    assert labels.push_text(Notification.objects.get()).startswith("Shop’s title: “CH. LESTAGE 2016”\nhttp")
+
+    sell("c", {"Lestage 2016": 89})
+    [fired] = load_fired_alerts(Notification.objects.all(), now=timezone.now()).values()
+    stored = content.to_json(fired.add_to(content.Week()))
+    assert "title" not in stored["fired"][0]  # 0.2.0 could not read it
+    assert [(line.merchant, line.title) for line in content.from_json(stored).fired] == [("Shop c", "“Lestage 2016”")]
+
+
+def test_the_page_has_my_last_note_and_nobody_elses():
+    sell("a", {TITLE: 100})
+    path, today = f"/wines/{wine_of(TITLE).pk}", timezone.localdate()
+    cellar = Cellar.objects.create(owner=cast.person())
+    bottle = Bottle.objects.create(
+        cellar=cellar, wine=wine_of(TITLE), name="Lestage", quantity=1, linked_by="person", note="A gift"
+    )
+    assert "A gift" in words(path, signed_in(cast.person()))
+    Consumption.objects.create(bottle=bottle, quantity=1, on=today - timedelta(days=9), rating=93, note="Still young")
+    Consumption.objects.create(bottle=bottle, quantity=1, on=today)
+    assert "93/100 Still young" in words(path, signed_in(cast.person()))
+    assert "Still young" not in words(path, signed_in(cast.person("bob")))

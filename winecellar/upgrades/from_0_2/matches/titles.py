@@ -1,0 +1,90 @@
+"""Reads the titles of a wine's listings by today's rules: their terms, sizes and vintages, and the wine's own name.
+
+The other columns of their rows are not stored. Each merchant's next file is read anew for those.
+"""
+
+from __future__ import annotations
+
+from dataclasses import asdict, replace
+from datetime import datetime
+
+from pricing.corrections import services
+from pricing.corrections.transfer import publish_corrected
+from pricing.listings import state
+from pricing.listings.wines import describe
+from pricing.models import Listing, Wine
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.likeness import Likeness, compare
+from pricing.names.listed import ListingDetails, read_listing, with_terms_of_title
+from pricing.names.matching import describe_facts, find_mismatch
+from pricing.names.new_wines import WineProfile
+from pricing.names.stated_terms import NO_TERMS, split_title
+from pricing.terms import PLAIN
+from pricing.text import fold
+from winecellar.upgrades.from_0_1.terms import give_terms_of_titles
+from winecellar.upgrades.from_0_2.matches.moves import move_away
+from winecellar.upgrades.from_0_2.matches.stored_wines import StoredWine, describe_stored, load_stored_wines
+
+
+def is_read_differently(stored: StoredWine) -> bool:
+    return bool(_with_new_terms(stored) or _with_new_bottling(stored) or _new_facts(stored))
+
+
+def read_again(wine_id: str, now: datetime) -> None:
+    """Corrects a wine in the caller's transaction. Raises CorrectionError if it is busy."""
+    services.lock([wine_id])
+    for stored in load_stored_wines([wine_id]):
+        wine = stored.wine
+        if facts := _new_facts(stored):
+            Wine.objects.filter(pk=wine_id).update(**facts)
+            wine.refresh_from_db()
+            describe(wines=[wine], now=now)
+        if with_terms := _with_new_terms(stored):
+            shops = {listing.merchant_id for listing in with_terms}
+            of_shops = [listing for listing in stored.listings if listing.merchant_id in shops]
+            give_terms_of_titles(wine, [listing for listing in of_shops if listing.terms == PLAIN])
+            publish_corrected(wine, wine, merged=False, now=now)
+        for listing in _with_new_bottling(stored):
+            state.set_details(listing, _read_bottling(listing))
+            state.save([listing])
+            move_away(listing, now)
+
+
+def _with_new_terms(stored: StoredWine) -> list[Listing]:
+    """Returns the listings with an ordinary price whose titles say “Futures” or the like."""
+    if stored.is_sent_by_id and split_title(stored.wine.name)[0] != NO_TERMS:
+        return []  # the wine's name tells the terms of all its prices
+    plain = (listing for listing in stored.listings if listing.terms == PLAIN and (listing.pack or 1) == 1)
+    return [listing for listing in plain if with_terms_of_title(state.listing_details(listing)).terms.key != PLAIN]
+
+
+def _with_new_bottling(stored: StoredWine) -> list[Listing]:
+    return [listing for listing in stored.automatic if find_mismatch(_read_bottling(listing), stored.wine)]
+
+
+def _read_bottling(listing: Listing) -> ListingDetails:
+    """Takes size and vintage from the title, unless a column may have given others."""
+    listed = state.listing_details(listing)
+    read = read_listing(listed.title)
+    if read.unclear:
+        return listed
+    has_usual_size = (listing.pack or 1, listing.size_ml or BOTTLE_ML) == (1, BOTTLE_ML)
+    if read.packing and read.packing.pack == 1 and has_usual_size:
+        listed = replace(listed, name=read.name, packing=read.packing)
+    has_year_of_title = listed.vintage is None or str(listed.vintage.year) in listed.title
+    if read.vintage and read.vintage.year and has_year_of_title:
+        listed = replace(listed, name=read.name, vintage=read.vintage)
+    return listed
+
+
+def _new_facts(stored: StoredWine) -> dict[str, str]:
+    """Returns the columns that the wine would get otherwise today, if it has them from its first listing."""
+    wine, founder = stored.wine, stored.founder
+    if founder is None or stored.is_edited or stored.is_sent_by_id:
+        return {}
+    described = describe_stored(founder)
+    own = describe_facts(WineProfile(wine.name, wine.producer, wine.colour, wine.country, wine.region), wine)
+    is_sound = own.clean_title == wine.name and compare(own.name, described.name) is Likeness.SAME
+    if is_sound and fold(wine.name) != fold(described.facts.name):
+        return {}  # it has the name of its other vintages
+    return {name: value for name, value in asdict(described.facts).items() if value and value != getattr(wine, name)}
