@@ -6,6 +6,8 @@ from typing import Any
 import pytest
 
 from pricing.catalogues.readers.rows import RawRow
+from pricing.names.bottle_sizes import Packing
+from pricing.names.listed import read_listing
 from tests.catalogues.reading import take
 
 
@@ -113,3 +115,53 @@ def test_a_line_that_is_no_product_ends_the_file_with_its_reason(line: str, file
 
 def test_json_is_only_read_if_the_settings_say_so() -> None:
     assert "JSON files are not supported" in str(take('{"products": []}\n').fault)
+
+
+def price_html(suffix: str) -> str:
+    amount = '<span class="woocommerce-Price-amount amount"><bdi><span>&pound;</span>42.00</bdi></span>'
+    return f'{amount} <small class="woocommerce-price-suffix">{suffix}</small>'
+
+
+@pytest.mark.parametrize(
+    ("suffix", "expected"),
+    [
+        ("", ("42.00", "", "")),
+        ("ex VAT", ("42.00", "excluded", "")),
+        ("zzgl. 19&nbsp;% MwSt.", ("42.00", "excluded", "")),
+        ("HT", ("42.00", "excluded", "")),
+        ("inkl. MwSt. zzgl. Versand", ("42.00", "included", "")),
+        ("inc VAT (<span>&pound;35.00</span> ex VAT)", ("42.00", "included", "")),
+        ("ex VAT / <span>&pound;50.40</span> inc VAT", ("50.40", "included", "")),
+        ("(<span>&pound;50.40</span> inc VAT)", ("50.40", "included", "")),
+        ("in bond", ("42.00", "excluded", "In Bond")),
+    ],
+)
+def test_the_suffix_of_a_woocommerce_price_gives_its_terms(suffix: str, expected: tuple[str, str, str]) -> None:
+    [row] = read("woocommerce-json", woo(1, "4200", price_html=price_html(suffix)))
+    assert (row.price, row.tax, row.terms) == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "limits", "price", "packing"),
+    [
+        ("Ch. Montrose", {"minimum": 1, "multiple_of": 1}, "42.00", None),
+        ("Ch. Montrose", {"minimum": "many", "multiple_of": 0}, "42.00", None),
+        ("Ch. Montrose", {"minimum": 6, "multiple_of": 6}, "252.00", Packing(6, 750)),
+        ("Ch. Montrose", {"minimum": 1, "multiple_of": 3.0}, "126.00", Packing(3, 750)),
+        ("Ch. Montrose Magnum", {"minimum": 3, "multiple_of": 2}, "168.00", Packing(4, 1500)),
+    ],
+)
+def test_a_bottle_with_a_minimum_quantity_is_a_case(name: str, limits: Any, price: str, packing: Any) -> None:
+    [row] = read("woocommerce-json", woo(1, "4200", name=name, add_to_cart=limits))
+    listed = read_listing(row.title, size=row.size)
+    assert (row.price, listed.packing, listed.unclear) == (price, packing, "")
+
+
+@pytest.mark.parametrize("name", ["Ch. Montrose, case of 6", "Ch. Montrose Jeroboam"])
+def test_a_minimum_quantity_of_a_case_or_an_unclear_size_leaves_the_price_unclear(name: str) -> None:
+    [row] = read("woocommerce-json", woo(1, "4200", name=name, add_to_cart={"minimum": 6}))
+    assert read_listing(row.title, size=row.size).unclear
+
+
+def test_a_woocommerce_subscription_is_no_row() -> None:
+    assert read("woocommerce-json", woo(1, "4200", type="subscription")) == []

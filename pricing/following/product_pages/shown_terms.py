@@ -28,10 +28,10 @@ ROUNDING = Decimal("0.01")
 
 def find_price_with_tax(price: ShownPrice, area: ProductArea) -> ShownPrice | None:
     """Returns the price with tax, if the page shows it beside this one."""
-    tax = _stated_tax(price, area)
+    tax = find_stated_tax(price, area)
     for other in area.prices:
         if price.amount < other.amount <= price.amount * MAX_TAX_FACTOR:
-            other_tax = _stated_tax(other, area)
+            other_tax = find_stated_tax(other, area)
             if tax == TAX_EXCLUDED and other_tax != TAX_EXCLUDED:
                 return other
             if tax == TAX_UNKNOWN and other_tax == TAX_INCLUDED and _differ_by_tax(price.amount, other.amount):
@@ -46,7 +46,7 @@ def _differ_by_tax(net: Decimal, gross: Decimal) -> bool:
 def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductArea) -> list[Variant]:
     """Sets `shown_as`, and `quantity` where the price may be for a case."""
     main = next(filter(None, (area.find(variant.price) for variant in variants)), None)
-    page_tax = (main and _stated_tax(main, area)) or _tax_of_all_prices(shown)
+    page_tax = (main and find_stated_tax(main, area)) or _tax_of_all_prices(shown)
     has_one_price = len({variant.price for variant in variants}) == 1
     described = []
     for variant in variants:
@@ -60,13 +60,13 @@ def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductAr
             texts += [packing_note, *filter(_names_basis, area.notes(own))]
         if not read_listing(variant.name, terms=" ".join(texts)).tax:
             tax_in_markup = split_terms(variant.shown_as)[0].tax
-            tax = (own and _stated_tax(own, area)) or page_tax or tax_in_markup
+            tax = (own and find_stated_tax(own, area)) or page_tax or tax_in_markup
             texts.append(StatedTerms(tax=tax).words if place or tax == TAX_EXCLUDED else "")
         described.append(replace(variant, shown_as=" · ".join(filter(None, texts)), quantity=quantity))
     return described
 
 
-def _stated_tax(price: ShownPrice, area: ProductArea) -> str:
+def find_stated_tax(price: ShownPrice, area: ProductArea) -> str:
     """Reads the price's own words, or else the lines beside it if they agree."""
     if tax := split_terms(price.caption)[0].tax:
         return tax

@@ -40,7 +40,8 @@ _API_FOLDER = re.compile(r"(?:/index\.php)?(?:/wp-json)?/?$")
 _NAMED = {"name": None}
 _WOOCOMMERCE_FIELDS: Mapping[str, Any] = {
     **dict.fromkeys(("id", "name", "type", "parent", "variation", "permalink", "global_unique_id")),
-    **dict.fromkeys(("is_purchasable", "is_in_stock", "is_on_backorder")),
+    **dict.fromkeys(("is_purchasable", "is_in_stock", "is_on_backorder", "price_html")),
+    "add_to_cart": dict.fromkeys(("minimum", "multiple_of")),
     "prices": dict.fromkeys(("price", "currency_code", "currency_minor_unit")),
     "images": {"src": None},
     **dict.fromkeys(("categories", "tags", "brands"), _NAMED),

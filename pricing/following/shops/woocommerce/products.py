@@ -13,6 +13,7 @@ from pricing.catalogues.readers.columns import SIDE_FIELDS, kind_of
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, Rows, validate
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
+from pricing.following.shops.woocommerce.terms import add_terms
 from pricing.names.details import sort_options
 from pricing.names.listed import strip_html
 from pricing.tables.text_stream import Text
@@ -24,7 +25,7 @@ _NEXT_OPTION = re.compile(r",(?=[^,:]+:)")  # not the comma of “Size: 1,5 l”
 def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
     """Yields a row for each product and variation. A product with variations has no price of its own."""
     for line, product in read_products(text):
-        if product.get("type") in ("variable", "grouped", "external"):
+        if product.get("type") in ("variable", "grouped", "external") or "subscription" in get_text(product, "type"):
             continue
         prices = product.get("prices")
         title, own = strip_html(get_text(product, "name")), _attributes(product)
@@ -52,7 +53,7 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
             producer=strip_html(get_text(get_first(product, "brands"), "name")) or own.get(ColumnKind.PRODUCER, ""),
             category=", ".join([*kinds, *(own[kind] for kind in SIDE_FIELDS if kind in own)]),
         )
-        yield validate(row)
+        yield validate(add_terms(row, product))
 
 
 def _attributes(product: Mapping[str, Any]) -> dict[ColumnKind, str]:

@@ -1,0 +1,73 @@
+"""Reads the terms of a product in the Store API: the words beside its price, and its minimum quantity. Pure."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Mapping
+from decimal import Decimal
+from typing import Any
+
+from selectolax.lexbor import LexborHTMLParser
+
+from pricing.catalogues.readers.rows import RawRow
+from pricing.catalogues.readers.tax_cells import to_fields
+from pricing.constants import TAX_INCLUDED
+from pricing.following.product_pages.product_area import ProductArea
+from pricing.following.product_pages.shown import ShownPrices
+from pricing.following.product_pages.shown_terms import find_price_with_tax, find_stated_tax
+from pricing.following.shops.product_lines import get_text
+from pricing.names.listed import read_listing, strip_html
+from pricing.names.stated_terms import NO_TERMS, split_terms
+
+MAX_HTML_LENGTH = 4_000  # so little cannot take long to parse
+_PRICE = re.compile(r"[0-9]{1,18}(?:\.[0-9]{1,4})?")
+_QUANTITY = re.compile(r"([0-9]{1,3})(?:\.0*)?")
+
+
+def add_terms(row: RawRow, product: Mapping[str, Any]) -> RawRow:
+    if not _PRICE.fullmatch(row.price):
+        return row
+    row = _add_shown_terms(row, get_text(product, "price_html")[:MAX_HTML_LENGTH])
+    return _sell_by(row, _read_minimum(product.get("add_to_cart")))
+
+
+def _add_shown_terms(row: RawRow, price_html: str) -> RawRow:
+    """The API has prices as the shop displays them. Only their suffix says how, and it may add the other price."""
+    stated = split_terms(strip_html(price_html))[0]
+    if stated == NO_TERMS:
+        return row
+    shown = ShownPrices(LexborHTMLParser(price_html))
+    area = ProductArea(dict(enumerate(shown.lines)), shown.all)
+    if own := area.find(Decimal(row.price)):
+        if not stated.basis and (with_tax := find_price_with_tax(own, area)):
+            return row._replace(price=_write_like(row.price, with_tax.amount), tax=TAX_INCLUDED)
+        stated = split_terms(own.caption)[0]._replace(tax=find_stated_tax(own, area))
+    tax, terms = to_fields(stated)
+    return row._replace(tax=tax, terms=terms)
+
+
+def _read_minimum(add_to_cart: Any) -> int:
+    """Returns the least number that the cart accepts."""
+    minimum, step = (_read_quantity(get_text(add_to_cart, name)) for name in ("minimum", "multiple_of"))
+    return math.ceil(minimum / step) * step
+
+
+def _read_quantity(text: str) -> int:
+    number = _QUANTITY.fullmatch(text)
+    return max(int(number[1]), 1) if number else 1
+
+
+def _sell_by(row: RawRow, count: int) -> RawRow:
+    """Turns a bottle into a case. If the product is called a case already, its price may be for either."""
+    if count == 1:
+        return row
+    listed = read_listing(row.title, size=row.size)
+    if listed.unclear or listed.terms.is_case:
+        return row._replace(size=f"{row.size} at least {count}".lstrip())  # no size can be read from this
+    bottle = f"{listed.packing.size_ml} ml" if listed.packing else "bottle"
+    return row._replace(size=f"{count} x {bottle}", price=_write_like(row.price, Decimal(row.price) * count))
+
+
+def _write_like(price: str, amount: Decimal) -> str:
+    return f"{amount.quantize(Decimal(price)):f}"
