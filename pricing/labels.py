@@ -170,7 +170,7 @@ PREVIEW_COUNTS = {
     "sold_out": "out of stock",
     "no_price": "without a price",
     "repeated": "the same wine as another product",
-    "wines": "wine{s} in stock: {known:,} already in your catalogue, {new:,} new",
+    "wines": "in stock, counting each vintage and size: {known:,} already in your catalogue, {new:,} new",
 }
 
 # Why a check failed, or why we stopped checking.

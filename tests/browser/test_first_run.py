@@ -61,7 +61,9 @@ def walk(page: Page, link: str, shop: LocalShop) -> Iterator[str]:
     page.get_by_label("Web address of the shop").fill(shop.address)
     yield "creates the account"
     page.get_by_role("button", name="Show preview").click()
-    expect(page.locator("main")).to_contain_text("wines in stock: 0 already in your catalogue, 2 new")
+    expect(page.locator("main")).to_contain_text(
+        "in stock, counting each vintage and size: 0 already in your catalogue, 2 new"
+    )
     yield "enters the shop"
     page.get_by_role("button", name="Follow this shop").click()
     expect(page.locator("main")).to_contain_text("its emails are not sent")

@@ -4,13 +4,14 @@ import re
 from collections.abc import Callable
 from datetime import date, timedelta
 from typing import Any
+from uuid import uuid4
 
 import pytest
 from django.test import Client
 from django.utils import timezone
 
 from pricing.feeds.credentials import create_key, create_secret, revoke
-from pricing.models import Offer
+from pricing.models import Offer, Wine
 from tests.cast import alert, merchant, person, wine, with_app
 from tests.cellars.cast import bottle
 from tests.cellars.cast import cellar as cellar_of
@@ -161,6 +162,26 @@ def test_my_drops_are_those_of_the_week_or_of_a_longer_absence(
 
 
 @pytest.mark.django_db
+def test_a_wine_is_shown_once_with_the_vintage_that_fell_most(stranger: Client) -> None:
+    for number, now in (("1", "60"), ("2", "50"), ("3", "100")):
+        fell(number, "100", now)
+    Wine.objects.update(family_id=uuid4())
+    project()
+    refresh_price_drops()
+    assert set(re.findall(r"Cru \d", words(stranger))) == {"Cru 2"}
+
+
+@pytest.mark.django_db
+def test_the_other_vintages_of_an_alert_for_any_vintage_are_my_wines(as_alice: Client) -> None:
+    wine("1", vintage=2011)
+    fell("1", "100", "97")
+    alert("20", vintage_name="montrose")
+    Wine.objects.update(family_id=uuid4())
+    project()
+    assert "2011 My wine $97.00" in drops(as_alice)
+
+
+@pytest.mark.django_db
 def test_a_site_shows_drops_on_its_first_day(as_alice: Client) -> None:
     asked("100", days=0.02, by=merchant(), of=wine())
     offered("60", days=0.01, by=merchant(), of=wine())
@@ -243,7 +264,7 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     refresh_price_drops()
     as_alice.get("/")  # a new visit is written to the session
     # The session, the person, their address, that it works, what is unread; the drops with wines and offers, and all
-    # pictures; their alerts: how many, those at their price, the offers; their wines, the drops, offers and names; the
-    # cellar, its bottles, rates and offers, its values; merchants' credentials.
-    with django_assert_num_queries(5 + 4 + 3 + 4 + 5 + 1):
+    # pictures; their alerts: how many, those at their price, the offers; their wines, those for any vintage, the
+    # drops, offers and names; the cellar, its bottles, rates and offers, its values; merchants' credentials.
+    with django_assert_num_queries(5 + 4 + 3 + 5 + 5 + 1):
         as_alice.get("/")

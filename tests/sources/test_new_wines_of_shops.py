@@ -88,7 +88,7 @@ def test_the_figures_of_a_preview_add_up_to_the_wines_of_the_shop(open_shop: Ope
         (-1, "not matched to a wine"),
         (-1, "out of stock"),
         (-1, "the same wine as another product"),
-        (2, "wines in stock: 1 already in your catalogue, 1 new"),
+        (2, "in stock, counting each vintage and size: 1 already in your catalogue, 1 new"),
     ]
     (status,) = with_status([follow(shop)])
     assert status.wines == 2

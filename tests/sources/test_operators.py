@@ -43,7 +43,7 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     text = unindent(client.get(url).text)
     for expected in (
         "<td>3</td><td>products, with prices in EUR</td>",
-        "<td>3</td><td>wines in stock: 2 already in your catalogue, 1 new</td>",
+        "<td>3</td><td>in stock, counting each vintage and size: 2 already in your catalogue, 1 new</td>",
     ):
         assert expected in text
     client.post(url, {"act": "follow", "name": "", "currency": "USD"})

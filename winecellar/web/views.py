@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import NamedTuple
+from uuid import UUID
 
 from django.conf import settings
 from django.http import Http404, HttpRequest, HttpResponse
@@ -19,6 +20,7 @@ from django.views.decorators.http import require_safe
 
 from alerts.models import Alert
 from alerts.selectors import AlertView, list_met_alerts
+from alerts.shoppers import vintages_of_alerts
 from pricing.family_lists import list_families
 from pricing.feeds.credentials import has_merchant_with_credentials
 from pricing.history.price_drops import (
@@ -83,15 +85,15 @@ def home(request: HttpRequest) -> HttpResponse:
         since = _start_of_long_absence(last_visit(request, now), now)
         my_wine_ids = _list_my_wine_ids(request.user.pk)
     drops = list_drops(my_wine_ids, since=since or now - WEEK, now=now)
-    dropped_ids = [row.wine.pk for row in drops]
-    wines = _list_first_wines(except_ids=dropped_ids, now=now) if len(drops) < DROPS_SHOWN else []
+    dropped = [row.wine for row in drops]
+    wines = _list_first_wines(besides=dropped, now=now) if len(drops) < DROPS_SHOWN else []
     met_ids = [view.alert.wine_id for view in own.met_alerts] if own else []
     context = {
         "home": own,
         "drops": drops,
         "since": since,
         "wines": wines,
-        "pictures": find_pictures([*dropped_ids, *met_ids, *(row.wine.pk for row in wines)]),
+        "pictures": find_pictures([*met_ids, *(wine.pk for wine in dropped), *(row.wine.pk for row in wines)]),
         "needs_first_shop": request.user.is_superuser and not AnyOffer.objects.exists(),
         "do_merchants_send_prices": has_merchant_with_credentials(now),
     }
@@ -115,23 +117,34 @@ def _start_of_long_absence(last_visit_at: datetime | None, now: datetime) -> dat
 
 
 def _list_my_wine_ids(user_id: int) -> list[str]:
-    """Returns the wines in the user's alerts and cellar: 1 query."""
-    with_alerts = Alert.live.filter(user_id=user_id).order_by().values_list("wine_id")
+    """Returns the wines in the user's alerts and cellar: 2 queries, and 2 more with alerts for any vintage."""
+    alerts = Alert.live.filter(user_id=user_id).order_by()
     in_cellar = Bottle.objects.filter(cellar__owner_id=user_id, quantity__gt=0, wine__isnull=False).order_by()
-    return [wine_id for (wine_id,) in with_alerts.union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]]
+    rows = alerts.values_list("wine_id").union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]
+    wine_ids = [wine_id for (wine_id,) in rows]
+    for other_vintages in vintages_of_alerts(alerts.exclude(vintage_name="")).values():
+        wine_ids += [wine.pk for wine in other_vintages]
+    return wine_ids[:MAX_WINES]
 
 
 def list_drops(my_wine_ids: Sequence[str], *, since: datetime, now: datetime) -> list[HomeDrop]:
-    """Returns the biggest drops of the reader's wines `since` then, followed by the week's of all: up to 6 queries."""
+    """Returns the biggest drops of the reader's wines `since` then, followed by the week's of all: up to 6 queries.
+
+    Of the others, each family has one at most: a shop's sale on one wine would fill the list.
+    """
     my_drops = biggest_drops(my_wine_ids, earlier=since, limit=DROPS_SHOWN) if my_wine_ids else []
     wines = Wine.objects.in_bulk([drop.wine_id for drop in my_drops])
-    mine = [HomeDrop(wines[drop.wine_id], drop, is_mine=True) for drop in my_drops if drop.wine_id in wines]
-    others = [
-        HomeDrop(wine, drop, is_mine=wine.pk in my_wine_ids)
-        for wine, drop in _list_drops_of_all(now)
-        if wine.pk not in wines
-    ]
-    return [*mine, *others][:DROPS_SHOWN]
+    drops = [HomeDrop(wines[drop.wine_id], drop, is_mine=True) for drop in my_drops if drop.wine_id in wines]
+    shown = {_family_of(row.wine) for row in drops}
+    for wine, drop in _list_drops_of_all(now):
+        if _family_of(wine) not in shown:
+            shown.add(_family_of(wine))
+            drops.append(HomeDrop(wine, drop, is_mine=wine.pk in my_wine_ids))
+    return drops[:DROPS_SHOWN]
+
+
+def _family_of(wine: Wine) -> UUID | str:
+    return wine.family_id or wine.pk
 
 
 def _list_drops_of_all(now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
@@ -147,10 +160,12 @@ def _list_drops_of_all(now: datetime) -> list[tuple[Wine, WinePriceDrop]]:
     return sorted(drops, key=lambda pair: -pair[1].percent)
 
 
-def _list_first_wines(*, except_ids: Sequence[str], now: datetime) -> list[ListedWine]:
-    """Returns the wines with which the catalogue begins: 5 queries."""
-    wine_ids = [wine_id for wine_id in find(Query(one_per_family=True)).wine_ids if wine_id not in except_ids]
-    return list_families(wine_ids[:WINES_SHOWN], is_narrow=False, now=now)
+def _list_first_wines(*, besides: Sequence[Wine], now: datetime) -> list[ListedWine]:
+    """Returns the wines with which the catalogue begins, without the families of `besides`: 5 queries."""
+    wine_ids = find(Query(one_per_family=True)).wine_ids[: WINES_SHOWN + len(besides)]
+    shown = {_family_of(wine) for wine in besides}
+    rows = list_families(wine_ids, is_narrow=False, now=now)
+    return [row for row in rows if _family_of(row.wine) not in shown][:WINES_SHOWN]
 
 
 def read_home(user_id: int, *, now: datetime) -> Home:

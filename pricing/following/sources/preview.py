@@ -156,7 +156,7 @@ def describe(preview: Mapping[str, Any], *, currency: str = "") -> Iterator[tupl
         if count := preview.get(name):  # older previews lack some
             yield -count, texts[name]
     wines = preview["known"] + preview["new"]
-    yield wines, texts["wines"].format(s=pluralize(wines), known=preview["known"], new=preview["new"])
+    yield wines, texts["wines"].format(known=preview["known"], new=preview["new"])
 
 
 def examples(preview: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
