@@ -180,7 +180,14 @@ LIST_SHRUNKEN = (
 )
 HOST_PAUSED = "The site is busy, or has had enough requests from us for now."
 SHOP_LIMITS = "The shop limits automated readers."
-SHOPIFY_LIMITS = "Shopify limits automated readers, most of all on rented servers."
+SHOPIFY_LIMITS_SIGNED = (
+    "Shopify limits automated readers, most of all on rented servers. This site signs its requests, so you can ask"
+    " Shopify for higher limits."
+)
+SHOPIFY_LIMITS_UNSIGNED = (
+    "Shopify limits automated readers, most of all those that don’t sign their requests. This site can sign them only"
+    " with a public https address."
+)
 SHOP_DOWN_OR_LIMITED = "The shop may be down, or may limit automated readers."
 LIMITED_SHOP_REMEDY = "If this lasts, follow its product feed instead, or ask the merchant to send us its webhooks."
 LIMITED_FEED_REMEDY = "If this lasts, ask the merchant to allow our requests, or to send us its prices."

@@ -4,6 +4,7 @@ from django.urls import path, re_path
 
 from pricing import views
 from pricing.corrections import views as corrections_views
+from pricing.fetching import views as fetching_views
 from pricing.following.pasted import views as pages_views
 from pricing.following.sources import views as sources_views
 from pricing.pictures import views as pictures_views
@@ -22,5 +23,6 @@ urlpatterns = [
     path("shops/requested", pages_views.requested_shops, name="requested-shops"),
     path("shops/requested/<int:pk>", pages_views.decide, name="requested-shop"),
     path("shops/pages", pages_views.pasted_pages, name="pasted-pages"),
+    path(".well-known/http-message-signatures-directory", fetching_views.key_directory, name="key-directory"),
     re_path(r"^pictures/([0-9a-f]{32})-(small\.webp|large\.webp|small\.jpg)$", pictures_views.picture, name="picture"),
 ]

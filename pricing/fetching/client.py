@@ -14,7 +14,7 @@ from jobs.lib import tracing
 from jobs.lib.database import in_transaction
 from jobs.lib.http.client import NoAnswerError, RemoteResponse, TooLongError
 from pricing import labels
-from pricing.fetching import shopify_pace
+from pricing.fetching import shopify_pace, signing
 from pricing.fetching.addresses import resolve_location, to_ascii
 from pricing.fetching.cookies import Cookies
 from pricing.fetching.hosts import HostLease, host_key, lease_host, spend_budget
@@ -134,8 +134,9 @@ def fetch(
                 time.sleep(settings.FETCH_PAUSE.total_seconds())
             if obeys_robots:
                 spend_budget(lease.host)
+            own_headers = cookies.headers_for(url) | signing.signature_headers(parts)
             began_at = time.monotonic()
-            response = _request(lease, url, headers | cookies.headers_for(url), max_bytes, seconds=max(seconds, 0.1))
+            response = _request(lease, url, headers | own_headers, max_bytes, seconds=max(seconds, 0.1))
             seconds -= time.monotonic() - began_at
             _adjust_pace(lease, response, priority=priority)
             location = response.headers.get("Location")

@@ -43,7 +43,7 @@ from pricing.models.projections import (
     SearchWord,
     WineDocument,
 )
-from pricing.models.sources import PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
+from pricing.models.sources import BotKey, PastedPage, PriceSource, RatesFile, SavedDownload, SitemapPage
 from pricing.names.display_names import missing_producer, with_producer
 
 __all__ = [
@@ -53,6 +53,7 @@ __all__ = [
     "AnyOffer",
     "Availability",
     "BiggestDrop",
+    "BotKey",
     "CatalogueFile",
     "CataloguePiece",
     "CatalogueRemark",

@@ -180,6 +180,15 @@ class RatesFile(PriceSource):
 MODELS_BY_KIND: dict[str, Any] = {PriceSource.Kind.PAGE: PastedPage, PriceSource.Kind.RATES: RatesFile}
 
 
+class BotKey(models.Model):
+    """The private key that signs our requests to shops. See pricing/fetching/signing.py."""
+
+    sealed = models.TextField(help_text="The key, encrypted with SECRET_KEY.")
+
+    def __str__(self) -> str:
+        return f"key {self.pk}"
+
+
 class SavedDownload(models.Model):
     """A shop's answer for a list that is not read to its end yet. See pricing/following/shops/downloader.py."""
 

@@ -10,6 +10,7 @@ from django.utils import timezone
 from alerts.models import Alert, PageRequest
 from alerts.pages.scheduled_jobs import stop_unwatched_pages
 from jobs.apps import sync_after_migrate
+from jobs.models import Delivery
 from jobs.testing import run_pending
 from pricing import labels
 from pricing.feeds.credentials import create_key
@@ -50,6 +51,16 @@ def in_stock():
 def run_job(name):
     sync_after_migrate()
     call_command("run_job", name)
+
+
+@pytest.mark.parametrize(("refusals", "text"), [(1, "$154.00"), (2, "The site is busy")])
+def test_a_page_is_asked_for_once_more_after_a_short_refusal(client, open_shop, refusals, text):
+    shop = open_shop("pages", count=0, script=f"429:60*{refusals}")
+    shop.bottles = [MONTROSE]
+    address = paste(client, shop.page_of(MONTROSE))
+    Delivery.objects.update(visible_at=timezone.now())
+    work()
+    assert text in text_of(client.get(address))
 
 
 @pytest.mark.parametrize("system", ["pages", "woocommerce"])

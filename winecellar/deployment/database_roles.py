@@ -104,6 +104,7 @@ RULES = (
         "Only the web server authenticates merchants. Workers only see which merchants have credentials.",
         worker="SELECT (merchant_id)",
     ),
+    TableRule("pricing_botkey", "Workers sign requests with this key, and the web server publishes it.", worker=APPEND),
     TableRule("pricing_feedrate", "Only the web server counts requests.", worker=NOTHING),
     TableRule(
         "pricing_(rawbody|feedanswer|cataloguepiece|saveddownload|stage_.*)",

@@ -23,6 +23,7 @@ from pricing.following.pasted.pins import MissingError, Pin, Reading, find_varia
 from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.sources import services as sources
+from pricing.following.sources import waiting
 from pricing.models import FollowedBottle, PastedPage
 
 log = structlog.get_logger(__name__)
@@ -33,7 +34,7 @@ GONE = (404, 410)
 def read_page(source_id: int) -> timedelta | None:
     """Reads a page, or saves why that was not possible. A repeated reading does no harm.
 
-    Returns how long to wait if other requests to the host come first, else None.
+    Returns how long to wait if the shop asks us to, or other requests come first, else None.
     """
     source = PastedPage.objects.filter(pk=source_id).first()
     if source is None:
@@ -46,6 +47,8 @@ def read_page(source_id: int) -> timedelta | None:
     except HostBusyError as busy:
         return busy.wait
     except (FetchError, UnreadablePageError) as error:
+        if isinstance(error, FetchError) and (wait := waiting.wait_once(source, error)):
+            return wait
         with transaction.atomic():
             sources.save_failure(source, str(error), error if isinstance(error, FetchError) else None)
             if _ends_offers(source, error):
@@ -61,6 +64,7 @@ def read_page(source_id: int) -> timedelta | None:
             succeeded_at=now,
             due_at=sources.next_check_at(source, now),
             failures=0,
+            refusals=0,
             error="",
             forbidden_since=None,
         )

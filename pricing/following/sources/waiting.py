@@ -12,6 +12,7 @@ from django.conf import settings
 from django.utils import timezone
 
 from pricing import labels
+from pricing.fetching import signing
 from pricing.fetching.client import BUSY, FetchError
 from pricing.fetching.hosts import HostBusyError, host_key
 from pricing.following.sources import services
@@ -20,6 +21,7 @@ from pricing.models import FetchHost, PriceSource
 MAX_REFUSALS = 5  # without a page in between; then the check has failed
 FIRST_WAIT = timedelta(seconds=15)  # if the shop names no time; it doubles with each refusal
 LONG_WAIT = timedelta(minutes=10)  # nobody watches a page or a terminal for longer
+PAGE_WAIT = timedelta(minutes=2)  # the longest for a pasted page, whose user is waiting
 
 
 def postpone(source: PriceSource, busy: HostBusyError) -> timedelta:
@@ -44,6 +46,15 @@ def wait_after_refusal(source: PriceSource, refusal: FetchError) -> timedelta | 
     return wait
 
 
+def wait_once(source: PriceSource, error: FetchError) -> timedelta | None:
+    """Returns how long to wait for a single page, at its first refusal that names a short time. Otherwise None."""
+    wait = timedelta(seconds=error.retry_after)
+    if source.refusals or not timedelta(0) < wait <= PAGE_WAIT:
+        return None
+    PriceSource.objects.filter(pk=source.pk).update(refusals=1)
+    return wait
+
+
 def takes_long(source: PriceSource, refusal: FetchError) -> bool:
     """Returns whether the shop will not be asked again soon after this refusal."""
     return source.refusals + 1 >= MAX_REFUSALS or timedelta(seconds=refusal.retry_after) > LONG_WAIT
@@ -54,7 +65,7 @@ def explain(source: PriceSource, refusal: FetchError) -> str:
     if refusal.status not in BUSY:
         cause = labels.SHOP_DOWN_OR_LIMITED
     elif FetchHost.objects.filter(host=host_key(urlsplit(source.url or source.address)), is_shopify=True).exists():
-        cause = labels.SHOPIFY_LIMITS
+        cause = labels.SHOPIFY_LIMITS_SIGNED if signing.public_origin() else labels.SHOPIFY_LIMITS_UNSIGNED
     else:
         cause = labels.SHOP_LIMITS
     remedy = labels.LIMITED_FEED_REMEDY if source.kind == PriceSource.Kind.FEED else labels.LIMITED_SHOP_REMEDY
