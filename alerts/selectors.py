@@ -19,6 +19,7 @@ from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
 from alerts.rules import format_percent
 from alerts.sparklines import Sparkline
+from alerts.twins import Twins, find_twins
 from pricing.history.observations import load_observations
 from pricing.models import Wine
 from pricing.money.amounts import format_original
@@ -154,11 +155,12 @@ class LogEntry:
 def list_alerts(
     *, user_id: int, confirmed: bool, filter_name: str, sort: str, after: int | None, now: datetime
 ) -> AlertPage:
-    """Returns a page of a person's alerts: 4 queries, and one more behind the first page and for other currencies.
+    """Returns a page of a person's alerts: 5 queries, and one more behind the first page and for other currencies.
 
     Pages by the last alert instead of an offset, so that every page costs the same.
     """
-    own = Alert.objects.filter(user_id=user_id)
+    twins = find_twins(user_id)
+    own = Alert.objects.filter(user_id=user_id).exclude(pk__in=[pair.hidden.pk for pair in twins])
     if sort == "wine":
         own = own.annotate(wine_place=WINE_PLACE)
     elif sort == "met":
@@ -168,21 +170,23 @@ def list_alerts(
         rows = rows.filter(_is_after(own.filter(pk=after).select_related("wine").first(), sort))
     alerts = list(rows[: PAGE_SIZE + 1])
     next_after = alerts[PAGE_SIZE - 1].pk if len(alerts) > PAGE_SIZE else None
-    views = _make_views(alerts[:PAGE_SIZE], confirmed=confirmed, now=now, spark=True)
+    views = _make_views(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
     return AlertPage(views, next_after, _count_by_filter(own, now))
 
 
 def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> AlertView:
-    """Returns a person's alert, deleted or not: 2 queries. Raises Alert.DoesNotExist for another person's."""
+    """Returns a person's alert, deleted or not: 3 queries. Raises Alert.DoesNotExist for another person's."""
     alert = Alert.objects.select_related("wine", "merchant").get(user_id=user_id, pk=pk)
-    return _make_views([alert], confirmed=confirmed, now=now)[0]
+    return _make_views([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
 
 
 def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertView]:
-    """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 2 queries."""
+    """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 3 queries."""
     fired = Alert.live.filter(user_id=user_id, state=Alert.State.FIRED, wine__retired_at=None)
     alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * limit])
-    views = _make_views(alerts, confirmed=True, now=now)
+    twins = find_twins(user_id) if alerts else []
+    hidden_ids = {pair.hidden.pk for pair in twins}
+    views = _make_views([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
     return [view for view in views if view.offer and (view.is_met or view.alert.target is None)][:limit]
 
 
@@ -227,11 +231,18 @@ def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
     return next((row.price for row in sent), alert.last_notified_price)
 
 
-def _make_views(alerts: Sequence[Alert], *, confirmed: bool, now: datetime, spark: bool = False) -> list[AlertView]:
+def _make_views(
+    alerts: Sequence[Alert], twins: Sequence[Twins], *, confirmed: bool, now: datetime, spark: bool = False
+) -> list[AlertView]:
     since = now - CHART_PERIOD
-    found = AlertOffers(alerts, earlier=since if spark else None)
+    twins = [pair for pair in twins if pair.for_all_shops in alerts]
+    found = AlertOffers([*alerts, *(pair.for_page for pair in twins)], earlier=since if spark else None)
     best = {alert.pk: found.best(alert) for alert in alerts}
     wines = {alert.pk: found.wine_of(alert, best[alert.pk]) for alert in alerts}
+    for for_page, for_all_shops in twins:
+        pasted, other = found.best(for_page), best[for_all_shops.pk]
+        if pasted and (other is None or pasted.price < other.price):
+            best[for_all_shops.pk], wines[for_all_shops.pk] = pasted, for_all_shops.wine
     drawn = sorted({wine.pk for wine in wines.values()}) if spark else []
     observations = load_observations(drawn, found.offers, since=since, until=now)
     views = []

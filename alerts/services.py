@@ -1,4 +1,4 @@
-"""Creates, changes, pauses and deletes alerts. Each function is one transaction.
+"""Creates, changes, pauses and deletes alerts. Each function is one transaction, and applies to an alert's twins too.
 
 An alert becomes pending in the same transaction that publishes the message to check it. Locks in this order: the user,
 where a limit must hold; the wines in id order, before publishing, so that a wine's messages keep their order; the
@@ -8,6 +8,7 @@ alerts in id order.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from decimal import ROUND_HALF_UP, Decimal
@@ -23,6 +24,7 @@ from alerts.alert_offers import AlertOffers
 from alerts.events import ALERT_CREATED
 from alerts.models import Alert
 from alerts.shoppers import find_country
+from alerts.twins import with_twins
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
@@ -97,34 +99,56 @@ def change_alert(*, alert: Alert, alert_request: AlertRequest, now: datetime) ->
     """Changes an alert, and has it checked if its condition changed and it is not paused.
 
     The currency stays. A new percentage applies to today's price. Raises Alert.DoesNotExist if the alert is gone, and
-    AlertRefusedError as create_alert does.
+    AlertRefusedError as create_alert does. Its twins get the same condition, each at its own shops.
     """
     with transaction.atomic():
-        (wine,) = _lock_wines([alert.wine_id])
-        stored = Alert.live.select_for_update().get(pk=alert.pk)
-        keeps_target = (
-            alert_request.kind == Alert.Kind.PERCENT
-            and alert_request.percent == stored.percent
-            and alert_request.merchant == stored.merchant
-        )
-        price = (
-            stored.target
-            if keeps_target
-            else _current_price(stored.user_id, wine, replace(alert_request, currency=stored.currency))
-        )
-        columns = _columns(wine, alert_request, price, is_target=keeps_target)
-        _refuse_duplicate(stored.user_id, stored.wine_id, stored.currency, columns, except_id=stored.pk)
-        is_changed = any(columns[name] != getattr(stored, name) for name in CONDITION)
-        was_expired = stored.expires_at is not None and stored.expires_at <= now
-        needs_check = (is_changed or was_expired) and stored.state != Alert.State.PAUSED
-        if is_changed:
-            # The last email was about another condition, so the cooldown and the further fall start anew.
-            columns |= {"last_notified_at": None, "last_notified_price": None, "recheck_at": None}
-        if needs_check:
-            columns |= PENDING
-        _update(alert, **columns)
-        if needs_check:
-            _publish_checks([alert])
+        twins = list(Alert.live.filter(pk__in=with_twins(alert.user_id, [alert.pk]) - {alert.pk}).order_by("pk"))
+        _lock_wines([alert.wine_id, *(twin.wine_id for twin in twins)])
+        _change(alert, alert_request, now)
+        for twin in twins:
+            with suppress(DuplicateAlertError, Alert.DoesNotExist):
+                _change(twin, _request_for_twin(twin, alert, alert_request), now)
+
+
+def _request_for_twin(twin: Alert, changed: Alert, alert_request: AlertRequest) -> AlertRequest:
+    """A percentage would give the twin another target."""
+    return replace(
+        alert_request,
+        kind=alert_request.kind if changed.target is None else Alert.Kind.THRESHOLD,
+        target=changed.target,
+        merchant=twin.merchant,
+        includes_untaxed=twin.includes_untaxed,
+        includes_cases=twin.includes_cases,
+        any_vintage=twin.any_vintage,
+    )
+
+
+def _change(alert: Alert, alert_request: AlertRequest, now: datetime) -> None:
+    (wine,) = _lock_wines([alert.wine_id])
+    stored = Alert.live.select_for_update().get(pk=alert.pk)
+    keeps_target = (
+        alert_request.kind == Alert.Kind.PERCENT
+        and alert_request.percent == stored.percent
+        and alert_request.merchant == stored.merchant
+    )
+    price = (
+        stored.target
+        if keeps_target
+        else _current_price(stored.user_id, wine, replace(alert_request, currency=stored.currency))
+    )
+    columns = _columns(wine, alert_request, price, is_target=keeps_target)
+    _refuse_duplicate(stored.user_id, stored.wine_id, stored.currency, columns, except_id=stored.pk)
+    is_changed = any(columns[name] != getattr(stored, name) for name in CONDITION)
+    was_expired = stored.expires_at is not None and stored.expires_at <= now
+    needs_check = (is_changed or was_expired) and stored.state != Alert.State.PAUSED
+    if is_changed:
+        # The last email was about another condition, so the cooldown and the further fall start anew.
+        columns |= {"last_notified_at": None, "last_notified_price": None, "recheck_at": None}
+    if needs_check:
+        columns |= PENDING
+    _update(alert, **columns)
+    if needs_check:
+        _publish_checks([alert])
 
 
 def pause(*, alert: Alert, now: datetime) -> None:
@@ -139,7 +163,7 @@ def resume(*, alert: Alert, now: datetime) -> None:
 
 def delete_alert(*, alert: Alert, now: datetime) -> None:
     """Deletes an alert, which can be restored for ALERT_UNDO. Does nothing if it is gone already."""
-    Alert.live.filter(pk=alert.pk).update(deleted_at=now)
+    Alert.live.filter(pk__in=with_twins(alert.user_id, [alert.pk])).update(deleted_at=now)
 
 
 def restore(*, user_id: int, ids: Iterable[int], now: datetime) -> list[Alert]:
@@ -147,15 +171,16 @@ def restore(*, user_id: int, ids: Iterable[int], now: datetime) -> list[Alert]:
 
     Raises AlertRefusedError if there would be too many.
     """
+    chosen = set(ids)
     with transaction.atomic():
         _lock_user(user_id)
-        deleted = Alert.objects.filter(pk__in=list(ids), user_id=user_id, deleted_at__gt=now - settings.ALERT_UNDO)
-        alerts = lock_alerts(deleted)
+        deleted = Alert.objects.filter(user_id=user_id, deleted_at__gt=now - settings.ALERT_UNDO)
+        alerts = lock_alerts(deleted.filter(pk__in=with_twins(user_id, chosen)))
         _refuse_too_many(user_id, more=len(alerts))
         for alert in alerts:
             _update(alert, deleted_at=None, **({} if alert.state == Alert.State.PAUSED else PENDING))
         _publish_checks([alert for alert in alerts if alert.state == Alert.State.PENDING])
-    return alerts
+    return [alert for alert in alerts if alert.pk in chosen]
 
 
 AlertAction = Callable[[Alert, datetime], bool]  # changes a locked alert, and returns whether it has to be checked
@@ -163,10 +188,11 @@ AlertAction = Callable[[Alert, datetime], bool]  # changes a locked alert, and r
 
 def apply_to_alerts(*, user_id: int, ids: Iterable[int], action: AlertAction, now: datetime) -> list[int]:
     """Applies an action to several alerts of a person and returns their ids. Skips those of other people."""
+    chosen = set(ids)
     with transaction.atomic():
-        alerts = lock_alerts(Alert.live.filter(pk__in=list(ids), user_id=user_id))
+        alerts = lock_alerts(Alert.live.filter(pk__in=with_twins(user_id, chosen), user_id=user_id))
         _publish_checks([alert for alert in alerts if action(alert, now)])
-    return [alert.pk for alert in alerts]
+    return [alert.pk for alert in alerts if alert.pk in chosen]
 
 
 def apply_pause(alert: Alert, now: datetime) -> bool:
@@ -254,7 +280,7 @@ def check_again(alerts: Sequence[Alert]) -> None:
 
 def _apply(alert: Alert, action: AlertAction, now: datetime) -> None:
     with transaction.atomic():
-        found = lock_alerts(Alert.live.filter(pk=alert.pk))
+        found = lock_alerts(Alert.live.filter(pk__in=with_twins(alert.user_id, [alert.pk])))
         if not found:
             raise Alert.DoesNotExist
         _publish_checks([each for each in found if action(each, now)])

@@ -1,6 +1,7 @@
 """Keeps a followed bottle's alerts with it when it becomes public or private, after each reading of its page.
 
 An alert hears of one wine. So a user whose bottle is private has two: one for the page, one for all other shops.
+alerts/twins.py shows them as one.
 """
 
 from __future__ import annotations
@@ -70,11 +71,13 @@ def take_back(page: PastedPage, *, now: datetime) -> None:
 
 
 def add_other_shops(followed: FollowedBottle, *, now: datetime) -> None:
-    """Repeats the alerts of a private wine for the catalogue's, if the user wants that and there is one by now."""
+    """Notes which public wine a private one is by now, and repeats its alerts there if the user wants that."""
+    wine = publishing.find_public_wine(followed) if followed.private_wine else None
+    FollowedBottle.objects.filter(pk=followed.pk).update(known_wine_id=wine.pk if wine else "")
     if not followed.wants_other_shops:
         return
     if followed.private_wine:
-        if (wine := publishing.find_public_wine(followed)) is None:
+        if wine is None:
             return
         for alert in Alert.live.filter(wine=followed.private_wine).exclude(state=Alert.State.PAUSED):
             request = services.AlertRequest(

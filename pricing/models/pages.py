@@ -42,6 +42,9 @@ class FollowedBottle(models.Model):
     details = models.JSONField(help_text="The wine, its size, and the terms and currency of its price, as confirmed.")
     private_wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, null=True, related_name="+")
     listing_id = models.TextField(blank=True, help_text="The source ID of the public listing.")
+    known_wine_id = models.TextField(
+        blank=True, default="", db_default="", help_text="The public wine that a private one was last found to be."
+    )
     wants_other_shops = models.BooleanField(
         default=False, help_text="The user gets an alert for the public wine too, as soon as there is one."
     )

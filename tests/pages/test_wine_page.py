@@ -280,7 +280,7 @@ def test_the_page_takes_a_fixed_number_of_queries(
     with django_assert_num_queries(10):
         stranger.get(f"{MONTROSE}?range=all")
     # The session, the person, their address, what is unread; their alerts, bottles, diary and notes.
-    with django_assert_num_queries(10 + 4 + 4):
+    with django_assert_num_queries(10 + 4 + 4 + 1):
         as_alice.get(MONTROSE)
 
 

@@ -169,7 +169,7 @@ def _list_first_wines(*, besides: Sequence[Wine], now: datetime) -> list[ListedW
 
 
 def read_home(user_id: int, *, now: datetime) -> Home:
-    """Loads a person's alerts and cellar: 8 queries."""
+    """Loads a person's alerts and cellar: 9 queries."""
     cellar, today = selectors.find_cellar(user_id), timezone.localdate(now)
     year = today.year
     bottles = selectors.list_bottles(cellar, now=now) if cellar else []
