@@ -6,7 +6,7 @@ from pricing import labels
 from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import UnreadablePageError
 from pricing.following.product_pages.reader import extract_product
-from tests.pasted_pages.markup import offer, page, product
+from tests.pasted_pages.markup import NAME, offer, page, product, tags
 
 CART = '<button name="add-to-cart">Add to cart</button>'
 NET = {"price": "40", "valueAddedTaxIncluded": "false"}
@@ -55,6 +55,7 @@ def published(body, *offers):
         "<p>€40.00<select><option>Bottle<option>Case of 6</select>",
         "<p>Was €55.00 Now €40.00<p>You save €15.00",
         '<p><span class="regular-price">55,00 €</span> <span>40,00 €</span>',
+        "<p>€40.00<p>Earn 4 points<p>Magnum €78.00",
         "<p>€40<sup>00</sup>",
         "<p hidden>€55.00</p>",
         '<div class="related products"><p>€44.00</div>',
@@ -92,6 +93,9 @@ def test_a_price_that_nothing_contradicts_is_published(body):
         ("<p>ab 12 Flaschen 40,00 €<p>44,00 €", "44"),
         ("<p>44,00 €<p>Precio socios: 40,00 €", "44"),
         ("<p>44,00 €<p>40,00 € przy zakupie 6 butelek", "44"),
+        ("<p>Einzelflasche: 48,00 €<p>Ab 6 Flaschen: 40,00 €", "48"),
+        ("<p><s>40,00 €</s><p>-20%<p>32,00 €", "32"),
+        (f"<p>€40.00</p>{CART}<p>VAT will be added at checkout", "40 net"),
         ("<p>40,00 € HT", "40 net"),
         ("<p>40,00 €<p>zzgl. 19% MwSt.", "40 net"),
         ("<p>€ 40,00</p><div>excl. btw</div>", "40 net"),
@@ -114,6 +118,10 @@ def test_what_a_buyer_pays_is_taken_from_the_page(body, expected):
         "<p>Dagens tilbud 44,00 €",
         "<p>€32.00<p>€40.00",
         "<p>Members: €40.00",
+        "<p>€48.00<p>€40.00 for new customers",
+        f"<p>€40.00</p>{CART}<p>Case of six",
+        "<p>€40.00</p><fieldset disabled><button>Add to cart</button></fieldset>",
+        "<p>€40.00</p><button disabled>Uitverkocht</button><h2>Ook lekker</h2><button>In winkelwagen</button>",
         "<div>Single</div><div>€48.00</div><div>Mix Six</div><div>€40.00</div>",
         "<p>40,00 €<p>Carton de 6 bouteilles",
         "<p>Caja de 3 botellas<p>40,00 €",
@@ -131,6 +139,11 @@ def test_what_a_buyer_pays_is_taken_from_the_page(body, expected):
 )
 def test_nothing_is_published_if_the_page_leaves_a_doubt(body):
     assert published(body) == []
+
+
+def test_the_product_is_found_below_its_name_on_a_page_without_a_heading():
+    html = page(product(euros()), heading="", head=tags(title=NAME), body=f"<div>{NAME}</div><p>EUR 44.00")
+    assert extract_product(html.encode(), "text/html; charset=utf-8", "https://shop.example/").selected.price == 44
 
 
 def test_the_user_is_told_that_the_page_contradicts_itself():

@@ -23,6 +23,12 @@ _COMBINATION = re.compile(r"/(?:[0-9]+-)?\w+-(\w+)")
 PER_BOTTLE = re.compile(r"(?:\b(?:per|a|la|par|pro|je|por|al|each)\s+|/\s*)(?:bot|bou|btl|fl)|\beach\b", re.IGNORECASE)
 _SIGN = f"(?:{SIGN_IN_TEXT})"
 _AMOUNT_WITH_SIGN = re.compile(rf"(?<!\w){_SIGN}\.? ?\0|\0(?:[.,][-–]+)? ?{_SIGN}(?!\w)|\0", re.IGNORECASE)
+_COUNTS = {
+    **dict.fromkeys(("three", "trois", "drei", "tre", "tres", "drie"), 3),
+    **dict.fromkeys(("six", "sechs", "sei", "seis", "zes"), 6),
+    **dict.fromkeys(("twelve", "douze", "zwölf", "dodici", "doce", "twaalf"), 12),
+}
+_COUNT_IN_WORDS = re.compile(rf"\b(of|de|da|di|mit|van) ({'|'.join(_COUNTS)})\b", re.IGNORECASE | re.ASCII)
 _UNIT = r"(?:1 ?|100 ?)?(?:l|lt|ltr|lit(?:er|re|ro)|ml)\b\.?"
 _PER_UNIT = re.compile(rf"(?:/|\b(?:per|pro|par|por|je|al|le)\b) ?{_UNIT}|(?<![\w.,]){_UNIT} ?=", re.IGNORECASE)
 
@@ -59,6 +65,7 @@ def read_caption(variant: Variant) -> Caption:
 
 def shown_packing(line: str) -> Packing | None:
     """Returns the size in the line of a price, but not the unit of a price per litre. Raises UnclearSizeError."""
+    line = _COUNT_IN_WORDS.sub(lambda count: f"{count[1]} {_COUNTS[count[2].lower()]}", line)
     return find_packing(_PER_UNIT.sub(" ", line))[0]
 
 

@@ -117,6 +117,8 @@ def _looks_of(element: LexborNode) -> Looks:
     looks = _looks_of_style(element.tag or "", f"{attribute(element, 'class')} {attribute(element, 'style')}")
     if "hidden" in element.attrs:
         looks |= Looks.HIDDEN
+    if element.tag == "fieldset" and "disabled" in element.attrs:
+        looks |= Looks.DISABLED
     if element.tag in ("a", "button", "input"):
         looks |= _looks_of_control(element)
     return looks

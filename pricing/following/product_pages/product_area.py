@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from decimal import Decimal
 
@@ -14,7 +15,7 @@ from pricing.text import fold
 MAX_LINES_TO_PRICE = 40
 LINES_BELOW_PRICE = 25
 LINES_ABOVE_HEADING = 2
-NOTES_ABOVE, NOTES_BELOW = 1, 3  # lines beside a price that can be about it
+NOTES_ABOVE, NOTES_BELOW = 1, 5  # lines beside a price that can be about it
 ENOUGH_WORDS = 0.5  # of a heading and the product's name must be in both
 _APART = Looks.HIDDEN | Looks.MARGIN | Looks.OTHER_PRODUCTS
 _CONTROLS = Looks.CHOICE | Looks.BUTTON
@@ -45,13 +46,14 @@ class ProductArea:
         return [*self.notes_above(price), *self.notes_below(price)]
 
     def _notes(self, line_numbers: list[int]) -> list[str]:
-        """Returns the short texts without an amount, up to the next price or control."""
+        """Returns the short texts without an amount, up to the next price. Options and buttons are none."""
         notes = []
         for number in line_numbers:
             line = self.lines[number]
-            if line.looks(_CONTROLS | Looks.TITLE) or any(price.line_number == number for price in self.prices):
+            if line.looks(Looks.TITLE) or any(price.line_number == number for price in self.prices):
                 break
-            if len(line.text) <= MAX_LINE_LENGTH and all(price.line_number != number for price in self.amounts):
+            has_amount = any(price.line_number == number for price in self.amounts)
+            if len(line.text) <= MAX_LINE_LENGTH and not (has_amount or line.looks(_CONTROLS)):
                 notes.append(line.text)
         return notes
 
@@ -69,7 +71,7 @@ def find_area(shown: ShownPrices, name: str) -> ProductArea:
     for number, line in enumerate(shown.lines[start + 1 :], start + 1):
         if line.looks(apart):
             continue
-        if not room or _begins_other_products(line, has_price=has_price):
+        if not room or _begins_other_products(line, lines.values(), has_price=has_price):
             break
         lines[number] = line
         room -= 1
@@ -88,11 +90,14 @@ def _find_heading(lines: list[Line], name: str) -> int | None:
             words = words_of(line.text) if line.looks(looks) else frozenset()
             if words and len(words & own_words) >= ENOUGH_WORDS * min(len(words), len(own_words)):
                 return number
-    return None
+    plain_lines = ((number, line) for number, line in enumerate(lines) if not line.looks(_APART | Looks.LINK))
+    return next((number for number, line in plain_lines if words_of(line.text[:MAX_LINE_LENGTH]) == own_words), None)
 
 
-def _begins_other_products(line: Line, *, has_price: bool) -> bool:
-    """Other products have a heading above them, or headings that link to their pages."""
+def _begins_other_products(line: Line, lines_above: Iterable[Line], *, has_price: bool) -> bool:
+    """A heading does if it says so, links to another page, or follows the price and a button."""
     if not line.looks(Looks.HEADING):
         return False
-    return (has_price and line.looks(Looks.LINK)) or shop_words.OTHER_PRODUCTS.search(fold(line.text)) is not None
+    if has_price and (line.looks(Looks.LINK) or any(above.looks(Looks.BUTTON) for above in lines_above)):
+        return True
+    return shop_words.OTHER_PRODUCTS.search(fold(line.text)) is not None

@@ -48,7 +48,8 @@ CONDITION = _any_of(
 # Words that say no more than that an amount is the price.
 PRICE_LABEL = _any_of(
     r"\w*(?:price|preis|prijs|pris)e?|prix|prezzo|precio|preco|cena|hinta|our|your|unser|ihr|notre|votre|sale|regular",
-    r"normaler|current|is|now|only|nur|jetzt|online|each|single|per|pro|je|par|por|a|la|al|le|de|unit\w*|stuck|stk?",
+    r"normaler|current|is|now|only|nur|jetzt|online|each|single|einzel\w+",
+    r"per|pro|je|par|por|a|la|al|le|de|unit\w*|stuck|stk?",
     rf"{_DELIVERY}|free|plus|in[ck]l|ex[ck]l?|zzgl|hors",
 )
 # A line with these offers a case beside the bottle, or is about something else.
@@ -59,8 +60,10 @@ ANOTHER_OFFER = _any_of(
 )
 SOLD_BY = _any_of(r"sold|only|minimum|nur|verkauf\w*|abgabe|vendue?s?|uniquement|solo|vendut[oi]|vende|alleen|saljs")
 PER_CASE = _any_of(
-    r"(?:per|pro|je|la|le|par|por|al?) (?:case|box|[ck]artone?|kiste|caisse|cassa|caja|caixa|doos|lada|kasse)",
+    r"(?:per|pro|je|la|le|par|por|al?|for (?:a|one|the)) "
+    r"(?:case|box|[ck]artone?|kiste|caisse|cassa|caja|caixa|doos|lada|kasse)",
 )
+TAX_ADDED = _any_of(r"(?:vat|gst) (?:will be|is) (?:added|charged)")
 ALL_PRICES = re.compile(
     r"^\*|\b(?:prices|preise|preisangaben|(?:les|nos) (?:prix|tarifs)|prezzi|precios|precos|prijzen|priser|hinnat)\b"
 )

@@ -8,17 +8,19 @@ from decimal import Decimal
 
 from pricing import labels
 from pricing.following.product_pages import shop_words
-from pricing.following.product_pages.captions import remove_known_words, without_amount
+from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea
 from pricing.following.product_pages.shown import Role, ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_terms import find_price_with_tax
+from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.names.listed import read_listing
 from pricing.text import fold
 
 MAX_CHANGE = 2  # an amount further from the markup's is more likely for something else
 MAX_LINES_APART = 5  # of two prices for one product
+MAX_LINES_TO_REDUCED = 2  # “−20%” may be between a former price and the new one
 MAX_LABEL_WORDS = 5
 # A number of bottles, in any language: not a size, a share or a part of a date.
 _COUNT = re.compile(r"(?<![0-9.,/])(?:[2-6]|12|18|24|36)(?![0-9]|[.,/][0-9]| ?(?:%|[cm]?l\b|lit))")
@@ -80,7 +82,7 @@ def _find_paid_price(
 def _check_conditions(own: ShownPrice, others: list[ShownPrice], area: ProductArea) -> Decimal:
     """The page shows the markup's price, but may show beside it what anybody pays for one bottle."""
     beside = [price for price in others if abs(price.line_number - own.line_number) <= MAX_LINES_APART]
-    near = [price for price in beside if _is_near(price.amount, own.amount)]
+    near = [price for price in beside if _is_near(price.amount, own.amount) and not _is_other_size(price, own)]
     higher = [price for price in near if price.amount > own.amount]
     if shop_words.CONDITION.search(fold(own.caption)) or (higher and _has_condition(own, area)):
         ordinary = {price.amount for price in higher if _is_ordinary(price, area)}
@@ -88,16 +90,25 @@ def _check_conditions(own: ShownPrice, others: list[ShownPrice], area: ProductAr
             return ordinary.pop()
         raise _ContradictedError
     first = area.prices[0] if area.prices else own
-    is_undercut = first in near and first.amount < own.amount and not find_price_with_tax(first, area)
-    if is_undercut and _is_ordinary(first, area):
-        raise _ContradictedError  # a style sheet may strike out the markup's price
+    follows_ordinary = first in near and _is_ordinary(first, area) and not find_price_with_tax(first, area)
+    # A style sheet may strike out the markup's price, or words that we do not know may set a condition.
+    if follows_ordinary and (first.amount < own.amount or remove_known_words(without_amount(own.caption, own.amount))):
+        raise _ContradictedError
     return own.amount
+
+
+def _is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
+    try:
+        packing, own_packing = shown_packing(price.caption), shown_packing(own.caption)
+    except UnclearSizeError:
+        return False
+    return packing is not None and packing.size_ml != (own_packing.size_ml if own_packing else BOTTLE_ML)
 
 
 def _find_reduced(amount: Decimal, marked_up: set[Decimal], shown: ShownPrices) -> Decimal:
     """Returns the price next to a former one, unless it could be the saving or there are two."""
     former = next(price for price in shown.all if price.amount == amount and price.role is Role.FORMER)
-    beside = [price for price in shown.all if abs(price.line_number - former.line_number) <= 1]
+    beside = [price for price in shown.all if abs(price.line_number - former.line_number) <= MAX_LINES_TO_REDUCED]
     lower = {price.amount for price in beside if price.role is Role.PRICE and amount / 2 <= price.amount < amount}
     if len(lower) != 1 or lower <= marked_up:
         raise _ContradictedError

@@ -70,10 +70,14 @@ def find_stated_tax(price: ShownPrice, area: ProductArea) -> str:
     """Reads the price's own words, or else the lines beside it if they agree."""
     if tax := split_terms(price.caption)[0].tax:
         return tax
-    below = {split_title(note)[0].tax or _tax_of_label(note) for note in area.notes_below(price)}
+    below = {_tax_of_sentence(note) or _tax_of_label(note) for note in area.notes_below(price)}
     above = {_tax_of_label(note) for note in area.notes_above(price)}
     taxes = (below | above) - {TAX_UNKNOWN}
     return taxes.pop() if len(taxes) == 1 else TAX_UNKNOWN
+
+
+def _tax_of_sentence(note: str) -> str:
+    return TAX_EXCLUDED if shop_words.TAX_ADDED.search(fold(note)) else split_title(note)[0].tax
 
 
 def _tax_of_label(note: str) -> str:
