@@ -32,7 +32,9 @@ BEST_OF_FAMILY = f"""NOT EXISTS (
     SELECT FROM (SELECT * FROM pricing_winedocument WHERE family_id = document.family_id OFFSET 0) other
     WHERE {PREFERENCE.format("other")} < {PREFERENCE.format("document")} AND {{conditions}}
 )"""  # noqa: S608  (constants)
-COUNT = f"SELECT count(*) FROM (SELECT FROM {DOCUMENTS} WHERE {{where}} LIMIT %(max_count)s) results"  # noqa: S608
+COUNT = f"""
+SELECT count(*) FROM (SELECT FROM {DOCUMENTS} WHERE {{where}} {{order}} LIMIT %(max_count)s) results
+"""  # noqa: S608
 # Counts the results up to a limit, and sorts those that it read for that. Without results, it returns one empty row.
 FIRST_RESULTS = f"""
 WITH results AS MATERIALIZED (
@@ -47,9 +49,13 @@ SORTED_PAGE = f"""
 (SELECT * FROM (SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} OFFSET 0) results
  ORDER BY key, place LIMIT %(limit)s)
 """  # noqa: S608
-INDEX_PAGE = f"""
-SELECT wine_id, place, {{key}} AS key FROM {DOCUMENTS} WHERE {{where}} ORDER BY {{order}} LIMIT %(limit)s
-"""  # noqa: S608
+# Families are looked at after the sorting, so only until the page is full.
+INDEX_PAGE = """
+SELECT wine_id, place, key FROM (
+    SELECT wine_id, place, {key} AS key, family_id, offers, size_ml, best_usd FROM pricing_winedocument
+    WHERE {where} ORDER BY {order} OFFSET 0
+) document WHERE {is_shown} LIMIT %(limit)s
+"""
 
 
 class IndexOrder(NamedTuple):
@@ -85,10 +91,12 @@ class Selection:
     def where(self, *more: str, text: str = "") -> str:
         """Returns all conditions as one. `text` is a stricter one that replaces the search text."""
         own = self.conditions | {"text": text} if text else self.conditions
-        conditions = [*own.values(), *more]
-        if self.one_per_family:
-            conditions.append(BEST_OF_FAMILY.format(conditions=_all_of(self.conditions.values())))
-        return _all_of(conditions)
+        return _all_of([*own.values(), *more, self.is_shown])
+
+    @property
+    def is_shown(self) -> str:
+        """Returns the condition that no better member of its family hides a document."""
+        return BEST_OF_FAMILY.format(conditions=_all_of(self.conditions.values())) if self.one_per_family else "true"
 
 
 class Result(NamedTuple):
@@ -108,9 +116,12 @@ class Page(NamedTuple):
 def browse(selection: Selection, *, after: str) -> Page:
     """Returns a page in the order of an index: 2 queries."""
     values, index = _values(selection, after), INDEX_ORDERS[selection.order]
-    count = fetch_value(COUNT.format(where=selection.where()), values)
-    where = selection.where(index.beyond) if "from_key" in values else selection.where()
-    rows = fetch_tuples(INDEX_PAGE.format(key=index.key, where=where, order=index.order), values)
+    by_index = "" if selection.conditions else "ORDER BY place"  # with a condition, its index is the better one
+    count = fetch_value(COUNT.format(where=selection.where(), order=by_index), values)
+    where = _all_of([*selection.conditions.values(), *([index.beyond] if "from_key" in values else [])])
+    rows = fetch_tuples(
+        INDEX_PAGE.format(key=index.key, where=where, order=index.order, is_shown=selection.is_shown), values
+    )
     return _make_page(rows, count)
 
 

@@ -1,5 +1,6 @@
 """Each kind of process does its work with its own role, and cannot do what is not its work."""
 
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -13,6 +14,7 @@ from alerts.models import Alert
 from alerts.pages import upkeep
 from jobs.queue import months
 from jobs.scheduler.job import load_schedule
+from jobs.testing import run_job
 from jobs.worker.worker import drain
 from pricing.catalogues import staging
 from pricing.feeds.credentials import create_key
@@ -21,7 +23,18 @@ from pricing.following.pasted.checks import read_page
 from pricing.following.sources import services as sources
 from pricing.following.sources.checks import check_source
 from pricing.history import rebuilding
-from pricing.models import FollowedBottle, Merchant, Offer, PageHost, PriceHistory, PriceSource, WinePicture
+from pricing.models import (
+    Correction,
+    FollowedBottle,
+    Listing,
+    Merchant,
+    Offer,
+    PageHost,
+    PriceHistory,
+    PriceSource,
+    Wine,
+    WinePicture,
+)
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import merchant, person, wine, with_app
 from tests.corrections import shops
@@ -92,6 +105,18 @@ def test_wines_are_corrected_with_the_web_servers_role(acting: As) -> None:
         assert shops.history(shops.A) == [35]
     with acting(Role.ADMIN):
         shops.assert_rebuilds_the_same()
+
+
+@COMMITS
+def test_an_upgrade_moves_a_listing_with_the_workers_role(acting: As) -> None:
+    wine("a", name="Gufo Barolo", producer="Gufo", region="")
+    Wine.objects.update(created_at=timezone.now() - timedelta(days=1))
+    shops.sell("x", shops.A, 35)
+    Listing.objects.update(sent_wine_id="", matched_by="name")
+    with acting(Role.WORKER):
+        run_job("match-listings")
+        shops.work()
+    assert shops.offers(Correction.objects.get().target_id) == {"x": 35}
 
 
 @COMMITS

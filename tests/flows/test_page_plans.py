@@ -21,8 +21,13 @@ pytestmark = pytest.mark.django_db
 OTHERS = 1_000
 # Rows of other users: each table gets OTHERS copies of one row, which differ in these columns.
 COPIES = {
-    "pricing_wine": {"id": "'wn_o' || n"},
-    "pricing_winedocument": {"wine_id": "'wn_o' || n", "place": "'o' || n", "words": "('w' || n)::tsvector"},
+    "pricing_wine": {"id": "'wn_o' || n", "family_id": "gen_random_uuid()"},
+    "pricing_winedocument": {
+        "wine_id": "'wn_o' || n",
+        "place": "'o' || n",
+        "words": "('w' || n)::tsvector",
+        "family_id": "gen_random_uuid()",
+    },
     "pricing_offer": {"id": "1000000 + n", "wine_id": "'wn_o' || n"},
     "pricing_pricehistory": {"wine_id": "'wn_o' || n % 100"},
     "pricing_availability": {"wine_id": "'wn_o' || n % 100"},
@@ -52,7 +57,9 @@ NEEDED = {
     "cellars_cellar_owner_id_key",
     "cellars_valuation_identity",
     "pricing_availability_of_wine",
+    "pricing_document_family",
     "pricing_document_price",
+    "pricing_document_rank",
     "pricing_document_words",
     "pricing_history_of_wine",
     "pricing_offer_key",

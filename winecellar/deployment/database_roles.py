@@ -125,10 +125,11 @@ RULES = (
         " UPDATE (currency)",
     ),
     TableRule(
-        "django_(admin_log|session)|auth_.*|accounts_user_.*",
-        "Workers do not need permissions, sessions or the admin log.",
-        worker=NOTHING,
+        "django_admin_log",
+        "An upgrade only needs to know which wines an operator has edited.",
+        worker="SELECT (content_type_id, object_id)",
     ),
+    TableRule("django_session|auth_.*|accounts_user_.*", "Workers need no permissions or sessions.", worker=NOTHING),
     TableRule("cellars_(night|nightprice)", "Only the nightly valuation writes these.", web=READ_ONLY, read=READ_ONLY),
     TableRule(
         "cellars_valuation(lines)?",
