@@ -198,7 +198,7 @@ PICTURE_RETENTION = timedelta(days=90)  # for pictures that no wine uses any mor
 SOURCE_MAX_BYTES = 50_000_000  # a feed of 50,000 products, uncompressed
 SOURCES_AT_ONCE = 4  # shops that a worker process reads at the same time, each with a database connection
 SOURCES_PER_RUN = 100  # queued every five minutes: 28,800 a day, and a new shop never waits behind all others
-SOURCE_TIME_LIMIT = timedelta(minutes=30)  # 100,000 products have 400 pages, each with a pause
+SOURCE_TIME_LIMIT = timedelta(minutes=30)  # for one turn of a check; a long list takes several
 SOURCE_QUEUE_TIMEOUT = timedelta(hours=6)  # a queued check is queued again if it does not run within this time
 # Delays after consecutive failures; the last one repeats.
 SOURCE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1))

@@ -234,6 +234,7 @@ def test_after_lasting_refusals_the_page_says_what_helps(client, site, answer, c
     assert site.paths == ["/robots.txt"] * waiting.MAX_REFUSALS
     assert {headers["User-Agent"].partition("/")[0] for _, headers in site.requests} == {"Winecellar"}
     assert not Delivery.objects.exists()
+    assert check(source).resumes_at, "“Try again” waits again"
 
 
 def test_a_followed_shop_is_shown_as_waiting_and_is_not_queued_twice(client, site):

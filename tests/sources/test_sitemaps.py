@@ -142,6 +142,7 @@ SHOPIFY, SHOPIFY_LIST = '<script src="//cdn.shopify.com/a.js"></script>', "/prod
         (SHOPIFY, SHOPIFY_LIST, 403, True),
         ("", STORE_API, 403, False),
         ("", SHOPIFY_LIST, 401, False),
+        ("", STORE_API, 500, False),
     ],
 )
 def test_a_shop_with_a_closed_api_is_read_by_its_sitemap(site, mark, api, status, in_robots):

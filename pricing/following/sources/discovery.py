@@ -52,27 +52,33 @@ def _try_systems(source: PriceSource, home: HomePage) -> PriceList:
     names_sitemap = bool(load_robots(home.url).sitemaps)
     problems: list[Exception] = []
     for kind in _order_kinds(home, names_sitemap=names_sitemap):
-        system = PRICE_LISTS[kind]
         try:
-            if price_list := system.find(source, home):
+            if price_list := PRICE_LISTS[kind].find(source, home):
                 return price_list
-        except DisallowedError as error:  # robots.txt may allow another list
-            problems.append(error)
         except NoPriceListError as error:
             if kind != Kind.SITEMAP:
                 raise
             problems.append(error)
         except FetchError as error:
-            if not error.is_denied:
+            is_guess = kind != Kind.SITEMAP and not PRICE_LISTS[kind].MARKS.search(home.text)
+            if _ends_search(error, kind, is_guess=is_guess, names_sitemap=names_sitemap):
                 raise
-            is_marked = system.MARKS.search(home.text)
-            if is_marked and kind == Kind.SHOPIFY and not names_sitemap:  # Shopify always names a sitemap that it has
-                raise
-            if kind == Kind.SITEMAP:
+            if kind == Kind.SITEMAP or not error.is_denied:
                 problems.append(error)
-            elif is_marked:
+            elif not is_guess:
                 problems.append(NoPriceListError(labels.LIST_CLOSED.format(status=error.status)))
     raise problems[0] if problems else NoPriceListError(labels.NO_PRICE_LIST)
+
+
+def _ends_search(error: FetchError, kind: str, *, is_guess: bool, names_sitemap: bool) -> bool:
+    """Returns whether an error is about the whole shop, or may pass, so that no other kind of list should be tried."""
+    if error.is_refusal:
+        return True
+    if is_guess or isinstance(error, DisallowedError):  # firewalls answer in any way for other systems' addresses
+        return False
+    if error.is_denied:
+        return kind == Kind.SHOPIFY and not names_sitemap  # Shopify's robots.txt names the sitemap if there is one
+    return True
 
 
 def _order_kinds(home: HomePage, *, names_sitemap: bool) -> list[str]:

@@ -140,7 +140,7 @@ def read_for_preview(*, address: str) -> PriceSource:
 def check_now(*, source: PriceSource) -> None:
     """Queues an immediate check of a source. One without a preview loses its error, since somebody waits for it."""
     with transaction.atomic():
-        PriceSource.objects.filter(pk=source.pk, followed_at=None).update(error="")
+        PriceSource.objects.filter(pk=source.pk, followed_at=None).update(error="", refusals=0)
         publish([check_command(source)])
 
 
