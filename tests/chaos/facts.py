@@ -13,7 +13,7 @@ from alerts.models import Notification
 from jobs.email.transport import stable_message_id
 from tests.chaos.checks import AcceptedMail, Effect, FinalDeadLetter, FinalState, LoggedRow
 from tests.chaos.sales import FinalPurchase, Movement, SalesState, Stock
-from tests.chaos.steady import Call, SteadyState, Wait
+from tests.chaos.steady import Call, SteadyState, TaskNote, Wait
 from winecellar.purchases.payments.minor_units import from_minor_units
 
 Rows = Callable[[str], list[tuple]]
@@ -29,6 +29,10 @@ WAITS = """
 SELECT replace(consumer_name, 'chaos-prompt', 'steady'), event_id, extract(epoch FROM published_at)::float8,
        extract(epoch FROM processed_at)::float8
 FROM processed_messages JOIN jobs_message USING (event_id) WHERE consumer_name LIKE 'chaos-prompt-_'
+"""
+TASK_ERRORS = """
+SELECT event_id, ARRAY(SELECT split_part(e ->> 'exception_class_path', '.', -1) FROM jsonb_array_elements(errors) e)
+FROM jobs_task_result
 """
 DEAD_LETTERS = """
 SELECT id, subscription_name, event_id, cause, error_class, receive_count, failures, outcome FROM jobs_deadletter
@@ -92,6 +96,8 @@ def read_final_state(session: psycopg.Connection, mails: Path, money: Path, stoc
         steady=SteadyState(
             [Call(*json.loads(line)) for line in mails.with_name("calls.jsonl").read_text().splitlines()],
             [Wait(*row) for row in rows(WAITS)],
+            [TaskNote(*json.loads(line)) for line in mails.with_name("tasks.jsonl").read_text().splitlines()],
+            dict(rows(TASK_ERRORS)),
         ),
     )
 

@@ -58,6 +58,11 @@ def rows(result: Result) -> list[tuple[str, str]]:
             f"{c['outside effects']:,}, and {c['begun again']:,} interrupted and begun again",
         ),
         ("healthy messages beside them", f"{c['healthy messages']:,}, which waited {c['longest wait']} s at most"),
+        (
+            "tasks",
+            f"{c['tasks']:,}: {c['tasks with ChildDiedError']:,} crashed, {c['tasks with TimeLimitError']:,} hung,"
+            f" {c['tasks with WorkerCrashError']:,} lost their worker",
+        ),
         ("emails accepted", f"{c['mails']:,}"),
         (
             "purchases, and how they ended",

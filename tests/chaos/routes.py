@@ -32,6 +32,7 @@ from winecellar.routes import ROUTES as PRODUCT
 
 COUNTED, POISONED, NAPPED = "chaos.counted", "chaos.poisoned", "chaos.napped"
 PERFORM, MISHANDLE, SLOWED = "chaos_perform", "chaos_mishandle", "chaos.slowed"
+TASKS = "tasks-default"  # the subscription of tasks.py
 RECORD_LOCK = 20_261_225  # any number, for an advisory lock
 MEMORY_LIMIT, MEMORY_ASKED = 2 * 1024**3, 8 * 1024**3
 RECORD = """
@@ -197,13 +198,13 @@ def prompt_type(worker: int) -> str:
 
 
 def steady_subscriptions(worker: int) -> list[str]:
-    return ["chaos-outside", "chaos-slow", f"chaos-prompt-{worker}"]
+    return ["chaos-outside", "chaos-slow", f"chaos-prompt-{worker}", TASKS]
 
 
 OUTSIDE = External(prepare, perform, record, at_once=16, time_limit=timedelta(minutes=5), on_failure=_unknown)
 COMMON = [
     *PRODUCT,
-    *built_in_routes(),
+    *(route for route in built_in_routes() if route.name != TASKS),
     Route("chaos-strict", (COUNTED, POISONED), apply, ordered=True, partitions=16, batch=100),
     Route("chaos-naps", (NAPPED,), apply, ordered=False, partitions=1, batch=1),
 ]

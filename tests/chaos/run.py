@@ -26,7 +26,7 @@ from tests.chaos.load import Load, Poisoner, Target, publish_nap, stop
 from tests.chaos.nemesis import Nemesis
 from tests.chaos.payment_faults import resume_all, undo_until_refunded
 from tests.chaos.site import Site, send_signal
-from tests.chaos.steady_faults import SteadyPublisher
+from tests.chaos.steady_faults import SteadyPublisher, TaskEnqueuer
 
 TARGET_RATIO = 0.95
 # Another worker takes over after the lease and its next poll. This includes a margin for two busy cores.
@@ -162,6 +162,7 @@ class Run:
             target = Target(self.server, self.history, filled, site.web_ports, o.rate, purchases=o.purchases)
             load = Load(target, o.seed)
             load.clients += [*buyers(target, o.seed), SteadyPublisher(target, o.seed, o.lease)]
+            load.clients.append(TaskEnqueuer(target, o.seed, o.lease))
             load.start()
             self._through(site, context, load, target)
             self._settle(site, context)
@@ -274,6 +275,10 @@ class Run:
                 "outside effects": sum(call.what == "finished" for call in found.steady.calls),
                 "begun again": len(began := [each.event_id for each in found.steady.calls if each.what == "began"])
                 - len(set(began)),
+                "tasks": len(found.steady.task_errors),
+                **Counter(
+                    f"tasks with {error}" for errors in found.steady.task_errors.values() for error in set(errors)
+                ),
                 "healthy messages": len(found.steady.waits),
                 "longest wait": round(
                     max(steady.unexplained_seconds(story.steady, each) for each in found.steady.waits)

@@ -24,6 +24,12 @@ if CHAOS_LEASE < PROMISED_LEASE:
     PAYMENT_TIMEOUT = timedelta(seconds=5)
     OUTAGE_LONGEST_WAIT = timedelta(seconds=2 * CHAOS_LEASE)
     REDRIVE_TURN = timedelta(seconds=1)
+TASKS = {
+    "default": {
+        "BACKEND": "jobs.tasks.backend.QueueBackend",
+        "OPTIONS": {"TIME_LIMIT": timedelta(seconds=3 * CHAOS_LEASE)},
+    }
+}
 # In every run reservations expire, pending payments are looked up again, and unclear ones reach an operator.
 RESERVATION_TIME = timedelta(seconds=2.5 * CHAOS_LEASE)
 PAYMENT_POLL_INTERVAL = timedelta(seconds=CHAOS_LEASE / 2)

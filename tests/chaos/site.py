@@ -90,7 +90,7 @@ class Site:
                 f"worker-{number}", ["manage.py", "run_worker", *(route.name for route in COMMON)], DATABASE_URL=url
             )
         for number in range(STEADY_WORKERS if whole else 0):
-            command = ["manage.py", "run_worker", *steady_subscriptions(number)]
+            command = ["manage.py", "run_worker", "--max-memory=50", *steady_subscriptions(number)]
             self._add(f"steady-{number}", command, DATABASE_URL=direct)
         if whole and schedulers:
             for number in range(schedulers):

@@ -1,8 +1,8 @@
 """Checks what workers promise while they live: no finished effect repeats, and no subscription waits for another.
 
 The other workers are killed too often to show that. So two steady ones serve subscriptions of their own, with long
-effects, slow handlers and suspects (routes.py). They are restarted in an orderly way, and killed only seldom. Uses no
-database.
+effects, slow handlers and suspects (routes.py), and with tasks (tasks.py). They are restarted in an orderly way, and
+killed only seldom. Uses no database.
 """
 
 from __future__ import annotations
@@ -19,6 +19,8 @@ STEADY_WORKERS = 2
 LONGEST_WAIT = 10.0
 RECONNECT_SECONDS = 6.0
 EVERYBODY = "server"
+# The kinds of tasks whose first attempt fails, with its error. All others are healthy.
+TASK_ERRORS = {"out of memory": "ChildDiedError", "segfault": "ChildDiedError", "hang": "TimeLimitError"}
 
 
 class Call(NamedTuple):
@@ -28,6 +30,16 @@ class Call(NamedTuple):
     event_id: str
     pid: int
     receive: int
+
+
+class TaskNote(NamedTuple):
+    """What a task wrote down itself. `what` is "began" or "finished", and `worker` a process id."""
+
+    what: str
+    event_id: str
+    kind: str
+    worker: int
+    attempt: int
 
 
 class Wait(NamedTuple):
@@ -43,15 +55,19 @@ class Wait(NamedTuple):
 class SteadyState:
     calls: Sequence[Call] = ()
     waits: Sequence[Wait] = ()
+    tasks: Sequence[TaskNote] = ()
+    task_errors: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the classes in each result
 
 
 @dataclass
 class SteadyHistory:
     killed: set[int] = field(default_factory=set)  # process ids
+    stopped: set[int] = field(default_factory=set)  # in an orderly way
     away: list[tuple[str, float, float]] = field(default_factory=list)  # a worker or EVERYBODY, from, until
 
     def take(self, line: Mapping[str, Any]) -> None:
         self.killed.update(line.get("killed", ()))
+        self.stopped.update(line.get("stopped", ()))
         self.away.append((line["id"], line["since"], line["at"] + RECONNECT_SECONDS))
 
 
@@ -79,6 +95,34 @@ def charged_restarts(story: SteadyHistory, facts: SteadyState) -> list[str]:
         for first, second in pairwise(calls)
         if second.receive > first.receive and first.pid not in story.killed
     ]
+
+
+def repeated_tasks(story: SteadyHistory, facts: SteadyState) -> list[str]:
+    """A healthy task begins once, unless its own worker was killed, or was stopped before the task had finished."""
+    last_notes: dict[str, TaskNote] = {}
+    violations = []
+    for note in facts.tasks:
+        last = last_notes.get(note.event_id)
+        last_notes[note.event_id] = note
+        if last is None or note.what != "began" or note.kind in TASK_ERRORS:
+            continue
+        was_interrupted = last.what == "began" and last.worker in story.stopped
+        if last.worker not in story.killed and not was_interrupted:
+            violations.append(f"{note.event_id}, {note.kind}, began again, although {last.worker} was not killed")
+    return violations
+
+
+def wrong_task_errors(story: SteadyHistory, facts: SteadyState) -> list[str]:
+    """A crash or a time limit is in the result of the task that has caused it, and in no other."""
+    violations = []
+    for note in facts.tasks:
+        if note.what != "began" or note.attempt > 1 or note.worker in story.killed | story.stopped:
+            continue
+        expected = [TASK_ERRORS[note.kind]] if note.kind in TASK_ERRORS else []
+        errors = [error for error in facts.task_errors[note.event_id] if error in TASK_ERRORS.values()]
+        if errors != expected:
+            violations.append(f"{note.event_id}, {note.kind}, has the errors {errors} instead of {expected}")
+    return violations
 
 
 def held_up_messages(story: SteadyHistory, facts: SteadyState) -> list[str]:

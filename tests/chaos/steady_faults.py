@@ -10,14 +10,19 @@ from contextlib import suppress
 import psycopg
 
 from jobs.messages import NewMessage
+from jobs.tasks.messages import TaskCall, write_call
 from tests.chaos.faults import FaultContext, NoTargetError, stop_postgres
 from tests.chaos.load import Client, Target, insert
 from tests.chaos.plan import Strike
 from tests.chaos.routes import PERFORM, RECORD_LOCK, SLOWED, prompt_type
 from tests.chaos.site import SupervisedProcess, descendants, send_signal
 from tests.chaos.steady import STEADY_WORKERS
+from tests.chaos.tasks import behave
 
 TWO_CRASHES = "UPDATE jobs_delivery SET receive_count = 2, lease_token = 0 WHERE event_id = %s AND key = 'steady'"
+ADD_RESULTS = "INSERT INTO jobs_task_result (event_id, enqueued_at) SELECT unnest(%s::text[]), now()"
+HARMFUL_TASKS = ("hang", "leak", "out of memory", "keep the GIL", "leak", "segfault", "leak")
+QUICK_TASKS = 40  # enough to be claimed ahead
 
 
 class SteadyPublisher(Client):
@@ -43,6 +48,24 @@ class SteadyPublisher(Client):
                 session.execute(TWO_CRASHES, [effect.event_id])
 
 
+class TaskEnqueuer(Client):
+    """Enqueues a slow task and a harmful one four times in a lease, and once a burst of quick ones around them."""
+
+    def __init__(self, target: Target, seed: int, lease: float) -> None:
+        super().__init__("task-enqueuer", target, seed)
+        self.between = lease / 4
+
+    def step(self) -> None:
+        kinds = ["slow", HARMFUL_TASKS[self.count % len(HARMFUL_TASKS)]]
+        if self.count % 4 == 0:
+            kinds += ["quick"] * QUICK_TASKS
+        self.source.shuffle(kinds)
+        messages = [write_call(TaskCall(behave, [kind], {}), "default") for kind in kinds]
+        with suppress(psycopg.Error), self.target.server.connect() as session, session.transaction():
+            insert(session, messages)
+            session.execute(ADD_RESULTS, [[message.event_id for message in messages]])
+
+
 def long_outage(context: FaultContext, strike: Strike) -> None:
     """Stops Postgres for longer than a lease."""
     stop_postgres(
@@ -55,10 +78,10 @@ def restart_steady(context: FaultContext, strike: Strike) -> None:
     kept = context.site.named("steady", strike.choice)
     with context.recording, context.site.alone:
         context.site.wait(context.site.database_answers, 60, "Postgres answers")
-        since, (*_, supervisor) = time.time(), _processes(kept)
+        since, (*below, supervisor) = time.time(), _processes(kept)
         send_signal(supervisor, signal.SIGTERM)
         context.site.wait(lambda: kept.pid not in (supervisor, None), 90, "the worker is replaced")
-    context.history.note("nemesis", "away", "ok", kept.name, since=since)
+    context.history.note("nemesis", "away", "ok", kept.name, since=since, stopped=below)
 
 
 def kill_steady(context: FaultContext, strike: Strike) -> None:
@@ -76,7 +99,7 @@ def block_record(context: FaultContext, strike: Strike) -> None:
 
 
 def _processes(kept: SupervisedProcess) -> list[int]:
-    """Returns the processes of a worker that has started: the isolated ones, their helper, itself, its supervisor."""
+    """Returns the processes of a worker that has started: its helpers with theirs, itself, its supervisor."""
     found = descendants(kept.pid) if kept.pid else []
     if len(found) < 3:
         raise NoTargetError(f"{kept.name} is being started")

@@ -25,6 +25,8 @@ HAPPENED = (
     "mails",
     "outside effects",
     "healthy messages",
+    "tasks with ChildDiedError",
+    "tasks with TimeLimitError",
     "purchases completed",
     "purchases released",
     "money refund",

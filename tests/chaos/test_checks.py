@@ -22,7 +22,7 @@ from tests.chaos.checks import (
     describe_error,
 )
 from tests.chaos.sales import FinalPurchase, Movement, SalesState, Stock
-from tests.chaos.steady import Call, Wait
+from tests.chaos.steady import Call, TaskNote, Wait
 
 TEN = Decimal("10.00")
 MONEY = [
@@ -135,6 +135,17 @@ def repeat_a_finished_effect(story: ClientHistory, facts: FinalState) -> None:
 
 def charge_a_restart(story: ClientHistory, facts: FinalState) -> None:
     facts.steady.calls = [Call("began", "s1", 7, 1), Call("began", "s1", 8, 2)]
+
+
+def repeat_a_healthy_task(story: ClientHistory, facts: FinalState) -> None:
+    story.steady.killed = {8}
+    facts.steady.tasks = [TaskNote("began", "t1", "slow", 7, 1), TaskNote("began", "t1", "slow", 8, 2)]
+    facts.steady.task_errors = {"t1": []}
+
+
+def charge_a_crash_to_a_neighbour(story: ClientHistory, facts: FinalState) -> None:
+    facts.steady.tasks = [TaskNote("began", "t1", "slow", 7, 1)]
+    facts.steady.task_errors = {"t1": ["ChildDiedError"]}
 
 
 def hold_up_a_healthy_message(story: ClientHistory, facts: FinalState) -> None:
@@ -381,6 +392,8 @@ def decide_by_nobody(story: ClientHistory, facts: FinalState) -> None:
         (decide_unseen, "decisions about purchases that differ from the audit log"),
         (repeat_a_finished_effect, "finished effects repeated by living workers"),
         (charge_a_restart, "receives charged for restarts or outages"),
+        (repeat_a_healthy_task, "healthy tasks begun again"),
+        (charge_a_crash_to_a_neighbour, "tasks with a wrong error"),
         (hold_up_a_healthy_message, "healthy messages that waited for others"),
         (decide_by_nobody, "decisions about purchases that differ from the audit log"),
     ],
