@@ -128,6 +128,7 @@ def load(environment: Mapping[str, str]) -> socket.socket:
 def serve(requests: socket.socket) -> None:
     """Starts a command for each request. Returns in the process that is to run one, and after the last request."""
     signal.signal(signal.SIGCHLD, reap)
+    requests.setblocking(True)  # whatever default the settings have chosen
     while True:
         request, (*files,), _, _ = socket.recv_fds(requests, 1 << 20, 3)
         if not request:

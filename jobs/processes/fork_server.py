@@ -34,7 +34,7 @@ class ForkServer:
 
     def start(self) -> None:
         """Call it before the worker has threads. Fork nothing afterwards: that would hide the worker's end."""
-        self._requests, theirs = socket.socketpair()
+        self._requests, theirs = socket_pair()
 
         def serve() -> int:
             self._requests.close()
@@ -48,7 +48,7 @@ class ForkServer:
 
     def fork(self, *files: int) -> GroupLeader:
         """Starts a process that gets copies of these file descriptors. Raises OSError. Any thread may call it."""
-        reports, theirs = socket.socketpair()
+        reports, theirs = socket_pair()
         try:
             with theirs:
                 socket.send_fds(self._requests, [b"."], [theirs.fileno(), *files])
@@ -128,7 +128,7 @@ class _ServerLoop:
 
     def _start(self, reports: int, files: Sequence[int]) -> None:
         try:
-            process = Forked(partial(self._work_in_new_process, reports, files))
+            process = Forked(partial(self._work_in_new_process, reports, files), own_session=False)
         except OSError:  # no memory, or too many processes
             os.close(reports)
         else:
@@ -155,11 +155,33 @@ class _ServerLoop:
                 os.close(reports)
 
 
+def kill_others_of_our_group() -> bool:
+    """Kills all that this process of the server has started, directly or not. Returns whether any of it was left."""
+    os.setpgid(0, os.getsid(0))  # the server's group
+    had_others = _kill_group(os.getpid())
+    os.setpgid(0, 0)
+    return had_others
+
+
+def socket_pair() -> tuple[socket.socket, socket.socket]:
+    ours, theirs = socket.socketpair()
+    return blocking(ours), blocking(theirs)
+
+
+def blocking(end: socket.socket) -> socket.socket:
+    """Takes away the timeout that a project may have set for all sockets."""
+    end.setblocking(True)
+    return end
+
+
 def _report(reports: int, number: int) -> None:
     with suppress(OSError):  # the worker no longer listens
         os.write(reports, NUMBER.pack(number))
 
 
-def _kill_group(leader: int) -> None:
-    with suppress(ProcessLookupError, PermissionError):  # none is left, or none that we may kill
+def _kill_group(leader: int) -> bool:
+    try:
         os.killpg(leader, signal.SIGKILL)
+    except (ProcessLookupError, PermissionError):  # none is left, or none that we may kill
+        return False
+    return True

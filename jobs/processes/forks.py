@@ -35,9 +35,11 @@ class Forked:
     It starts at once, as its code is loaded already. It has no database connection of ours, default signal handlers,
     and a session of its own, so that Ctrl-C reaches it only through us. Fork only from a process with one thread: a
     lock that another thread held would stay locked.
+
+    Without `own_session`, it has only a process group of its own, which it can leave.
     """
 
-    def __init__(self, work: Callable[[], int]) -> None:
+    def __init__(self, work: Callable[[], int], *, own_session: bool = True) -> None:
         connections.close_all()  # two processes cannot share a session
         sys.stdout.flush()
         sys.stderr.flush()
@@ -45,7 +47,7 @@ class Forked:
         before = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)  # until the new process has its own handlers
         self.pid = os.fork()
         if self.pid == 0:
-            _run_forked(work)
+            _run_forked(work, own_session)
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
     def poll(self) -> int | None:
@@ -75,8 +77,11 @@ class Forked:
             os.kill(self.pid, number)
 
 
-def _run_forked(work: Callable[[], int]) -> None:
-    os.setsid()
+def _run_forked(work: Callable[[], int], own_session: bool) -> None:
+    if own_session:
+        os.setsid()
+    else:
+        os.setpgid(0, 0)
     for number in (signal.SIGTERM, signal.SIGQUIT, signal.SIGALRM, signal.SIGCHLD, HURRY_SIGNAL):
         signal.signal(number, signal.SIG_DFL)
     signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -14,9 +14,11 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any
 
+import psycopg
 from django.db import Error
 from django.db.backends.signals import connection_created
 from django.dispatch import receiver
+from psycopg.pq import ExecStatus, TransactionStatus
 
 from jobs.lib.database import close_connection
 
@@ -90,7 +92,7 @@ class EffectThreads(Executor):
 
 def with_usable_connections(function: Callable[[], Any]) -> Any:
     """Calls a function as Django calls a view, always with a health check of the connections that were kept."""
-    if not all(database.is_usable() for database in _open_connections()):
+    if not all(_is_usable(database) for database in _open_connections()):
         close_connection()
     try:
         return function()
@@ -98,6 +100,23 @@ def with_usable_connections(function: Callable[[], Any]) -> Any:
         for database in _open_connections():
             with suppress(Error):  # the effect has happened all the same
                 database.close_if_unusable_or_obsolete()
+
+
+def is_in_atomic_block() -> bool:
+    """Returns whether an effect has left an `atomic` block open. Django cannot repair such a connection."""
+    return any(database.in_atomic_block for database in _this_thread.databases)
+
+
+def _is_usable(database: Any) -> bool:
+    """Returns whether a connection answers, and has no transaction that an earlier effect has left open."""
+    if not isinstance(database.connection, psycopg.Connection):
+        return bool(database.is_usable())
+    session = database.connection.pgconn
+    try:
+        answer = session.exec_(b"")  # the same round trip as Django's check, without the cost of a cursor
+    except psycopg.Error:
+        return False
+    return answer.status == ExecStatus.EMPTY_QUERY and session.transaction_status == TransactionStatus.IDLE
 
 
 def _open_connections() -> list[Any]:

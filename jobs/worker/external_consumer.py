@@ -25,6 +25,7 @@ from jobs.worker.watchdog import Activity
 # How soon a consumer looks again at an open circuit breaker.
 BREAKER_POLL_SECONDS = 0.25
 LONGEST_WAIT_SECONDS = 1.0  # while it has effects
+STOPPING_WAIT_SECONDS = 0.1  # during the grace, which may be cut short
 
 
 class Contact:
@@ -82,7 +83,7 @@ class ExternalConsumer:
         longest = min(LONGEST_WAIT_SECONDS, renewal_seconds())
         if self.host.stopping.is_set():
             if self.executor.count:
-                self.executor.wait_for_any(longest)
+                self.executor.wait_for_any(STOPPING_WAIT_SECONDS)
             return 0.0
         until_next_poll = self.poller.poll()
         controls = self.poller.controls(self.subscription)

@@ -80,8 +80,9 @@ class Worker:
         os.set_blocking(self._wake_writer, False)
 
     def run(self) -> int:
-        for stop_signal in (signal.SIGTERM, signal.SIGINT, HURRY_SIGNAL):
-            signal.signal(stop_signal, self._on_signal)
+        signal.signal(signal.SIGTERM, self._on_signal)
+        signal.signal(signal.SIGINT, self._on_signal)
+        signal.signal(HURRY_SIGNAL, self._hurry)
         number = registry.register_process(KIND, process_name())
         close_connection()  # this thread needs it no more
         is_worker = self._host.mode is Mode.WORKER
@@ -201,8 +202,13 @@ class Worker:
 
     def _on_signal(self, signum: int, frame: FrameType | None) -> None:
         self._interrupts += signum == signal.SIGINT
-        self._is_hurried = self._is_hurried or signum == HURRY_SIGNAL or self._interrupts > 1
+        if self._interrupts > 1:
+            self._is_hurried = True
         os.write(self._wake_writer, b".")
+
+    def _hurry(self, signum: int, frame: FrameType | None) -> None:
+        if self._host.stopping.is_set():
+            self._is_hurried = True
 
     def _on_notification(self, partitions: set[Partition]) -> None:
         for group in self._groups:

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from django.db import connection, transaction
 
-from jobs.models import Subscription
+from jobs.models import Delivery, Subscription
 from jobs.processes import registry
 from jobs.queue import ISOLATED, Partition, leases, settle
 from jobs.worker.worker import drain
@@ -120,3 +120,11 @@ def test_a_sixth_receive_is_a_dead_letter_and_never_an_effect(send: Any) -> None
     assert (cause, receives) == ("worker_crash", 5)
     silent = [failure["receive"] for failure in json.loads(failures) if failure["error_class"] == "LeaseExpired"]
     assert silent == [1, 2, 3, 4, 5], "each attempt that ended in silence is in its history"
+
+
+def test_only_first_receives_are_claimed_ahead(send: Any) -> None:
+    ids = send(*"aaaaaa", type_="do_outside")
+    Delivery.objects.filter(event_id__in=[ids[1], ids[3]]).update(receive_count=1)
+    subscription, part = Delivery.objects.values_list("subscription_id", "part").distinct().get()
+    claim = leases.claim(Partition(subscription, part), batch=2, ahead=3)
+    assert [message.event_id for message in claim.messages] == [ids[0], ids[1], ids[2], ids[4]]

@@ -1,9 +1,13 @@
 """Settings of workers for test_children.py. Each backend is one set of options."""
 
+import os
+import socket
 from datetime import timedelta
 
 from tests.jobs.process_settings import *  # noqa: F403
 
+if os.environ["DJANGO_SETTINGS_MODULE"] == __name__:
+    socket.setdefaulttimeout(0.5)  # as some projects do; the worker's own sockets must wait for longer
 WORKER_GRACE = timedelta(hours=1)
 OPTIONS = {
     "default": {"MAX_ATTEMPTS": 1},

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from django.db import connection
+from django.db import connection, transaction
 
 from jobs.errors import TransientError
 from jobs.tasks.api import task_finished
@@ -110,6 +110,20 @@ def use_signals() -> bool:
 @task
 def read_alarm() -> int:
     return signal.alarm(0)
+
+
+@task
+def run_a_program() -> int:
+    subprocess.run(["/bin/sh", "-c", ":"], check=True)
+    return os.getpid()
+
+
+@task
+def leave_a_transaction_open(how: str) -> None:
+    if how == "atomic":
+        transaction.atomic().__enter__()
+    else:
+        connection.cursor().execute("BEGIN")
 
 
 @task

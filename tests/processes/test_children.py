@@ -16,7 +16,9 @@ from jobs.errors import ChildDiedError, StoppedError, TimeLimitError
 from jobs.models import DeadLetter, Delivery, TaskRecord
 from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import load_routes
+from jobs.worker.children.pool import IDLE_SECONDS
 from jobs.worker.failures import WorkerCrashError
+from tests.jobs.conftest import effects
 from tests.jobs.tasks import examples
 from tests.processes import child_settings
 from tests.processes import child_tasks as tasks
@@ -101,6 +103,7 @@ def test_a_time_limit_ends_its_task_even_inside_c_and_cancels_an_async_one(
         assert outcome(result) == ("FAILED", 1, [TimeLimitError])
         assert "time limit of 2 s" in result.errors[0].traceback
         assert f"in {result.task.name}" in result.errors[0].traceback
+    assert "fork_server.py" not in in_c.errors[0].traceback
     assert not is_running(int(notes(file)[0]))
     assert notes(f"{file}.async") == ["cleaned up"]
     assert processes.log(worker).count("worker.started") == 1
@@ -117,7 +120,7 @@ def test_a_task_that_keeps_the_gil_for_longer_than_a_lease_and_the_watchdog_runs
 def test_what_a_task_has_started_ends_when_it_returns_and_when_its_worker_is_killed(start: Start, file: str) -> None:
     worker = start("default", "--unsupervised")
     assert outcome(tasks.convert_video.enqueue(file, waits=False)) == ("SUCCESSFUL", 1, [])
-    wait_until(lambda: not is_running(int(notes(file)[0])), what="the first program ends")
+    wait_until(lambda: not is_running(int(notes(file)[0])), seconds=IDLE_SECONDS / 2, what="the first program ends")
     tasks.convert_video.enqueue(file, waits=True)
     program = int(notes(file, 2)[1])
     descendants = [process.pid for process in psutil.Process(worker.pid).children(recursive=True)]
@@ -154,7 +157,7 @@ def test_a_task_finishes_although_systemd_sends_sigterm_to_every_process(start: 
 
 
 def test_a_child_keeps_its_connection_but_no_state_and_is_replaced_at_its_limits(start: Start) -> None:
-    start("single", "--max-tasks=7", "--max-memory=100")
+    start("single", "--max-tasks=8", "--max-memory=100")
 
     def run(task: Any, *args: Any) -> Any:
         result = task.using(backend="single").enqueue(*args)
@@ -166,6 +169,7 @@ def test_a_child_keeps_its_connection_but_no_state_and_is_replaced_at_its_limits
     state = run(examples.read_state)
     run(examples.speak_german)
     assert run(examples.read_state) == state
+    assert run(tasks.run_a_program) == first["pid"]
     assert run(tasks.identify) == first
     second = run(tasks.leak, 150)
     third = run(tasks.identify)["pid"]
@@ -173,6 +177,14 @@ def test_a_child_keeps_its_connection_but_no_state_and_is_replaced_at_its_limits
     os.kill(third, signal.SIGKILL)  # while it is idle, which costs the next task nothing
     wait_until(lambda: not psutil.pid_exists(third), what="the child ends")
     assert len(run(tasks.identify, 2_000_000)["filling"]) == 2_000_000
+
+
+def test_a_transaction_that_a_task_leaves_open_does_not_swallow_the_writes_of_the_next(start: Start) -> None:
+    start("single")
+    for how in ("atomic", "sql"):
+        tasks.leave_a_transaction_open.using(backend="single").enqueue(how)
+        assert outcome(examples.write_without_transaction.using(backend="single").enqueue(how)) == ("SUCCESSFUL", 1, [])
+        assert effects()[-1] == how
 
 
 def test_an_error_keeps_its_class_traceback_and_wait_although_it_cannot_be_pickled(start: Start) -> None:

@@ -25,6 +25,7 @@ from django.db import connections
 from jobs.lib import tracing
 from jobs.lib.database import close_connection
 from jobs.messages import Message
+from jobs.processes.fork_server import blocking, kill_others_of_our_group
 from jobs.subscriptions import load_routes
 from jobs.worker.children.handler import ChildLimits, InChildren
 from jobs.worker.children.protocol import (
@@ -39,7 +40,7 @@ from jobs.worker.children.protocol import (
     PerformRequest,
     encode,
 )
-from jobs.worker.effect_threads import with_usable_connections
+from jobs.worker.effect_threads import is_in_atomic_block, with_usable_connections
 from jobs.worker.error_copies import describe
 
 if sys.platform != "win32":
@@ -65,14 +66,12 @@ def run_child(limits: ChildLimits, door_file: int, stacks_file: int) -> int:
     faulthandler.register(signal.Signals[TIME_LIMIT_SIGNAL], stacks_file, chain=True)
     _leave_stopping_to_the_worker()
     _keep_connections()
-    wear, door = _Wear(limits), socket.socket(fileno=door_file)
+    wear, door = _Wear(limits), _open_socket(door_file)
     while True:
         place, files, _, _ = socket.recv_fds(door, 1, 2)
         if not files:
             return 0
-        for file in files:
-            os.set_inheritable(file, False)
-        channel = ChildChannel(socket.socket(fileno=files[0]), socket.socket(fileno=files[1]))
+        channel = ChildChannel(data=_open_socket(files[0]), bell=_open_socket(files[1]))
         server = _ChannelServer(channel, wear, is_alone=place == IN_MAIN_THREAD)
         if place == IN_MAIN_THREAD:
             server.run()
@@ -145,6 +144,8 @@ class _ChannelServer:
             self._conclude(handler, request)
         else:
             self._perform(handler, request)
+        with suppress(OSError, ValueError):
+            sys.stdout.flush()  # or a later crash would lose what these tasks have printed
         self.send(EndOfRequest(self._is_spent))
 
     def _perform(self, handler: InChildren, request: PerformRequest) -> None:
@@ -173,25 +174,18 @@ class _ChannelServer:
             self._error = error
         if os.getpid() != self._pid:  # the code has forked, and this is the copy
             os._exit(0 if self._error is None else 1)
-        has_started_processes = self._is_alone and _end_leftovers()
-        self._is_spent = self._is_spent or has_started_processes or self._wear.is_too_high()
+        if self._is_alone:
+            signal.alarm(0)
+            if kill_others_of_our_group():
+                self._is_spent = True  # a library may still count on its helper
+        if is_in_atomic_block() or self._wear.is_too_high():
+            self._is_spent = True
         return result
 
 
-def _end_leftovers() -> bool:
-    """Cancels an effect's alarm, and tells its subprocesses to end. Returns whether it has started any.
-
-    Only the end of this child makes sure that they are gone, with those that they have started in turn.
-    """
-    signal.alarm(0)
-    try:
-        os.waitpid(-1, os.WNOHANG)
-    except ChildProcessError:
-        if not resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss:  # of those that have ended
-            return False
-    signal.signal(signal.SIGTERM, signal.SIG_IGN)
-    os.killpg(0, signal.SIGTERM)
-    return True
+def _open_socket(file: int) -> socket.socket:
+    os.set_inheritable(file, False)
+    return blocking(socket.socket(fileno=file))
 
 
 def _peak_memory() -> int:

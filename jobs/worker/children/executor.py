@@ -58,8 +58,9 @@ class ChildExecutor(ExternalExecutor):
         durations = list(self._children.durations)
         if not durations:
             return 0
-        per_slot = int(AHEAD_SECONDS / 2 / max(fmean(durations), 1e-6))
-        return max(min(free * per_slot, 2 * len(durations), MOST_CLAIMED - self.count - free), 0)
+        begin_in_time = free * int(AHEAD_SECONDS / 2 / max(fmean(durations), 1e-6))
+        vouched_for = 2 * len(durations)  # one quick task says little about the next sixty
+        return max(min(begin_in_time, vouched_for, MOST_CLAIMED - self.count - free), 0)
 
     def add(self, claim: leases.Claim, *, is_probe: bool) -> None:
         super().add(claim, is_probe=is_probe)
@@ -84,10 +85,10 @@ class ChildExecutor(ExternalExecutor):
     def _assign(self, tasks: list[tuple[Effect, Any]], *, alone: bool = False) -> Assignment:
         begin_by = time.monotonic() + AHEAD_SECONDS
         request = PerformRequest(self.route.name, [(effect.message, task) for effect, task in tasks], begin_by)
-        futures: list[Future[Any]] = [Future() for _ in tasks]
-        assignment = Assignment(request, deque(futures), alone)
+        futures: dict[Effect, Future[Any]] = {effect: Future() for effect, _ in tasks}
+        assignment = Assignment(request, deque((effect.message, future) for effect, future in futures.items()), alone)
         self._children.submit(assignment)
-        for (effect, _), future in zip(tasks, futures, strict=True):
+        for effect, future in futures.items():
             effect.run(future)
         return assignment
 
@@ -96,15 +97,15 @@ class ChildExecutor(ExternalExecutor):
         for group in in_groups(cancelled):
             claim, messages = group[0].claim, [effect.message for effect in group]
             with transaction.atomic():
-                if settle.put_back(claim, messages, charged=False) == len(
-                    messages
-                ):  # otherwise another worker has them
+                still_ours = settle.put_back(claim, messages, charged=False)
+                if still_ours == len(messages):
                     self.handler.undo_prepare(messages)
             self._forget(group)
             notify_workers([claim.partition])
 
     def _settle_failed(self, effect: Effect) -> None:
-        if type(effect.error) is StoppedError and effect.future and effect.future.exception():
+        was_interrupted = effect.future is not None and isinstance(effect.future.exception(), StoppedError)
+        if was_interrupted:
             failures.give_back(effect.claim, self.route, effect.message, effect.error)
             self._forget([effect])
         else:

@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Callable, Collection
 from concurrent.futures import Future
 from contextlib import suppress
+from contextvars import Context
 from dataclasses import dataclass, field
 from queue import Empty, SimpleQueue
 from typing import Any
@@ -36,12 +37,13 @@ class Assignment:
     """A request with a future for each of its tasks. That of a task which never begins is cancelled."""
 
     request: PerformRequest | ConcludeRequest
-    futures: deque[Future[Any]] = field(default_factory=deque)  # those without an outcome yet
+    unanswered: deque[tuple[Message, Future[Any]]] = field(default_factory=deque)
     alone: bool = False
 
-    def cancel(self, *, except_next: bool = False) -> None:
-        while len(self.futures) > except_next:
-            self.futures.pop().cancel()
+    def cancel(self, *, keep: int = 0) -> None:
+        while len(self.unanswered) > keep:
+            _, future = self.unanswered.pop()
+            future.cancel()
 
 
 class ChildPool:
@@ -96,8 +98,10 @@ class ChildPool:
             while self._waiting:
                 self._waiting.pop().cancel()
             busy = dict(self._busy)
+        for slot in busy:  # first all, since they may share children
+            slot.is_interrupted = True
         for slot in busy:
-            slot.interrupt()
+            slot.kill_child()
         self.wait_for(list(busy.values()), INTERRUPT_SECONDS)
 
     def close(self) -> None:
@@ -134,46 +138,49 @@ class ChildPool:
 
     def _perform(self, slot: ChildSlot, assignment: Assignment, request: PerformRequest) -> None:
         def give_up_later_tasks() -> None:
-            if len(assignment.futures) > 1:
-                assignment.cancel(except_next=True)
+            if len(assignment.unanswered) > 1:
+                assignment.cancel(keep=1)
                 self._on_change()
 
-        durations: list[float] = []
-        last = None
+        durations = []
+        to_conclude = None
         try:
-            for last in slot.perform(request, give_up_later_tasks, alone=assignment.alone):
-                if not last.awaits_conclusion:
-                    assignment.futures.popleft().set_result(last.result)
-                    durations.append(last.seconds)
+            for answer in slot.perform(request, give_up_later_tasks, alone=assignment.alone):
+                message, future = assignment.unanswered.popleft()
+                if answer.awaits_conclusion:
+                    to_conclude = (message, future, answer)
+                else:
+                    future.set_result(answer.result)
+                    durations.append(answer.seconds)
         except Exception as error:
-            if assignment.futures and not (last and last.awaits_conclusion):
-                self._log(request.tasks[len(durations)][0], error)
-                assignment.futures.popleft().set_exception(error)
-        if last and last.awaits_conclusion:
-            future, message = assignment.futures.popleft(), request.tasks[len(durations)][0]
-            assignment.cancel()
-            if self._hold_until_settled(slot, future, message, last):
-                self._conclude(slot, ConcludeRequest(request.subscription, message, last.error))
-        else:
-            assignment.cancel()
-            if not slot.is_spent:
-                self.durations.extend(durations)
+            if assignment.unanswered and not to_conclude:
+                message, future = assignment.unanswered.popleft()
+                self._log(message, error.with_traceback(None))  # our frames say nothing about the task
+                future.set_exception(error)
+        assignment.cancel()
+        if to_conclude:
+            self._conclude_when_settled(slot, request.subscription, *to_conclude)
+        elif not slot.is_spent:
+            self.durations.extend(durations)
 
-    def _hold_until_settled(self, slot: ChildSlot, future: Future[Any], message: Message, answer: ChildAnswer) -> bool:
-        """Reports an answer, and keeps the child's context for the conclusion. Returns whether there is to be one."""
+    def _conclude_when_settled(
+        self, slot: ChildSlot, subscription: str, message: Message, future: Future[Any], answer: ChildAnswer
+    ) -> None:
+        """Reports an answer, and gives the child nothing else until the consumer calls `release`."""
         verdict: SimpleQueue[bool] = SimpleQueue()
         with self._changed:
             del self._busy[slot]
             self._held[future] = verdict
+            self._changed.notify_all()
             if answer.error:
                 error = answer.error.make_copy()
                 note_logged(message, error)  # by the child
                 future.set_exception(error)
             else:
                 future.set_result(answer.result)
-            self._changed.notify_all()
         self._on_change()
-        return verdict.get()
+        if verdict.get():
+            self._conclude(slot, ConcludeRequest(subscription, message, answer.error))
 
     def _conclude(self, slot: ChildSlot, request: ConcludeRequest) -> None:
         try:
@@ -183,7 +190,7 @@ class ChildPool:
 
     def _log(self, message: Message, error: Exception) -> None:
         if not isinstance(error, StoppedError):
-            self._handler.log_failure(message, error)
+            Context().run(self._handler.log_failure, message, error)  # without the consumer's breadcrumbs
 
     def _next_assignment(self, slot: ChildSlot) -> Assignment | None:
         """Returns the next one, or None when the slot is to end."""

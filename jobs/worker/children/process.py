@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import socket
 import threading
 from contextlib import ExitStack, suppress
 
-from jobs.processes.fork_server import ForkServer
+from jobs.processes.fork_server import ForkServer, socket_pair
 from jobs.worker.children.protocol import IN_MAIN_THREAD, IN_NEW_THREAD, TIME_LIMIT_SIGNAL, ChildChannel
 
 EXIT_SECONDS = 3.0  # for a child's exit handlers, which send the last spans and error reports
 STACKS_SECONDS = 1.0  # for a child to write its stacks and die
 MOST_STACK_BYTES = 2**16  # what a pipe holds
+# The frames of a stack from the child's loop on, which are the same for every task.
+OUR_FRAMES = re.compile(r'\n  File "[^\n]*/jobs/worker/children/child\.py".*(\n  .*)*')
 
 
 class ChildProcess:
@@ -30,7 +33,7 @@ class ChildProcess:
         self._stacks: str | None = None
         self._lock = threading.Lock()
         with ExitStack() as ours, ExitStack() as theirs:
-            self._door, their_door = socket.socketpair()
+            self._door, their_door = socket_pair()
             ours.enter_context(self._door)
             theirs.enter_context(their_door)
             self._stacks_reader, stacks_writer = os.pipe()
@@ -51,8 +54,8 @@ class ChildProcess:
             return True
 
     def open_channel(self) -> ChildChannel:
-        data, their_data = socket.socketpair()
-        bell, their_bell = socket.socketpair()
+        data, their_data = socket_pair()
+        bell, their_bell = socket_pair()
         place = IN_MAIN_THREAD if self._threads == 1 else IN_NEW_THREAD
         with their_data, their_bell, suppress(ConnectionError):  # the channel then shows that the child has died
             socket.send_fds(self._door, [place], [their_data.fileno(), their_bell.fileno()])
@@ -97,7 +100,8 @@ class ChildProcess:
             if self._stacks is None:
                 self._stacks = ""
                 with suppress(BlockingIOError):
-                    self._stacks = os.read(self._stacks_reader, MOST_STACK_BYTES).decode(errors="replace").strip()
+                    written = os.read(self._stacks_reader, MOST_STACK_BYTES).decode(errors="replace")
+                    self._stacks = OUR_FRAMES.sub("", written).strip()
         if self._threads == 1:
             return self._stacks
         return next((stack for stack in self._stacks.split("\n\n") if f"{thread_id:x}" in stack), "")

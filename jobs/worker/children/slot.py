@@ -32,7 +32,7 @@ class ChildSlot:
         self._enter_child = enter_child
         self._time_limit = time_limit
         self._line: ChildLine | None = None
-        self._is_interrupted = False
+        self.is_interrupted = False  # by the worker's stop: no further request begins
 
     def perform(self, request: PerformRequest, on_late: Callable[[], None], *, alone: bool) -> Iterator[ChildAnswer]:
         """Yields the answers. Calls `on_late` when no task after the next unanswered one can begin any more."""
@@ -51,9 +51,8 @@ class ChildSlot:
     def is_spent(self) -> bool:
         return self._line is not None and self._line.child.is_spent
 
-    def interrupt(self) -> None:
-        """Kills the child, and lets no further request begin. Any thread may call it."""
-        self._is_interrupted = True
+    def kill_child(self) -> None:
+        """Any thread may call it."""
         if line := self._line:
             line.child.kill()
 
@@ -72,7 +71,7 @@ class ChildSlot:
         except (OSError, EOFError) as error:
             self.close()
             raise ThrottledError(f"No process could be started for the task: {error!r}") from error
-        if self._is_interrupted:
+        if self.is_interrupted:
             raise StoppedError("the worker was stopped before the task began")
         line.send(request)
         return line
@@ -93,8 +92,10 @@ class ChildSlot:
             raise line.with_stacks(past_time_limit(self._time_limit)) from None
         except (EOFError, ConnectionError):
             end = line.child.describe_end()
+            if self.is_interrupted:
+                raise StoppedError("the worker was stopped before this had ended") from None
             if line.child.was_killed:
-                raise StoppedError("the task's process was ended because of another task, or of a stop") from None
+                raise StoppedError("another task in the same process has passed its time limit") from None
             raise line.with_stacks(ChildDiedError(f"The task's process {end}.")) from None
         if isinstance(received, EndOfRequest):
             if received.is_spent:

@@ -47,6 +47,11 @@ def write(name: str) -> str:
 
 
 @task
+def write_without_transaction(name: str) -> str:
+    return _write(name)
+
+
+@task
 @atomic(ordered_by="key")
 def write_atomic(name: str, key: str | None = None) -> str:
     return _write(name, key or "")
