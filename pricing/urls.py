@@ -23,6 +23,6 @@ urlpatterns = [
     path("shops/requested", pages_views.requested_shops, name="requested-shops"),
     path("shops/requested/<int:pk>", pages_views.decide, name="requested-shop"),
     path("shops/pages", pages_views.pasted_pages, name="pasted-pages"),
-    path(".well-known/http-message-signatures-directory", fetching_views.key_directory, name="key-directory"),
+    path(".well-known/http-message-signatures-directory", fetching_views.key_directory),
     re_path(r"^pictures/([0-9a-f]{32})-(small\.webp|large\.webp|small\.jpg)$", pictures_views.picture, name="picture"),
 ]
