@@ -265,6 +265,7 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     as_alice.get("/")  # a new visit is written to the session
     # The session, the person, their address, that it works, what is unread; the drops with wines and offers, and all
     # pictures; their alerts: how many, those at their price, their twins, the offers; their wines, those for any
-    # vintage, the drops, offers and names; the cellar, its bottles, rates and offers, its values; merchants' credentials.
+    # vintage, the drops, offers and names; the cellar, its bottles, rates and offers, its values; merchants'
+    # credentials.
     with django_assert_num_queries(5 + 4 + 4 + 5 + 5 + 1):
         as_alice.get("/")

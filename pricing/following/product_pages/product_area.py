@@ -9,7 +9,7 @@ from decimal import Decimal
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.document import words_of
 from pricing.following.product_pages.lines import Line, Looks
-from pricing.following.product_pages.shown import MAX_LINE_LENGTH, Role, ShownPrice, ShownPrices
+from pricing.following.product_pages.shown import MAX_LINE_LENGTH, AmountKind, ShownPrice, ShownPrices
 from pricing.text import fold
 
 MAX_LINES_TO_PRICE = 40
@@ -31,10 +31,10 @@ class ProductArea:
     @property
     def prices(self) -> list[ShownPrice]:
         """Returns the amounts that have a currency and may be the product's price."""
-        return [price for price in self.amounts if price.role is Role.PRICE and price.currencies]
+        return [price for price in self.amounts if price.kind is AmountKind.PRICE and price.currencies]
 
-    def find(self, amount: Decimal | None, role: Role = Role.PRICE) -> ShownPrice | None:
-        return next((price for price in self.amounts if (price.amount, price.role) == (amount, role)), None)
+    def find(self, amount: Decimal | None, kind: AmountKind = AmountKind.PRICE) -> ShownPrice | None:
+        return next((price for price in self.amounts if (price.amount, price.kind) == (amount, kind)), None)
 
     def notes_above(self, price: ShownPrice) -> list[str]:
         return self._notes([number for number in reversed(self.lines) if number < price.line_number][:NOTES_ABOVE])
@@ -65,7 +65,7 @@ def find_area(shown: ShownPrices, name: str) -> ProductArea:
         return ProductArea({}, [])
     apart = _APART & ~shown.lines[start].pieces[0].looks  # what the heading has too is of the whole page
     amounts = [price for price in shown.all if not price.looks & (apart | Looks.LINK)]
-    priced_lines = {price.line_number for price in amounts if price.currencies and price.role is Role.PRICE}
+    priced_lines = {price.line_number for price in amounts if price.currencies and price.kind is AmountKind.PRICE}
 
     lines, room, has_price = {start: shown.lines[start]}, MAX_LINES_TO_PRICE, False
     for number, line in enumerate(shown.lines[start + 1 :], start + 1):

@@ -25,7 +25,7 @@ _SIGN_AT_START = re.compile(r"\s*(?:[$€£]|[A-Z]{3}\b|kr\b\.?|zł|Kč)")
 _SIGN_AT_END = re.compile(r"(?:[$€£]|\b[A-Z]{3}|\bkr\.?)\s*$")
 
 
-class Role(Enum):
+class AmountKind(Enum):
     PRICE = auto()
     FORMER = auto()  # also a list price
     OTHER = auto()  # such as the cost of delivery, a saving, or the price of a litre
@@ -35,7 +35,7 @@ class Role(Enum):
 class ShownPrice:
     amount: Decimal
     currencies: frozenset[str]  # empty without a sign
-    role: Role
+    kind: AmountKind
     looks: Looks
     caption: str  # its part of the line, with the amount
     line_number: int
@@ -51,7 +51,7 @@ class ShownPrices:
 
     def current(self, amount: Decimal | None) -> list[ShownPrice]:
         """Returns the places that show an amount, except as a former price."""
-        return [price for price in self._by_amount[amount] if price.role is not Role.FORMER]
+        return [price for price in self._by_amount[amount] if price.kind is not AmountKind.FORMER]
 
     def is_former(self, amount: Decimal | None) -> bool:
         return bool(self._by_amount[amount]) and not self.current(amount)
@@ -62,7 +62,7 @@ def _read_prices(line: Line, line_number: int) -> Iterator[ShownPrice]:
     struck = _find_amounts([piece for piece in pieces if piece.looks & Looks.STRUCK])
     struck_amounts = {amount_of(number) for number, _ in struck}
     for number, looks in struck:
-        yield ShownPrice(amount_of(number), currencies_around(number), Role.FORMER, looks, "", line_number)
+        yield ShownPrice(amount_of(number), currencies_around(number), AmountKind.FORMER, looks, "", line_number)
 
     amounts = _find_amounts([piece for piece in pieces if not piece.looks & Looks.STRUCK])
     numbers = [number for number, _ in amounts]
@@ -70,10 +70,10 @@ def _read_prices(line: Line, line_number: int) -> Iterator[ShownPrice]:
         start = _find_cut(numbers, at - 1) if at else 0
         end = _find_cut(numbers, at) if at + 1 < len(numbers) else len(number.string)
         caption = clean_text(number.string[start:end]).strip(" ,;|·•-–—/")
-        role = _read_role(number, after=numbers[at - 1].end() if at else 0, struck_amounts=struck_amounts)
+        kind = _read_kind(number, after=numbers[at - 1].end() if at else 0, struck_amounts=struck_amounts)
         if len(caption) > MAX_LINE_LENGTH:
             caption = ""
-        yield ShownPrice(amount_of(number), currencies_around(number), role, looks, caption, line_number)
+        yield ShownPrice(amount_of(number), currencies_around(number), kind, looks, caption, line_number)
 
 
 def _find_amounts(pieces: list[Piece]) -> list[tuple[re.Match[str], Looks]]:
@@ -89,7 +89,7 @@ def _find_amounts(pieces: list[Piece]) -> list[tuple[re.Match[str], Looks]]:
     return amounts
 
 
-def _read_role(number: re.Match[str], *, after: int, struck_amounts: set[Decimal]) -> Role:
+def _read_kind(number: re.Match[str], *, after: int, struck_amounts: set[Decimal]) -> AmountKind:
     """`after` is where the amount before it ends. Beside a struck amount, a word such as “was” is for that one."""
     text = number.string
     before = fold(" ".join(text[max(after, number.start() - LABEL_LENGTH) : number.start()].split()))
@@ -97,10 +97,10 @@ def _read_role(number: re.Match[str], *, after: int, struck_amounts: set[Decimal
     end = sign.end() if sign else number.end()
     behind = fold(" ".join(text[end : end + LABEL_LENGTH].split()))
     if shop_words.FORMER_PRICE.search(before) and (not struck_amounts or amount_of(number) in struck_amounts):
-        return Role.FORMER
+        return AmountKind.FORMER
     if shop_words.OTHER_AMOUNT.search(before) or shop_words.OTHER_AMOUNT_AFTER.match(behind):
-        return Role.OTHER
-    return Role.PRICE
+        return AmountKind.OTHER
+    return AmountKind.PRICE
 
 
 def _find_cut(numbers: list[re.Match[str]], at: int) -> int:

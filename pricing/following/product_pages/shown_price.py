@@ -12,7 +12,7 @@ from pricing.following.product_pages.captions import remove_known_words, shown_p
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea
-from pricing.following.product_pages.shown import Role, ShownPrice, ShownPrices
+from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_terms import find_price_with_tax
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.names.listed import read_listing
@@ -62,7 +62,7 @@ def _find_paid_price(
         if with_tax and with_tax in others and not read_listing(variant.name, terms=own.caption).basis:
             return with_tax.amount
         return _check_conditions(own, others, area)
-    if shown.is_former(amount) or area.find(amount, Role.FORMER):
+    if shown.is_former(amount) or area.find(amount, AmountKind.FORMER):
         return _find_reduced(amount, marked_up, shown)
 
     near = [price for price in others if _is_near(price.amount, amount) and not _has_condition(price, area)]
@@ -107,9 +107,9 @@ def _is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
 
 def _find_reduced(amount: Decimal, marked_up: set[Decimal], shown: ShownPrices) -> Decimal:
     """Returns the price next to a former one, unless it could be the saving or there are two."""
-    former = next(price for price in shown.all if price.amount == amount and price.role is Role.FORMER)
+    former = next(price for price in shown.all if price.amount == amount and price.kind is AmountKind.FORMER)
     beside = [price for price in shown.all if abs(price.line_number - former.line_number) <= MAX_LINES_TO_REDUCED]
-    lower = {price.amount for price in beside if price.role is Role.PRICE and amount / 2 <= price.amount < amount}
+    lower = {price.amount for price in beside if price.kind is AmountKind.PRICE and amount / 2 <= price.amount < amount}
     if len(lower) != 1 or lower <= marked_up:
         raise _ContradictedError
     return lower.pop()

@@ -12,7 +12,7 @@ from pricing.following.product_pages.captions import PER_BOTTLE, remove_known_wo
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.product_area import ProductArea
-from pricing.following.product_pages.shown import Role, ShownPrice, ShownPrices
+from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError
 from pricing.names.listed import read_listing
 from pricing.names.stated_terms import StatedTerms, split_terms, split_title
@@ -51,7 +51,7 @@ def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductAr
     described = []
     for variant in variants:
         own = area.find(variant.price)
-        place = own or next((price for price in shown.current(variant.price) if price.role is Role.PRICE), None)
+        place = own or next((price for price in shown.current(variant.price) if price.kind is AmountKind.PRICE), None)
         texts = [place.caption] if place else []
         quantity = variant.quantity
         if own and has_one_price:  # among several variants, a line of its own may be about any
