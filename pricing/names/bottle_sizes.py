@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from decimal import Decimal
 from functools import lru_cache
@@ -43,7 +44,11 @@ NAMED_ML: dict[str, tuple[int, ...]] = {
     "(?:nebuchadnezzars?|nabuchodonosors?)": (15_000,),
 }
 # Names that also occur in the names of wines (Brut Impérial). They count only in a text about the size alone.
-NAMED_ALONE_ML: dict[str, tuple[int, ...]] = {"imperiale?s?": (6000,), "(?:melchiors?|solomons?)": (18_000, 20_000)}
+NAMED_ALONE_ML: dict[str, tuple[int, ...]] = {
+    "mgm?": (1500,),
+    "imperiale?s?": (6000,),
+    "(?:melchiors?|solomons?)": (18_000, 20_000),
+}
 UNITS_ML = {"ml": 1, "cl": 10, "dl": 100, "l": 1000}
 UNCLEAR_BARE = frozenset({100, 300, 600, 2000})  # without a unit these may be millilitres, centilitres or a vintage
 ROUNDED_ML = {190: 187, 370: 375, 380: 375}  # lists with two decimals: 0.38 l
@@ -94,7 +99,12 @@ def names_one_bottle(text: str) -> bool:
 
 def find_packing_words(folded: str) -> list[tuple[int, int]]:
     """Returns where the words about packs and sizes begin and end in a normalized title."""
-    return [found.span() for found in _IN_TITLE.finditer(folded) if not found["other"]]
+    return [found.span() for found in _find_phrases(_IN_TITLE, folded) if not found["other"]]
+
+
+@lru_cache(maxsize=5_000)  # a title is read, and then cleaned
+def _find_phrases(grammar: re.Pattern[str], folded: str) -> tuple[re.Match[str], ...]:
+    return tuple(grammar.finditer(folded))
 
 
 # The grammar, for normalized text.
@@ -105,6 +115,8 @@ _UNIT = (
     rf"(?:(?P<ml>ml|millilit(?:re|er)s?)|(?P<cl>cl|centilit(?:re|er)s?)|(?P<dl>dl)|(?P<oz>{_OUNCES})|(?P<l>{_LITRES}))"
 )
 _ANY_UNIT = re.sub(r"\?P<\w+>", "?:", _UNIT)
+# Not the year and the article in “2015 L’Enclos”.
+_MEASURE = rf"(?!(?:19|20)[0-9]{{2}}\s+l\b)(?P<number>{_NUMBER})\s*{_UNIT}(?!['`][a-z])"
 _BOTTLE = (
     r"(?:bottles?|bouteilles?|btls?|btl?s?|flaschen?|bottigli[ae]|botellas?|fles(?:sen)?|flask(?:a|or|er?)|pulloa?)"
 )
@@ -113,20 +125,27 @@ _CASE = (
     r"(?:cases?|box(?:es)?|packs?|pk|cartons?|cartone|caisses?|cass[ae]|cajas?|(?:holz)?kisten?|kartons?|coffrets?"
     rf"|doos|kist|kasser?|kartong|(?:tra)?lada|laatikko|{_WOODEN})"
 )
-_OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"
-_HALF = rf"(?:(?:1/2|half|halbe)\s*{_BOTTLE}|halves|demie?s?(?!\s+sec\b)(?:\s+{_BOTTLE})?)"
-_HALF_ALONE = rf"(?:{_HALF}|half|1/2)"
-# In a title, “Half” is a size at the end, or before the vintage or a separator: not in “Half Moon Bay”.
-_HALF_IN_TITLE = rf"(?:{_HALF}|(?<=.)half(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
+_ORIGINAL = r"(?:in\s+)?(?:original\s+)?(?:wooden\s+)?"
+_OF = r"(?:\s*(?:bois|legno|madera))?(?:\s*/|\s+(?:of|de|da|di|von|with|mit|a|van|met|med|om))?"
+_DEMI = r"demie?s?(?!\s+(?:sec|doux|long|lune|muids?)\b)"
+_HALF = rf"(?:(?:1/2|half|halbe|mezz[ae])\s*{_BOTTLE}|halves|{_DEMI}(?:\s+{_BOTTLE})?)"
+_HALF_ALONE = rf"(?:{_HALF}|half|mezz[ae]|1/2)"
+# In a title, some words are a size only at the end, or before the vintage or a separator: not in “Half Moon Bay”.
+_ENDS_NAME = r"(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s)"
+_HALF_IN_TITLE = rf"(?:{_HALF}|(?<=.)(?:half|mezz[ae]){_ENDS_NAME})"
+_MG_IN_TITLE = rf"(?:(?<=[0-9]{{4}}\s)mgm?|(?<=.)mgm?{_ENDS_NAME})(?!/l)"
+# Usual sizes that are clear without a unit, or after it: “0,375”, “cl. 75”.
+_WITHOUT_UNIT = r"(?:lt?\.?\s*)?(?:0[.,](?:187|375|50{0,2}|750?)|1[.,]50?)|(?:cl|ml)\.?\s*(?:37[.,]?5|(?:50|75|150)0?)"
 _COUNT = r"[0-9]{1,3}"
 # Names of wines and producers that contain a word for a case or a size.
 _WINES = (
     r"las\s+cases|(?:baker's|bakers)\s+dozen|balthasar\s+ress|franck\s+balthazar|d['`´ ]\s*oc"
     r"|(?:du|le|delle|alle)\s+cass?e(?!\s*(?:of|de|da|di|x)?\s*[0-9]{1,2}\b)"
     r"|case\s+(?!price|sale|wine|white|rose|three|twelve|size|free|available)[a-z]{3,}[aeio]"  # Italian for “houses”
+    r"|la\s+(?:caja|cassa|caisse)(?=\s+(?!bois|legno|madera|origin|complet|mi[sx]t)[a-z]{4})"
 )
 # A number that belongs to the name, before the size of one bottle: “Bin 2 Magnum”, “Tawny 10 Half”.
-_ONE = r"(?:(?:double\s+)?magnum|jeroboam|half|demie?|bottle)\b(?!\s*(?:bottles|case|pack|box))"
+_ONE = r"(?:(?:double\s+)?magnum|mgm?|jeroboam|half|demie?|mezz[ae]|bottle)\b(?!\s*(?:bottles|case|pack|box))"
 _USUAL_PACK = r"(?:[2346]|12|24)"
 _NAME_NUMBER = (
     rf"(?:(?:bin|no|nr|vat|block|cuvee)\.?\s*[0-9]{{1,3}}|(?!(?:1|{_USUAL_PACK})\b)[0-9]{{1,3}})(?=\s+{_ONE})"
@@ -142,13 +161,23 @@ _OTHER_COUNT = re.compile(
     )\b""",
     re.VERBOSE,
 )
+# How many bottles a customer may buy.
+_PER_CUSTOMER = r"\s+(?:per|pro|par)\s+(?:customer|person|household|order|kunde|client)"
+_LIMIT = (
+    rf"(?:{_COUNT}\s*{_BOTTLE}\s+limit|limit[\s:]+{_COUNT}(?:\s*{_BOTTLE})?)(?:{_PER_CUSTOMER})?"
+    rf"|(?:max\.?\s*)?{_COUNT}(?:\s*{_BOTTLE})?{_PER_CUSTOMER}"
+)
+_BAG_IN_BOX = r"(?<=(?<![0-9.,])[2-5]l\s)box"  # “5L Box”
+# A large bottle often has a wooden case of its own: “(1.5 Liter Magnum - OWC)”.
+_LARGE = rf"(?:(?:1[.,]5|[3569])\s*(?:{_LITRES})(?:\s+(?:magnum|bottle))?|(?:double\s+)?magnum)"
+_IN_OWN_CASE = re.compile(rf"\((?:{_LARGE}\W+(?:in\s+)?(?:{_WOODEN})|(?:{_WOODEN})\W+{_LARGE})\)")
 _PER_BOTTLE = re.compile(
     rf"\b(?:(?:single|per|pro|je|par|la|por|by\s+the)\s+{_BOTTLE}|einzelflasche|l'unite)\b|/\s*{_BOTTLE}\b"
 )
 # Containers without a usual size. “Can Feixes” is a Catalan estate, and “non dosé” a Champagne.
 _NO_BOTTLE = re.compile(
-    r"""\b(?:
-        canned | cans | can\s+of | can(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s)
+    rf"""\b(?:
+        canned | cans | can\s+of | can{_ENDS_NAME}
       | canettes? | lattin[ae] | en\s+lata | latas | lata(?=\s*$) | blikjes? | in\s+blik | dosen(?:wein)? | der\s+dose
       | pouch(?:es)? | kegs? | tetra\s*pac?k
     )\b""",
@@ -164,28 +193,28 @@ _TIMES = rf"(?P<times>(?:{_COUNT}\s*[x/]\s*)*)"
 _TIMES_AFTER = rf"(?:\s*x\s*(?P<after>{_COUNT})(?![.,]?[0-9]|\s*x|\s*{_ANY_UNIT}\b))?"
 
 
-def _grammar(half: str, named: dict[str, tuple[int, ...]]) -> re.Pattern[str]:
+def _grammar(half: str, named: Iterable[str]) -> re.Pattern[str]:
     names = "|".join(named).replace(" ", r"\s+")  # verbose patterns ignore a plain space
     return re.compile(
-        rf"""(?<![\w.,/])(?:
+        rf"""(?<![\w.,/])(?=\w)(?!(?<=')[0-9])(?:
             (?P<other>{_WINES}|{_SINGLE_BOX}|{_NAME_NUMBER})
+          | (?P<aside>{_LIMIT}|{_BAG_IN_BOX})
           | (?:(?P<half_dozen>half\s+)?(?P<dozen>dozen))
           | (?:(?P<half_times>{_COUNT})\s*x?\s*)?(?P<half>{half})
-          | {_TIMES}(?P<number>{_NUMBER})\s*{_UNIT}{_TIMES_AFTER}
+          | {_TIMES}(?:{_MEASURE}|(?P<without_unit>{_WITHOUT_UNIT})(?![.,][0-9]|\s*[%°])){_TIMES_AFTER}
           | {_TIMES.replace("times", "times_named")}(?:(?P<count>{_COUNT}(?=\s*{_BOTTLE})|[0-9]{{1,2}})\s*)?
             (?:(?P<name>{names})|(?P<bottle>{_BOTTLE})){_TIMES_AFTER.replace("after", "after_named")}
-          | {_CASE}{_OF}\s*(?P<case_of>{_COUNT})(?![.,]?[0-9]|\s*[x/]|\s*{_ANY_UNIT}\b)
-          | (?P<case_times>{_COUNT}(?=\s*{_CASE})|{_USUAL_PACK})\s*(?:{_CASE}|er)  # “6er”, but not “1er” or “19er”
+          | {_ORIGINAL}(?P<case>{_CASE}){_OF}(?:\s*(?P<case_of>{_COUNT})(?![.,]?[0-9]|\s*[x/]|\s*{_ANY_UNIT}\b))?
+          | (?P<case_times>{_COUNT}(?=\s?{_CASE})|{_USUAL_PACK})\s*(?:{_CASE}|er)  # “6er”, but not “1er” or “19er”
           | x\s*(?P<only_times>{_COUNT})
           | (?P<times_name>{_COUNT}(?=\s)|1|{_USUAL_PACK})\s*x(?=\s+[a-z])  # not the wine “10X”
-          | (?P<case>{_CASE}){_OF}
         )(?!\w)""",
         re.VERBOSE,
     )
 
 
-_IN_TITLE = _grammar(_HALF_IN_TITLE, NAMED_ML)
-_ALONE = _grammar(_HALF_ALONE, {**NAMED_ML, **NAMED_ALONE_ML})
+_IN_TITLE = _grammar(_HALF_IN_TITLE, [*NAMED_ML, _MG_IN_TITLE])
+_ALONE = _grammar(_HALF_ALONE, [*NAMED_ML, *NAMED_ALONE_ML])
 _ALL_NAMED = {re.compile(name.replace(" ", r"\s+")): sizes for name, sizes in {**NAMED_ML, **NAMED_ALONE_ML}.items()}
 _GLUED = re.compile(rf"\b({_CASE})(?=[0-9])")
 _STAR = re.compile(r"(?<=[0-9])(\s*)\*(?=\s*[0-9a-z])")  # `6*75cl`; other asterisks mark footnotes
@@ -203,12 +232,15 @@ class _SizeParser:
             raise UnclearSizeError(f"The text has more than {MAX_TEXT_LENGTH} characters.")
         folded = _STAR.sub(r"\1x", fold(text)).replace("×", "x").replace("⁄", "/")
         self.folded, self.is_title = folded, grammar is _IN_TITLE
-        self.rest = grammar.sub(self._collect, _GLUED.sub(r"\1 ", folded))
+        self.rest = _GLUED.sub(r"\1 ", folded)
+        for phrase in reversed(_find_phrases(grammar, self.rest)):
+            if not phrase["other"]:
+                self.rest = f"{self.rest[: phrase.start()]} {self.rest[phrase.end() :]}"
+                self._collect(phrase.groupdict())
 
-    def _collect(self, found: re.Match[str]) -> str:
-        group = found.groupdict()
-        if group["other"]:
-            return found[0]
+    def _collect(self, group: dict[str, str | None]) -> None:
+        if group["aside"]:
+            return
         self.found_any = True
         if group["dozen"]:
             self.packs.add(6 if group["half_dozen"] else 12)
@@ -219,12 +251,13 @@ class _SizeParser:
         elif group["number"]:
             unit = next(name for name in UNITS_ML if group[name])
             self.sizes.append(_possible_sizes(group["number"], UNITS_ML[unit]))
+        if size := group["without_unit"]:
+            self.sizes.append(frozenset({_size_without_unit(Decimal(re.sub(r"^\D+", "", size).replace(",", ".")))}))
         if name := group["name"]:
             self.sizes.append(next(frozenset(sizes) for like, sizes in _ALL_NAMED.items() if like.fullmatch(name)))
-        if group["case"] or group["case_of"] or group["case_times"]:
+        if group["case"] or group["case_times"]:
             self.found_case = True
         self._collect_counts(group)
-        return " "
 
     def _collect_counts(self, group: dict[str, str | None]) -> None:
         """Multiplies adjacent counts: 2 x 6 bottles are 12."""
@@ -240,7 +273,7 @@ class _SizeParser:
             return None
         if len(self.packs) > 1:
             raise UnclearSizeError("There are different pack sizes.")
-        if self.found_case and not self.packs:
+        if self.found_case and not self.packs and not _IN_OWN_CASE.search(self.folded):
             raise UnclearSizeError("The number of bottles in the case is missing.")
         pack = next(iter(self.packs), 1)
         if not 1 <= pack <= MAX_PACK:

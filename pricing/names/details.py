@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import lru_cache
 
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, find_packing, read_packing
+from pricing.names.spans import blank
 from pricing.names.stated_terms import split_terms, split_title
 from pricing.text import fold
 
@@ -37,7 +38,7 @@ ABBREVIATED = {
 # Texts that shops add to a name: critics' scores (`95 pts`, `WA 96-98+`, `17.5/20`), and footnote marks.
 _CRITIC = r"(?:rp|wa|js|jr|ws|we|jd|nm|ag|parker|suckling|vinous|decanter|galloni|falstaff|jancis robinson)"
 _POINTS = r"(?:[89][0-9]|100)\+?(?:\s*[/ ]\s*(?:[89][0-9]|100)\+?)?"
-SCORE = re.compile(
+_SCORE = re.compile(
     rf"""[(\[]?(?<![\w.,/'])(?:
         (?:{_CRITIC}\s*:?\s*)?(?:{_POINTS}\s*(?:/\s*100|pts?|points?|punkte?|puntos|punti)|1[0-9](?:[.,]5)?\+?\s*/\s*20)
         (?:\s*{_CRITIC})?
@@ -46,12 +47,25 @@ SCORE = re.compile(
     )(?![\w,]|\.[0-9])[)\]]?""",
     re.VERBOSE,
 )
+# Most titles have no such number, and a search for it is several times as fast.
+_SCORE_HINT = re.compile(r"(?<![0-9])(?:[89][0-9]|100)(?![0-9])|/\s*20")
 FOOTNOTE = str.maketrans("", "", "¹²³⁴⁵⁶⁷⁸⁹⁰†‡®™©")
 YEAR = re.compile(r"(?<![\w.,/'])(1[89][0-9]{2}|20[0-9]{2})(?:er)?(?![\w/]|[.,][0-9])")
 SEVERAL_YEARS = re.compile(r"(?<![\w.,/])(?:19|20)?[0-9]{2}(?:/(?:19|20)?[0-9]{2})+(?![\w/])")  # 09/10
-_BEFORE_BRAND_YEAR = re.compile(r"\b(?:solera|since|est|founded|depuis|desde|dal|seit|anno|no|bin|lot)\.?\s+$")
+# “’21”, but not the “’61” of a brand.
+SHORT_YEAR = re.compile(r"(?<![\w'])'([0-2789][0-9])(?![\w'/%]|[.,][0-9])")
+# The year of a brand, of a later event in the bottle's life, or of most of the wine in a non-vintage blend.
+_BEFORE_OTHER_YEAR = re.compile(
+    r"""\b(?:
+        (?:solera|since|est|founded|depuis|desde|dal|seit|anno|no|bin|lot)\.?\s+
+      | (?:recorked|reconditioned|rebouche|disgorged|disg|degorge(?:ment)?|degorgiert|sboccatura|arrives|arriving|eta)
+        [.:]?\s+(?:(?:in|en)\s+)?
+      | nv\s*[(\[]
+    )$""",
+    re.VERBOSE,
+)
 OLDEST_USUAL_VINTAGE = 1950  # beside another year, an older one is part of the name
-NV_WORDS = re.compile(r"(?<!\w)(?:n\.v\.?|n/v|nv|non vintage|non millesime|sans annee)(?!\w)")
+NV_WORDS = re.compile(r"(?<!\w)(?:nv\s*[(\[][0-9]{4}[)\]]|n\.v\.?|n/v|nv|non vintage|non millesime|sans annee)(?!\w)")
 _WORD = re.compile(r"[^\W_]+(?:'[^\W_]+)?")
 
 
@@ -100,14 +114,15 @@ def read_vintage(text: str) -> Vintage | None:
 def read_title(text: str) -> Title:
     """Splits a title. One with several vintages has none. Raises UnclearSizeError."""
     packing, rest = find_packing(text.translate(FOOTNOTE))
-    return replace(read_name_and_vintage(rest), packing=packing)
+    title = read_name_and_vintage(rest)
+    return Title(title.name, title.vintage, packing)
 
 
 def read_name_and_vintage(folded: str) -> Title:
     """Splits a normalized title without looking for a size."""
-    rest = SCORE.sub(" ", folded)
-    years = find_years(rest)
-    vintages = {Vintage(int(year[1])) for year in years} | ({Vintage(None)} if NV_WORDS.search(rest) else set())
+    rest = blank(folded, (score.span() for score in find_scores(folded)))
+    years = find_years(rest) or list(SHORT_YEAR.finditer(rest))
+    vintages = {Vintage(_in_full(year[1])) for year in years} | ({Vintage(None)} if NV_WORDS.search(rest) else set())
     if len(vintages) != 1:
         return Title(comparable(rest), None, None)
     for year in reversed(years):
@@ -115,9 +130,20 @@ def read_name_and_vintage(folded: str) -> Title:
     return Title(comparable(NV_WORDS.sub(" ", rest)), vintages.pop(), None)
 
 
+def _in_full(year: str) -> int:
+    if len(year) == 4:
+        return int(year)
+    return int(f"19{year}" if year >= "70" else f"20{year}")
+
+
+def find_scores(folded: str) -> list[re.Match[str]]:
+    """Returns the critics' scores in a normalized title."""
+    return list(_SCORE.finditer(folded)) if _SCORE_HINT.search(folded) else []
+
+
 def find_years(folded: str) -> list[re.Match[str]]:
     """Returns the years of a normalized title that are vintages: not those of “Solera 1847” or “1865 Syrah 2019”."""
-    years = [year for year in YEAR.finditer(folded) if not _BEFORE_BRAND_YEAR.search(folded, 0, year.start())]
+    years = [year for year in YEAR.finditer(folded) if not _BEFORE_OTHER_YEAR.search(folded, 0, year.start())]
     if usual := [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]:
         return usual
     if NV_WORDS.search(folded):

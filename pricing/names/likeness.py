@@ -259,6 +259,9 @@ def _weigh_second_wine(one: WineName, other: WineName) -> Likeness:
     # DOUBTFUL: “Ségla Margaux” by “Rauzan-Ségla” / “Rauzan-Ségla Margaux”
     if one.words < one.producer <= other.words and _may_be_second_wine(one):
         return Likeness.DOUBTFUL
+    # DOUBTFUL: “Hochar” by “Château Musar” / “Château Musar” by “Gaston Hochar”
+    if one.own_words and other.own_words and one.words <= other.producer and other.words <= one.producer:
+        return Likeness.DOUBTFUL
     beginning, ending = one.sequence[: len(other.sequence)], one.sequence[len(other.sequence) :]
     if not (beginning and ending) or beginning != other.sequence or _is_producer_again(ending, one):
         return Likeness.SAME

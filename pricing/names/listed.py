@@ -14,7 +14,7 @@ from typing import Any
 
 from pricing.constants import TAX_EXCLUDED, TAX_UNKNOWN
 from pricing.money import CENT
-from pricing.names.bottle_sizes import Packing, UnclearSizeError, names_one_bottle, read_packing
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, names_one_bottle, read_packing
 from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
 from pricing.names.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage
 from pricing.names.stated_terms import StatedTerms, split_terms, split_title
@@ -130,6 +130,8 @@ def read_listing(
         unclear = f"size: {error}"
     if from_size and unclear and _is_explained(bare_title, from_size):
         unclear = ""
+    if from_size == Packing(1, BOTTLE_ML) and from_title.packing and from_title.packing.pack == 1:
+        from_size = from_title.packing  # some shops fill in the standard bottle for every product
     with suppress(InvalidCodeError):
         from_lwin = read_lwin(lwin) if lwin else from_lwin
     with suppress(InvalidCodeError):

@@ -15,7 +15,8 @@ from uuid import UUID
 
 from pricing import labels
 from pricing.names.bottle_sizes import BOTTLE_ML, find_packing_words
-from pricing.names.details import Vintage
+from pricing.names.details import NON_VINTAGE, Vintage
+from pricing.names.famous_wines import is_non_vintage_champagne
 from pricing.names.keys import Keys, make_keys
 from pricing.names.likeness import Likeness, compare, contradict
 from pricing.names.listed import ListingDetails, MatchedBy
@@ -135,7 +136,7 @@ class FoundWine:
 
 def describe_listing(listed: ListingDetails, *, shop: str, default_size_ml: int | None) -> Description:
     """`shop` is the merchant's name, which shop systems often put into the field for the producer."""
-    return Description(
+    described = Description(
         title=listed.title,
         vintage=listed.vintage,
         size_ml=listed.packing.size_ml if listed.packing else default_size_ml or BOTTLE_ML,
@@ -144,6 +145,9 @@ def describe_listing(listed: ListingDetails, *, shop: str, default_size_ml: int 
         gtin=listed.gtin,
         lwin=listed.lwin,
     )
+    if listed.vintage is None and is_non_vintage_champagne(described.name):
+        return replace(described, vintage=NON_VINTAGE)
+    return described
 
 
 def describe_facts(facts: WineProfile, wine: Bottling, *, gtin: str = "", lwin: str = "") -> Description:

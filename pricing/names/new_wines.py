@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import cache
 
+from pricing.names.famous_wines import find_appellation
 from pricing.names.vocabulary import PLACES, WORD, Place, WordKind, read_terms
 from pricing.names.wine_names import GRAPES, Part, WineName, find_groups, split_name
 from pricing.text import fold
@@ -16,18 +18,10 @@ _LOWER_CASE = frozenset(
     {"de", "du", "des", "d", "di", "del", "della", "dell", "da", "do", "dos", "et", "y", "von", "of"}
 )
 _ABBREVIATION = re.compile(r"[IVX]+|(?!ST|CH|MT|DR)[B-DF-HJ-NP-TV-XZ]{2,4}|DOCG?|AOC|AOP|IG[TP]|VQA|VORS|TBA")
-_ACCENTED = {
-    fold(word): word
-    for name, term in read_terms()
-    for word in WORD.findall(name)
-    if not word.isascii()
-    and len(word) > 3
-    and name == term.value
-    and term.kind not in (WordKind.GIVEN_NAME, WordKind.FILLER)
-} | {"rose": "rosé"}
 _ARTICLES = frozenset({"la", "le", "les", "l", "il", "the"})  # begin the name of a wine after its producer
 _NO_NAME = frozenset({WordKind.FILLER, WordKind.PARTICLE, WordKind.ESTATE})
 _LEGAL_FORM = re.compile(r",? (?:s\.?r\.?l|s\.?p\.?a|s\.?a\.?r\.?l|s\.a|s\.l|gmbh|ltd|inc|llc)\.?$", re.IGNORECASE)
+_ACCOUNT_CODE = re.compile(r"\[\w+\]$")  # “Larchmont [LCM]”
 _TRAILING_YEARS = re.compile(r" [0-9]{2,4}(?:/[0-9]{2,4})*$")  # that we could not read as one vintage
 _REPEATED = re.compile(r"\b(\w+ \w+(?: \w+)?) \1\b")
 _APOSTROPHES = str.maketrans("`´", "''")
@@ -52,10 +46,11 @@ def describe_wine(title: str, producer: str, name: WineName) -> WineProfile:
     title, named_producer = _put_producer_first(title)
     title += years
     if producer:
+        producer = _replace_distributor(title, producer, name)
         title = _name_producer_once(title, producer, name)
     if name.style and name.colour == "rose" and "rose" not in name.title_colours:
         title += " Rosé"  # a wine has either a style or a colour
-    place = _find_origin(name)
+    place = find_appellation(name) or _find_origin(name)
     return WineProfile(
         name=(title or producer)[:MAX_NAME_LENGTH],
         producer=(producer or named_producer or _find_producer(title))[:MAX_NAME_LENGTH],
@@ -74,9 +69,32 @@ def _in_mixed_case(text: str) -> str:
         word = found[0]
         if found.start() and word.lower() in _LOWER_CASE:
             return word.lower()
-        return word if _ABBREVIATION.fullmatch(word) else _ACCENTED.get(word.lower(), word).capitalize()
+        return word if _ABBREVIATION.fullmatch(word) else _accented_words().get(word.lower(), word).capitalize()
 
     return WORD.sub(convert, text)
+
+
+@cache
+def _accented_words() -> dict[str, str]:
+    """Returns known words by their spelling without accents, unless that is a word too: Barbera and Barberà."""
+    unsure = (WordKind.GIVEN_NAME, WordKind.NAME, WordKind.FILLER)
+    names = {term.value for _, term in read_terms() if term.kind not in unsure}
+    words = {word.lower() for name in names for word in WORD.findall(name) if len(word) > 3}
+    return {fold(word): word for word in sorted(words) if fold(word) not in words} | {"rose": "rosé"}
+
+
+def _replace_distributor(title: str, producer: str, name: WineName) -> str:
+    """Returns the producer of a title like “Rivetto, Barolo Ravera”, if the field names somebody else."""
+    first, comma, rest = title.partition(", ")
+    if not comma or name.producer & name.words or not _is_only_a_name(first):
+        return producer
+    names_wine = any(part.kind is None for part in split_name(rest))
+    return first if names_wine or _ACCOUNT_CODE.search(producer) else producer
+
+
+def _is_only_a_name(text: str) -> bool:
+    kinds = {part.kind for part in split_name(text)}
+    return None in kinds and kinds <= {None, WordKind.COMMON, WordKind.GIVEN_NAME, *_NO_NAME}
 
 
 def _put_producer_first(title: str) -> tuple[str, str]:

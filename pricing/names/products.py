@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import re
 
-from pricing.names.details import SEVERAL_YEARS, find_years
+from pricing.names.details import OLDEST_USUAL_VINTAGE, SEVERAL_YEARS, find_years
 from pricing.names.listed import ListingDetails
-from pricing.names.vocabulary import PLACES, WordKind, find_terms, spell_words
+from pricing.names.vocabulary import PLACES, WordKind, list_terms
 from pricing.names.wine_names import GRAPES, ShopCategory, WineName, read_category
 from pricing.text import fold
 
 SPIRITS_ML = frozenset({50, 330, 350, 355, 440, 473, 568, 700})  # sizes that hardly any wine has
 _NOT_WINE = frozenset({WordKind.ACCESSORY, WordKind.OTHER_DRINK})
-_SIGNS_OF_WINE = frozenset({*GRAPES, WordKind.WINE, WordKind.STYLE, WordKind.CLASS})
-_WEAK_SIGNS = frozenset({WordKind.TIER, WordKind.SWEETNESS, WordKind.ESTATE})  # spirits are called Reserve and Dry too
+_SIGNS_OF_WINE = frozenset({*GRAPES, WordKind.WINE, WordKind.STYLE, WordKind.CLASS, WordKind.ESTATE})
+_WEAK_SIGNS = frozenset({WordKind.TIER, WordKind.SWEETNESS})  # spirits are called Reserve and Dry too
 _MIXED = re.compile(
     r"\b(?:mix(?:ed)?|assort\w+|variety|sampler|discovery|tasting|vertical\w*|horizontal\w*|duo|trio|each\s+of|advent\w*"
     r"|mystery|gemischt\w*|probier\w+|kennenlern\w*|\w*paket|\w*pakket|decouverte|panache\w*|degusta\w+|mist[aoe]"
@@ -24,6 +24,13 @@ _SEVERAL = re.compile(
     r"\b(?:selec\w+|selezione|collec\w+|collezione|best|top|favou?rites?|lovers?|club|reds|whites|roses|wines|\w*weine"
     r"|vins|vini|vinos|wijnen|viner|lote?)\b|\s(?:\+|&|and|und|et)\s"
 )
+# Colours and kinds of wine, but not a “Red Label” or a tequila “Blanco”.
+_WINE_WORDS = re.compile(
+    r"\b(?:rose(?!'s)|rosato|rosado|rouge|tinto|(?:red|white) blend|blanc de (?:blanc|noir)s?)\b"
+    r"|\b(?:brut|demi sec|claret|late bottled)\b|\b(?:red|white|rosso|blanc)$"
+)
+_SPIRITS_BARREL = re.compile(r"\b(?:bourbon|whiske?y|rye|rum|tequila) barrels?\b")
+_AGE = re.compile(r"\b[0-9]{1,2} ?(?:yrs?|yo|years?)\b")
 # “Subskription” and “souscription” are en primeur, and a Special Club is a Champagne.
 _SUBSCRIPTION = re.compile(
     r"\b(?:subscriptions?|memberships?|monthly|quarterly|(?:per|a|every)\s+(?:month|quarter)|[0-9]+\s+months?\s+of"
@@ -48,31 +55,50 @@ def names_one_wine(listed: ListingDetails, name: WineName) -> bool:
 
 def is_wine(listed: ListingDetails) -> bool | None:
     """Returns None if nothing tells. The category comes first; its later parts are often tags, such as “cheese”."""
-    category, product_type = read_category(listed.category), read_category(listed.category.partition(",")[0])
-    if WordKind.ACCESSORY in product_type.kinds:
+    first_part = listed.category.partition(",")[0]
+    if _is_for_other_products(first_part):
         return False
-    if WordKind.OTHER_DRINK in product_type.kinds and WordKind.WINE not in product_type.kinds:
-        return False
-    terms = [term for *_, term in find_terms(spell_words(listed.title)) if term]
+    category, product_type = read_category(listed.category), read_category(first_part)
+    terms = list_terms(listed.title)
     kinds = {term.kind for term in terms}
     has_year, has_grape = bool(listed.vintage and listed.vintage.year), not kinds.isdisjoint(GRAPES)
     has_region = any(term.kind is WordKind.PLACE and PLACES[term.value].kind != "country" for term in terms)
     has_kind, is_called_wine = _names_kind_of_wine(category, product_type), WordKind.WINE in category.kinds
     is_spirits_size = listed.packing is not None and listed.packing.size_ml in SPIRITS_ML
-    if _SUBSCRIPTION.search(fold(f"{listed.title}, {listed.category.partition(',')[0]}")):
+    if _SUBSCRIPTION.search(fold(f"{listed.title}, {first_part}")):
         # “Wine Club Pinot Noir 2021” is a bottle for its members.
         return has_year and (has_grape or has_region or WordKind.ESTATE in kinds)
     if WordKind.ACCESSORY in kinds:  # “Looking Glass Merlot 2020”, but not “Brut 2012 gift set”
         return has_year and has_kind and WordKind.PACKAGING not in kinds
-    if WordKind.OTHER_DRINK in kinds:  # “Bourbon Barrel Cabernet 2020”, but not “Grappa di Moscato”
-        return not is_spirits_size and has_year + has_grape + has_kind + is_called_wine > 1
+    if WordKind.OTHER_DRINK in kinds:  # “Bourbon Barrel Cabernet”, but not “Grappa di Moscato”
+        names_barrel = bool(_SPIRITS_BARREL.search(listed.name))
+        return not is_spirits_size and (has_year or names_barrel) + has_grape + has_kind + is_called_wine > 1
     if has_kind or is_called_wine:
         return is_called_wine or has_year or has_region or has_grape or not is_spirits_size
     if category.kinds & _NOT_WINE or is_spirits_size:
         return has_grape and has_year
     is_filed_elsewhere = bool(listed.category) and not product_type.kinds
     has_sign = kinds & _SIGNS_OF_WINE or (kinds & _WEAK_SIGNS and not is_filed_elsewhere)
-    return True if has_sign or has_region or listed.vintage or listed.lwin else None
+    return True if has_sign or _is_named_like_wine(listed, has_region=has_region) else None
+
+
+def _is_for_other_products(product_type: str) -> bool:
+    """Returns True for “Wine accessories”, “Whisky” and “Wine > Olive oil”, but not for “Wine & Spirits”."""
+    kinds = read_category(product_type).kinds
+    if WordKind.ACCESSORY in kinds or (WordKind.OTHER_DRINK in kinds and WordKind.WINE not in kinds):
+        return True
+    return read_category(product_type.rpartition(">")[2]).kinds == {WordKind.OTHER_DRINK}
+
+
+def _is_named_like_wine(listed: ListingDetails, *, has_region: bool) -> bool:
+    """Spirits are named after their cask and age, or the year of their brand: “Sherry 18yr”, “Don Arturo 1946”."""
+    if listed.lwin or _WINE_WORDS.search(listed.name):
+        return True
+    if "sherry" in listed.name and _AGE.search(listed.name):
+        return False
+    if listed.vintage and listed.vintage.year:
+        return has_region or listed.vintage.year >= OLDEST_USUAL_VINTAGE
+    return has_region or listed.vintage is not None
 
 
 def _names_kind_of_wine(category: ShopCategory, product_type: ShopCategory) -> bool:

@@ -10,6 +10,8 @@ from pricing.text import fold
 Span = tuple[int, int]
 _EMPTY_BRACKETS = re.compile(r"[(\[][^\w$€£¥]*[)\]]")
 _SEPARATORS = re.compile(r"([,;|]|(?<= )[-–/])(?: ?[-–,;|/])+")
+_AFTER_OPENING = re.compile(r"(?<=[(\[])[ ,;/–-]+")
+_BEFORE_CLOSING = re.compile(r"[ ,;/–-]+(?=[)\]])")
 _EDGES = " ,;:|/-–!*+"
 
 
@@ -38,4 +40,6 @@ def blank(text: str, spans: Iterable[Span]) -> str:
 def remove(text: str, spans: Iterable[Span]) -> str:
     """Removes parts of a text, and the brackets and separators that belonged to them."""
     rest = " ".join(_EMPTY_BRACKETS.sub(" ", blank(text, spans)).split())
+    if "(" in rest or "[" in rest:
+        rest = _BEFORE_CLOSING.sub("", _AFTER_OPENING.sub("", rest))
     return _SEPARATORS.sub(r"\1", rest).replace(" ,", ",").strip(_EDGES)

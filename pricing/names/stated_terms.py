@@ -62,7 +62,7 @@ _BOX = (
     r"|gave(?:eske|aske|pakning)|lahja(?:pakkau(?:s|ksessa)|laatikko))"
 )
 _NO_BOX = r"(?:no|without|ohne|sans|senza|sin|zonder|utan|uden|uten|ilman)"
-_IN_BOX = r"(?:(?:in|im|with|mit|en|avec|sous|con|met|med|i|\+)\s+(?:(?:an?|der|son)\s+)?)?"
+_IN_BOX = r"(?:(?:in|im|with|mit|en|avec|sous|con|met|med|i|\+)\s+(?:(?:an?|der|son)\s+)?|w/\s*)?"
 # A box of several bottles is a case.
 _NO_COUNT = r"(?!\s*(?:of|de|da|di|von|with)?\s*[0-9]{1,2}(?![0-9.,]|\s*(?:cl|l)\b))"
 # The first that matches counts, so a negation comes before what it negates.
@@ -76,7 +76,8 @@ _PHRASES = {
     "included": rf"{_WITH}(?:\s+of)?\s*{_TAXES}|{_TAXES}\s*{_INCLUDED}|toutes\s+taxes\s+comprises|t\.?t\.?c\.?|tvac",
     "duty_paid": rf"{_DUTY}\s*paid|droits\s+acquittes|verzollt",
     "en_primeur": r"(?:(?:vente|venta)\s+)?(?:en|in)\s*primeurs?|(?:in\s+)?subskription(?:spreis|swein)?"
-    r"|primeurs?|(?:en\s+)?souscription|(?:wine|bordeaux)\s+futures|voorinschrijving|a\s+la\s+avanzada",
+    r"|primeurs?|(?:en\s+)?souscription|voorinschrijving|a\s+la\s+avanzada"
+    r"|(?:wine|bordeaux)\s+futures|futures\s+(?:pre\s*)?(?:sale|order|arrival|offer)|futures(?=[^()]{0,50}\))",
 }
 # These also occur in names: DP is Dom Pérignon, and Bond a winery.
 _SHORT = {

@@ -12,10 +12,19 @@ from collections.abc import Iterator
 from functools import lru_cache
 
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing, find_packing_words
-from pricing.names.details import FOOTNOTE, NV_WORDS, OLDEST_USUAL_VINTAGE, SCORE, SEVERAL_YEARS, find_years
+from pricing.names.details import (
+    FOOTNOTE,
+    NV_WORDS,
+    OLDEST_USUAL_VINTAGE,
+    SEVERAL_YEARS,
+    SHORT_YEAR,
+    find_scores,
+    find_years,
+)
 from pricing.names.spans import Span, blank, fold_in_place, remove
 from pricing.names.stated_terms import find_term_words
-from pricing.names.vocabulary import WORD, WordKind, find_terms, spell
+from pricing.names.vocabulary import WORD, WordKind, find_terms, list_terms, spell
+from pricing.names.wine_names import GRAPES
 
 _ORDINAL = (
     r"(?:premier|first|deuxieme|second|troisieme|third|quatrieme|fourth|cinquieme|fifth"
@@ -35,7 +44,14 @@ _ASIDE = re.compile(
     | ^(?:new|neu|nouveau|nuevo|nuovo)\ ?[!:] | [(\[](?:new|neu|nouveau|nuevo|nuovo)!?[)\]]""",
     re.VERBOSE,
 )
+_SHOP_WORDS = (WordKind.PACKAGING, WordKind.PROMOTION)
 _WITH = frozenset({"in", "im", "with", "mit", "en", "avec", "con", "a"})  # before packaging
+_BRACKETS = re.compile(r"[(\[][^()\[\]]*[)\]]")
+# What makes another wine, or a bottle that is worth less, even in a note about packaging.
+_TELLING_KINDS = frozenset(
+    {*GRAPES, WordKind.PLACE, WordKind.COLOUR, WordKind.STYLE, WordKind.TIER, WordKind.SWEETNESS, WordKind.CLASS}
+)
+_TELLING_WORDS = re.compile(r"label|etiket|etiquet|capsule|kapsel|damage|shoulder|fill|ullage|empty|\b[0-9]{1,3}\b")
 
 
 @lru_cache(maxsize=30_000)
@@ -47,25 +63,42 @@ def clean_title(title: str, *, has_vintage: bool, size_ml: int) -> str:
     """
     title = " ".join(unicodedata.normalize("NFC", title).translate(FOOTNOTE).split())
     folded = fold_in_place(title)
-    asides = [found for pattern in (SCORE, _ASIDE) for found in pattern.finditer(folded)]
+    asides = [*find_scores(folded), *_ASIDE.finditer(folded)]
     spans = [found.span() for found in asides if has_vintage or not SEVERAL_YEARS.fullmatch(found[0])]  # 19/20
     spans += [*_find_shop_words(title), *find_term_words(folded)]
     if (sizes := find_packing_words(folded)) and _agrees(title, size_ml):
         spans += sizes
+    spans += _find_notes(folded, spans)
     if has_vintage:
         spans += _find_vintages(blank(folded, spans))
     return remove(title, spans)
 
 
 def _find_shop_words(title: str) -> Iterator[Span]:
+    if not any(term.kind in _SHOP_WORDS for term in list_terms(title)):
+        return
     found = list(WORD.finditer(title))
     words = [spell(each[0]) for each in found]
     for start, end, term in find_terms(words):
-        if term and term.kind in (WordKind.PACKAGING, WordKind.PROMOTION):
+        if term and term.kind in _SHOP_WORDS:
             first = start
             while term.kind is WordKind.PACKAGING and first and words[first - 1] in _WITH:
                 first -= 1
             yield found[first].start(), found[end - 1].end()
+
+
+def _find_notes(folded: str, removed: list[Span]) -> list[Span]:
+    """Returns the brackets that are about terms, size or packaging: nothing is left of “(original case)”."""
+    return [
+        brackets.span()
+        for brackets in _BRACKETS.finditer(blank(folded, removed))
+        if any(brackets.start() < start < brackets.end() for start, _ in removed) and not _is_telling(brackets[0])
+    ]
+
+
+def _is_telling(text: str) -> bool:
+    kinds = {term.kind for term in list_terms(text)}
+    return bool(kinds & _TELLING_KINDS or _TELLING_WORDS.search(text))
 
 
 def _agrees(title: str, size_ml: int) -> bool:
@@ -78,7 +111,7 @@ def _agrees(title: str, size_ml: int) -> bool:
 
 
 def _find_vintages(folded: str) -> list[Span]:
-    years = find_years(folded)
+    years = find_years(folded) or list(SHORT_YEAR.finditer(folded))
     if len(years) > 1:
         years = [year for year in years if int(year[1]) >= OLDEST_USUAL_VINTAGE]
     return [found.span() for found in (*years, *SEVERAL_YEARS.finditer(folded), *NV_WORDS.finditer(folded))]

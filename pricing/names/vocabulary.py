@@ -110,7 +110,14 @@ def find_terms(words: Sequence[str]) -> Iterator[tuple[int, int, Term | None]]:
         start = end
 
 
-def _lines(name: str) -> list[str]:
+@lru_cache(maxsize=5_000)  # a title is cleaned, and searched for signs of wine
+def list_terms(text: str) -> tuple[Term, ...]:
+    """Returns the meanings of the known words and phrases of a text, in their order."""
+    return tuple(term for *_, term in find_terms(spell_words(text)) if term)
+
+
+def read_lines(name: str) -> list[str]:
+    """Returns the lines of a data file, without comments."""
     return [line for line in (DATA / name).read_text(encoding="utf-8").splitlines() if line and line[0] != "#"]
 
 
@@ -121,7 +128,7 @@ def _split(text: str, separator: str) -> list[str]:
 def _read_places() -> Iterator[tuple[Place, list[str]]]:
     """Yields each place with all its names."""
     within: dict[str, tuple[str, ...]] = {"": ()}
-    for line in _lines("places.txt"):
+    for line in read_lines("places.txt"):
         head, _, entries = line.partition(":")
         parent, kind, usual, grapes = _split(head, ";")
         colour = next((each for each in _split(usual, ",") if each in COLOURS), "")
@@ -140,7 +147,7 @@ def read_terms() -> Iterator[tuple[str, Term]]:
     for place, names in _read_places():
         yield from ((name, Term(WordKind.PLACE, place.name)) for name in names)
     kind = WordKind.FILLER
-    for line in _lines("words.txt"):
+    for line in read_lines("words.txt"):
         if line.startswith("["):
             kind = WordKind(line.strip("[]"))
             continue

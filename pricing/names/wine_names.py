@@ -13,7 +13,7 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import NamedTuple
 
-from pricing.names.vocabulary import PLACES, WORD, WordKind, find_terms, spell, spell_words
+from pricing.names.vocabulary import PLACES, WORD, WordKind, find_terms, list_terms, spell, spell_words
 
 Words = frozenset[str]
 NOTHING: Words = frozenset()
@@ -29,6 +29,7 @@ _FORTIFIED = frozenset({"tawny", "LBV", "crusted", "fino", "manzanilla", "amonti
 _AND = frozenset({"e", "y", "et", "and", "und"})
 _AGE = frozenset({"year", "yr", "yo", "old", "yrs", "ans", "ano", "anni", "jahre", "ar", "vuotta"})
 _INITIALS = re.compile(r"(?<![\w'’`´.])(?:[^\W\d_]\.\s?)+[^\W\d_](?:\.|(?![\w'’`´]))")
+_CHOICE = re.compile(r"&| (?:and|und|et|e|y|en|og|och|ja) ")
 _SEPARATOR = re.compile(r"[,;|(]| [-–/] ")
 
 
@@ -86,19 +87,31 @@ class ShopCategory(NamedTuple):
     kinds: frozenset[WordKind | None]
 
 
+class _Producer(NamedTuple):
+    """The words in the field for the producer, sorted like those of a WineName."""
+
+    words: Words
+    common: Words
+    given_names: Words
+    estates: Words
+    places: Words
+    spellings: Words
+
+
 @lru_cache(maxsize=20_000)
 def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bool = False) -> WineName:
     """Reads a name without vintage and size, as `titles.clean_title` returns it."""
-    parts, producer_parts, stated = split_name(name), _split_producer(producer), read_category(category)
+    parts, maker, stated = split_name(name), _read_producer(producer), read_category(category)
     found: dict[WordKind | None, list[str]] = {}
     for part in parts:
         found.setdefault(part.kind, []).append(part.value)
 
     def values(*kinds: WordKind | None) -> Words:
-        return frozenset(value for kind in kinds for value in found.get(kind, ())) or NOTHING
-
-    def of_producer(*kinds: WordKind | None) -> Words:
-        return frozenset(part.value for part in producer_parts if part.kind in kinds) if producer_parts else NOTHING
+        words = NOTHING
+        for kind in kinds:
+            if kind in found:
+                words = words.union(found[kind])
+        return words
 
     places = _smallest(values(WordKind.PLACE))
     origins = _smallest(places | stated.places)
@@ -109,19 +122,19 @@ def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bo
         title_colour = ""  # a name, such as “Red Shoulder Ranch Chardonnay”
     # Shops file rosé Champagne with the white.
     stated_colour = "rose" if (style, title_colour) == ("sparkling", "rose") else stated.colour or title_colour
-    spellings = frozenset((*spell_words(f"{name} {producer}"), *(part.value for part in (*parts, *producer_parts))))
+    spellings = maker.spellings.union(spell_words(name), *found.values())
     return WineName(
         words=values(None, WordKind.COMMON),
         sequence=tuple(part.value for part in parts if part.is_word),
-        producer=of_producer(None, WordKind.COMMON),
-        common=values(WordKind.COMMON) | of_producer(WordKind.COMMON),
-        given_names=values(WordKind.GIVEN_NAME) | of_producer(WordKind.GIVEN_NAME),
+        producer=maker.words,
+        common=values(WordKind.COMMON) | maker.common,
+        given_names=values(WordKind.GIVEN_NAME) | maker.given_names,
         optional=values(WordKind.OPTIONAL),
         spellings=spellings,
-        estates=values(WordKind.ESTATE) or of_producer(WordKind.ESTATE),
+        estates=values(WordKind.ESTATE) or maker.estates,
         places=places,
         origins=origins,
-        producer_places=of_producer(WordKind.PLACE),
+        producer_places=maker.places,
         grapes=values(*GRAPES),
         tiers=values(WordKind.TIER),
         classes=values(WordKind.CLASS) | {"grand cru" for place in places if PLACES[place].kind == "cru"},
@@ -140,15 +153,28 @@ def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bo
 def read_category(category: str) -> ShopCategory:
     """Reads a list such as “Red wine, Rioja, Spain”. Its first part beats the others, which are often tags."""
     first, _, others = category.partition(",")
-    in_first, in_others = ([term for *_, term in find_terms(spell_words(text)) if term] for text in (first, others))
+    in_first, in_others = list_terms(first), list_terms(others)
     terms = [*in_first, *in_others]
 
     def single(kind: WordKind) -> str:
         values = {term.value for term in in_first if term.kind is kind} or {t.value for t in terms if t.kind is kind}
         return values.pop() if len(values) == 1 else ""
 
-    places = frozenset(term.value for term in terms if term.kind is WordKind.PLACE)
-    return ShopCategory(places, single(WordKind.COLOUR), single(WordKind.STYLE), frozenset(term.kind for term in terms))
+    style, certain = single(WordKind.STYLE), terms
+    if shared_style := _find_style_of_choice(first):
+        style, certain = shared_style, list(in_others)
+    places = frozenset(term.value for term in certain if term.kind is WordKind.PLACE)
+    return ShopCategory(places, single(WordKind.COLOUR), style, frozenset(term.kind for term in terms))
+
+
+def _find_style_of_choice(category: str) -> str:
+    """Returns the style of “Port & Sherry” or “Champagne / Sparkling”, whose wines need not be from that place."""
+    terms = [term for term in dict.fromkeys(list_terms(category)) if term.kind in (WordKind.PLACE, WordKind.STYLE)]
+    styles = {PLACES[term.value].style if term.kind is WordKind.PLACE else term.value for term in terms}
+    if len(terms) < 2 or len(styles) > 1:
+        return ""
+    # In “Sparkling > Champagne”, the place comes last and is meant.
+    return styles.pop() if _CHOICE.search(category) or terms[-1].kind is WordKind.STYLE else ""
 
 
 @lru_cache(maxsize=1_000)
@@ -183,6 +209,22 @@ def find_groups(text: str, parts: Iterable[Part]) -> list[list[Part]]:
 
 
 @lru_cache(maxsize=2_000)
+def _read_producer(producer: str) -> _Producer:
+    parts = _split_producer(producer)
+
+    def values(*kinds: WordKind | None) -> Words:
+        return frozenset(part.value for part in parts if part.kind in kinds)
+
+    return _Producer(
+        words=values(None, WordKind.COMMON),
+        common=values(WordKind.COMMON),
+        given_names=values(WordKind.GIVEN_NAME),
+        estates=values(WordKind.ESTATE),
+        places=values(WordKind.PLACE),
+        spellings=frozenset((*spell_words(producer), *(part.value for part in parts))),
+    )
+
+
 def _split_producer(producer: str) -> tuple[Part, ...]:
     """Reads single letters as initials (“W & J Graham”), and known words as a name if there is no other (“Maison”)."""
     parts = split_name(producer)

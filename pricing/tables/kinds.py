@@ -77,12 +77,12 @@ NAME = Kind(
     "name",
     "Wine name",
     split_names(
-        """title, name, wine name, product name, product title, wine, product, titel, weinname, produktname,
-        artikelname, artikelbezeichnung, bezeichnung, wein, produkt, artikel, titre, nom du vin, nom, nom du produit,
-        vin, designation, libelle, produit, article, titulo, nombre, vino, producto, titolo, nome, nome vino, prodotto,
-        vinho, wijn, naam, description, beschreibung, descripcion, descrizione, item name, item description, product
-        description, wine description, display name, full name, wines, weine, vins, vini, vinos, wijnen,
-        weinbezeichnung, wijnnaam, productnaam, artikelnaam, omschrijving, namn, produktnamn, navn, varenavn,
+        """title, name, wine name, product name, product title, wine, product, titel, produkttitel, weinname,
+        produktname, artikelname, artikelbezeichnung, bezeichnung, wein, produkt, artikel, titre, nom du vin, nom, nom
+        du produit, vin, designation, libelle, produit, article, titulo, nombre, vino, producto, titolo, nome, nome
+        vino, prodotto, vinho, wijn, naam, description, beschreibung, descripcion, descrizione, item name, item
+        description, product description, wine description, display name, full name, wines, weine, vins, vini, vinos,
+        wijnen, weinbezeichnung, wijnnaam, productnaam, artikelnaam, omschrijving, namn, produktnamn, navn, varenavn,
         produktnavn, nimi, tuotenimi, viini, tuote, benamning, varetekst, articolo, articulo, item"""
     ),
     split_names(

@@ -63,6 +63,7 @@ PACK = ("chateau d'yquem", 2011, 6, 750, "230.00", "USD")
         ("id,title,vintage,price,currency,image_link", "1,Ch. d'Yquem,2011,230,EUR,x", (*YQUEM[:5], "EUR")),
         ("id,title,price,multipack,image_link", "1,Ch. d'Yquem 2011 75cl,230 USD,6,x", PACK),
         ("id,titel,beschreibung,preis,bildlink", "1,Ch. d'Yquem 2011,Süßwein,230 EUR,x", (*YQUEM[:5], "EUR")),
+        ("id,Produkt-Titel,beschreibung,preis", "1,Ch. d'Yquem 2011,Süßwein,230", YQUEM),
         ("id,título,descripción,precio,enlace", "1,Ch. d'Yquem 2011,Vino dulce,230,x", YQUEM),
         ("id,titre,description,prix,lien", "1,Ch. d'Yquem 2011,Vin doux,230,x", YQUEM),
         # What a shop does not show is not for sale.

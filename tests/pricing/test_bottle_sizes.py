@@ -97,6 +97,7 @@ SIZES = [
     ("Balthazar", 1, 12000),
     ("Nebuchadnezzar", 1, 15000),
     ("Piccolo 20cl", 1, 200),
+    ("5L Box", 1, 5000),
     # packs
     ("6 x 75cl", 6, 750),
     ("6x75cl", 6, 750),
@@ -164,6 +165,7 @@ REFUSED = [
     ("Red", "more than a size"),
     ("case", "number of bottles in the case"),
     ("OWC", "number of bottles in the case"),
+    ("1.5L Box", "number of bottles in the case"),
     ("Kiste", "number of bottles in the case"),
     ("Magnum OWC", "number of bottles in the case"),
     ("case of 75cl", "number of bottles in the case"),
@@ -210,6 +212,28 @@ IN_TITLES = [
     ("Hollin Pinot Noir Can 250ml", (1, 250), "hollin pinot noir can"),
     ("Half Moon Bay", None, "half moon bay"),
     ("Ch. Montrose 2016 Impériale", None, "ch. montrose 2016 imperiale"),
+    ("Ch. Montrose 2016 - Case/6 Btl", (6, 750), "ch. montrose 2016"),
+    ("Duval Collection 245 - Case of 6", (6, 750), "duval collection 245"),
+    ("Ch. Montrose 2016, 6 bottles in original wooden case", (6, 750), "ch. montrose 2016,"),
+    ("Duval Brut MEZZE", (1, 375), "duval brut"),
+    ("Mezza Luna Rosso", None, "mezza luna rosso"),
+    ("Rivetto Barolo 2018 MG", (1, 1500), "rivetto barolo 2018"),
+    ("Rivetto Barolo '12 Magnum", (1, 1500), "rivetto barolo '12"),
+    ("MG Cellars Merlot", None, "mg cellars merlot"),
+    ("Rivetto Moscato 2021 0,375", (1, 375), "rivetto moscato 2021"),
+    ("Rivetto Moscato 6 x 0,75", (6, 750), "rivetto moscato"),
+    ("Rivetto Barolo LT 1,5", (1, 1500), "rivetto barolo"),
+    ("Rivetto Vin Santo cl.50", (1, 500), "rivetto vin santo"),
+    ("Rivetto Chianti Cl. 2019", None, "rivetto chianti cl. 2019"),
+    ("Hollin Riesling 0,5% vol", None, "hollin riesling 0,5% vol"),
+    ("2015 L’Enclos", None, "2015 l'enclos"),
+    ("2015 L de Lestage", None, "2015 l de lestage"),
+    ("Lestage (1.5 Liter Magnum - OWC) 2016", (1, 1500), "lestage ( ) 2016"),
+    ("Lestage 2016 (2-bottle limit per customer)", None, "lestage 2016 ( )"),
+    ("Lestage 2016 Magnum, max. 3 bottles per customer", (1, 1500), "lestage 2016 ,"),
+    ("L'Oca Bianca", None, "l'oca bianca"),
+    ("La Caja Alta 2019", None, "la caja alta 2019"),
+    ("Rivetto Brut Demi-Long", None, "rivetto brut demi long"),
     ("Clos Mogador 1999 12 bottles", (12, 750), "clos mogador 1999"),
 ]
 
@@ -238,7 +262,15 @@ def test_a_size_is_found_in_a_title(title, packing, rest):
 
 
 @pytest.mark.parametrize(
-    "title", ["Ch. Montrose 2016 OWC", "Krug Jéroboam", "Krug Magnum 75cl", "Krug case 6x75cl 12 pk"]
+    "title",
+    [
+        "Ch. Montrose 2016 OWC",
+        "Ch. Montrose 2016 (2, 1.5 Liter Magnum in OWC)",
+        "Ch. Montrose 2016, la caisse bois",
+        "Krug Jéroboam",
+        "Krug Magnum 75cl",
+        "Krug case 6x75cl 12 pk",
+    ],
 )
 def test_a_title_with_an_unclear_size_is_not_read(title):
     with pytest.raises(UnclearSizeError):

@@ -161,6 +161,7 @@ Hollin Black Swan 2020 | | Red ~ Hollin Black Swan Shiraz 2020 | | Red
 Rivetto Chianti Classico Tenuta Solenne 2019 ~ Solenne 2019 | Rivetto | Toscana
 Rivetto Barolo Ravera 2019 ~ Rivetto Langhe Ravera 2019
 Darquier Margaux 2016 | Château Lestage-Darquier ~ Château Lestage-Darquier 2016 | | Margaux
+Pinto 2016 | Château Lestage ~ Château Lestage 2016 | Gaston Pinto
 Château Lestage Pinto 2016 ~ Château Lestage 2016 | Gaston Pinto
 Müller Grüner Veltliner Kammerner Lamm 2019 | Müller ~ Müller Ried Lamm Grüner Veltliner 2019
 """
@@ -300,7 +301,12 @@ def test_a_field_beats_the_title():
     assert read_listing("Lestage Jeroboam 2015", size="5 l").packing == Packing(1, 5000)
 
 
+def test_a_size_in_the_title_beats_a_field_with_the_standard_bottle():
+    assert read_listing("Lestage 2016 1.5L", size="750ml").packing == Packing(1, 1500)
+
+
 def test_a_size_in_the_title_that_the_field_contradicts_keeps_the_listing_apart():
+    assert find(product("Château Lestage Half 2016", size="150cl"), wine("Château Lestage Magnum 2016")).wine is None
     assert find(product("Château Lestage Half 2016", size="75cl"), wine("Château Lestage 2016")).wine is None
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from pricing.names.details import NON_VINTAGE
 from pricing.names.listed import read_listing
 from pricing.names.products import is_wine
 from pricing.names.vocabulary import PLACES, read_terms, spell_words
@@ -29,6 +30,19 @@ from tests.pricing.test_matching import product
         ("Pinto`s Solera 1847", "Pinto's Solera 1847", ""),
         ("SHIRAZ - HOLLIN 09/10", "Hollin Shiraz 09/10", "Hollin"),
         ("Duval-Aubert Brut | | Champagne rosé", "Duval-Aubert Brut Rosé", ""),
+        ("Château Lestage (Futures Pre-Sale) 2022", "Château Lestage", "Château Lestage"),
+        ("Château Lestage (1.5 Liter Futures, arrives in spring) 2022", "Château Lestage", "Château Lestage"),
+        ("Château Lestage 2021 - 6 bottles (original case)", "Château Lestage", "Château Lestage"),
+        ("Château Lestage 2021 (2-bottle limit per customer)", "Château Lestage", "Château Lestage"),
+        ("Solenne Brut (W/GIFTBOX)", "Solenne Brut", ""),
+        ("Solenne 2019 (Magnum - stained label)", "Solenne (stained label)", ""),
+        ("Solenne 2019 (Rosé, 75cl)", "Solenne (Rosé)", ""),
+        ("Solenne '19", "Solenne", ""),
+        ("Solenne Brut NV [2019]", "Solenne Brut", ""),
+        ("BARBERA SUPERIORE 2020 | Rivetto", "Rivetto Barbera Superiore", "Rivetto"),
+        ("Rivetto, Barolo Ravera, 2019 | Larchmont", "Rivetto, Barolo Ravera", "Rivetto"),
+        ("Duval, Champagne Brut | Larchmont [LCM]", "Duval, Champagne Brut", "Duval"),
+        ("Solenne, Toscana 2019 | Rivetto", "Solenne, Toscana", "Rivetto"),
         ("Hollin Shiraz 19/20", "Hollin Shiraz 19/20", "Hollin"),
     ],
 )
@@ -47,6 +61,17 @@ def test_a_new_wine_has_a_clean_name_and_no_place_as_its_producer(line, name, pr
         ("Pinto's Tawny | | Red, Port, Portugal", ("fortified", "Portugal", "Porto, Douro")),
         ("Casa Sicilia Tinto 2019 | | Red, Spain", ("red", "Spain", "")),
         ("Hollin Shiraz | | Red wine, white meat, New Zealand", ("red", "New Zealand", "")),
+        ("Pinto's Tawny Port | | Fortified and sherry, Portugal", ("fortified", "Portugal", "Porto, Douro")),
+        ("Pinto's Fine White | | Port & Sherry", ("fortified", "", "")),
+        ("Hollin Rosé | | Sparkling & Champagne, California", ("sparkling", "United States", "California")),
+        ("Hollin Rosé | | Champagne / Sparkling", ("sparkling", "", "")),
+        ("Duval Rosé | | Sparkling > Champagne", ("sparkling", "France", "Champagne")),
+        ("Pontet Canet 2016 | | Red, Bordeaux", ("red", "France", "Pauillac, Bordeaux")),
+        ("Ch. Palmer 2016", ("", "France", "Margaux, Bordeaux")),
+        ("Château Pape Clément Blanc 2016", ("white", "France", "Pessac-Léognan, Bordeaux")),
+        ("Blanc de Lynch-Bages 2016", ("white", "", "")),
+        ("Château Montrose 2016 | | Red, Languedoc", ("red", "France", "Languedoc, Languedoc-Roussillon")),
+        ("Gloria 2019", ("", "", "")),
         ("Solenne 2019", ("", "", "")),
     ],
 )
@@ -65,6 +90,20 @@ def test_colour_and_origin_come_from_the_category_or_else_the_name(line, facts):
         ("The Chocolate Box 2020", "Red wine, cheese", "", True),
         ("Looking Glass Merlot 2020", "Red wine", "", True),
         ("Hollin Shiraz Bag in Box", "", "3 l", True),
+        ("Hollin Rosé", "Australia", "", True),
+        ("Tenuta Solenne", "Deals", "", True),
+        ("Hollin Red Blend", "Deals", "", True),
+        ("Hollin Blanc de Blancs", "Deals", "", True),
+        ("Hollin Bourbon Barrel Cabernet Sauvignon", "Deals", "", True),
+        ("Hollin Bourbon Barrel Stout", "Deals", "", False),
+        ("Glenlarig Red Label", "Deals", "", None),
+        ("Rivetto Olivenöl 2021", "Weine>Olivenöl", "50cl", False),
+        ("Solenne 2021", "Wine & Spirits > Red", "", True),
+        ("Don Arturo 1946", "", "", None),
+        ("Château Lestage 1946", "", "", True),
+        ("Glenlarig Sherry 18yr", "", "", None),
+        ("Glenlarig Port Cask", "", "", False),
+        ("Pinto Amontillado Sherry 12 Years", "", "", True),
         ("Riedel Burgundy Glass", "", "", False),
         ("Duval-Aubert Brut with two glasses", "Champagne", "", False),
         ("Glenlarig 12 Year Old Sherry Oak Cask", "", "70cl", False),
@@ -89,6 +128,20 @@ def test_colour_and_origin_come_from_the_category_or_else_the_name(line, facts):
 )
 def test_wine_is_told_from_other_products(title, category, size, expected):
     assert is_wine(read_listing(title, category=category, size=size)) is expected
+
+
+@pytest.mark.parametrize(
+    ("line", "vintage"),
+    [
+        ("Duval-Aubert Brut Réserve | | Champagne", NON_VINTAGE),
+        ("Duval-Aubert Champagne Vintage", None),
+        ("Duval-Aubert Champagne 08/09", None),
+        ("Dom Pérignon Brut | | Champagne", None),
+        ("Hollin Brut | | Sparkling & Champagne", None),
+    ],
+)
+def test_a_champagne_without_a_year_is_non_vintage_unless_its_name_says_otherwise(line, vintage):
+    assert product(line).description.vintage == vintage
 
 
 def test_no_word_of_the_vocabulary_has_two_meanings():

@@ -12,14 +12,15 @@ EN_PRIMEUR = StatedTerms(Basis.EN_PRIMEUR)
 WITH_TAX, WITHOUT_TAX, GIFT_BOX = StatedTerms(tax="included"), StatedTerms(tax="excluded"), StatedTerms(gift_box=True)
 PHRASES = {
     IN_BOND: "In Bond; in-bond; Under Bond; IB; ex duty & VAT; sous douane; unverzollt",
-    EN_PRIMEUR: "En Primeur; Primeur; Subskription; in Subskription; Futures; venta en primeur; voorinschrijving",
+    EN_PRIMEUR: "En Primeur; Primeur; Subskription; in Subskription; Futures; Futures Pre-Sale;"
+    " venta en primeur; voorinschrijving",
     StatedTerms(Basis.EN_PRIMEUR, "excluded"): "En Primeur, In Bond; Primeur (HT)",
     StatedTerms(Basis.EN_PRIMEUR, "included"): "Subskription inkl. MwSt.",
     WITH_TAX: "Duty Paid; DP; inc VAT; incl. duty and VAT; Duty & VAT paid; VAT included; inkl. 19% MwSt.; TTC;"
     " TVA comprise; IVA inclusa; IVA incluido; con IVA; incl. btw; inkl. moms; inkl. mva; sis. alv; brutto",
     WITHOUT_TAX: "ex VAT; ex-VAT; excl. V.A.T.; +VAT; plus VAT; Duty Paid ex VAT; VAT not included; zzgl. MwSt.; netto;"
     " HT; hors taxes; HTVA; IVA esclusa; + IVA; sin IVA; IVA no incluido; excl. BTW; exkl. moms; ekskl. mva; alv 0%",
-    GIFT_BOX: "Gift Box; in a gift box; Gift Boxed; mit Geschenkverpackung; sous étui; Coffret; astucciato;"
+    GIFT_BOX: "Gift Box; in a gift box; Gift Boxed; w/Giftbox; mit Geschenkverpackung; sous étui; Coffret; astucciato;"
     " con estuche; in geschenkdoos; i presentförpackning; gaveæske; gaveeske; lahjapakkaus",
     NO_TERMS: "no gift box; ohne Geschenkkarton; sans étui",
 }

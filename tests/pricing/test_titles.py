@@ -106,6 +106,11 @@ def test_titles_are_split(text, name, vintage, packing):
         ("Santa Inés 1865 Syrah", "santa ines 1865 syrah", None),
         ("Château Lestage 1893", "chateau lestage", 1893),
         ("2019er Kerner", "kerner", 2019),
+        ("Rivetto Toscana IGT ’21", "rivetto toscana igt", 2021),
+        ("Lestage '96", "lestage", 1996),
+        ("Rivetto Franciacorta '61", "rivetto franciacorta 61", None),
+        ("Lestage (Recorked 1996) 1873", "lestage recorked 1996", 1873),
+        ("Duval 2008, disgorged 2019", "duval disgorged 2019", 2008),
         ("Krug 2004 NV", "krug 2004 nv", None),
         ("Lestage 2015 2016", "lestage 2015 2016", None),
         ("Lestage 2015/2016", "lestage 2015 2016", None),
@@ -113,6 +118,10 @@ def test_titles_are_split(text, name, vintage, packing):
 )
 def test_the_year_of_a_brand_is_no_vintage_and_several_vintages_are_none(text, name, year):
     assert read_title(text) == Title(name, Vintage(year) if year else None, None)
+
+
+def test_the_base_year_of_a_non_vintage_wine_is_no_vintage():
+    assert read_title("Duval Brut NV [2019]") == Title("duval brut", Vintage(None), None)
 
 
 def test_a_title_with_an_unclear_size_is_refused():
