@@ -13,7 +13,6 @@ from pricing.corrections.transfer import publish_corrected
 from pricing.listings import state
 from pricing.listings.wines import describe
 from pricing.models import Listing, Wine
-from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.likeness import Likeness, compare
 from pricing.names.listed import ListingDetails, read_listing, with_terms_of_title
 from pricing.names.matching import describe_facts, find_mismatch
@@ -63,18 +62,17 @@ def _with_new_bottling(stored: StoredWine) -> list[Listing]:
 
 
 def _read_bottling(listing: Listing) -> ListingDetails:
-    """Takes size and vintage from the title, unless a column may have given others."""
+    """Reads size and vintage as an import would, if the stored ones came from columns. A year in the title did not."""
     listed = state.listing_details(listing)
-    read = read_listing(listed.title)
-    if read.unclear:
+    if (listing.pack or 1) > 1:
         return listed
-    has_usual_size = (listing.pack or 1, listing.size_ml or BOTTLE_ML) == (1, BOTTLE_ML)
-    if read.packing and read.packing.pack == 1 and has_usual_size:
-        listed = replace(listed, name=read.name, packing=read.packing)
-    has_year_of_title = listed.vintage is None or str(listed.vintage.year) in listed.title
-    if read.vintage and read.vintage.year and has_year_of_title:
-        listed = replace(listed, name=read.name, vintage=read.vintage)
-    return listed
+    size = f"{listing.size_ml} ml" if listing.size_ml else ""
+    year = str(listing.vintage or "")
+    read = read_listing(listed.title, size=size, vintage="" if year in listed.title else year)
+    if read.unclear or (read.packing and read.packing.pack > 1):
+        return listed
+    vintage = read.vintage if read.vintage and read.vintage.year else listed.vintage
+    return replace(listed, name=read.name, packing=read.packing, vintage=vintage)
 
 
 def _new_facts(stored: StoredWine) -> dict[str, str]:
