@@ -68,14 +68,14 @@ def _preference(row: ListedWine) -> tuple[bool, bool, bool, Decimal]:
 
 
 def _name_vintages(members: Sequence[Wine]) -> str:
-    """Returns “2015, 2016, 2018”, or “12 vintages from 1990 to 2018”. Empty unless there are several."""
+    """Returns “2015, 2016, 2018”, or “12 vintages, 1990–2018”. Empty unless there are several."""
     years = sorted({member.vintage for member in members if member.vintage})
-    without_year = sorted({member.vintage_label or labels.NOT_STATED for member in members if not member.vintage})
-    if len(years) + len(without_year) < 2:
-        return ""
     if len(years) > MAX_NAMED:
         return labels.MANY_VINTAGES.format(count=len(years), first=years[0], last=years[-1])
-    return ", ".join([*map(str, years), *without_year])
+    named = [str(year) for year in years]
+    if len(years) == 1 and not all(member.vintage for member in members):
+        named.append(labels.WITHOUT_YEAR)
+    return ", ".join(named) if len(named) > 1 else ""
 
 
 def list_relatives(wine: Wine) -> Relatives:

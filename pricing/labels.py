@@ -3,8 +3,8 @@
 An error that is raised in only one place has its sentence there.
 """
 
-NOT_STATED = "not stated"
-MANY_VINTAGES = "{count} vintages from {first} to {last}"
+WITHOUT_YEAR = "and without a year"
+MANY_VINTAGES = "{count} vintages, {first}–{last}"
 VINTAGE_NOT_STATED = "Vintage not stated"
 
 # --- Import reports ---------------------------------------------------------------------------------------------

@@ -80,7 +80,7 @@ _POSITION = re.compile(r"([0-9]{1,10}(?:\.[0-9]{1,2})?)~([^\x00]{1,400})")
 
 
 @dataclass(frozen=True, slots=True)
-class Selection:
+class DocumentSelection:
     """The SQL conditions of a search by name, with their values."""
 
     conditions: dict[str, str]
@@ -113,7 +113,7 @@ class Page(NamedTuple):
     total: int
 
 
-def browse(selection: Selection, *, after: str) -> Page:
+def browse(selection: DocumentSelection, *, after: str) -> Page:
     """Returns a page in the order of an index: 2 queries."""
     values, index = _values(selection, after), INDEX_ORDERS[selection.order]
     by_index = "" if selection.conditions else "ORDER BY place"  # with a condition, its index is the better one
@@ -125,7 +125,7 @@ def browse(selection: Selection, *, after: str) -> Page:
     return _make_page(rows, count)
 
 
-def search(selection: Selection, matches: list[str], *, after: str) -> Page:
+def search(selection: DocumentSelection, matches: list[str], *, after: str) -> Page:
     """Returns a page: 1 query, or 2 if there are too many results to count. `matches` are tsqueries, the best first.
 
     The first query finds a page among the results that it counted. The real page cannot end after that one, so the
@@ -147,7 +147,7 @@ def search(selection: Selection, matches: list[str], *, after: str) -> Page:
     return _make_page(rows, count)
 
 
-def _sort(selection: Selection, key: str, groups: list[str], values: dict[str, Any]) -> list[tuple[Any, ...]]:
+def _sort(selection: DocumentSelection, key: str, groups: list[str], values: dict[str, Any]) -> list[tuple[Any, ...]]:
     """Returns the first results within the bounds in `values`.
 
     Each group of matches is a branch of a UNION ALL, which keeps their order. Those outside the bounds are left out.
@@ -193,7 +193,7 @@ def _match_key(groups: list[str]) -> str:
     return f"{group} * {GROUP_SIZE} + {KEY_IN_GROUP}"
 
 
-def _values(selection: Selection, after: str) -> dict[str, Any]:
+def _values(selection: DocumentSelection, after: str) -> dict[str, Any]:
     """Adds the limits, and where the page begins. An invalid position is that of the first page."""
     values = selection.values | {"max_count": MAX_COUNT + 1, "limit": PAGE_SIZE + 1}
     if position := _POSITION.fullmatch(after):

@@ -194,7 +194,7 @@ def _sort_closest(wines: list[CloseWine], order: str) -> list[str]:
 
 def _find(query: Query, terms: list[SearchTerm], after: str) -> SearchResults:
     conditions, values = _conditions(query, terms)
-    selection = pages.Selection(conditions, values, query.order, query.one_per_family)
+    selection = pages.DocumentSelection(conditions, values, query.order, query.one_per_family)
     if terms or query.region or query.shop:
         page = pages.search(selection, keywords.rank_queries(terms) if terms else [], after=after)
     else:

@@ -69,7 +69,7 @@ def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
     return Consumption.objects.select_related("bottle").get(pk=entry_id, bottle__cellar=cellar)
 
 
-class Note(NamedTuple):
+class WineNote(NamedTuple):
     """A rating out of 100, a text, or both. `on` is the day of a diary entry."""
 
     rating: int | None
@@ -77,12 +77,12 @@ class Note(NamedTuple):
     on: date | None = None
 
 
-def find_last_note(*, user_id: int, wine_id: str) -> Note | None:
+def find_last_note(*, user_id: int, wine_id: str) -> WineNote | None:
     """Returns a user's last note on a wine in the diary, or else on one of its bottles: at most 2 queries."""
     says_something = Q(rating__isnull=False) | ~Q(note="")
     bottles = Bottle.objects.filter(cellar__owner_id=user_id, wine_id=wine_id)
     entries = Consumption.objects.filter(says_something, bottle__in=bottles)
     if entry := entries.first():
-        return Note(entry.rating, entry.note, entry.on)
+        return WineNote(entry.rating, entry.note, entry.on)
     bottle = bottles.filter(says_something).order_by("-pk").first()
-    return Note(bottle.rating, bottle.note) if bottle else None
+    return WineNote(bottle.rating, bottle.note) if bottle else None

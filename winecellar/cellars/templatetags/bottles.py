@@ -4,7 +4,7 @@ from django import template
 
 from winecellar.cellars.models import Bottle
 from winecellar.cellars.selectors import bottles_of_wine
-from winecellar.cellars.selectors.diary import Note, find_last_note
+from winecellar.cellars.selectors.diary import WineNote, find_last_note
 
 register = template.Library()
 
@@ -17,7 +17,7 @@ def bottles_held(context: template.Context, wine_id: str) -> list[Bottle]:
 
 
 @register.simple_tag(takes_context=True)
-def last_note(context: template.Context, wine_id: str) -> Note | None:
+def last_note(context: template.Context, wine_id: str) -> WineNote | None:
     """Returns the signed-in user's last rating or note of a wine: at most 2 queries, and none for visitors."""
     user = context["user"]
     return find_last_note(user_id=user.pk, wine_id=wine_id) if user.is_authenticated else None
