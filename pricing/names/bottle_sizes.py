@@ -324,9 +324,14 @@ def _size_without_unit(number: Decimal) -> int:
     return next(iter(possible))
 
 
+def format_volume(millilitres: int) -> str:
+    """Returns “75 cl” or “1.5 l”."""
+    litres = Decimal(millilitres) / 1_000
+    return f"{litres.normalize():f}\u00a0l" if litres >= 1 else f"{(litres * 100).normalize():f}\u00a0cl"
+
+
 def format_size(millilitres: int) -> str:
     """Formats a size for pages: “75 cl”, “Magnum, 1.5 l”."""
-    litres = Decimal(millilitres) / 1_000
-    size = f"{litres.normalize():f}\u00a0l" if litres >= 1 else f"{(litres * 100).normalize():f}\u00a0cl"
+    size = format_volume(millilitres)
     name = SIZE_NAMES.get(millilitres)
     return f"{name}, {size}" if name else size

@@ -15,6 +15,7 @@ from pricing.names.likeness import Likeness, compare
 from pricing.names.matching import Description, KnownWine, SoughtWine, choose_wine, is_same_bottling, keep_colours_apart
 from pricing.names.new_wines import WineProfile
 from pricing.names.vocabulary import spell, spell_words
+from pricing.names.wine_names import WineName
 
 PRICE_LEEWAY = 1.5  # vintages and sizes differ more in price than shops do
 NO_FACTS = WineProfile("", "", "", "", "")  # so that the nearest price decides between families of one name
@@ -124,7 +125,7 @@ def _as_one_wine(product: SoughtWine, members: Sequence[KnownWine]) -> KnownWine
     size_ml = product.description.size_ml
     merged = KnownWine("", NO_FACTS, vintage=None, vintage_unknown=True, size_ml=size_ml)
     for wine in members:
-        merged.shop_names |= wine.shop_names
+        merged.shop_names |= _list_rival_names(product.description, wine)
         for currency, prices in wine.prices.items():
             merged.prices.setdefault(currency, []).extend(price * size_ml / wine.size_ml for price in prices)
     descriptions = (described for wine in members for described in wine.descriptions)
@@ -132,8 +133,18 @@ def _as_one_wine(product: SoughtWine, members: Sequence[KnownWine]) -> KnownWine
     return merged
 
 
+def _list_rival_names(described: Description, wine: KnownWine) -> dict[str, WineName]:
+    """Returns what the product's shop calls a member. From one year to the next, it may add “Rouge” or “DOCG”."""
+    year = described.vintage.year if described.vintage else None
+    if not (year and wine.vintage) or year == wine.vintage:
+        return wine.shop_names
+    names = wine.shop_names.items()
+    return {source_id: name for source_id, name in names if compare(described.name, name) is not Likeness.SAME}
+
+
 def _facts_of_namesake(described: Description, members: Sequence[KnownWine]) -> WineProfile | None:
     for wine in members:
-        if any(compare(described.name, other.name) is Likeness.SAME for other in reversed(wine.descriptions)):
+        is_same = any(compare(described.name, other.name) is Likeness.SAME for other in reversed(wine.descriptions))
+        if is_same or _has_title(wine, described):
             return wine.facts
     return None

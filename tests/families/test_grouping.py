@@ -48,6 +48,11 @@ def test_a_shops_old_vintage_joins_at_any_price_and_in_any_order():
     assert len(families()) == 1
 
 
+def test_a_shop_may_add_a_minor_word_from_one_year_to_the_next():
+    sell("a", {"Rivetto Barolo Solenne 2019": 50, "Rivetto Barolo DOCG Solenne 2020": 55})
+    assert len(families()) == 1
+
+
 def test_other_names_in_one_shop_are_other_wines():
     sell("a", {"Rivetto Solenne Frizzante 2021": 10, "Rivetto Solenne Spumante 2022": 12})
     assert len(families()) == 2

@@ -299,10 +299,10 @@ def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client)
     offered("120.00", days=1, by=merchant(), of=wine("2009"))
     offered("300.00", days=1, by=merchant(), of=wine("magnum"))
     vintages = "Other vintages 2009 $120.00 2018 Out of stock NV Out of stock"
-    assert f"{vintages} Other sizes 2010 · Magnum, 1.5 l $300.00 Create alert" in words(stranger)
+    assert f"{vintages} Other sizes 2010 · 1.5 l $300.00 Create alert" in words(stranger)
     links = [link["href"] for link in page(stranger).all("a")]
     assert "/wines/wn_2009" in links
-    assert "Other vintages" not in words(stranger, "/wines/wn_magnum")
+    assert "Out of stock Create alert" in words(stranger, "/wines/wn_magnum").partition("Other sizes 2016 · 75 cl")[2]
 
 
 # --- The link to the shop in emails ------------------------------------------------------------------------------

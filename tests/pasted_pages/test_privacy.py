@@ -248,7 +248,7 @@ def test_an_old_page_becomes_private_and_its_users_keep_their_alerts(site):
     cast.price("189.00")
     earlier = timezone.now() - timedelta(days=9)
     victim = cast.alert("160", created_at=earlier)
-    source = old_page(site, MONTROSE, "49")
+    source = old_page(site, "Château Montrose Saint-Estèphe 2016", "49")
     cast.alert("60", owner="bob", created_at=timezone.now())
     asked = cast.alert("40", owner="charlie", created_at=earlier)
     PageRequest.objects.create(user=asked.user, source=source, alert=asked, currency="USD", created_at=timezone.now())
@@ -257,7 +257,7 @@ def test_an_old_page_becomes_private_and_its_users_keep_their_alerts(site):
     assert (public_prices(), next_day(), Correction.objects.count()) == ([189], [], 0)
     assert list(PriceHistory.objects.filter(wine="wn_4417").values_list("price_usd", flat=True)) == [189]
     assert Alert.objects.get(pk=victim.pk).state == "armed"
-    show(site, offer("30"), name=MONTROSE, path="/old")
+    show(site, offer("30"), name="Château Montrose Saint-Estèphe 2016", path="/old")
     assert readers(next_day()) == ["bob", "charlie"]
     cast.price("150.00", minutes=5)
     assert readers(next_day()) == ["alice"]

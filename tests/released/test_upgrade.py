@@ -45,7 +45,7 @@ PERSON = "demo@winecellar.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
-    *("jobs_job", "jobs_lock", "jobs_subscription"),
+    *("jobs_job", "jobs_lock", "jobs_partition", "jobs_subscription"),
 }
 # Columns and tables that an upgrade rewrites on purpose, with the reason.
 REWRITTEN: dict[str, str] = {}

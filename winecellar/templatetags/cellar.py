@@ -15,7 +15,7 @@ from pricing.currencies import display_currency
 from pricing.currencies.old_rates import is_old
 from pricing.money.amounts import format_money, format_original, format_price, localize_amounts
 from pricing.money.conversion import Priced, stated_price
-from pricing.names.bottle_sizes import BOTTLE_ML, format_size
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size, format_volume
 from pricing.names.display_names import missing_producer, with_producer
 from pricing.regions.dates import format_clock, format_date, format_day
 from pricing.regions.formats import format_count
@@ -113,6 +113,7 @@ def percent(value: Decimal) -> str:
 
 
 register.filter("bottle", format_size)
+register.filter("volume", format_volume)
 
 
 @register.filter

@@ -82,7 +82,7 @@ def _new_facts(stored: StoredWine) -> dict[str, str]:
         return {}
     described = describe_stored(founder)
     own = describe_facts(WineProfile(wine.name, wine.producer, wine.colour, wine.country, wine.region), wine)
-    is_sound = own.clean_title == wine.name and compare(own.name, described.name) is Likeness.SAME
+    is_sound = own.clean_title == wine.name and compare(own.name, described.name) >= Likeness.LIKELY
     if is_sound and fold(wine.name) != fold(described.facts.name):
         return {}  # it has the name of its other vintages
     return {name: value for name, value in asdict(described.facts).items() if value and value != getattr(wine, name)}
