@@ -15,7 +15,7 @@ from pricing.names.likeness import Likeness, compare
 from pricing.names.matching import Description, KnownWine, SoughtWine, choose_wine, is_same_bottling, keep_colours_apart
 from pricing.names.new_wines import WineProfile
 from pricing.names.vocabulary import spell, spell_words
-from pricing.names.wine_names import WineName
+from pricing.names.wine_names import NOTHING, WineName
 
 PRICE_LEEWAY = 1.5  # vintages and sizes differ more in price than shops do
 NO_FACTS = WineProfile("", "", "", "", "")  # so that the nearest price decides between families of one name
@@ -134,12 +134,16 @@ def _as_one_wine(product: SoughtWine, members: Sequence[KnownWine]) -> KnownWine
 
 
 def _list_rival_names(described: Description, wine: KnownWine) -> dict[str, WineName]:
-    """Returns what the product's shop calls a member. From one year to the next, it may add “Rouge” or “DOCG”."""
+    """Returns what the product's shop calls a member, unless it has only reworded that for another year."""
     year = described.vintage.year if described.vintage else None
     if not (year and wine.vintage) or year == wine.vintage:
         return wine.shop_names
-    names = wine.shop_names.items()
-    return {source_id: name for source_id, name in names if compare(described.name, name) is not Likeness.SAME}
+    return {source_id: name for source_id, name in wine.shop_names.items() if not _is_reworded(described.name, name)}
+
+
+def _is_reworded(one: WineName, other: WineName) -> bool:
+    """A shop may add “Rouge” or “DOCG”, or name another importer as the producer."""
+    return compare(one._replace(producer=NOTHING), other._replace(producer=NOTHING)) is Likeness.SAME
 
 
 def _facts_of_namesake(described: Description, members: Sequence[KnownWine]) -> WineProfile | None:
