@@ -125,7 +125,7 @@ class SoughtWine:
 class FoundWine:
     """The wine of a product, if it is certain. Otherwise the wines that it may be, the most likely first.
 
-    `related` wines have a word more or less, such as a village or a second wine's name.
+    `related` wines have a word more or less, such as a village, a second grape or a second wine's name.
     """
 
     wine: KnownWine | None = None
@@ -183,10 +183,27 @@ def choose_wine(product: SoughtWine, wines: Iterable[KnownWine]) -> FoundWine:
         if chosen := _break_tie(product, tied, best):
             return FoundWine(chosen, best.code or MatchedBy.NAME)
     listed = [wine for wine in ranked if not wine.is_retired]
-    return FoundWine(
-        doubtful=tuple(wine for wine in listed if ratings[wine].likeness >= Likeness.DOUBTFUL),
-        related=tuple(wine for wine in listed if ratings[wine].likeness is Likeness.RELATED),
+    doubtful = tuple(wine for wine in listed if ratings[wine].likeness >= Likeness.DOUBTFUL)
+    related = tuple(
+        wine
+        for wine in listed[len(doubtful) :]
+        if ratings[wine].likeness is Likeness.RELATED or _is_nearly_same(product.description, wine)
     )
+    return FoundWine(doubtful=doubtful, related=related)
+
+
+def _is_nearly_same(described: Description, wine: KnownWine) -> bool:
+    """Finds names that the rules keep apart, but a person may not: with a second grape, or with two words as one."""
+    one, other = described.name, wine.descriptions[-1].name
+    if one.stated_colour and other.stated_colour and one.stated_colour != other.stated_colour:
+        return False
+    if one.sequence != other.sequence and "".join(one.sequence) == "".join(other.sequence):
+        return not contradict(one, other)
+    names = one.words | one.producer
+    if names != other.words | other.producer or not names - one.common:
+        return False
+    has_same_grapes = bool(one.grapes) and (one.grapes <= other.grapes or other.grapes <= one.grapes)
+    return has_same_grapes and (one.places, one.tiers) == (other.places, other.tiers)
 
 
 def _break_tie(product: SoughtWine, tied: list[KnownWine], rating: _Rating) -> KnownWine | None:

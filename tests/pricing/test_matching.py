@@ -346,3 +346,23 @@ def test_ordinary_words_are_no_case_of_bottles(title):
 def test_a_reworded_listing_stays_its_wine_unless_it_seems_to_be_another(title, still):
     before = "Ch. Montrose 2016 75cl | | | 189"
     assert is_still_same_wine(product(title), product(before), wine(before)) is still
+
+
+@pytest.mark.parametrize(
+    ("other", "is_related"),
+    [("Gufo Heirloom Shiraz Viognier 2018", True), ("Gufo Heirloom Merlot 2018", False), ("Gufo Shiraz 2018", True)],
+)
+def test_a_name_with_a_second_grape_is_related_and_one_with_another_is_not(other, is_related):
+    finding = find(product("Gufo Heirloom Shiraz 2018"), known := wine(other))
+    assert (finding.wine, finding.related) == (None, (known,) if is_related else ())
+
+
+def test_a_second_wine_may_have_the_words_of_its_estate_in_another_order():
+    known = wine("Château Brassac Lorne 2016")
+    assert find(product("Château Brassac Lorne Lorne Brassac 2016"), known).wine is None
+    assert find(product("Brassac Lorne Château Brassac Lorne 2016"), known).wine is known
+
+
+def test_a_name_with_two_words_as_one_is_related():
+    known = wine("Gufo Monte Bello 2018")
+    assert find(product("Gufo Montebello 2018"), known).related == (known,)
