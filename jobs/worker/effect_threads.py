@@ -6,7 +6,9 @@ it began. An idle thread ends, so CONN_MAX_AGE keeps a connection only while eff
 
 from __future__ import annotations
 
+import select
 import threading
+import time
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
 from contextlib import suppress
@@ -23,12 +25,15 @@ from psycopg.pq import ExecStatus, TransactionStatus
 from jobs.lib.database import close_connection
 
 IDLE_SECONDS = 2.0
+# For so long after a connection has answered, a look at its socket replaces the round trip before each effect.
+TRUST_SECONDS = 0.25
 Work = tuple[Future[Any], Callable[[], Any]]
 
 
 class _ThisThread(threading.local):
     def __init__(self) -> None:
         self.databases: set[Any] = set()  # asking Django for them would cost as much as the rest of a quick effect
+        self.answered_at: dict[Any, float] = {}
 
 
 _this_thread = _ThisThread()
@@ -113,10 +118,25 @@ def _is_usable(database: Any) -> bool:
         return bool(database.is_usable())
     session = database.connection.pgconn
     try:
+        if session.transaction_status != TransactionStatus.IDLE:
+            return False
+        has_just_answered = time.monotonic() < _this_thread.answered_at.get(database, 0.0) + TRUST_SECONDS
+        if has_just_answered and _is_silent(session.socket):
+            return True
         answer = session.exec_(b"")  # the same round trip as Django's check, without the cost of a cursor
     except psycopg.Error:
         return False
-    return answer.status == ExecStatus.EMPTY_QUERY and session.transaction_status == TransactionStatus.IDLE
+    _this_thread.answered_at[database] = time.monotonic()
+    return answer.status == ExecStatus.EMPTY_QUERY
+
+
+def _is_silent(socket: int) -> bool:
+    """Returns whether nothing has arrived. A server that ends a session says so, or closes the socket."""
+    if not hasattr(select, "poll"):  # Windows
+        return False
+    poller = select.poll()
+    poller.register(socket, select.POLLIN)
+    return not poller.poll(0)
 
 
 def _open_connections() -> list[Any]:

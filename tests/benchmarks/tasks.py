@@ -67,13 +67,13 @@ CASES = [
     Case("empty: django-ox, 8 threads", OX, 2_000),
     Case("empty: django-ox, 8 threads, prepared", OX, 2_000, PREPARED, also_idle=True),
     Case("empty: django-ox, 3 threads, prepared", OX, 2_000, PREPARED | THREE_THREADS),
-    Case("empty: ours (default)", OURS, 12_000, also_idle=True),
+    Case("empty: ours (default)", OURS, 20_000, also_idle=True),
     Case("empty: ours, 8 threads", OURS, 12_000, {"BENCH_THREADS": "8"}),
     Case("empty: ours, atomic", OURS, 20_000, {"BENCH_ATOMIC": "1"}, also_idle=True),
     Case("query: django-ox, 8 threads", OX, 2_000, QUERY),
     Case("query: django-ox, 8 threads, prepared", OX, 2_000, QUERY | PREPARED),
     Case("query: django-ox, 3 threads, prepared", OX, 2_000, QUERY | PREPARED | THREE_THREADS),
-    Case("query: ours (default)", OURS, 8_000, QUERY),
+    Case("query: ours (default)", OURS, 16_000, QUERY),
 ]
 
 

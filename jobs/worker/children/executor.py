@@ -34,7 +34,7 @@ from jobs.worker.error_copies import describe
 from jobs.worker.external_executor import ExternalExecutor
 from jobs.worker.watchdog import Activity
 
-AHEAD_SECONDS = 0.1
+AHEAD_SECONDS = 0.25  # with less, a busy host would find no task quick, and so get busier still
 MOST_CLAIMED = 64  # with those that run. If the worker dies, each of them loses a receive and waits for its lease
 
 

@@ -164,6 +164,7 @@ def test_threads_keep_connections_as_django_is_set_and_replace_a_broken_one(
 ) -> None:
     monkeypatch.setitem(connection.settings_dict, "CONN_MAX_AGE", max_age)
     monkeypatch.setattr("jobs.worker.effect_threads.IDLE_SECONDS", 600)
+    monkeypatch.setattr("jobs.worker.effect_threads.TRUST_SECONDS", 600)
     seen = []
 
     def end_the_second(task_result: Any, **_: Any) -> None:
