@@ -5,6 +5,7 @@
 
 handler     declares what children do for a subscription
 executor    claims ahead while tasks are quick, and settles what the children report
+pace        decides how far to claim ahead, and how many children to use
 pool        hands tasks to slots, which start with the work and end when they are idle
 slot        sends one request at a time to a child, and watches the time limit; line is its end of the channel
 process     starts a child, and finds out how it has ended

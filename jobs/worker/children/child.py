@@ -152,11 +152,12 @@ class _ChannelServer:
         for message, task in request.tasks:
             self._wear.tasks += 1
             self._performed, self._context, self._error = message, Context(), None
-            began_at = time.monotonic()
+            began_at, cpu_before = time.monotonic(), time.thread_time()
             result = self._call(tracing.wrap_perform(request.subscription, message, handler.perform), task)
             error = None if self._error is None else describe(self._error)
             awaits_conclusion = error is not None or handler.needs_conclusion(result)
-            self.send(ChildAnswer(result, error, awaits_conclusion, time.monotonic() - began_at))
+            seconds, cpu_seconds = time.monotonic() - began_at, time.thread_time() - cpu_before
+            self.send(ChildAnswer(result, error, awaits_conclusion, seconds, cpu_seconds))
             if awaits_conclusion or self._is_spent or time.monotonic() >= request.begin_by:
                 return
 

@@ -1,8 +1,7 @@
 """Takes the effects of an InChildren handler through their stages, and claims ahead while they are quick.
 
-A claim costs as much as dozens of quick tasks. So it takes more than there are free slots: as many as they would begin
-within half of AHEAD_SECONDS, to judge by the tasks since the last claim. What has not begun after AHEAD_SECONDS is put
-back for any worker, uncharged.
+A claim costs as much as dozens of quick tasks. So it takes more than there are free slots, as pace.py decides from the
+tasks since the last claim. What has not begun after AHEAD_SECONDS is put back for any worker, uncharged.
 
 Guarantee: only a first receive is claimed ahead, and only if another would follow it. So if the worker dies, a message
 that has only waited here does not become a dead letter for that.
@@ -10,12 +9,12 @@ that has only waited here does not become a dead letter for that.
 
 from __future__ import annotations
 
+import os
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
-from statistics import fmean
 from typing import Any, cast
 
 from django.db import transaction
@@ -26,6 +25,7 @@ from jobs.queue import leases, settle
 from jobs.queue.notifications import notify_workers
 from jobs.subscriptions import Route
 from jobs.worker import failures
+from jobs.worker.children import pace
 from jobs.worker.children.handler import InChildren
 from jobs.worker.children.pool import Assignment, ChildPool
 from jobs.worker.children.protocol import ConcludeRequest, PerformRequest
@@ -34,7 +34,7 @@ from jobs.worker.error_copies import describe
 from jobs.worker.external_executor import ExternalExecutor
 from jobs.worker.watchdog import Activity
 
-AHEAD_SECONDS = 0.25  # with less, a busy host would find no task quick, and so get busier still
+CORES = os.cpu_count() or 1
 MOST_CLAIMED = 64  # with those that run. If the worker dies, each of them loses a receive and waits for its lease
 
 
@@ -48,6 +48,7 @@ class ChildExecutor(ExternalExecutor):
         self._children = ChildPool(server, self.handler, self._note_change)
         self._has_changed = threading.Event()
         self._last_assignments: list[Assignment] = []
+        self._before_claim: list[pace.TaskTimes] = []
 
     def free_slots(self, concurrency: int | None) -> int:
         return min(super().free_slots(concurrency), self._children.free_slots())
@@ -55,16 +56,13 @@ class ChildExecutor(ExternalExecutor):
     def room_ahead(self, free: int, concurrency: int | None) -> int:
         if concurrency is not None or self.route.receive_limit == 1:
             return 0
-        durations = list(self._children.durations)
-        if not durations:
-            return 0
-        begin_in_time = free * int(AHEAD_SECONDS / 2 / max(fmean(durations), 1e-6))
-        vouched_for = 2 * len(durations)  # one quick task says little about the next sixty
-        return max(min(begin_in_time, vouched_for, MOST_CLAIMED - self.count - free), 0)
+        wanted = pace.count_ahead(list(self._children.recent), free)
+        return max(min(wanted, MOST_CLAIMED - self.count - free), 0)
 
     def add(self, claim: leases.Claim, *, is_probe: bool) -> None:
         super().add(claim, is_probe=is_probe)
-        self._children.durations.clear()
+        self._before_claim = list(self._children.recent)
+        self._children.recent.clear()
 
     def advance(self) -> int:
         self._put_back_cancelled()
@@ -79,11 +77,17 @@ class ChildExecutor(ExternalExecutor):
                 self._last_assignments.append(self._assign([(effect, task)], alone=True))
             else:
                 ordinary.append((effect, task))
-        hands = min(len(ordinary), max(self._children.free_slots(), 1))
+        hands = self._count_hands([effect for effect, _ in ordinary])
         self._last_assignments += [self._assign(ordinary[first::hands]) for first in range(hands)]
 
+    def _count_hands(self, effects: list[Effect]) -> int:
+        free = max(self._children.free_slots(), 1)
+        if len(effects) <= free or any(effect.message.receive_count > 1 for effect in effects):
+            return min(len(effects), free)
+        return pace.count_children(self._before_claim, tasks=len(effects), free_slots=free, cores=CORES)
+
     def _assign(self, tasks: list[tuple[Effect, Any]], *, alone: bool = False) -> Assignment:
-        begin_by = time.monotonic() + AHEAD_SECONDS
+        begin_by = time.monotonic() + pace.AHEAD_SECONDS
         request = PerformRequest(self.route.name, [(effect.message, task) for effect, task in tasks], begin_by)
         futures: dict[Effect, Future[Any]] = {effect: Future() for effect, _ in tasks}
         assignment = Assignment(request, deque((effect.message, future) for effect, future in futures.items()), alone)
@@ -131,7 +135,7 @@ class ChildExecutor(ExternalExecutor):
     def wait_for_all(self, seconds: float) -> None:
         """Waits for the effects of the last claim, and longer if it has claimed ahead."""
         is_ahead = self.count > self.handler.at_once
-        self._children.wait_for(self._last_assignments, max(seconds, AHEAD_SECONDS / 2) if is_ahead else seconds)
+        self._children.wait_for(self._last_assignments, max(seconds, pace.PLANNED_SECONDS) if is_ahead else seconds)
         self._last_assignments = []
 
     def close(self) -> None:

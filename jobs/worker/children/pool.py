@@ -22,6 +22,7 @@ from jobs.errors import StoppedError
 from jobs.messages import Message
 from jobs.processes.fork_server import ForkServer
 from jobs.worker.children.handler import InChildren
+from jobs.worker.children.pace import TaskTimes
 from jobs.worker.children.process import EXIT_SECONDS, ChildProcess
 from jobs.worker.children.protocol import ChildAnswer, ConcludeRequest, PerformRequest
 from jobs.worker.children.slot import ChildSlot
@@ -62,7 +63,7 @@ class ChildPool:
         self._shared_children: list[ChildProcess] = []
         self._choosing_child = threading.Lock()
         self._is_closed = False
-        self.durations: deque[float] = deque(maxlen=RECENT_TASKS)  # of tasks whose child could begin the next at once
+        self.recent: deque[TaskTimes] = deque(maxlen=RECENT_TASKS)  # whose child could begin the next at once
 
     def submit(self, assignment: Assignment) -> None:
         with self._changed:
@@ -142,7 +143,7 @@ class ChildPool:
                 assignment.cancel(keep=1)
                 self._on_change()
 
-        durations = []
+        times = []
         to_conclude = None
         try:
             for answer in slot.perform(request, give_up_later_tasks, alone=assignment.alone):
@@ -151,7 +152,7 @@ class ChildPool:
                     to_conclude = (message, future, answer)
                 else:
                     future.set_result(answer.result)
-                    durations.append(answer.seconds)
+                    times.append(TaskTimes(answer.seconds, answer.cpu_seconds))
         except Exception as error:
             if assignment.unanswered and not to_conclude:
                 message, future = assignment.unanswered.popleft()
@@ -161,7 +162,7 @@ class ChildPool:
         if to_conclude:
             self._conclude_when_settled(slot, request.subscription, *to_conclude)
         elif not slot.is_spent:
-            self.durations.extend(durations)
+            self.recent.extend(times)
 
     def _conclude_when_settled(
         self, slot: ChildSlot, subscription: str, message: Message, future: Future[Any], answer: ChildAnswer

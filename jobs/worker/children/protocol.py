@@ -57,6 +57,7 @@ class ChildAnswer(NamedTuple):
     error: ErrorDescription | None
     awaits_conclusion: bool  # the child begins no further task of this request
     seconds: float
+    cpu_seconds: float
 
 
 class MoreTime(NamedTuple):
