@@ -43,7 +43,7 @@ from jobs.worker.children.protocol import (
 from jobs.worker.effect_threads import is_in_atomic_block, with_usable_connections
 from jobs.worker.error_copies import describe
 
-if sys.platform != "win32":
+with suppress(ImportError):  # Windows lacks it, and loads this module without ever starting a child
     import resource
 
 MEGABYTE = 2**20 if sys.platform == "darwin" else 2**10  # in the unit of ru_maxrss
