@@ -17,6 +17,7 @@ from datetime import timedelta
 from functools import partial
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 from allauth.mfa.models import Authenticator
 from django.conf import settings
@@ -52,12 +53,12 @@ from jobs.scheduler import store
 from jobs.scheduler.job import load_schedule
 from jobs.scheduler.runner import recover_expired_runs
 from jobs.worker.worker import drain
-from pricing.corrections import families
 from pricing.corrections import services as corrections
 from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body
 from pricing.following.pasted import hosts
 from pricing.following.sources import services as sources
+from pricing.listings.wines import publish_regrouped
 from pricing.models import (
     CatalogueFile,
     Correction,
@@ -206,7 +207,9 @@ def joined_vintages() -> None:
     alert("160.00", vintage_name="ch montrose")
     price("150.00", of=wine("2", name="Other", vintage=2015))
     drain(["alert-matching"])
-    families.join(wine_id="wn_2", other_id="wn_4417", now=NOW)
+    with transaction.atomic():
+        Wine.objects.update(family_id=uuid4())
+        publish_regrouped(["wn_2"], now=NOW)
 
 
 def queue_account_email() -> None:
