@@ -266,7 +266,7 @@ def _weigh_second_wine(one: WineName, other: WineName) -> Likeness:
     if not (beginning and ending) or beginning != other.sequence or _is_producer_again(ending, one):
         return Likeness.SAME
     # RELATED: “Château Rauzan-Ségla Ségla” / “Château Rauzan-Ségla”
-    if set(ending) <= other.words:
+    if ending != beginning and set(ending) <= other.words:
         return Likeness.RELATED
     # It is called after the owner of the estate.
     # DOUBTFUL: “Château Musar Hochar” / “Château Musar” by “Gaston Hochar”

@@ -37,7 +37,8 @@ def test_a_rise_is_no_low_when_the_currency_has_fallen():
     assert "€39.50 at Shop DE" in shown
     assert "up 1% this week" in shown
     assert "Lowest price we’ve seen: €39.00" in shown
-    assert set(re.findall(r"€3[0-9]\.[0-9]{2}", page("/wines/wn_4417?range=all").partition("Price history")[2])) == {
+    history = page("/wines/wn_4417?range=all").partition("Price history")[2].partition("Offers")[0]
+    assert set(re.findall(r"€3[0-9]\.[0-9]{2}", history)) == {
         "€39.00",
         "€39.50",
     }

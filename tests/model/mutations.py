@@ -50,8 +50,13 @@ class Mutation:
 # --- Bugs that need more than an edit --------------------------------------------------------------------------------
 
 # As many queues write it. The subquery may run again for each row it is compared with, and lock further rows.
-BY_ARRAY = "d.ctid = ANY (ARRAY(\n        SELECT ctid FROM jobs_delivery\n"
-BY_SUBQUERY = "d.id IN (\n        SELECT id FROM jobs_delivery\n"
+BY_ARRAY = """d.ctid = ANY (ARRAY(
+        SELECT ctid FROM (SELECT ctid, receive_count, row_number() OVER (ORDER BY id) AS place FROM due) numbered
+        WHERE place <= %(batch)s::int OR receive_count = 0))"""
+BY_SUBQUERY = """(d.subscription_id, d.part) = (%(subscription)s, %(part)s) AND d.id IN (
+        SELECT id FROM jobs_delivery WHERE (subscription_id, part) = (%(subscription)s, %(part)s)
+          AND NOT delayed AND lease_token IS NULL AND visible_at <= clock_timestamp()
+        LIMIT %(batch)s FOR UPDATE SKIP LOCKED)"""
 
 
 def _all(*plants: Plant) -> Plant:
@@ -60,19 +65,6 @@ def _all(*plants: Plant) -> Plant:
             one(patch)
 
     return plant
-
-
-def _by_subquery(patch: pytest.MonkeyPatch) -> None:
-    edit_sql(leases, BY_ARRAY, BY_SUBQUERY, "CLAIM")(patch)
-    edit_sql(
-        leases,
-        "ORDER BY id LIMIT %(batch)s FOR UPDATE SKIP LOCKED))",
-        "LIMIT %(batch)s FOR UPDATE SKIP LOCKED)",
-        "CLAIM",
-    )(patch)
-    edit_sql(
-        leases, "WHERE d.id IN", "WHERE (d.subscription_id, d.part) = (%(subscription)s, %(part)s) AND d.id IN", "CLAIM"
-    )(patch)
 
 
 def _by_a_cursor(self: PartitionTracker, partition: Partition, scan: ScanResult, *, claimed: int, **_: object) -> bool:
@@ -285,7 +277,7 @@ MUTATIONS = [
         "claim by a subquery instead of an array",
         "I6",
         leasing.a_claim_takes_no_more_than_its_batch_whatever_the_planner_does,
-        _by_subquery,
+        edit_sql(leases, BY_ARRAY, BY_SUBQUERY, "CLAIM"),
     ),
     Mutation(
         "claim without receive_count + 1",

@@ -37,7 +37,7 @@ def test_the_offers_and_prices_of_a_wine(stranger: Client) -> None:
     offers.filter(merchant="mch_083").update(native_price="140.00", native_currency="EUR")
     load_rates(days_ago(0).date().isoformat(), USD="1.20")
     page = read(stranger, "/wines/wn_4417")
-    assert page.table("Shop")[:2] == [
+    assert page.table("Order")[:2] == [
         [f"Merchant X In stock · checked {at(seen[0])}", "$160.00 without sales tax", ""],
         [f"La Cave du Pont In stock · checked {at(seen[1])}", "≈ $168.00 €140.00 with tax", ""],
     ]
