@@ -57,22 +57,20 @@ def follow_vintages(messages: Sequence[Message]) -> None:
     related = Wine.objects.filter(family_id__in=wines.values("family_id"))
     alerts = Alert.live.filter(wine__in=related).exclude(vintage_name="")
     if alert_ids := [alert.pk for alert in services.lock_alerts(alerts)]:
-        # An upgrade may not have reached the vintage of an alert's last email. Armed now, it would repeat that email.
-        unplaced = Wine.objects.filter(IN_CATALOGUE, family_id=None)
-        waiting = Notification.objects.filter(alert__in=alert_ids, vintage__in=unplaced).values("alert")
-        _adjust(Alert.objects.filter(pk__in=alert_ids).exclude(pk__in=waiting), (), timezone.now())
+        _adjust(Alert.objects.filter(pk__in=alert_ids), (), timezone.now())
 
 
 def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime) -> None:
     alerts = list(rows.order_by("pk"))
     offers = AlertOffers(alerts)
-    misled = _find_misled(rows, {alert.pk: alert for alert in alerts}, offers, divided_shops)
+    undecided = _find_undecided(alerts)
+    misled = _find_misled(rows, {alert.pk: alert for alert in alerts}, offers, divided_shops) - undecided
     to_arm, to_check = set(misled), []
     for alert in alerts:
         if alert.state == State.PAUSED or alert.deleted_at or (alert.expires_at and alert.expires_at <= now):
             continue
         is_met = services.is_met(alert, offers)
-        if alert.state == State.FIRED and not is_met:
+        if alert.state == State.FIRED and not is_met and alert.pk not in undecided:
             to_arm.add(alert.pk)
         is_waiting = alert.state == State.ARMED or alert.pk in misled
         # The check of a pending alert is queued under the wine that it had.
@@ -84,6 +82,17 @@ def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime
     waiting_for_stock = [alert.pk for alert in to_check if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]
     Alert.objects.filter(pk__in=waiting_for_stock).update(recheck_at=now)
     services.check_again(to_check)
+
+
+def _find_undecided(alerts: Sequence[Alert]) -> set[int]:
+    """Returns the alerts that have emailed a vintage which an upgrade may still give to their family.
+
+    Armed now, they would repeat that email.
+    """
+    unplaced = Wine.objects.filter(IN_CATALOGUE, family_id=None)
+    any_vintage = [alert.pk for alert in alerts if alert.any_vintage]
+    sent = Notification.objects.filter(alert__in=any_vintage, vintage__isnull=False)
+    return set(sent.filter(Q(vintage__in=unplaced) | Q(alert__wine__in=unplaced)).values_list("alert", flat=True))
 
 
 def _find_misled(

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import NamedTuple
 from uuid import UUID, uuid4
 
-from pricing.names.likeness import Likeness, compare
+from pricing.names.likeness import Likeness, compare, contradict
 from pricing.names.matching import Description, KnownWine, SoughtWine, choose_wine, is_same_bottling, keep_colours_apart
 from pricing.names.new_wines import WineProfile
 from pricing.names.vocabulary import spell, spell_words
@@ -67,6 +67,8 @@ class NewFamilies:
 def find_family(product: SoughtWine, candidates: Iterable[KnownWine]) -> Family | None:
     """Chooses among the families of the wines that share a key with the product. Returns None unless one is certain."""
     families = _group_by_family(product, candidates)
+    if not families:
+        return None
     sold_here = {id_: members for id_, members in families.items() if _is_sold_by_shop(product, members)}
     family_id = next(iter(sold_here)) if len(sold_here) == 1 else _choose_family(product, sold_here or families)
     if family_id is None:
@@ -91,13 +93,19 @@ def _has_title(wine: KnownWine, described: Description) -> bool:
 
 
 def _group_by_family(product: SoughtWine, candidates: Iterable[KnownWine]) -> dict[UUID, list[KnownWine]]:
+    """Leaves out the families whose names all contradict the product's: most are its producer's other wines."""
     wines = [wine for wine in candidates if not wine.is_retired]
     taken = _list_taken(product, wines)
     families: dict[UUID, list[KnownWine]] = defaultdict(list)
     for wine in keep_colours_apart(product, wines):
         if wine.family_id and wine.family_id not in taken and not _is_blend_beside_vintage(product.description, wine):
             families[wine.family_id].append(wine)
-    return families
+    name = product.description.name
+    return {
+        family_id: members
+        for family_id, members in families.items()
+        if not all(contradict(name, wine.descriptions[-1].name) for wine in members)
+    }
 
 
 def _list_taken(product: SoughtWine, wines: Iterable[KnownWine]) -> set[UUID | None]:
@@ -116,8 +124,9 @@ def _is_blend_beside_vintage(described: Description, wine: KnownWine) -> bool:
 
 def _is_sold_by_shop(product: SoughtWine, members: Sequence[KnownWine]) -> bool:
     """Returns whether the product's shop sells a member under the same name. An old vintage may then have any price."""
-    without_price = replace(product, prices={})
-    return any(choose_wine(without_price, [wine]).wine for wine in members if wine.shop_names)
+    spellings = product.description.name.spellings
+    named_alike = (wine for wine in members if any(name.spellings == spellings for name in wine.shop_names.values()))
+    return any(choose_wine(replace(product, prices={}), [wine]).wine for wine in named_alike)
 
 
 def _as_one_wine(product: SoughtWine, members: Sequence[KnownWine]) -> KnownWine:

@@ -130,3 +130,12 @@ def test_old_wines_get_their_near_names():
     upgrade()
     upgrade()
     assert LikelyDuplicate.objects.count() == 1
+
+
+def test_an_email_about_another_vintage_is_not_repeated_when_the_alerts_wine_is_corrected():
+    sell("a", {"Rivetto Solenne Riesling 2020": 30, "Rivetto Solenne Riesling 2019": 24})
+    ask(25, "Rivetto Solenne Riesling 2020", any_vintage=True)
+    matched_earlier("b", "Rivetto Solenne Sparkling Riesling 2020", 28, to="Rivetto Solenne Riesling 2020")
+    assert len(subjects()) == 1
+    assert upgrade() == []
+    assert Correction.objects.count() == 1
