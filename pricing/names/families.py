@@ -156,8 +156,10 @@ def _is_reworded(one: WineName, other: WineName) -> bool:
 
 
 def _facts_of_namesake(described: Description, members: Sequence[KnownWine]) -> WineProfile | None:
+    """A title that is only likely the same wine keeps its own producer: the member's may be an owner or importer."""
     for wine in members:
-        is_same = any(compare(described.name, other.name) is Likeness.SAME for other in reversed(wine.descriptions))
-        if is_same or _has_title(wine, described):
+        if any(compare(described.name, other.name) is Likeness.SAME for other in reversed(wine.descriptions)):
             return wine.facts
+        if _has_title(wine, described):
+            return replace(wine.facts, producer=described.facts.producer)
     return None

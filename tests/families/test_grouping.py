@@ -74,3 +74,10 @@ def test_a_wine_that_code_creates_joins_when_it_is_described():
     sell("a", {"Montrose 2015": 150})
     described(own := wine())
     assert own.family_id == wine_of("Montrose 2015").family_id
+
+
+def test_a_new_vintage_gets_the_colour_of_its_family_but_not_the_owner_as_its_producer():
+    sell("a", {"Château Brassac Lorne 2016 | Famille Corvel | Red wine": 100})
+    sell("b", {"Château Brassac Lorne 2017": 100})
+    new = wine_of("Château Brassac Lorne 2017")
+    assert (len(families()), new.colour, new.producer) == (1, "red", "Château Brassac Lorne")
