@@ -5,6 +5,7 @@ from decimal import Decimal
 from django.contrib.admin.models import CHANGE, LogEntry
 from django.utils import timezone
 
+from alerts.models import Alert
 from jobs.testing import run_job
 from pricing.corrections import services
 from pricing.listings.services import record_prices
@@ -92,7 +93,9 @@ def test_futures_get_their_terms_before_they_join_their_wine():
     sell("a", {"Château Lestage 2022": 100})
     named_earlier("b", futures, 70, as_wine="Château Other 2022", name="Château Lestage (En )")
     ask(80, "Château Lestage 2022")
+    for_futures = ask(60, futures)
     assert upgrade() == []
+    assert list(Alert.objects.filter(includes_untaxed=True)) == [for_futures]
     assert offers(futures) == [(70, "en_primeur"), (100, "")]
     assert Correction.objects.get().is_automatic
 

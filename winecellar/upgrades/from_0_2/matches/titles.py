@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import asdict, replace
 from datetime import datetime
 
+from alerts.models import Alert
 from pricing.corrections import services
 from pricing.corrections.transfer import publish_corrected
 from pricing.listings import state
@@ -18,7 +19,7 @@ from pricing.names.listed import ListingDetails, read_listing, with_terms_of_tit
 from pricing.names.matching import describe_facts, find_mismatch
 from pricing.names.new_wines import WineProfile
 from pricing.names.stated_terms import NO_TERMS, split_title
-from pricing.terms import PLAIN
+from pricing.terms import PLAIN, Terms
 from pricing.text import fold
 from winecellar.upgrades.from_0_1.terms import give_terms_of_titles
 from winecellar.upgrades.from_0_2.matches.moves import move_away
@@ -42,6 +43,9 @@ def read_again(wine_id: str, now: datetime) -> None:
             shops = {listing.merchant_id for listing in with_terms}
             of_shops = [listing for listing in stored.listings if listing.merchant_id in shops]
             give_terms_of_titles(wine, [listing for listing in of_shops if listing.terms == PLAIN])
+            if all(Terms.parse(listing.terms).basis for listing in stored.listings):
+                # The wine's alerts were made for these prices, which turn out to be without tax.
+                Alert.objects.filter(wine=wine).update(includes_untaxed=True)
             publish_corrected(wine, wine, merged=False, now=now)
         for listing in _with_new_bottling(stored):
             state.set_details(listing, _read_bottling(listing))
