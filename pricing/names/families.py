@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import NamedTuple
 from uuid import UUID, uuid4
 
+from pricing.names.famous_wines import is_vintage_champagne
 from pricing.names.likeness import Likeness, compare, contradict
 from pricing.names.matching import Description, KnownWine, SoughtWine, choose_wine, is_same_bottling, keep_colours_apart
 from pricing.names.new_wines import WineProfile
@@ -114,12 +115,12 @@ def _list_taken(product: SoughtWine, wines: Iterable[KnownWine]) -> set[UUID | N
 
 
 def _is_blend_beside_vintage(described: Description, wine: KnownWine) -> bool:
-    """A house's Champagne or port without a year is another wine than its vintage, unless it is called one."""
+    """A house's Champagne or port without a year is another wine than its vintage, unless we know it as one."""
     has_year = bool(described.vintage and described.vintage.year)
     if has_year == bool(wine.vintage) or BLENDED_STYLES.isdisjoint({described.name.style, wine.facts.colour}):
         return False
     without_year = wine.descriptions[0] if has_year else described
-    return SINGLE_HARVEST.isdisjoint(without_year.name.spellings)
+    return SINGLE_HARVEST.isdisjoint(without_year.name.spellings) and not is_vintage_champagne(without_year.name)
 
 
 def _is_sold_by_shop(product: SoughtWine, members: Sequence[KnownWine]) -> bool:

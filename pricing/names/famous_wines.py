@@ -24,7 +24,12 @@ def is_non_vintage_champagne(name: WineName) -> bool:
         return False
     if any(word.isdigit() and len(word) in (2, 4) for word in name.words):  # perhaps years that we could not read
         return False
-    return not any(words <= name.spellings for words in _VINTAGE_CHAMPAGNES)
+    return not is_vintage_champagne(name)
+
+
+def is_vintage_champagne(name: WineName) -> bool:
+    """Returns whether a name is that of a well-known Champagne which always has a year."""
+    return any(words <= name.spellings for words in _VINTAGE_CHAMPAGNES)
 
 
 def _read_appellations() -> Iterator[tuple[Words, Place]]:

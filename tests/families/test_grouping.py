@@ -15,6 +15,7 @@ from tests.families.shops import families, sell, wine_of
         ("Château Lestage 2016", "Ch. Lestage 37.5cl 2016", 55),
         ("Solenne 2020 | Rivetto", "Rivetto Solenne", 100),
         ("Aubertin Côte-Rôtie La Combe 2015", "Aubertin La Combe 1999", 280),
+        ("Dom Pérignon Champagne Brut 2013", "Dom Pérignon Champagne Brut", 100),
         ("Aubertin Vintage Port 2016", "Aubertin Vintage Port", 100),
     ],
 )
