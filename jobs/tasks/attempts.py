@@ -68,7 +68,8 @@ async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: li
             return await result.task.acall(*args, **result.kwargs)
     except TimeoutError as error:
         if timeout.expired():
-            raise past_time_limit(time_limit) from error.__cause__  # the cancellation shows where the task was
+            # The cancellation shows where the task was. Before Python 3.11.3, it is not the `__cause__`.
+            raise past_time_limit(time_limit) from error.__context__
         raise
 
 
