@@ -4,12 +4,15 @@ from django.db import models
 
 
 class TaskRecord(models.Model):
-    """The state of a task from `enqueue` on. Its name and arguments are in the message with this event id.
+    """The state of a task from `enqueue` on. Its arguments are in the message with this event id.
 
-    Only the key has an index, so that Postgres can update a row within its page.
+    No index has a column that a successful attempt changes, so that Postgres can update a row within its page.
     """
 
     event_id = models.TextField(primary_key=True)
+    name = models.TextField(db_default="", help_text="The task's path. Empty until it is copied from the message.")
+    queue = models.TextField(db_default="")
+    run_after = models.DateTimeField(null=True)
     status = models.TextField(db_default="READY")
     enqueued_at = models.DateTimeField()
     started_at = models.DateTimeField(null=True)
@@ -21,7 +24,8 @@ class TaskRecord(models.Model):
 
     class Meta:
         db_table = "jobs_task_result"
-        default_permissions = ()
+        default_permissions = ("view",)
+        verbose_name = "task"
 
     def __str__(self) -> str:
         return f"{self.event_id}: {self.status}"

@@ -35,8 +35,8 @@ COLUMNS = ", ".join(f"r.{name}::text" for name in TaskRow._fields)
 # Writes nothing if no subscription would receive the message.
 ENQUEUE = f"""
 WITH result AS (
-    INSERT INTO jobs_task_result (event_id, enqueued_at)
-    SELECT %(event_id)s::text, %(now)s::timestamptz
+    INSERT INTO jobs_task_result (event_id, enqueued_at, name, queue, run_after)
+    SELECT %(event_id)s::text, %(now)s::timestamptz, %(name)s::text, %(queue)s::text, %(run_after)s::timestamptz
     WHERE EXISTS (SELECT FROM jobs_subscription WHERE message_types ? %(type)s::text)
     RETURNING 1
 ),
@@ -47,6 +47,8 @@ WITH result AS (
 def enqueue(message: NewMessage, *, delay: timedelta, now: datetime) -> bool:
     """Writes a task's message and result in one statement. Returns False if its subscription does not exist."""
     parameters = {"event_id": message.event_id, "type": message.type, "now": now}
+    body = message.body
+    parameters |= {"name": body["task"], "queue": body["queue"], "run_after": body.get("run_after")}
     return write_messages(ENQUEUE, parameters, [message], delay) != 0
 
 

@@ -31,7 +31,7 @@ from django.db import migrations
 from orders.tasks import greet
 
 class Migration(migrations.Migration):
-    dependencies = [("jobs", "0024_task_results")]
+    dependencies = [("jobs", "0027_task_names")]
     operations = [migrations.RunPython(lambda *_: greet.enqueue("migration"))]
 """
 TESTS = """
