@@ -104,6 +104,7 @@ class Bottle(models.Model):
     colour = models.CharField(max_length=10, blank=True, choices=Wine.Colour)
     country = models.CharField(max_length=80, blank=True)
     region = models.CharField(max_length=120, blank=True)
+    grapes = models.CharField(max_length=200, blank=True, db_default="", default="")
     quantity = models.PositiveIntegerField()
     on_order = models.PositiveIntegerField(db_default=0, help_text="Bottles that are not delivered yet.")
     paid = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
@@ -118,6 +119,15 @@ class Bottle(models.Model):
     rating = models.PositiveSmallIntegerField(null=True, blank=True, help_text="The owner's, out of 100.")
     own_value = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
     own_currency = models.CharField(max_length=3, blank=True)
+    imported_value = models.DecimalField(
+        max_digits=PRICE_DIGITS,
+        decimal_places=PRICE_DECIMALS,
+        null=True,
+        blank=True,
+        help_text="The market value of one bottle according to an imported file.",
+    )
+    imported_currency = models.CharField(max_length=3, blank=True, db_default="", default="")
+    imported_value_on = models.DateField(null=True, blank=True)
     keys = ArrayField(models.TextField(), default=list, help_text="The names of these bottles in imported files.")
     source_wine = models.CharField(max_length=40, blank=True, help_text="The ID of the wine in the imported file.")
     file_values = models.JSONField(
@@ -147,6 +157,16 @@ class Bottle(models.Model):
                 name="cellars_bottle_own_value",
                 condition=Q(own_value__isnull=True, own_currency="")
                 | Q(own_value__gt=0, own_currency__regex="^[A-Z]{3}$"),
+            ),
+            models.CheckConstraint(
+                name="cellars_bottle_imported_value",
+                condition=Q(imported_value__isnull=True, imported_currency="", imported_value_on__isnull=True)
+                | Q(
+                    imported_value__isnull=False,
+                    imported_value__gt=0,
+                    imported_currency__regex="^[A-Z]{3}$",
+                    imported_value_on__isnull=False,
+                ),
             ),
             models.CheckConstraint(name="cellars_bottle_size", condition=Q(size_ml__gte=50, size_ml__lte=30_000)),
             models.CheckConstraint(
