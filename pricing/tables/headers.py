@@ -52,6 +52,12 @@ class HeaderName(NamedTuple):
     unit: str = ""
     per: str = ""
 
+    @property
+    def is_price_without_word(self) -> bool:
+        """Returns whether it says only how a price is meant, such as “Per bottle” or “£”."""
+        begins_with_per = self.whole.startswith(("per ", "pro ", "par ", "por ", "je "))
+        return not self.bare and bool(self.currency or (self.per and begins_with_per))
+
     def has_word(self, words: Iterable[str]) -> bool:
         text = f" {self.whole} {self.bare} "
         return any(f" {word} " in text or (len(word) >= COMPOUND_FROM and word in text) for word in words)

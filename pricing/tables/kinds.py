@@ -1,4 +1,8 @@
-"""Defines the kinds of columns that most tables of wines have, in the languages of Europe's wine trade. Pure."""
+"""Lists the headers of price lists, wine tables and cellars, in the languages of Europe's wine trade. Pure.
+
+A header that means the same in all of them belongs here. A reader picks its kinds, gives them its own keys, and adds
+only what no other table has. If a table has several names of a kind, the earliest counts.
+"""
 
 from __future__ import annotations
 
@@ -107,6 +111,43 @@ PRODUCER = Kind(
     is_text,
     unless=split_names("id, code, url, link, description, notes, country, region"),
 )
+# Names the producer only in a table without a better column.
+BRAND = Kind(
+    "brand",
+    "Brand",
+    split_names(
+        """manufacturer, manufacturer name, maker, domain, house, proprietaire, recoltant, fabricant, fabricante, brand,
+        brand name, marke, marque, marca, merk, varumarke, winemaker"""
+    ),
+    fits=is_text,
+)
+CUVEE = Kind(
+    "cuvee",
+    "Rest of the name",
+    split_names("cuvee, name 2, namn 2, navn 2, naam 2, bezeichnung 2, subtitle, untertitel, underrubrik, vineyard"),
+    several=True,
+)
+VINEYARD = Kind(
+    "vineyard",
+    "Vineyard",
+    split_names("cru, climat, lieu dit, lage, einzellage, weinlage, ried, vigna, vigneto, vinedo, bottling"),
+    fits=is_text,
+    several=True,
+)
+PRADIKAT = Kind(
+    "pradikat",
+    "Prädikat",
+    split_names("pradikat, praedikat, pradikatsstufe, qualitatsstufe, qualitaetsstufe"),
+    fits=is_text,
+    several=True,
+)
+SWEETNESS = Kind(
+    "sweetness",
+    "Sweetness",
+    split_names("sweetness, geschmack, geschmacksrichtung, dosage, sucrosite, dolcezza, dulzor"),
+    fits=is_text,
+    several=True,
+)
 VINTAGE = Kind(
     "vintage",
     "Vintage",
@@ -158,6 +199,16 @@ COLOUR = Kind(
     unless=split_names("label, capsule, glass, background, text, cap, intensity, food, pairing"),
     proves=_are_colours,
 )
+CATEGORY = Kind(
+    "category",
+    "Category",
+    split_names(
+        """wine type, weinart, product type, google product category, category, kategorie, categorie, categoria, type,
+        categories, kategorien, typ, tipo, tipologia, soort, kategori, varugrupp, varetype, tyyppi"""
+    ),
+    split_names("category, kategorie, warengruppe"),
+    is_text,
+)
 COUNTRY = Kind(
     "country",
     "Country",
@@ -174,32 +225,99 @@ REGION = Kind(
     ),
 )
 APPELLATION = Kind(
-    "appellation", "Appellation", split_names("appellation, denominacion, denominazione, aoc, aop, appellatie")
+    "appellation",
+    "Appellation",
+    split_names("appellation, denominacion, denominazione, aoc, aop, appellatie, doc, docg, do, ava"),
 )
 GRAPES = Kind(
     "grapes",
     "Grapes",
     split_names(
         """grapes, grape, variety, varietal, grape variety, rebsorte, rebsorten, cepage, cepages, vitigno, vitigni, uva,
-        uvas, variedad, druif, druiven, druva, druvor, drue, druer, rypaleet"""
+        uvas, variedad, druif, druiven, druva, druvor, drue, druer, rypaleet, varietals, varieties, master varietal"""
     ),
 )
+STOCK = Kind(
+    "stock",
+    "Bottles in stock",
+    split_names(
+        """stock, stock level, stock quantity, inventory, quantity, qty, lagerbestand, bestand, quantite, existencias,
+        giacenza, voorraad, on hand, qoh, soh, lager, vorrat, scorte, inventario, lagersaldo, saldo, beholdning,
+        varasto"""
+    ),
+    split_names(
+        """stock, inventory, quantity, qty, on hand, remaining, left, bestand, lager, anzahl, menge, quantit, qte, qta,
+        cantidad, unidades, existencia, giacenz, voorraad, aantal, antal, beholdning, varasto"""
+    ),
+    is_count,
+)
+# These do not say which bottles they count: those in stock, in a case, or bought.
 QUANTITY = Kind(
     "quantity",
     "Number of bottles",
     split_names(
-        """quantity, qty, bottles, btls, count, anzahl, menge, flaschen, bestand, quantite, qte, bouteilles, quantita,
-        bottiglie, cantidad, botellas, aantal, flessen, antal, antall, flaskor, flasker, maara, kpl, stock"""
+        """bottles, number of bottles, no of bottles, quantity in bottles, btls, bouteilles, nombre de bouteilles,
+        flaschen, anzahl flaschen, bottiglie, botellas, flessen, flaskor, flasker, pullot, quantity, qty, quantite, qte,
+        anzahl, menge, stuck, stk, quantita, qta, cantidad, unidades, aantal, antal, antall, maara, kpl, count"""
     ),
-    split_names("quantity, qty, bottles, anzahl, quantite, quantita, cantidad, aantal, antal, antall"),
+    split_names(
+        "bottles, btls, bouteilles, flaschen, bottiglie, botellas, flessen, flask, quantit, qty, anzahl, aantal, antal"
+    ),
     is_count,
-    unless=split_names("min, minimum, max, maximum, per, pro, par, por, case, pack, order, sold, ratings"),
+    unless=split_names("per, pro, par, por, min, max, case, sold, ratings, price, size"),
+)
+CASES = Kind(
+    "cases",
+    "Cases",
+    split_names("cases, number of cases, caisses, cartons, kisten, casse, cajas, dozen"),
+    fits=is_count,
+)
+PACK = Kind(
+    "pack",
+    "Bottles in a case",
+    split_names(
+        """pack, pack size, case size, bottles per case, units per case, multipack, flaschen pro karton, flaschen je
+        karton, bouteilles par caisse, botellas por caja, bottiglie per cartone, case pack, btls per case, btl cs, bpc,
+        vpe, ve, verpackungseinheit, colisage, pcb, flessen per doos, kolli, kollistorlek, pakkauskoko"""
+    ),
+    fits=is_count,
 )
 PRICE = Kind(
     "price",
     "Price",
     split_names("price, preis, prix, precio, prezzo, preco, prijs, pris, hinta"),
     split_names("price, preis, prix, precio, prezzo, preco, prijs, pris, hinta, tarif"),
+    is_amount,
+)
+# Its words say of any amount that it is for one item. headers.py reads “per bottle” and “per case”.
+UNIT_PRICE = Kind(
+    "unit_price",
+    "Price of one",
+    split_names("unit price, stuckpreis, prix unitaire"),
+    split_names("unit, each, ea, einzel, stuck, stk, unitaire, unite, pu, unitario, unidad, cad, stuk, styck"),
+    is_amount,
+)
+# Its words say of any amount that it is for all bottles of the row.
+ROW_PRICE = Kind(
+    "row_price",
+    "Price of the row",
+    split_names(
+        """total price, line total, prix total, gesamtpreis, prezzo totale, precio total, totaalprijs, totalpris"""
+    ),
+    split_names("total, gesamt"),
+    is_amount,
+)
+# What the owner of the table paid. In a price list, that is never the price.
+COST = Kind(
+    "cost",
+    "Price paid",
+    split_names(
+        """price paid, paid, purchase price, average purchase price, cost, bottle cost, unit cost, cost per unit, prix d
+        achat, prix achat, prix paye, kaufpreis, einkaufspreis, ek, prezzo di acquisto, prezzo d acquisto, prezzo
+        pagato, precio de compra, precio pagado, aankoopprijs, inkoopprijs, inkopspris, kjopspris, innkjopspris,
+        kobspris, ostohinta, costo, coste"""
+    ),
+    split_names("cost, purchase, paid, buy, einkauf, ek, achat, compra, acquisto, inkoop, inkop, innkjop, indkob"),
     is_amount,
 )
 CURRENCY = Kind(
@@ -224,7 +342,3 @@ GTIN = Kind(
     unless=split_names("case, carton, karton, outer"),
 )
 LWIN = Kind("lwin", "LWIN", split_names("lwin, lwin18, lwin16, lwin11, lwin7, lwin code"))
-COMMON = (
-    *(NAME, PRODUCER, VINTAGE, SIZE, COLOUR, COUNTRY, REGION, APPELLATION, GRAPES),
-    *(QUANTITY, PRICE, CURRENCY, GTIN, LWIN),
-)

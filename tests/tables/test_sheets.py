@@ -12,14 +12,13 @@ from pricing.tables.sheets import Row, read_sheets
 from tests.tables.workbooks import Euros, Merged, ods, ods_cell, ods_file, ods_row, patched, xls, xlsx
 
 LIMITS = FileLimits(text_bytes=50_000_000, inflation=200, rows=100)
+KINDS = (kinds.NAME, kinds.PRODUCER, kinds.VINTAGE, kinds.SIZE, kinds.QUANTITY, kinds.PRICE)
 SMALL = xlsx({"List": [["Wine", "Price"], ["Krug", 200]]})
 SHEET, ROWS_END = "xl/worksheets/sheet1.xml", b"</sheetData>"
 
 
 def read(data, limits=LIMITS):
-    sheets = read_sheets(
-        io.BytesIO(data.encode() if isinstance(data, str) else data), kinds=kinds.COMMON, limits=limits
-    )
+    sheets = read_sheets(io.BytesIO(data.encode() if isinstance(data, str) else data), kinds=KINDS, limits=limits)
     return [(sheet, list(sheet.rows)) for sheet in sheets]
 
 

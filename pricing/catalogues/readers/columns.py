@@ -1,4 +1,4 @@
-"""Defines the kinds of columns of a price list, with their names in the languages of Europe's wine trade. Pure.
+"""Defines the kinds of columns of a price list: those of pricing/tables/kinds.py, and those that only shops have. Pure.
 
 If a file has several names of a kind, the earliest counts. Those of Google's attributes come from its localized
 specifications.
@@ -65,30 +65,18 @@ KINDS: tuple[Kind, ...] = (
         unless=split_names("name, description, parent, type, status, count"),
     ),
     replace(kinds.NAME, key=ColumnKind.TITLE),
-    Kind(
-        ColumnKind.TITLE_REST,
-        "Rest of the name",
-        split_names(
-            "cuvee, name 2, namn 2, navn 2, naam 2, bezeichnung 2, subtitle, untertitel, underrubrik, vineyard"
-        ),
-        several=True,
-    ),
+    replace(kinds.CUVEE, key=ColumnKind.TITLE_REST),
     kinds.PRODUCER,
     kinds.VINTAGE,
-    Kind(
-        ColumnKind.PACK,
-        "Bottles in a case",
-        split_names(
-            """pack, pack size, case size, bottles per case, units per case, bottle quantity, bottles, multipack,
-            flaschen pro karton, flaschen je karton, bouteilles par caisse, botellas por caja, bottiglie per cartone,
-            case, case qty, case pack, btls per case, btl cs, bpc, vpe, ve, verpackungseinheit, colisage, pcb, carton,
-            karton, caisse, caja, cartone, doos, flessen per doos, kolli, kollistorlek, pakkauskoko"""
+    replace(
+        kinds.PACK.plus(
+            "bottle quantity", "bottles", "case", "case qty", "carton", "karton", "caisse", "caja", "cartone", "doos"
         ),
-        split_names(
+        words=split_names(
             """case, cs, pack, packing, packaging, carton, karton, kiste, caisse, caja, cassa, cartone, doos, kasse,
             kartong, kolli, verpackung, verpakking, imballo, embalaje, emballage, sell unit"""
         ),
-        is_pack_cell,
+        fits=is_pack_cell,
         unless=split_names(
             """price, preis, prix, prezzo, precio, prijs, pris, cost, stock, available, hand, weight, gewicht, height,
             width, length, upc, ean, barcode, pallet, palette, layer, min, minimum, discount, type, material, typ,
@@ -111,19 +99,20 @@ KINDS: tuple[Kind, ...] = (
         kinds.PRICE,
         label="Price of the size or case",
         names=kinds.PRICE.names
+        + kinds.UNIT_PRICE.names
         + split_names(
-            """unit price, retail price, regular price, verkaufspreis, stuckpreis, prix de vente, prix unitaire, gross
-            price, bruttopreis, brutto, ttc, nettopreis, netto, ht"""
+            """retail price, regular price, verkaufspreis, prix de vente, gross price, bruttopreis, brutto, ttc,
+            nettopreis, netto, ht"""
         ),
         words=kinds.PRICE.words
         + split_names(
             "fob, pvp, vk, evp, uvp, rrp, msrp, retail, pu, salgspris, utpris, normalpris, listepris, listino"
         ),
-        unless=split_names(
-            """cost, purchase, paid, buy, einkauf, ek, achat, compra, acquisto, inkoop, inkop, innkjop, indkob, old,
-            was, previous, former, compare, alter, ancien, glass, glas, verre, copa, calice, shipping, delivery,
-            versand, deposit, pfand, total, gesamt, change, date, code, group, level, kg, jamforpris, estimate, bid,
-            hammer"""
+        unless=kinds.COST.words
+        + kinds.ROW_PRICE.words
+        + split_names(
+            """old, was, previous, former, compare, alter, ancien, glass, glas, verre, copa, calice, shipping, delivery,
+            versand, deposit, pfand, change, date, code, group, level, kg, jamforpris, estimate, bid, hammer"""
         ),
         several=True,
     ),
@@ -145,19 +134,10 @@ KINDS: tuple[Kind, ...] = (
         unless=NOT_STOCK + ABOUT_STOCK,
         proves=lambda cells: most(cells, is_stock_word),
     ),
-    Kind(
-        ColumnKind.QUANTITY,
-        "Bottles in stock",
-        split_names(
-            """stock, stock level, stock quantity, inventory, quantity, qty, lagerbestand, bestand, quantite,
-            existencias, giacenza, voorraad, on hand, qoh, soh, lager, vorrat, scorte, inventario, lagersaldo, saldo,
-            beholdning, varasto"""
-        ),
-        split_names(
-            """stock, inventory, quantity, qty, on hand, remaining, left, bestand, lager, anzahl, menge, quantit, qte,
-            qta, cantidad, unidades, existencia, giacenz, voorraad, aantal, antal, beholdning, varasto"""
-        ),
-        is_stock,
+    replace(
+        kinds.STOCK,
+        key=ColumnKind.QUANTITY,
+        fits=is_stock,
         unless=NOT_STOCK
         + ABOUT_STOCK
         + split_names("fullmenge, lagerung, lagerfahig, lagerort, lagerplatz, lagerpoten"),
@@ -172,16 +152,7 @@ KINDS: tuple[Kind, ...] = (
         several=True,
     ),
     kinds.COLOUR,
-    Kind(
-        ColumnKind.CATEGORY,
-        "Category",
-        split_names(
-            """wine type, weinart, product type, google product category, category, kategorie, categorie, categoria,
-            type, categories, kategorien, typ, tipo, tipologia, soort, kategori, varugrupp, varetype, tyyppi"""
-        ),
-        split_names("category, kategorie, warengruppe"),
-        kinds.is_text,
-    ),
+    kinds.CATEGORY,
     replace(kinds.REGION, names=kinds.APPELLATION.names[:1] + kinds.REGION.names + kinds.APPELLATION.names[1:]),
     kinds.COUNTRY,
     kinds.GTIN,

@@ -61,7 +61,7 @@ def _is_unnamed_price(column: Column, sheet: Sheet) -> bool:
         return False
     if column.kind in PRICE_KINDS and column.evidence is not Evidence.CELLS:
         return False
-    if name.currency or (name.per and name.whole.startswith(("per ", "pro ", "par ", "por ", "je "))):
+    if name.is_price_without_word:
         return True
     is_money = not most(cells, is_pack_cell) and column.kind != ColumnKind.SIZE
     return is_money and bool(name.per or name.terms != NO_TERMS)

@@ -1,4 +1,4 @@
-"""Lists what the columns of a collector's table can mean, with the headers that people and apps give them. Pure."""
+"""Lists what the columns of a collector's table can mean: kinds of pricing/tables/kinds.py, and its own. Pure."""
 
 from __future__ import annotations
 
@@ -45,23 +45,28 @@ _is_rating = _reads(cells.parse_rating)
 _is_window = _reads(cells.parse_window)
 _is_date = date_cells.is_date
 
+_REMAINING = _split(
+    """remaining, bottles remaining, bottles left, left, qty left, qty remaining, in cellar, restant, restantes, reste,
+    bouteilles restantes, restbestand, ubrig, rimaste, rimanenti, quedan, resterend, kvar, igjen, tilbage, jaljella,
+    user cellar count, cellar count, in stock"""
+)
+_IN_STOCK = tuple(name for name in kinds.STOCK.names if name not in kinds.QUANTITY.names)
+
 WINE = (
-    _kind(
-        "cuvee",
-        "Part of the name",
-        "cuvee, designation, vineyard, cru, climat, lieu dit, lage, einzellage, pradikat, vigna, bottling",
+    replace(
+        kinds.CUVEE.plus("designation", *kinds.VINEYARD.names, *kinds.PRADIKAT.names),
+        label="Part of the name",
         fits=kinds.is_text,
-        several=True,
     ),
     replace(kinds.NAME, names=("wine", *kinds.NAME.names)).plus("label", "etichetta", "nom de la cuvee"),
-    kinds.PRODUCER.plus("domain", "maker", "winemaker", "brand", "house", "proprietaire", "recoltant"),
-    kinds.APPELLATION.plus("doc", "docg", "do", "ava", "subregion"),
-    kinds.GRAPES.plus("varietals", "varieties", "master varietal"),
+    kinds.PRODUCER.plus(*kinds.BRAND.names),
+    kinds.APPELLATION.plus("subregion"),
+    kinds.GRAPES,
     kinds.VINTAGE,
     kinds.SIZE.plus("bottle"),
     replace(
         kinds.COLOUR,
-        words=_split("colour, color, farbe, couleur, kleur, type, typ, tipo, style, category, soort, art, weinart"),
+        words=(*kinds.COLOUR.words, *kinds.CATEGORY.names, "style", "art"),
         fits=lambda cell: len(cell) < 30 and bool(cells.parse_colour(cell)),
         several=True,
     ),
@@ -71,22 +76,17 @@ WINE = (
     kinds.GTIN,
 )
 BOTTLES = (
-    _kind(
-        "quantity",
-        "Bottles in the cellar",
-        """remaining, bottles remaining, bottles left, left, qty left, qty remaining, on hand, in cellar, restant,
-        restantes, reste, bouteilles restantes, restbestand, ubrig, rimaste, rimanenti, quedan, resterend, kvar, igjen,
-        tilbage, jaljella, user cellar count, cellar count, bestand, stock, in stock, voorraad, giacenza, existencias,
-        bottles, number of bottles, no of bottles, quantity in bottles, btls, bouteilles, nombre de bouteilles,
-        flaschen, anzahl flaschen, bottiglie, botellas, flessen, flaskor, flasker, pullot, quantity, qty, quantite, qte,
-        anzahl, menge, stuck, stk, quantita, qta, cantidad, unidades, aantal, antal, antall, maara, kpl, count, nombre,
-        nb, inventory, total quantity, total bottles, units, amount""",
-        "bottles, btls, bouteilles, flaschen, bottiglie, botellas, flessen, flask, quantit, qty, anzahl, aantal, antal",
-        _is_count,
-        unless="per, pro, par, por, min, max, case, sold, ratings, price, size",
+    replace(
+        kinds.QUANTITY,
+        label="Bottles in the cellar",
+        names=_REMAINING
+        + _IN_STOCK
+        + kinds.QUANTITY.names
+        + _split("nombre, nb, total quantity, total bottles, units, amount"),
+        fits=_is_count,
     ),
-    _kind("cases", "Cases", "cases, number of cases, caisses, cartons, kisten, casse, cajas, dozen", fits=_is_count),
-    _kind("pack", "Bottles in a case", "case size, pack size, pack, bottles per case, colisage", fits=_is_count),
+    replace(kinds.CASES, fits=_is_count),
+    replace(kinds.PACK, fits=_is_count),
     _kind(
         "on_order",
         "Bottles on order",
@@ -104,7 +104,8 @@ BOTTLES = (
         "Location",
         """location, storage location, storage, where, stored, stored at, cellar, cellar or fridge name, fridge,
         emplacement, lieu, cave, rangement, lagerort, standort, keller, ort, posizione, ubicazione, ubicacion, locatie,
-        plaats, kelder, plats, placering, plassering, sijainti""",
+        plaats, kelder, plats, placering, plassering, sijainti, lager""",
+        fits=kinds.is_text,
     ),
     _kind(
         "bin",
@@ -116,25 +117,19 @@ BOTTLES = (
     ),
 )
 PURCHASE = (
-    _kind(
+    Kind(
         "paid",
         "Price paid per bottle",
-        """price paid, paid, purchase price, average purchase price, cost, bottle cost, unit cost,
-        cost per unit, native price,
-        unit
-        price, your price, prix d achat, prix achat, prix paye, kaufpreis, einkaufspreis, ek, prezzo di acquisto, prezzo
-        d acquisto, prezzo pagato, precio de compra, precio pagado, aankoopprijs, inkoopprijs, inkopspris, kjopspris,
-        innkjopspris, kobspris, ostohinta, price, wine price, prix, prix unitaire, preis, prezzo, costo, precio, coste,
-        prijs, pris, hinta""",
-        "paid, purchase, cost, price, achat, prix, kauf, preis, acquisto, prezzo, compra, precio, koop, prijs, pris",
+        (*kinds.COST.names, "native price", *kinds.UNIT_PRICE.names, "your price", *kinds.PRICE.names, "wine price"),
+        (*kinds.COST.words, *kinds.PRICE.words, "kauf", "koop"),
         kinds.is_amount,
-        unless="total, gesamt, market, markt, current, actuel, aktuell, retail, sale, vente, verkauf, target, max",
+        unless=kinds.ROW_PRICE.words
+        + _split("market, markt, current, actuel, aktuell, retail, sale, vente, verkauf, target, max"),
     ),
-    _kind(
+    Kind(
         "paid_total",
         "Price paid for the row",
-        """total purchase price, total paid, total cost, total price, line total, prix total, cout total, gesamtpreis,
-        prezzo totale, precio total, totaalprijs, totalpris""",
+        _split("total purchase price, total paid, total cost, cout total") + kinds.ROW_PRICE.names,
         fits=kinds.is_amount,
     ),
     kinds.CURRENCY,
