@@ -43,7 +43,7 @@ def subscription_state(
         return SubscriptionState(level, "behind")
     if worst.is_cycling and worst.waiting > timedelta(seconds=30):
         return SubscriptionState(HealthLevel.FINE, "retrying")
-    return SubscriptionState(HealthLevel.FINE, "working" if subscription.depth else "idle")
+    return SubscriptionState(HealthLevel.FINE, "working" if subscription.backlog else "idle")
 
 
 def health_level(

@@ -208,8 +208,8 @@ def _build_row(
 
 def _build_cell(metrics: SubscriptionMetrics, partition: PartitionMetrics) -> PartitionCell:
     level = labels.health_level(partition, metrics.promise, **THRESHOLDS)
-    description = f"Partition {partition.part}: {plurals.count_of(partition.depth, 'message')}"
-    if partition.depth:
+    description = f"Partition {partition.part}: {plurals.count_of(partition.backlog, 'message')}"
+    if partition.backlog:
         drain_time = labels.format_drain_time(partition.drain_time)
         description += f", longest wait {span(partition.waiting)}, time to empty: {drain_time}"
     return PartitionCell(partition, level.name.lower(), metrics.is_hot(partition), int(level) + 1, description)
@@ -217,9 +217,9 @@ def _build_cell(metrics: SubscriptionMetrics, partition: PartitionMetrics) -> Pa
 
 def _list_facts(metrics: SubscriptionMetrics) -> list[tuple[str, str]]:
     facts = [
-        ("longest wait", span(metrics.worst_partition.waiting) if metrics.depth else "none"),
+        ("longest wait", span(metrics.worst_partition.waiting) if metrics.backlog else "none"),
         ("time to empty", labels.format_drain_time(metrics.drain_time)),
-        ("waiting", f"{metrics.depth:,}"),
+        ("waiting", f"{metrics.backlog:,}"),
         (
             "in / out per minute",
             f"{labels.format_rate(metrics.arrivals_per_minute)} / {labels.format_rate(metrics.completions_per_minute)}",

@@ -87,6 +87,11 @@ class PartitionMetrics:
         return self.sample.depth
 
     @property
+    def backlog(self) -> int:
+        """Returns the depth without the messages that were published for a later time."""
+        return self.sample.depth - self.sample.delayed
+
+    @property
     def age(self) -> timedelta:
         """Returns the age of the oldest message since its publication, which no retry resets."""
         return time_since(self.sample.oldest, self.now)
@@ -112,7 +117,7 @@ class PartitionMetrics:
     @property
     def drain_time(self) -> timedelta:
         return estimate_drain_time(
-            self.depth, arriving=self.arrivals_per_minute, completing=self.completions_per_minute
+            self.backlog, arriving=self.arrivals_per_minute, completing=self.completions_per_minute
         )
 
     @property
@@ -150,8 +155,12 @@ class SubscriptionMetrics:
         return self.total("depth")
 
     @property
+    def backlog(self) -> int:
+        return sum(partition.backlog for partition in self.partitions)
+
+    @property
     def worst_partition(self) -> PartitionMetrics:
-        return max(self.partitions, key=lambda p: (p.waiting, p.depth))
+        return max(self.partitions, key=lambda p: (p.waiting, p.backlog, p.depth))
 
     @property
     def age(self) -> timedelta:
@@ -186,10 +195,10 @@ class SubscriptionMetrics:
 
     def is_hot(self, partition: PartitionMetrics) -> bool:
         """Returns whether it is far later, or far deeper, than the subscription's median partition."""
-        if len(self.partitions) < 2 or not partition.depth:
+        if len(self.partitions) < 2 or not partition.backlog:
             return False
         middle = len(self.partitions) // 2
         waits = sorted(p.waiting for p in self.partitions)[middle]
-        depths = sorted(p.depth for p in self.partitions)[middle]
+        backlogs = sorted(p.backlog for p in self.partitions)[middle]
         late = partition.waiting > HOT_FACTOR * max(waits, timedelta(seconds=5))
-        return late or partition.depth > HOT_FACTOR * max(depths, 100)
+        return late or partition.backlog > HOT_FACTOR * max(backlogs, 100)

@@ -64,7 +64,7 @@ PARTITION: dict[str, tuple[str, Callable[[PartitionMetrics], float]]] = {
     "lag_seconds": ("Age of the oldest available delivery that was never received.", lambda p: _seconds(p.lag)),
     "arrivals_per_minute": ("Recent rate of new deliveries.", lambda p: p.arrivals_per_minute),
     "completions_per_minute": ("Recent rate of acks and dead letters.", lambda p: p.completions_per_minute),
-    "drain_seconds": ("Time until the partition is empty; +Inf if it grows.", lambda p: _seconds(p.drain_time)),
+    "drain_seconds": ("Time until no due delivery is left; +Inf if it grows.", lambda p: _seconds(p.drain_time)),
 }  # fmt: skip
 
 

@@ -60,9 +60,9 @@ SAVE_SAMPLE = f"INSERT INTO jobs_census ({COLUMNS}) {COUNT}"
 # An empty partition gets no row, except the first, which shows that the subscription was counted in that minute.
 ADD_DEPTHS = """
 INSERT INTO jobs_minute AS m (minute, subscription_id, part, depth, due_seconds)
-SELECT date_trunc('minute', %(at)s::timestamptz), subscription_id, part, depth,
+SELECT date_trunc('minute', %(at)s::timestamptz), subscription_id, part, depth - delayed,
        coalesce(greatest(extract(epoch FROM %(at)s - due), 0), 0)
-FROM jobs_census WHERE depth > 0 OR part = 0 OR (subscription_id, part) IN (
+FROM jobs_census WHERE depth > delayed OR part = 0 OR (subscription_id, part) IN (
     SELECT subscription_id, part FROM jobs_minute WHERE minute = date_trunc('minute', %(at)s::timestamptz))
 ORDER BY subscription_id, part
 ON CONFLICT (minute, subscription_id, part) DO UPDATE SET depth = excluded.depth, due_seconds = excluded.due_seconds

@@ -52,7 +52,10 @@ class Sampler(models.Model):
 
 
 class Minute(models.Model):
-    """A partition in one minute. Workers and the sampler add to its counts; the depth is the last of the minute."""
+    """A partition in one minute. Workers and the sampler add to its counts; the depth is the last of the minute.
+
+    That depth leaves out delayed messages.
+    """
 
     pk = models.CompositePrimaryKey("minute", "subscription_id", "part")
     minute = models.DateTimeField()

@@ -62,6 +62,6 @@ def check_coverage(
         handled.update(names)
     for subscription in subscriptions if workers else ():
         if subscription.name not in handled and not subscription.paused_at:
-            waiting = count_of(subscription.depth, "message")
+            waiting = count_of(subscription.backlog, "message")
             summary = f"{waiting} waiting. All running workers were started for other subscriptions."
             yield condition("subscription-unserved", subscription.name, summary, depends_on=frozenset({WORKER}))

@@ -34,7 +34,7 @@ def _check_subscription(
 ) -> Iterator[Condition]:
     paused_at = subscription.paused_at
     if paused_at and now - paused_at > settings.PAUSED_TOO_LONG:
-        summary = f"Paused since {utc(paused_at)}. Waiting messages: {subscription.depth:,}."
+        summary = f"Paused since {utc(paused_at)}. Waiting messages: {subscription.backlog:,}."
         yield condition("subscription-suspended", subscription.name, summary)
     yield from _check_waiting_times(subscription, settings)
     yield from _check_trends(subscription, settings)
@@ -52,13 +52,13 @@ def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettin
     warn_after = promise * settings.ALARM_WARN_SHARE
     if worst.waiting < warn_after:
         return
-    depth, wait = subscription.depth, span(worst.waiting)
-    if depth == 1:
+    count, wait = subscription.backlog, span(worst.waiting)
+    if count == 1:
         summary = f"1 message has waited for {wait}."
     elif len(subscription.partitions) > 1:
-        summary = f"{depth:,} messages are waiting, the oldest in partition {worst.part} for {wait}."
+        summary = f"{count:,} messages are waiting, the oldest in partition {worst.part} for {wait}."
     else:
-        summary = f"{depth:,} messages are waiting, the oldest for {wait}."
+        summary = f"{count:,} messages are waiting, the oldest for {wait}."
     summary += f" The limit is {span(promise)}."
     if subscription.paused_at:
         summary = f"The subscription has been paused since {utc(subscription.paused_at)}. {summary}"
@@ -68,8 +68,8 @@ def _check_waiting_times(subscription: SubscriptionMetrics, settings: LazySettin
     for partition in subscription.partitions:
         if partition.waiting >= warn_after and not partition.is_cycling and subscription.is_hot(partition):
             summary = (
-                f"This partition has {partition.depth:,} of the {subscription.depth:,} waiting messages, the oldest for"
-                f" {span(partition.waiting)}. The other partitions keep up."
+                f"This partition has {partition.backlog:,} of the {subscription.backlog:,} waiting messages,"
+                f" the oldest for {span(partition.waiting)}. The other partitions keep up."
             )
             yield condition("partition-hot", _partition_name(subscription, partition), summary)
 
@@ -81,15 +81,15 @@ def _check_trends(subscription: SubscriptionMetrics, settings: LazySettings) -> 
         partition
         for partition in subscription.partitions
         if partition.drain_time > subscription.promise
-        and partition.depth > max(partition.completions_per_minute, 10)
+        and partition.backlog > max(partition.completions_per_minute, 10)
         and partition.waiting >= patience
     ]
     if growing and not subscription.paused_at:
-        worst = max(growing, key=lambda partition: (partition.drain_time, partition.depth))
+        worst = max(growing, key=lambda partition: (partition.drain_time, partition.backlog))
         if len(subscription.partitions) > 1:
-            backlog = f"{worst.depth:,} messages are waiting in partition {worst.part}."
+            backlog = f"{worst.backlog:,} messages are waiting in partition {worst.part}."
         else:
-            backlog = f"{worst.depth:,} messages are waiting."
+            backlog = f"{worst.backlog:,} messages are waiting."
         if worst.drain_time == GROWING:
             outlook = "The queue is not getting shorter."
         else:
@@ -100,10 +100,10 @@ def _check_trends(subscription: SubscriptionMetrics, settings: LazySettings) -> 
     for partition in subscription.partitions:
         if partition.is_cycling and partition.waiting >= subscription.promise * settings.ALARM_WARN_SHARE:
             age = span(partition.age)
-            if partition.depth == 1:
+            if partition.backlog == 1:
                 summary = f"1 message keeps failing. It was published {age} ago."
             else:
-                summary = f"{partition.depth:,} messages keep failing. The oldest was published {age} ago."
+                summary = f"{partition.backlog:,} messages keep failing. The oldest was published {age} ago."
             yield condition("message-cycling", _partition_name(subscription, partition), summary)
 
 

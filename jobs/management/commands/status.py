@@ -24,7 +24,7 @@ from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
 CLEAR = "\x1b[2J\x1b[H"
 HEAD = (
     *("subscription", "state", "longest wait", "time to empty", "waiting", "in flight", "retrying"),
-    *("in/min", "out/min", "p50", "p99"),
+    *("in/min", "out/min", "p50", "p99", "delayed"),
 )
 TEXT_COLUMNS = 2  # these are aligned to the left, numbers to the right
 
@@ -78,7 +78,7 @@ def _text_report(metrics: MetricsSnapshot, conditions: Sequence[Condition]) -> I
         ).rstrip()
         for partition in subscription.partitions if subscription else ():
             if subscription and subscription.is_hot(partition):
-                yield f"  hot partition {partition.part}: {partition.depth:,} waiting, for {span(partition.waiting)}"
+                yield f"  hot partition {partition.part}: {partition.backlog:,} waiting, for {span(partition.waiting)}"
     yield ""
     server = metrics.server
     yield f"Workers: {len(metrics.workers)}. Database connections: {server.connections} of {server.max_connections}."
@@ -102,15 +102,16 @@ def _cells(s: SubscriptionMetrics, *, is_served: bool) -> tuple[str, ...]:
     return (
         s.name,
         state.word,
-        span(s.worst_partition.waiting) if s.depth else "–",
+        span(s.worst_partition.waiting) if s.backlog else "–",
         labels.format_drain_time(s.drain_time),
-        f"{s.depth:,}",
+        f"{s.backlog:,}",
         f"{s.total('in_flight'):,}",
         f"{s.total('retrying') + s.total('suspect'):,}",
         labels.format_rate(s.arrivals_per_minute),
         labels.format_rate(s.completions_per_minute),
         labels.format_seconds(s.latency(0.5)),
         labels.format_seconds(s.latency(0.99)),
+        f"{s.total('delayed'):,}",
     )
 
 
@@ -147,6 +148,7 @@ def _json_partition(partition: PartitionMetrics) -> dict[str, Any]:
     return {
         "partition": partition.part,
         "depth": partition.depth,
+        "delayed": partition.sample.delayed,
         "in_flight": partition.sample.in_flight,
         "retrying": partition.sample.retrying,
         "waiting_seconds": partition.waiting.total_seconds(),

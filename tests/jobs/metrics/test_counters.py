@@ -10,7 +10,10 @@ import psycopg
 import pytest
 from django.db import DatabaseError, OperationalError, connection
 
+from jobs.conf import settings as queue_settings
 from jobs.errors import PermanentError, TransientError
+from jobs.incidents.rules.queue import check_queue
+from jobs.labels import subscription_state
 from jobs.lib import database
 from jobs.metrics import queue_sampler, reporter
 from jobs.metrics.counters import worker_counters
@@ -67,6 +70,22 @@ def test_age_is_from_publication_whatever_happens_to_a_message_and_a_wanted_dela
     worst = counting().subscription("strict").worst_partition
     assert worst.sample.retrying == 1
     assert worst.age >= 6 * MINUTE, "a receive resets nothing"
+
+
+def test_messages_that_are_due_tomorrow_leave_their_subscription_idle_and_raise_no_alarm(
+    send: Any, counting: Count
+) -> None:
+    send(*["a"] * 200)
+    database.execute("UPDATE jobs_delivery SET visible_at = clock_timestamp() + interval '1 day', delayed = true")
+    strict = counting().subscription("strict")
+    assert subscription_state(strict, warn_share=0.5, page_share=0.8).word == "idle"
+    assert (strict.depth, strict.backlog, strict.drain_time) == (200, 0, timedelta(0))
+    assert not any(strict.is_hot(partition) for partition in strict.partitions)
+    assert list(check_queue([strict], database.now(), queue_settings)) == []
+    assert set(Minute.objects.exclude(depth=None).values_list("depth", flat=True)) == {0}, "the chart shows none"
+    send("b")
+    strict = counting().subscription("strict")
+    assert (subscription_state(strict, warn_share=0.5, page_share=0.8).word, strict.backlog) == ("working", 1)
 
 
 def test_rates_windows_and_errors_are_what_the_workers_did(send: Any, counting: Count) -> None:
