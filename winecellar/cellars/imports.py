@@ -11,6 +11,7 @@ from datetime import datetime
 from typing import Any
 
 from django.conf import settings
+from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import connection, transaction
 from django.utils import timezone
 
@@ -70,13 +71,14 @@ def apply(
     accepted: Collection[int] | None = (),
     chosen_wines: Collection[str] = (),
     differences: Collection[str] | None = None,
-    with_alerts: bool = False,
+    alerts_for: AbstractBaseUser | None = None,
 ) -> Import:
     """Imports a previewed file. Does nothing if the import was applied or undone before.
 
     `accepted` are the indexes of the guesses that are right; None accepts all. `chosen_wines` are suggestions, each as
     its index, a colon and the wine's ID. `differences` are the IDs of those to accept; None accepts the suggested ones.
-    Raises Import.DoesNotExist, also for other users' imports, and UnreadableCellarFileError.
+    `alerts_for` gets alerts for the file's wish list.
+    Raises Import.DoesNotExist, also for other cellars' imports, and UnreadableCellarFileError.
     """
     with gc_disabled(), transaction.atomic():
         # Of two imports at the same time, the later one sees the bottles of the first.
@@ -93,8 +95,8 @@ def apply(
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
         import_.state, import_.applied_at = Import.State.APPLIED, now
         import_.save(update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced"])
-    if with_alerts and plan.parsed.wishes:  # afterwards, since alerts lock their owner and their wine
-        import_.report["alerts"] = _create_alerts(cellar, plan, now)
+    if alerts_for and plan.parsed.wishes:  # afterwards, since alerts lock their owner and their wine
+        import_.report["alerts"] = _create_alerts(alerts_for, cellar, plan, now)
         import_.save(update_fields=["report"])
     return import_
 
@@ -127,7 +129,7 @@ def _choose_differences(import_: Import, plan: Plan, ids: Collection[str] | None
     return [each for each in plan.changes.differences if each.id in ids]
 
 
-def _create_alerts(cellar: Cellar, plan: Plan, now: datetime) -> dict[str, int]:
+def _create_alerts(user: AbstractBaseUser, cellar: Cellar, plan: Plan, now: datetime) -> dict[str, int]:
     """Returns the number of wishes by the reason why they got no alert; "" for those that got one."""
     wishes = [(match.wine_id, wish) for wish in plan.parsed.wishes if (match := plan.find_match(wish))]
     wines = Wine.objects.in_bulk({wine_id for wine_id, _ in wishes})
@@ -136,7 +138,7 @@ def _create_alerts(cellar: Cellar, plan: Plan, now: datetime) -> dict[str, int]:
         for wine_id, wish in wishes
         if wines[wine_id].size_ml == wish.size_ml
     ]
-    return wish_lists.create_alerts(user=cellar.owner, wishes=wanted, now=now)
+    return wish_lists.create_alerts(user=user, wishes=wanted, now=now)
 
 
 def undo(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:

@@ -17,6 +17,7 @@ from pricing.names.display_names import with_producer
 from pricing.names.listed import MatchedBy
 from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH
+from winecellar.cellars.household.models import Author
 from winecellar.cellars.valuation_rules import Source
 
 VALUE_DIGITS = 16  # enough for a hundred thousand bottles at the highest price
@@ -26,9 +27,15 @@ RATE_DIGITS, RATE_DECIMALS = 20, 10  # more than central banks publish
 
 
 class Cellar(models.Model):
-    """A user's cellar, and how it is valued."""
+    """A user's cellar, and how it is valued. Others can share it (household/)."""
 
-    owner = models.OneToOneField(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="cellar")
+    owner = models.OneToOneField(
+        settings.AUTH_USER_MODEL,
+        on_delete=models.CASCADE,
+        null=True,
+        related_name="cellar",
+        help_text="Empty if the owner erased their account, and the member who took over owns another cellar.",
+    )
     currency = models.CharField(max_length=3, default="USD", help_text="The currency of its value.")
     scales_by_size = models.BooleanField(
         "value other sizes by their volume",
@@ -37,6 +44,7 @@ class Cellar(models.Model):
     )
     drink_reminder = models.BooleanField(db_default=False, help_text="Adds “Drink next” to the weekly email.")
     created_at = models.DateTimeField(db_default=Now())
+    author_id: int | None = None  # not a column: the Author of the user for whom selectors loaded a shared cellar
 
     class Meta:
         constraints = (
@@ -45,6 +53,16 @@ class Cellar(models.Model):
 
     def __str__(self) -> str:
         return f"cellar of {self.owner_id}"
+
+
+def author_field() -> "models.ForeignKey[Author | None, Author | None]":
+    """Returns the key to who wrote a row's note and rating. It is empty until a cellar is shared.
+
+    It has no constraint, so that 0.2.0 can erase an author. A key that is left over finds no name.
+    """
+    return models.ForeignKey(
+        Author, on_delete=models.SET_NULL, null=True, blank=True, related_name="+", db_constraint=False, db_index=False
+    )
 
 
 class Import(models.Model):
@@ -117,6 +135,7 @@ class Bottle(models.Model):
     drink_until = models.PositiveSmallIntegerField(null=True, blank=True)
     note = models.CharField(max_length=MAX_NOTE_LENGTH, blank=True)
     rating = models.PositiveSmallIntegerField(null=True, blank=True, help_text="The owner's, out of 100.")
+    author = author_field()
     own_value = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
     own_currency = models.CharField(max_length=3, blank=True)
     imported_value = models.DecimalField(
@@ -143,7 +162,10 @@ class Bottle(models.Model):
     class Meta:
         ordering = ("name", "vintage", "size_ml", "id")
         # For deleting wines. The foreign key has no index of its own, since Django would add a second one for LIKE.
-        indexes = (models.Index(name="cellars_bottle_of_wine", fields=["wine"], condition=Q(wine__isnull=False)),)
+        indexes = (
+            models.Index(name="cellars_bottle_of_wine", fields=["wine"], condition=Q(wine__isnull=False)),
+            models.Index(name="cellars_bottle_of_author", fields=["author"], condition=Q(author__isnull=False)),
+        )
         constraints = (
             models.CheckConstraint(
                 name="cellars_bottle_linked",
@@ -207,10 +229,14 @@ class Consumption(models.Model):
     on = models.DateField()
     rating = models.PositiveSmallIntegerField(null=True, blank=True, help_text="Out of 100.")
     note = models.CharField(max_length=MAX_NOTE_LENGTH, blank=True)
+    author = author_field()
     created_at = models.DateTimeField(db_default=Now())
 
     class Meta:
         ordering = ("-on", "-id")
+        indexes = (
+            models.Index(name="cellars_consumption_of_author", fields=["author"], condition=Q(author__isnull=False)),
+        )
         constraints = (models.CheckConstraint(name="cellars_consumption_quantity", condition=Q(quantity__gt=0)),)
 
     def __str__(self) -> str:

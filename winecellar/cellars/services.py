@@ -1,7 +1,7 @@
-"""Changes cellars and bottles for their owners. Only this module and imports write them.
+"""Changes cellars and bottles for those who use them. Only this module, imports and the household write them.
 
 Each function is one transaction that locks the row it changes, so that two requests cannot consume the same bottle.
-Bottles of other users raise DoesNotExist.
+Bottles of other cellars raise DoesNotExist. In a shared cellar, a note names the user who last changed it.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from pricing.names.listed import MatchedBy
 from winecellar.cellars import labels
 from winecellar.cellars.files.parsed_rows import SITE_KEY, BottleDetails
 from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.selectors.cellars import select_cellar
 from winecellar.templatetags.cellar import bottle_count
 
 
@@ -30,10 +31,13 @@ class CellarRefusedError(Exception):
 
 
 def get_or_create_cellar(*, user_id: int, now: datetime, currency: str = "") -> Cellar:
-    """Returns a user's cellar. `currency` is the one that the user has chosen for all pages, if any."""
-    defaults = {"created_at": now, "currency": currency or shown_currency()}
-    cellar, _ = Cellar.objects.get_or_create(owner_id=user_id, defaults=defaults)
-    if currency and cellar.currency != currency:
+    """Returns the cellar that a user uses. Never reads from a replica, so that removing a member counts at once.
+
+    `currency` is the one that the user has chosen for all pages, if any. A cellar follows that of its owner.
+    """
+    defaults = {"owner_id": user_id, "created_at": now, "currency": currency or shown_currency()}
+    cellar, _ = select_cellar(user_id).get_or_create(defaults=defaults)
+    if currency and cellar.currency != currency and cellar.owner_id == user_id:
         cellar.currency = currency
         cellar.save(update_fields=["currency"])
     return cellar
@@ -58,6 +62,7 @@ def add_bottles(
             wine=wine and (wine.merged_into or wine),
             linked_by=MatchedBy.PERSON.value if wine else "",
             keys=[new_key()],
+            author_id=cellar.author_id,
             created_at=now,
             **details,
         )
@@ -71,7 +76,8 @@ def update_bottles(
         bottle = _lock(cellar, bottle_id)
         if quantity > bottle.quantity:
             _check_room(cellar, quantity - bottle.quantity)
-        return _save(bottle, now, quantity=quantity, **details)
+        author_id = cellar.author_id if _changes_note(bottle, details) else bottle.author_id
+        return _save(bottle, now, quantity=quantity, author_id=author_id, **details)
 
 
 def consume_bottles(
@@ -91,17 +97,26 @@ def consume_bottles(
         _check_quantity(bottle, quantity)
         _save(bottle, now, quantity=bottle.quantity - quantity)
         return Consumption.objects.create(
-            bottle=bottle, quantity=quantity, how=how, on=on, rating=rating, note=note, created_at=now
+            bottle=bottle,
+            quantity=quantity,
+            how=how,
+            on=on,
+            rating=rating,
+            note=note,
+            author_id=cellar.author_id,
+            created_at=now,
         )
 
 
 def update_entry(*, cellar: Cellar, entry_id: int, on: date, rating: int | None, note: str, now: datetime) -> None:
     """Changes an entry of the diary. Raises Consumption.DoesNotExist."""
     with transaction.atomic():
-        entry = Consumption.objects.select_for_update(of=("self",)).get(pk=entry_id, bottle__cellar=cellar)
+        bottle, entry = _lock_entry(cellar, entry_id)
+        if _changes_note(entry, {"rating": rating, "note": note}):
+            entry.author_id = cellar.author_id
         entry.on, entry.rating, entry.note = on, rating, note
-        entry.save(update_fields=["on", "rating", "note"])
-        _save(_lock(cellar, entry.bottle_id), now)  # so that undoing an import keeps it
+        entry.save(update_fields=["on", "rating", "note", "author"])
+        _save(bottle, now)  # so that undoing an import keeps it
 
 
 def receive_bottles(*, cellar: Cellar, bottle_id: int, now: datetime) -> int:
@@ -117,8 +132,7 @@ def receive_bottles(*, cellar: Cellar, bottle_id: int, now: datetime) -> int:
 def undo_consumption(*, cellar: Cellar, consumption_id: int, now: datetime) -> Bottle:
     """Deletes a diary entry and puts its bottles back. Raises Consumption.DoesNotExist."""
     with transaction.atomic():
-        consumption = Consumption.objects.select_for_update().get(pk=consumption_id, bottle__cellar=cellar)
-        bottle = _lock(cellar, consumption.bottle_id)
+        bottle, consumption = _lock_entry(cellar, consumption_id)
         _save(bottle, now, quantity=bottle.quantity + consumption.quantity)
         consumption.delete()
     return bottle
@@ -171,6 +185,19 @@ def _lock(cellar: Cellar, bottle_id: int) -> Bottle:
     return Bottle.objects.select_for_update(of=("self",)).get(pk=bottle_id, cellar=cellar)
 
 
+def _lock_entry(cellar: Cellar, entry_id: int) -> tuple[Bottle, Consumption]:
+    """Locks the bottles before their entry, as deleting them does. Raises Consumption.DoesNotExist."""
+    entries = Consumption.objects.filter(pk=entry_id, bottle__cellar=cellar)
+    bottle = _lock(cellar, entries.get().bottle_id)
+    return bottle, entries.select_for_update(of=("self",)).get()
+
+
+def _changes_note(row: Bottle | Consumption, fields: Mapping[str, Any]) -> bool:
+    """Browsers send line breaks in their own way, which is no change."""
+    note, rating = fields.get("note", row.note), fields.get("rating", row.rating)
+    return bool(note.split() != row.note.split() or rating != row.rating)
+
+
 def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
     """Changes fields, and remembers their first values, so that importing the same file again leaves them alone."""
     if bottle.changed_at is None:
@@ -185,6 +212,8 @@ def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
 
 
 def _check_quantity(bottle: Bottle, quantity: int) -> None:
+    if not bottle.quantity:
+        raise CellarRefusedError(labels.NO_BOTTLES_LEFT)
     if not 1 <= quantity <= bottle.quantity:
         raise CellarRefusedError(labels.NOT_ENOUGH_BOTTLES.format(bottles=bottle_count(bottle.quantity)))
 

@@ -39,6 +39,7 @@ from winecellar.cellars import selectors
 from winecellar.cellars.bottle_list import HeldBottles, Worth, list_ready_bottles, sum_worth
 from winecellar.cellars.labels import format_drink_window
 from winecellar.cellars.models import Bottle, Cellar, Valuation
+from winecellar.cellars.selectors.cellars import cellar_id_of
 
 LIST_LENGTH = 5  # of each list; the others are on pages of their own
 DROPS_SHOWN = 8
@@ -119,7 +120,7 @@ def _start_of_long_absence(last_visit_at: datetime | None, now: datetime) -> dat
 def _list_my_wine_ids(user_id: int) -> list[str]:
     """Returns the wines in the user's alerts and cellar: 2 queries, and 2 more with alerts for any vintage."""
     alerts = Alert.live.filter(user_id=user_id).order_by()
-    in_cellar = Bottle.objects.filter(cellar__owner_id=user_id, quantity__gt=0, wine__isnull=False).order_by()
+    in_cellar = Bottle.objects.filter(cellar=cellar_id_of(user_id), quantity__gt=0, wine__isnull=False).order_by()
     rows = alerts.values_list("wine_id").union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]
     wine_ids = [wine_id for (wine_id,) in rows]
     for other_vintages in vintages_of_alerts(alerts.exclude(vintage_name="")).values():

@@ -24,7 +24,7 @@ from winecellar.cellars.files.parsed_rows import BottleDetails, ConsumptionDetai
 from winecellar.cellars.import_plan import STORED_DETAILS
 from winecellar.cellars.labels import format_drink_window
 from winecellar.cellars.models import EXACT_DECIMALS, Bottle, Cellar, Consumption, Import, Valuation, ValuationLines
-from winecellar.cellars.selectors.cellars import rates_on
+from winecellar.cellars.selectors.cellars import cellar_id_of, find_cellar_ids, rates_on
 from winecellar.cellars.selectors.valuations import convert_valuations, make_line
 from winecellar.cellars.valuation_rules import Amount, OfferPrice, Source, ValuationBasis, value_bottle
 from winecellar.cellars.value_changes import ValuationLine
@@ -123,20 +123,21 @@ def _find_offer_prices(wine_ids: Set[str], rates: Mapping[str, Decimal], now: da
     }
 
 
-def drink_reminders(owner_ids: Sequence[int]) -> dict[int, list[str]]:
-    """Returns the wines to drink next, by owner, for those who want to be reminded: 4 queries, or 1 if nobody does."""
-    cellars = list(Cellar.objects.filter(owner__in=owner_ids, drink_reminder=True))
+def drink_reminders(user_ids: Sequence[int]) -> dict[int, list[str]]:
+    """Returns the wines to drink next, by user, for those who want to be reminded: 5 queries, or 1 if nobody does."""
+    cellar_ids = find_cellar_ids(user_ids, only_with_reminder=True)
+    cellars = list(Cellar.objects.filter(pk__in=cellar_ids.values()))
     if not cellars:
         return {}
     now = timezone.now()
     bottles = _list_bottles(cellars, now, {"quantity__gt": 0})
     return {
-        cellar.owner_id: [
+        user_id: [
             f"{with_producer(bottle.name, bottle.producer)} {bottle.vintage_label}".strip()
             + f": {format_drink_window(bottle, now.year)}"
-            for bottle in list_ready_bottles(bottles[cellar.pk], now.year)[:MAX_REMINDERS]
+            for bottle in list_ready_bottles(bottles[cellar_id], now.year)[:MAX_REMINDERS]
         ]
-        for cellar in cellars
+        for user_id, cellar_id in cellar_ids.items()
     }
 
 
@@ -147,12 +148,12 @@ def list_orders(cellar: Cellar) -> list[Bottle]:
 
 def find_bottle(cellar: Cellar, bottle_id: int) -> Bottle:
     """Raises Bottle.DoesNotExist, also for other users' bottles. 1 query."""
-    return Bottle.objects.select_related("wine").get(pk=bottle_id, cellar=cellar)
+    return Bottle.objects.select_related("wine", "author").get(pk=bottle_id, cellar=cellar)
 
 
 def bottles_of_wine(*, user_id: int, wine_id: str) -> list[Bottle]:
     """Returns a user's bottles of a wine, the largest lot first: 1 query."""
-    bottles = Bottle.objects.filter(cellar__owner_id=user_id, wine_id=wine_id, quantity__gt=0)
+    bottles = Bottle.objects.filter(cellar=cellar_id_of(user_id), wine_id=wine_id, quantity__gt=0)
     return list(bottles.order_by("-quantity", "pk").only("quantity", "size_ml", "location"))
 
 

@@ -10,6 +10,7 @@ from django.db.models import F, Q
 from pricing.text import fold
 from winecellar.cellars.bottle_list import MAX_SEARCH_WORDS, vintage_label
 from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.selectors.cellars import cellar_id_of
 
 
 class DiaryEntry(NamedTuple):
@@ -32,6 +33,7 @@ class DiaryEntry(NamedTuple):
     how: str | None
     rating: int | None
     note: str | None
+    author: str | None  # in a shared cellar
 
     @property
     def vintage_label(self) -> str:
@@ -44,7 +46,9 @@ class DiaryEntry(NamedTuple):
 
 
 DIARY_BOTTLE = ("name", "producer", "vintage", "non_vintage", "size_ml", "colour", "region", "country", "quantity")
-DIARY_ENTRY = tuple(f"consumptions__{name}" for name in ("id", "on", "quantity", "how", "rating", "note"))
+DIARY_ENTRY = tuple(
+    f"consumptions__{name}" for name in ("id", "on", "quantity", "how", "rating", "note", "author__name")
+)
 
 
 def list_diary(cellar: Cellar, search: str = "") -> list[DiaryEntry]:
@@ -59,30 +63,31 @@ def list_diary(cellar: Cellar, search: str = "") -> list[DiaryEntry]:
 
 
 def _has_words(entry: DiaryEntry, words: list[str]) -> bool:
-    texts = (entry.name, entry.producer, entry.vintage_label, entry.region, entry.country, entry.note or "")
-    text = fold(" ".join(texts))
+    texts = (entry.name, entry.producer, entry.vintage_label, entry.region, entry.country, entry.note, entry.author)
+    text = fold(" ".join(filter(None, texts)))
     return all(word in text for word in words)
 
 
 def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
     """Raises Consumption.DoesNotExist, also for other users' entries. 1 query."""
-    return Consumption.objects.select_related("bottle").get(pk=entry_id, bottle__cellar=cellar)
+    return Consumption.objects.select_related("bottle", "author").get(pk=entry_id, bottle__cellar=cellar)
 
 
 class WineNote(NamedTuple):
-    """A rating out of 100, a text, or both. `on` is the day of a diary entry."""
+    """A rating out of 100, a text, or both. `on` is the day of a diary entry. Only a shared cellar has authors."""
 
     rating: int | None
     text: str
+    author: str | None
     on: date | None = None
 
 
 def find_last_note(*, user_id: int, wine_id: str) -> WineNote | None:
-    """Returns a user's last note on a wine in the diary, or else on one of its bottles: at most 2 queries."""
+    """Returns the last note on a wine in a user's diary, or else on one of its bottles: at most 2 queries."""
     says_something = Q(rating__isnull=False) | ~Q(note="")
-    bottles = Bottle.objects.filter(cellar__owner_id=user_id, wine_id=wine_id)
+    bottles = Bottle.objects.filter(cellar=cellar_id_of(user_id), wine_id=wine_id)
     entries = Consumption.objects.filter(says_something, bottle__in=bottles)
-    if entry := entries.first():
-        return WineNote(entry.rating, entry.note, entry.on)
-    bottle = bottles.filter(says_something).order_by("-pk").first()
-    return WineNote(bottle.rating, bottle.note) if bottle else None
+    if entry := entries.values_list("rating", "note", "author__name", "on").first():
+        return WineNote(*entry)
+    bottle = bottles.filter(says_something).order_by("-pk").values_list("rating", "note", "author__name").first()
+    return WineNote(*bottle) if bottle else None

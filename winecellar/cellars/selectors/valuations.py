@@ -17,7 +17,7 @@ from pricing.money.conversion import Converted
 from pricing.offers.price_steps import PriceStep
 from winecellar.cellars.bottle_list import HeldBottles
 from winecellar.cellars.models import Bottle, Cellar, Night, Valuation, ValuationLines
-from winecellar.cellars.selectors.cellars import rates_on
+from winecellar.cellars.selectors.cellars import find_cellar_ids, rates_on
 from winecellar.cellars.valuation_rules import USD, Source
 from winecellar.cellars.value_changes import BottleChange, ValuationLine, ValueChange, explain_change
 
@@ -80,18 +80,20 @@ def _round(amount: Decimal) -> Decimal:
     return amount.quantize(CENT, ROUND_HALF_UP)
 
 
-def weekly_cellar_values(owner_ids: Collection[int], *, on: date) -> dict[int, WeeklyCellarValue]:
-    """Returns the values by owner on a day, or on the day before if that night was missed: 1 query."""
+def weekly_cellar_values(user_ids: Collection[int], *, on: date) -> dict[int, WeeklyCellarValue]:
+    """Returns the values by user on a day, or on the day before if that night was missed: 2 queries."""
+    cellar_ids = find_cellar_ids(user_ids)
     days = [on - timedelta(days=days_ago) for days_ago in (0, 1, 7, 8)]
     valuations: dict[int, dict[date, Valuation]] = {}
-    for valuation in Valuation.objects.filter(cellar__owner__in=owner_ids, day__in=days).select_related("cellar"):
-        valuations.setdefault(valuation.cellar.owner_id, {})[valuation.day] = valuation
+    for valuation in Valuation.objects.filter(cellar__in=cellar_ids.values(), day__in=days):
+        valuations.setdefault(valuation.cellar_id, {})[valuation.day] = valuation
     values = {}
-    for owner_id, by_day in valuations.items():
+    for user_id, cellar_id in cellar_ids.items():
+        by_day = valuations.get(cellar_id, {})
         now, before = by_day.get(days[0]) or by_day.get(days[1]), by_day.get(days[2]) or by_day.get(days[3])
         if now is not None and now.bottles:
             is_comparable = before is not None and before.currency == now.currency
-            values[owner_id] = WeeklyCellarValue(
+            values[user_id] = WeeklyCellarValue(
                 now.currency, now.value, before.value if before and is_comparable else None
             )
     return values

@@ -12,11 +12,12 @@ from django.urls import reverse
 from django.utils import timezone
 
 from pricing.models import Wine
+from winecellar.accounts.models import User
 from winecellar.cellars.services import get_or_create_cellar
 
 
 def own_cellar(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:
-    """Passes the user's cellar to a view, and answers 404 for objects that do not exist or belong to others.
+    """Passes the user's own or shared cellar to a view, and answers 404 for objects that are not in it.
 
     Visitors sign in first and return to the page, or to the cellar after a POST.
     """
@@ -33,6 +34,11 @@ def own_cellar(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpRespo
             raise Http404("Not found in this user's cellar") from error
 
     return wrapped
+
+
+def signed_in_user(request: HttpRequest) -> User:
+    assert isinstance(request.user, User), "behind own_cellar"
+    return request.user
 
 
 def get_query_text(request: HttpRequest, name: str) -> str:

@@ -18,7 +18,7 @@ from winecellar.cellars.files.words import Use
 from winecellar.cellars.import_forms import CellarSheetForm, FileForm, OptionsForm
 from winecellar.cellars.import_plan import OWN_COLUMNS, ImportOptions, cellar_limits, file_of
 from winecellar.cellars.models import Cellar, Import
-from winecellar.cellars.views.helpers import own_cellar
+from winecellar.cellars.views.helpers import own_cellar, signed_in_user
 from winecellar.templatetags.cellar import bottle_count
 
 SHOWN_IMPORTS = 20
@@ -148,7 +148,7 @@ def import_apply(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
             accepted=accepted,
             chosen_wines=set(request.POST.getlist("wine")),
             differences=request.POST.getlist("difference"),
-            with_alerts="alerts" in request.POST,
+            alerts_for=signed_in_user(request) if "alerts" in request.POST else None,
         )
     except UnreadableCellarFileError as error:
         messages.info(request, str(error))

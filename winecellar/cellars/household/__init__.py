@@ -1,0 +1,5 @@
+"""Lets a household share a cellar.
+
+A member keeps their own cellar, which nobody sees while they use the shared one. It has their choice for the weekly
+email, and they return to it when they leave.
+"""

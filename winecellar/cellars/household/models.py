@@ -1,0 +1,64 @@
+"""Stores who shares a cellar, the names that they chose, and open invitations.
+
+Where a key has no constraint here, the migration adds it with ON DELETE CASCADE, since 0.2.0 erases accounts without
+knowing these tables.
+"""
+
+from django.conf import settings
+from django.db import models
+
+MAX_NAME_LENGTH = 40
+
+
+class Membership(models.Model):
+    """A user who uses another cellar instead of their own. Its owner has no such row."""
+
+    user = models.OneToOneField(
+        settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False
+    )
+    # With an ordinary constraint, so that 0.2.0 cannot erase the owner together with the members' bottles.
+    cellar = models.ForeignKey("cellars.Cellar", on_delete=models.CASCADE, related_name="memberships")
+    joined_at = models.DateTimeField()
+
+    class Meta:
+        ordering = ("id",)
+
+    def __str__(self) -> str:
+        return f"{self.user_id} in cellar {self.cellar_id}"
+
+
+class Author(models.Model):
+    """The name under which a user appears in a shared cellar. It stays on their notes when they leave."""
+
+    user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False)
+    cellar = models.ForeignKey(
+        "cellars.Cellar", on_delete=models.CASCADE, related_name="authors", db_constraint=False, db_index=False
+    )
+    name = models.CharField(max_length=MAX_NAME_LENGTH)
+
+    class Meta:
+        constraints = (models.UniqueConstraint(name="cellars_author_identity", fields=["cellar", "user"]),)
+
+    def __str__(self) -> str:
+        return self.name
+
+
+class Invitation(models.Model):
+    """A link with which one person can join a cellar. Deleted when it is used or revoked."""
+
+    created_by = models.ForeignKey(
+        settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False
+    )
+    cellar = models.ForeignKey(
+        "cellars.Cellar", on_delete=models.CASCADE, related_name="invitations", db_constraint=False
+    )
+    token_sha256 = models.CharField(max_length=64)
+    created_at = models.DateTimeField()
+    expires_at = models.DateTimeField()
+
+    class Meta:
+        ordering = ("id",)
+        constraints = (models.UniqueConstraint(name="cellars_invitation_token", fields=["token_sha256"]),)
+
+    def __str__(self) -> str:
+        return f"invitation to cellar {self.cellar_id}"
