@@ -7,6 +7,7 @@ from decimal import Decimal
 
 from django.conf import settings
 from django.contrib.postgres.fields import ArrayField
+from django.contrib.postgres.indexes import GinIndex
 from django.core.serializers.json import DjangoJSONEncoder
 from django.db import models
 from django.db.models import F, Q
@@ -114,6 +115,27 @@ class Bottle(models.Model):
         Wine, on_delete=models.PROTECT, null=True, blank=True, related_name="bottles", db_index=False
     )
     linked_by = models.CharField(max_length=10, blank=True, choices=[(by.value, by.value) for by in MatchedBy])
+    wants_wine = models.BooleanField(
+        null=True, help_text="False if the owner has chosen no wine. Null if that was not recorded."
+    )
+    guess = models.ForeignKey(
+        Wine,
+        on_delete=models.SET_NULL,
+        null=True,
+        blank=True,
+        related_name="+",
+        db_constraint=False,
+        db_index=False,
+        help_text="The wine that we ask the owner about.",
+    )
+    declined_wines = ArrayField(models.TextField(), db_default=[], help_text="The IDs of guesses that were wrong.")
+    family_id = models.UUIDField(
+        null=True, help_text="For bottles without a wine: the `family_id` of their other vintages, if we know some."
+    )
+    match_keys = ArrayField(
+        models.BigIntegerField(), db_default=[], help_text="The matcher's keys of the wines that it still looks for."
+    )
+    matched_version = models.IntegerField(db_default=0, help_text="Of the matcher that has seen it. 0: it is due.")
     name = models.CharField(max_length=200)
     producer = models.CharField(max_length=200, blank=True)
     vintage = models.PositiveSmallIntegerField(null=True, blank=True)
@@ -165,6 +187,10 @@ class Bottle(models.Model):
         indexes = (
             models.Index(name="cellars_bottle_of_wine", fields=["wine"], condition=Q(wine__isnull=False)),
             models.Index(name="cellars_bottle_of_author", fields=["author"], condition=Q(author__isnull=False)),
+            # For the bottles that a new wine may be. With `fastupdate`, each of its keys would scan a pending list.
+            GinIndex(name="cellars_bottle_by_key", fields=["match_keys"], fastupdate=False),
+            # For the job `match-bottles`.
+            models.Index(name="cellars_bottle_by_matcher", fields=["matched_version"]),
         )
         constraints = (
             models.CheckConstraint(
