@@ -27,6 +27,7 @@ WHERE type.id = entry.content_type_id AND type.app_label = 'pricing' AND type.mo
 class Migration(migrations.Migration):
     dependencies = [
         ("pricing", "0049_foreign_keys"),
+        ("jobs", "0021_second_release"),
         ("admin", "0003_logentry_add_action_flag_choices"),
         ("contenttypes", "0002_remove_content_type_name"),
     ]
