@@ -19,8 +19,9 @@ from jobs.queue.flush import empty_queue as reset
 from jobs.scheduler import cron, store
 from jobs.scheduler.job import Run, load_schedule
 from jobs.scheduler.rules import SlotOutcome
+from jobs.scheduler.runner import call_handler
 from jobs.subscriptions import load_routes
-from jobs.worker.handler_calls import HANDLER_ERRORS, call, handler_failed
+from jobs.worker.handler_calls import HANDLER_ERRORS, handler_failed
 from jobs.worker.worker import drain
 
 __all__ = ["published", "reset", "run_job", "run_pending"]
@@ -69,20 +70,20 @@ def published(*types: str) -> list[Message]:
 
 
 def run_job(name: str, *, scheduled_for: datetime | None = None) -> None:
-    """Runs a scheduled job once, by default for its latest slot, and raises its error."""
+    """Runs a scheduled job once, by default for its latest slot, and raises its error. A task is only enqueued."""
     jobs = load_schedule()
     if name not in jobs:
         raise LookupError(f"There is no job {name}. Jobs: {', '.join(jobs)}.")
     job = jobs[name]
     store.insert_missing_jobs([job])
-    slot = scheduled_for or cron.latest_slot(job.cron, database.now())
+    slot = scheduled_for or cron.latest_slot(job.cron, database.now(), job.zone_name)
     claimed = store.claim_requested_run(job, slot, owner=process_name(), by="test")
     if claimed is None:
         raise RuntimeError(f"{name} is already running.")
     outcome = SlotOutcome.FAILED
     try:
         with _as_if_committed():
-            call(job.handler, *job.arguments(Run(job, claimed)))
+            call_handler(job, Run(job, claimed))
         outcome = SlotOutcome.RAN
     finally:
         store.finish(claimed, outcome)

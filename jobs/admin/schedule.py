@@ -25,8 +25,8 @@ DONE = "none: the job is done"
 
 @admin.register(ScheduledJob)
 class ScheduledJobAdmin(QueueAdmin):
-    list_display = ("name", "cron", "next_slot", "last_run", "took", "paused_at")
-    fields = ("name", "cron", "policy", "next_slots", "durations", "first_seen_at", "noted_until", "paused_at")
+    list_display = ("name", "cron", "zone", "next_slot", "last_run", "took", "paused_at")
+    fields = ("name", "cron", "zone", "policy", "next_slots", "durations", "first_seen_at", "noted_until", "paused_at")
     readonly_fields = fields
     actions = ("pause", "resume", "run_now")
 
@@ -40,13 +40,14 @@ class ScheduledJobAdmin(QueueAdmin):
     def next_slot(self, job: ScheduledJob) -> str:
         if job.retired_at:
             return DONE
-        return utc(cron.next_slot(job.cron, database.now()))
+        return utc(cron.next_slot(job.cron, database.now(), job.zone))
 
     @admin.display(description="next runs")
     def next_slots(self, job: ScheduledJob) -> str:
         if job.retired_at:
             return DONE
-        return ", ".join(utc(slot) for slot in islice(cron.slots_after(job.cron, database.now()), MAX_SLOTS))
+        slots = cron.slots_after(job.cron, database.now(), job.zone)
+        return ", ".join(utc(slot) for slot in islice(slots, MAX_SLOTS))
 
     @admin.display(description="last run")
     def last_run(self, job: ScheduledJob) -> str:
@@ -63,9 +64,15 @@ class ScheduledJobAdmin(QueueAdmin):
         declared = load_schedule().get(job.name)
         if declared is None:
             return "This job does not exist in the running version of the code."
+        if declared.task:
+            limits = f"A run lasts until its task has finished, and counts as stuck after {span(declared.time_limit)}."
+        else:
+            limits = (
+                f"Attempts: {declared.attempts}, each up to {span(declared.time_limit)}. "
+                f"Lock expires after {span(declared.lock_ttl)}."
+            )
         return (
-            f"Overlapping runs: {declared.overlap}. Missed runs: {declared.catch_up}. Attempts: {declared.attempts}, "
-            f"each up to {span(declared.time_limit)}. Lock expires after {span(declared.lock_ttl)}. "
+            f"Overlapping runs: {declared.overlap}. Missed runs: {declared.catch_up}. {limits} "
             f"Alarm if no run completes for {span(declared.heartbeat)}."
         )
 

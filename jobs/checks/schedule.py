@@ -10,12 +10,13 @@ from django.core.checks import CheckMessage, Error, Tags, Warning, register
 from django.db import DEFAULT_DB_ALIAS, connection
 
 from jobs.conf import settings
-from jobs.models import ScheduledJob
-from jobs.scheduler import cron
-from jobs.scheduler.job import Job, Zone, declared_jobs
+from jobs.lib.database import fetch_tuples
+from jobs.scheduler import clock_changes, cron
+from jobs.scheduler.job import Job, declared_jobs
 from jobs.worker.handler_calls import only_returns_its_work
 
 _SLUG = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*")
+LONGEST_NAME = 60
 
 
 @register()
@@ -53,12 +54,27 @@ def _check_job(job: Job) -> Iterable[CheckMessage]:
             hint="Use a plain function. asgiref.sync.async_to_sync makes one of an async function.",
             id="jobs.E023",
         )
-    if job.zone is not Zone.UTC:
+    if not clock_changes.is_zone(job.zone_name):
         yield Error(
-            f"The schedule of {job.name!r} is not UTC.",
-            hint="Write the hour in UTC. In other zones, the job would run twice or not at all on one night a year.",
+            f"{job.name!r}: there is no time zone {job.zone_name!r}.",
+            hint='Name one as in zone="Europe/Berlin", or leave it out for UTC.',
             id="jobs.E010",
         )
+    if len(job.name) > LONGEST_NAME:
+        yield Error(
+            f"The name {job.name!r} has more than {LONGEST_NAME} characters.",
+            hint="Choose a shorter one. @periodic takes it as name=.",
+            id="jobs.E014",
+        )
+    if job.task:
+        try:
+            job.task.check_arguments()
+        except TypeError as error:
+            yield Error(
+                f"The task of {job.name!r} cannot be called: {error}.",
+                hint="Give its arguments to @periodic as args= or kwargs=, or to a Job as partial(task.enqueue, …).",
+                id="jobs.E031",
+            )
     try:
         cron.validate(job.cron)
     except cron.BadCronError as error:
@@ -70,7 +86,7 @@ def _check_job(job: Job) -> Iterable[CheckMessage]:
             hint="The lock is renewed while the job runs. lock_ttl is how long it takes to notice a crashed run.",
             id="jobs.E012",
         )
-    gap = cron.longest_gap(job.cron)
+    gap = cron.longest_gap(job.cron, job.zone_name)
     if job.heartbeat <= gap:
         yield Error(
             f"{job.name!r}: heartbeat must be longer than {gap}, the longest time between two runs.",
@@ -89,11 +105,17 @@ def check_schedule_is_migrated(databases: Sequence[str] | None, **_: Any) -> Ite
     """Finds schedules that changed without `migrate`. Runs only with `check --database default`."""
     if DEFAULT_DB_ALIAS not in (databases or ()) or "jobs_job" not in connection.introspection.table_names():
         return
-    declared = {job.name: job.cron for job in declared_jobs()}
-    for name, expression in ScheduledJob.objects.filter(retired_at=None).values_list("name", "cron"):
+    declared = {job.name: _describe(job.cron, job.zone_name) for job in declared_jobs()}
+    # `migrate` checks before it has added the column `zone`.
+    for (row,) in fetch_tuples("SELECT row_to_json(j) FROM jobs_job j WHERE retired_at IS NULL ORDER BY name"):
+        name, expression = row["name"], _describe(row["cron"], row.get("zone", "UTC"))
         if declared.get(name) != expression:
             yield Warning(
                 f"The schedule of {name!r} is {expression!r} in the database, but {declared.get(name)!r} in the code.",
                 hint="Run manage.py migrate.",
                 id="jobs.W002",
             )
+
+
+def _describe(expression: str, zone: str) -> str:
+    return expression if zone == "UTC" else f"{expression} {zone}"

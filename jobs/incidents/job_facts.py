@@ -16,7 +16,7 @@ RUNS_FOR_USUAL_DURATION = 20
 RECENT_SLOTS = 50  # the last run is searched among these, as only successes have an index by their end
 
 READ_JOBS = f"""
-SELECT j.name, j.cron, j.first_seen_at, j.paused_at, j.noted_until, l.expires_at,
+SELECT j.name, j.cron, j.zone, j.first_seen_at, j.paused_at, j.noted_until, l.expires_at, running.task_id,
        running.scheduled_for AS running_slot, running.started_at AS running_since,
        last.scheduled_for, last.started_at, last.ended_at, last.outcome, last.origin, last.reason,
        (SELECT max(ended_at) FROM jobs_run
@@ -50,7 +50,7 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
     for job in jobs:
         if (row := rows.get(job.name)) is None:
             continue
-        expected = cron.latest_slot(row.cron, now - 2 * settings.SCHEDULE_LATE_AFTER)
+        expected = cron.latest_slot(row.cron, now - 2 * settings.SCHEDULE_LATE_AFTER, row.zone)
         last = RunFacts(row.scheduled_for, row.started_at, row.ended_at, row.outcome, row.origin, row.reason)
         yield JobFacts(
             name=job.name,
@@ -60,11 +60,12 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
             paused_at=row.paused_at,
             ran_at=row.ran_at,
             running=RunFacts(row.running_slot, row.running_since) if row.running_slot else None,
-            lock_expires_at=row.expires_at if row.running_slot else None,
+            lock_expires_at=row.expires_at if row.running_slot and not row.task_id else None,
             last=last if row.outcome else None,
             usual=row.usual,
             samples=row.samples,
             unnoticed=expected if expected > row.noted_until else None,
+            task_id=row.task_id or "",
             excused_until=_excused_until(job, row.ran_at or row.first_seen_at, *outage) if outage else None,
         )
 
@@ -73,4 +74,4 @@ def _excused_until(job: Job, ran_at: datetime, off_since: datetime, back_at: dat
     """Returns when a job that was in time until an outage has had its first chance to complete after it."""
     if not off_since - job.heartbeat <= ran_at < back_at:
         return None
-    return (back_at if job.catch_up.most else cron.next_slot(job.cron, back_at)) + job.time_limit
+    return (back_at if job.catch_up.most else cron.next_slot(job.cron, back_at, job.zone_name)) + job.time_limit

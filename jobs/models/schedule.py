@@ -16,10 +16,11 @@ from jobs.scheduler import rules
 
 
 class ScheduledJob(models.Model):
-    """A declared Job. Each migrate updates `cron` from the code."""
+    """A declared Job. Each migrate updates `cron` and `zone` from the code."""
 
     name = models.SlugField(primary_key=True, max_length=60)
-    cron = models.CharField(max_length=100, help_text="In UTC.")
+    cron = models.CharField(max_length=100)
+    zone = models.TextField("time zone", db_default="UTC")
     first_seen_at = models.DateTimeField(help_text="Earlier times are not caught up.")
     noted_until = models.DateTimeField("planned until", help_text="All times up to this one are planned.")
     paused_at = models.DateTimeField(null=True)
@@ -96,6 +97,7 @@ class JobRun(models.Model):
     done = models.BigIntegerField(null=True)
     total = models.BigIntegerField(null=True)
     counts = models.JSONField(default=dict)
+    task_id = models.TextField("task", blank=True, db_default="", help_text="The task that this run has enqueued.")
     earlier = models.JSONField(default=list, help_text="The earlier attempts: time and result.")
 
     BEGUN: ClassVar = (Outcome.RUNNING, Outcome.RAN, Outcome.FAILED, Outcome.CRASHED)

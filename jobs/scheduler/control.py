@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
-from datetime import UTC, date, datetime, time
+from datetime import date, datetime, time
+from zoneinfo import ZoneInfo
 
 import structlog
 
 from jobs.lib.time_format import read_time
-from jobs.scheduler import cron, store
+from jobs.scheduler import cron, store, task_runs
 from jobs.scheduler.job import Job, ProgressCallback, Run
 from jobs.scheduler.runner import RunResult, execute_run
 
@@ -36,7 +37,7 @@ def resume(*, job: str) -> bool:
 
 def run_now(*, job: Job, by: str, now: datetime) -> datetime | None:
     """Requests a run of the latest slot, even if it has run. Returns the slot, or None if it waits or runs already."""
-    slot = cron.latest_slot(job.cron, now)
+    slot = cron.latest_slot(job.cron, now, job.zone_name)
     requested = store.request_runs(job.name, [slot], by=by)
     log.info("job.run_requested", job=job.name, slot=slot.isoformat(), by=by)
     return slot if requested else None
@@ -45,13 +46,13 @@ def run_now(*, job: Job, by: str, now: datetime) -> datetime | None:
 def parse_slots(job: Job, only: str | None, first: str | None, last: str | None, *, now: datetime) -> list[datetime]:
     """Returns the slots of one day or time, or those from `first` to `last`, or the latest slot if nothing is given.
 
-    Raises ValueError with a message for the user.
+    Days are those of the job's time zone. Raises ValueError with a message for the user.
     """
     if (only and (first or last)) or bool(first) != bool(last):
         raise ValueError("Give --for alone, or --from and --to together.")
     if only or first:
         return _slots_in_range(job, _parse_time(only or first or ""), _parse_time(only or last or ""), now=now)
-    return [cron.latest_slot(job.cron, now)]
+    return [cron.latest_slot(job.cron, now, job.zone_name)]
 
 
 def _parse_time(text: str) -> date | datetime:
@@ -64,13 +65,14 @@ def _parse_time(text: str) -> date | datetime:
 
 
 def _slots_in_range(job: Job, first: date | datetime, last: date | datetime, *, now: datetime) -> list[datetime]:
-    begin = first if isinstance(first, datetime) else datetime.combine(first, time.min, UTC)
-    end = last if isinstance(last, datetime) else datetime.combine(last, time.max, UTC)
+    zone = ZoneInfo(job.zone_name)
+    begin = first if isinstance(first, datetime) else datetime.combine(first, time.min, zone)
+    end = last if isinstance(last, datetime) else datetime.combine(last, time.max.replace(fold=1), zone)
     if end < begin:
         raise ValueError(f"{last} is before {first}.")
-    slots = list(cron.slots_between(job.cron, begin, end))
+    slots = list(cron.slots_between(job.cron, begin, end, job.zone_name))
     if not slots:
-        following = cron.next_slot(job.cron, begin)
+        following = cron.next_slot(job.cron, begin, job.zone_name)
         raise ValueError(
             f"{job.name} ({job.cron}) has no run at that time. The next one is {following:%Y-%m-%dT%H:%MZ}."
         )
@@ -91,9 +93,11 @@ def run_manually(
     """Runs these slots in this process, one after the other, until one is stopped. Yields each result.
 
     Uses the same lock, fencing and rows as the scheduler, but makes only one attempt. Raises JobRunningError.
+    A task keeps the lock until a worker has run it, so the slots after it are left to the scheduler.
     """
     store.insert_missing_jobs([job])
-    for slot in slots:
+    task_runs.follow_tasks([job])
+    for number, slot in enumerate(slots, 1):
         claimed = store.claim_requested_run(job, slot, owner=owner, by=by)
         if claimed is None:
             raise JobRunningError(_describe_current_run(job))
@@ -102,6 +106,10 @@ def run_manually(
             result = execute_run(job, run, last=True)
         yield slot, result
         if run.stopping:
+            return
+        if result is RunResult.ENQUEUED:
+            store.request_runs(job.name, slots[number:], by=by)
+            yield from ((later, RunResult.REQUESTED) for later in slots[number:])
             return
 
 

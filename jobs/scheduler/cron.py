@@ -1,7 +1,10 @@
-"""Validates cron expressions and computes their slots in UTC, with croniter. Pure; imports no Django.
+"""Validates cron expressions and computes their slots, with croniter. Pure; imports no Django.
 
 Only a plain subset is accepted. What else croniter takes can surprise: seconds and years, @aliases, `l`, `w`, `#`,
 hashes, random values, day of month OR day of week, and ranges that wrap around.
+
+An expression names times on the clocks of a zone, and slots are in UTC. croniter never sees the zone: the rules for a
+change of the clocks are in clock_changes.py.
 """
 
 from __future__ import annotations
@@ -14,9 +17,13 @@ from itertools import pairwise
 
 from croniter import CroniterError, croniter
 
+from jobs.scheduler import clock_changes
+
 FIELDS = (("minute", 0, 59), ("hour", 0, 23), ("day of month", 1, 31), ("month", 1, 12), ("day of week", 0, 6))
 _ITEM = re.compile(r"(?:(\*)|(\d{1,2})(?:-(\d{1,2}))?)(?:/(\d{1,2}))?", re.ASCII)
 _SHORTEST_MONTH = 28
+_INSTANT = timedelta(microseconds=1)
+_CLOCK_CHANGE = timedelta(hours=1)
 _FIELDS_WITH_STEPS = {"minute", "hour"}  # elsewhere the last step before the field starts again would be shorter
 
 
@@ -28,7 +35,7 @@ def validate(expression: str) -> None:
     """Raises BadCronError unless the expression is in the accepted subset."""
     fields = expression.split(" ")
     if len(fields) != len(FIELDS):
-        raise BadCronError(f"{expression!r}: write five fields in UTC, separated by single spaces, not {len(fields)}")
+        raise BadCronError(f"{expression!r}: write five fields, separated by single spaces, not {len(fields)}")
     values = _expanded(fields)
     _minute, _hour, day, month, weekday = fields
     if day != "*" and weekday != "*":
@@ -67,20 +74,29 @@ def _values(text: str, name: str, low: int, high: int) -> list[int]:
     return values
 
 
-def slots_after(expression: str, after: datetime) -> Iterator[datetime]:
+def slots_after(expression: str, after: datetime, zone: str = "UTC") -> Iterator[datetime]:
     """Yields the slots later than `after`, without end."""
-    times = croniter(expression, after.astimezone(UTC), ret_type=datetime)
+    clock_times = croniter(expression, clock_changes.passed_clock_time(after, zone), ret_type=datetime)
+    gap = _longest_between_times(expression, days_apart=timedelta(days=1))
+    pending: set[datetime] = set()  # around a change, slots are not in the order of their clock times
     while True:
-        yield times.get_next()
+        clock_time = clock_times.get_next()
+        earliest = clock_changes.earliest_moment(clock_time, zone)
+        certain = {slot for slot in pending if slot < earliest}
+        yield from sorted(slot for slot in certain if slot > after)
+        pending = (pending - certain) | clock_changes.moments_of(clock_time, zone, longest_gap=gap)
 
 
-def next_slot(expression: str, after: datetime) -> datetime:
-    return _next_slot(expression, _minute_of(after))
+def next_slot(expression: str, after: datetime, zone: str = "UTC") -> datetime:
+    return _next_slot(expression, _minute_of(after), zone)
 
 
-def latest_slot(expression: str, until: datetime, *, back: int = 0) -> datetime:
+def latest_slot(expression: str, until: datetime, zone: str = "UTC", *, back: int = 0) -> datetime:
     """Returns the last slot not later than `until`, or the one `back` slots before it."""
-    return _latest_slot(expression, _minute_of(until), back)
+    slot = _latest_slot(expression, _minute_of(until), zone)
+    for _ in range(back):
+        slot = _latest_slot(expression, _minute_of(slot - _INSTANT), zone)
+    return slot
 
 
 def _minute_of(time: datetime) -> datetime:
@@ -89,33 +105,37 @@ def _minute_of(time: datetime) -> datetime:
 
 
 @lru_cache(maxsize=1_000)
-def _next_slot(expression: str, minute: datetime) -> datetime:
-    return next(slots_after(expression, minute))
+def _next_slot(expression: str, minute: datetime, zone: str) -> datetime:
+    return next(slots_after(expression, minute, zone))
 
 
 @lru_cache(maxsize=1_000)
-def _latest_slot(expression: str, minute: datetime, back: int) -> datetime:
-    times = croniter(expression, minute + timedelta(microseconds=1), ret_type=datetime)
-    slot: datetime = times.get_prev()
-    for _ in range(back):
-        slot = times.get_prev()
-    return slot
+def _latest_slot(expression: str, minute: datetime, zone: str) -> datetime:
+    passed = clock_changes.passed_clock_time(minute, zone)
+    clock_time = croniter(expression, passed + _INSTANT, ret_type=datetime).get_prev()
+    return max(slots_between(expression, clock_changes.earliest_moment(clock_time, zone), minute, zone))
 
 
-def slots_between(expression: str, first: datetime, last: datetime) -> Iterator[datetime]:
+def slots_between(expression: str, first: datetime, last: datetime, zone: str = "UTC") -> Iterator[datetime]:
     """Yields the slots from `first` to `last`, both included."""
-    for slot in slots_after(expression, first - timedelta(microseconds=1)):
+    for slot in slots_after(expression, first - _INSTANT, zone):
         if slot > last:
             return
         yield slot
 
 
-def longest_gap(expression: str) -> timedelta:
+def longest_gap(expression: str, zone: str = "UTC") -> timedelta:
     """Returns the longest time between two successive slots. It is fast, since every command checks it at its start."""
-    minutes, hours, *days = (tuple(sorted(values)) for values in _expanded(expression.split(" ")))
-    times = [timedelta(hours=hour, minutes=minute) for hour in hours for minute in minutes]
-    within_a_day = max((later - earlier for earlier, later in pairwise(times)), default=timedelta(0))
-    return max(within_a_day, _longest_between_days(*days) - times[-1] + times[0])
+    _minutes, _hours, *days = (tuple(sorted(values)) for values in _expanded(expression.split(" ")))
+    gap = _longest_between_times(expression, days_apart=_longest_between_days(*days))
+    return gap + _CLOCK_CHANGE if zone != "UTC" and gap > _CLOCK_CHANGE else gap
+
+
+@cache
+def _longest_between_times(expression: str, *, days_apart: timedelta) -> timedelta:
+    minutes, hours, *_days = _expanded(expression.split(" "))
+    times = sorted(timedelta(hours=hour, minutes=minute) for hour in hours for minute in minutes)
+    return max(later - earlier for earlier, later in pairwise([*times, times[0] + days_apart]))
 
 
 @cache

@@ -1,6 +1,6 @@
 """Defines a scheduled job, and the `Run` that its handler gets.
 
-Jobs are declared in the module that settings.SCHEDULE names, and copied to jobs_job.
+Jobs are declared in the module that settings.SCHEDULE names, or by `@periodic`, and copied to jobs_job.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from datetime import datetime, timedelta
 from enum import Enum
 from functools import cache
 from typing import Any
+from zoneinfo import ZoneInfo
 
 from django.db import transaction
 
@@ -22,13 +23,15 @@ from jobs.hooks import load_declaration
 from jobs.scheduler import store
 from jobs.scheduler.cron import BadCronError, longest_gap, validate
 from jobs.scheduler.rules import CatchUp, Overlap
+from jobs.scheduler.scheduled_task import AnyTask, ScheduledTask, find_task
+from jobs.tasks.periodic_tasks import find_periodic_tasks
 
 __all__ = ["CatchUp", "Job", "Overlap", "Run", "Zone", "declared_jobs", "load_schedule"]
 _FROM_SCHEDULE = timedelta.max
 
 
 class Zone(Enum):
-    """Schedules are in UTC. A system check rejects LOCAL and explains why."""
+    """Other zones go by their names. A system check rejects LOCAL, since hosts could disagree about it."""
 
     UTC = "UTC"
     LOCAL = "local"
@@ -38,9 +41,11 @@ class Zone(Enum):
 class Job:
     """One scheduled job.
 
-    `cron`: five fields in UTC, in the subset that jobs/scheduler/cron.py accepts.
+    `cron`: five fields, in the subset that jobs/scheduler/cron.py accepts.
+    `zone`: the time zone of `cron`, such as "Europe/Berlin".
     `handler`: called with the `Run` if it takes an argument, and can then commit in chunks inside `run.fenced()`. It
-    may be called again for a slot that failed, crashed or was requested by a person, so it must be idempotent.
+    may be called again for a slot that failed, crashed or was requested by a person, so it must be idempotent. If it
+    is a task, each run enqueues it and lasts until it has finished: see task_runs.py.
     `lock_ttl`: how long after its last renewal a run counts as crashed. The lock is renewed three times as often.
     `overlap`: what happens to a slot that comes while the job still runs.
     `catch_up`: which slots run later that were missed because no scheduler ran.
@@ -55,24 +60,34 @@ class Job:
 
     name: str
     cron: str
-    handler: Callable[[Run], object] | Callable[[], object]
+    handler: Callable[[Run], object] | Callable[[], object] | AnyTask
     lock_ttl: timedelta = timedelta(minutes=1)
     overlap: Overlap = Overlap.SKIP
     catch_up: CatchUp = field(default_factory=CatchUp.latest)
     heartbeat: timedelta = _FROM_SCHEDULE
     time_limit: timedelta = timedelta(hours=1)
     attempts: int = 3
-    zone: Zone = Zone.UTC
+    zone: Zone | ZoneInfo | str = Zone.UTC
     until_done: bool = False
 
     def __post_init__(self) -> None:
         if self.heartbeat is _FROM_SCHEDULE:
             with suppress(BadCronError):  # a system check reports it
                 validate(self.cron)
-                object.__setattr__(self, "heartbeat", longest_gap(self.cron) + self.time_limit + timedelta(hours=1))
+                gap = longest_gap(self.cron, self.zone_name)
+                object.__setattr__(self, "heartbeat", gap + self.time_limit + timedelta(hours=1))
+
+    @property
+    def zone_name(self) -> str:
+        return self.zone.value if isinstance(self.zone, Zone) else str(self.zone)
+
+    @property
+    def task(self) -> ScheduledTask | None:
+        return find_task(self.handler)
 
     def arguments(self, run: Run) -> tuple[Run, ...]:
         """Returns what the handler is called with."""
+        assert callable(self.handler)
         try:
             inspect.signature(self.handler).bind(run)
         except TypeError:
@@ -83,6 +98,7 @@ class Job:
 def declared_jobs() -> list[Job]:
     """Returns the project's jobs, then the app's. One of the project replaces ours of the same name or handler."""
     jobs: list[Job] = list(load_declaration("SCHEDULE", "SCHEDULE", []))
+    jobs += [Job(period.name, period.cron, handler, **period.options) for period, handler in find_periodic_tasks()]
     return jobs + [
         ours
         for ours in load_declaration("BUILT_IN_SCHEDULE", "SCHEDULE", [])

@@ -1,7 +1,7 @@
 """Runs one attempt at a slot: calls the handler, renews the job's lock meanwhile, and records the result.
 
-Guarantee: every attempt ends as ran, failed or waiting for another attempt. If it has lost its lock, it writes nothing,
-since the process that took the lock has recorded the result.
+Guarantee: every attempt ends as ran, failed or waiting for another attempt, or has enqueued its task. If it has lost
+its lock, it writes nothing, since the process that took the lock has recorded the result.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from jobs.conf import settings
 from jobs.errors import LockLostError, StoppedError, TimeLimitError
 from jobs.lib import database, healthchecks_ping, tracing
 from jobs.lib.database import connection_is_lost
-from jobs.scheduler import cron, rules, store
+from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.lock_renewal import LockRenewal
 from jobs.scheduler.rules import SlotOutcome
@@ -34,6 +34,8 @@ class RunResult(StrEnum):
     RETRY = "retry"
     STOPPED = "stopped"
     LOST = "lost"
+    ENQUEUED = "enqueued"  # the run goes on until its task has finished
+    REQUESTED = "left to the scheduler"
 
 
 def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = False) -> RunResult:
@@ -53,13 +55,13 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
             tracing.scheduled(run.job, slot, run.attempt),
             structlog.contextvars.bound_contextvars(job=run.job),
         ):
-            call(job.handler, *job.arguments(run))
+            waits_for_task = call_handler(job, run)
     except LockLostError as error:
         result, detail = RunResult.LOST, str(error)
     except HANDLER_ERRORS as error:
         result = _record_failure(job, run, error, last=last)
     else:
-        result = RunResult.RAN if store.finish(run.claimed, SlotOutcome.RAN) else RunResult.LOST
+        result = RunResult.ENQUEUED if waits_for_task else _record_success(run)
     if result is RunResult.RAN and job.until_done:
         store.retire_job(job.name)
     seconds = round(time.monotonic() - started, 3)
@@ -67,6 +69,8 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
         case RunResult.RAN:
             log.info("run.finished", **context, seconds=seconds)
             healthchecks_ping.ping(run.job)
+        case RunResult.ENQUEUED:
+            log.info("run.task_enqueued", **context)
         case RunResult.LOST:
             log.warning("run.lock_lost", **context, detail=detail)
         case RunResult.FAILED:
@@ -75,6 +79,19 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
         case _:
             log.info("run.requeued", **context, seconds=seconds, reason=result.value)
     return result
+
+
+def call_handler(job: Job, run: Run) -> bool:
+    """Calls the job's function, or enqueues its task. Returns whether the run has to wait for that task."""
+    if job.task:
+        return task_runs.enqueue_task(job.task, run)
+    assert callable(job.handler)
+    call(job.handler, *job.arguments(run))
+    return False
+
+
+def _record_success(run: Run) -> RunResult:
+    return RunResult.RAN if store.finish(run.claimed, SlotOutcome.RAN) else RunResult.LOST
 
 
 def _record_failure(job: Job, run: Run, error: BaseException, *, last: bool) -> RunResult:
@@ -100,7 +117,7 @@ def _should_retry(job: Job, claimed: store.ClaimedRun) -> bool:
     return rules.should_retry(
         attempt=claimed.attempt,
         attempts=job.attempts,
-        next_slot=cron.next_slot(job.cron, claimed.scheduled_for),
+        next_slot=cron.next_slot(job.cron, claimed.scheduled_for, job.zone_name),
         now=database.now(),
         overlap=job.overlap,
         catch_up=job.catch_up,

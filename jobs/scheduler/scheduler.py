@@ -16,7 +16,7 @@ from django.db import transaction
 
 from jobs.conf import settings
 from jobs.processes import registry
-from jobs.scheduler import cron, rules, store
+from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job
 from jobs.scheduler.rules import PlannedSlot, SlotOutcome
 from jobs.scheduler.run_processes import RunProcesses
@@ -40,6 +40,9 @@ class Scheduler:
         """Adds new jobs, whose slots count from now on. Jobs that were done run again, since the code may be new."""
         store.insert_missing_jobs(self._jobs.values())
         store.revive_jobs(job.name for job in self._jobs.values() if job.until_done)
+        for name, (expression, zone, _) in store.planned_until(self._jobs).items():
+            if (expression, zone) != (self._jobs[name].cron, self._jobs[name].zone_name):
+                log.warning("schedule.not_migrated", job=name, in_force=f"{expression} {zone}")
         log.info("scheduler.started", jobs=sorted(self._jobs))
 
     def step(self, now: datetime) -> float:
@@ -48,6 +51,7 @@ class Scheduler:
         self._processes.check()
         if (wait := self._seconds_until_work(now)) > 0:
             return self._limit_wait(wait)
+        task_runs.follow_tasks(self._jobs.values())
         for expired in recover_expired_runs(self._jobs):
             self._processes.kill(expired.token)
         has_more_slots = self._plan_slots(now)
@@ -66,8 +70,8 @@ class Scheduler:
     def _plan_slots(self, now: datetime) -> bool:
         """Plans the due slots of all jobs. Returns whether there were too many for one round."""
         has_more = False
-        for name, (expression, planned_until) in store.planned_until(self._jobs).items():
-            newest = cron.latest_slot(expression, now)
+        for name, (expression, zone, planned_until) in store.planned_until(self._jobs).items():
+            newest = cron.latest_slot(expression, now, zone)
             if newest > planned_until:
                 planned = plan_due_slots(self._jobs[name], now=now)
                 has_more = has_more or bool(planned and planned[-1].slot < newest)
@@ -76,9 +80,9 @@ class Scheduler:
     def _seconds_until_work(self, now: datetime) -> float:
         """Returns the time until the next slot, waiting run or expiry of a lock. Most steps need nothing else."""
         waits = [math.inf]
-        for expression, planned_until, seconds in store.read_agenda(self._jobs):
+        for expression, zone, planned_until, seconds in store.read_agenda(self._jobs):
             if expression:
-                waits.append((cron.next_slot(expression, min(planned_until, now)) - now).total_seconds())
+                waits.append((cron.next_slot(expression, min(planned_until, now), zone) - now).total_seconds())
             if seconds is not None:
                 waits.append(seconds)
         return min(waits)
@@ -102,16 +106,16 @@ def plan_due_slots(job: Job, *, now: datetime) -> list[PlannedSlot]:
         state = store.lock_for_planning(job.name)
         if state is None:
             return []
-        newest = cron.latest_slot(state.cron, now)
+        newest = cron.latest_slot(state.cron, now, state.zone)
         first = state.planned_until + timedelta(microseconds=1)
-        slots = list(islice(cron.slots_between(state.cron, first, newest), MAX_SLOTS_PER_TRANSACTION))
+        slots = list(islice(cron.slots_between(state.cron, first, newest, state.zone), MAX_SLOTS_PER_TRANSACTION))
         if not slots:
             return []
         is_on_time = now - newest <= settings.SCHEDULE_LATE_AFTER
         caught_up_from = now
         if job.catch_up.most:
             missed = job.catch_up.most if is_on_time else job.catch_up.most - 1
-            caught_up_from = cron.latest_slot(state.cron, newest, back=missed)
+            caught_up_from = cron.latest_slot(state.cron, newest, state.zone, back=missed)
         planned = rules.plan_slots(
             slots,
             newest=newest,

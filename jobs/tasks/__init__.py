@@ -2,6 +2,7 @@
 
 backend         enqueues tasks and finds their results; the setting TASKS names it
 atomicity       lets a task ask to commit with its acknowledgement, and to be ordered
+periodic_tasks  lets a task declare its schedule; discovery finds the modules of tasks
 routes          declares two subscriptions for each queue name
 ordinary_tasks  is the handler of one, whose tasks run in child processes; atomic_tasks is that of the other
 attempts        calls a task and sends its signals, for both; bookkeeping notes attempts in the results
@@ -12,5 +13,6 @@ backport        raises the errors and sends the signals of that backport on Djan
 """
 
 from jobs.tasks.atomicity import atomic
+from jobs.tasks.periodic_tasks import periodic
 
-__all__ = ["atomic"]
+__all__ = ["atomic", "periodic"]

@@ -38,7 +38,7 @@ class JobFacts:
 
     `ran_at`: when a run last completed. `last`: the latest run that has ended. `usual`: the median duration of the
     `samples` runs before `last`. `unnoticed`: a slot long past that no scheduler has planned. `excused_until`: after
-    an outage, the job is not overdue before this time.
+    an outage, the job is not overdue before this time. `task_id`: the task that `running` waits for.
     """
 
     name: str
@@ -54,6 +54,7 @@ class JobFacts:
     samples: int
     unnoticed: datetime | None
     excused_until: datetime | None = None
+    task_id: str = ""
 
 
 def check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator[Condition]:
@@ -91,6 +92,8 @@ def _why_stuck(job: JobFacts, running_for: timedelta, now: datetime, settings: L
     if expired and now - expired > settings.WORKER_GRACE:
         return f"Its lock expired at {utc(expired)}, and no scheduler has cleaned up."
     if running_for > job.time_limit + 3 * settings.WORKER_GRACE:
+        if job.task_id:
+            return f"Its task {job.task_id} has not finished within {span(job.time_limit)}."
         return f"Its time limit is {span(job.time_limit)}."
     return ""
 

@@ -34,7 +34,7 @@ class Command(BaseCommand):
             results = self._run(jobs[name], slots)
         except (ValueError, control.JobRunningError) as error:
             raise CommandError(str(error)) from None
-        if any(result is not RunResult.RAN for result in results):
+        if set(results) - {RunResult.RAN, RunResult.ENQUEUED, RunResult.REQUESTED}:
             raise CommandError("Some runs did not complete. The log and the job's runs in the admin show the reasons.")
 
     def _run(self, job: Job, slots: list[datetime]) -> list[RunResult]:

@@ -21,6 +21,7 @@ from jobs.scheduler.store.declared import insert_missing_jobs, retire_job, reviv
 from jobs.scheduler.store.locks import hold_lock, owns_run, renew_lock, save_progress
 from jobs.scheduler.store.results import finish, lock_expired_runs, purge_runs, requeue
 from jobs.scheduler.store.slots import lock_for_planning, planned_until, save_planned_slots, supersede_waiting
+from jobs.scheduler.store.tasks import runs_with_tasks, save_task, task_of
 
 __all__ = [
     "ClaimedRun",
@@ -42,9 +43,12 @@ __all__ = [
     "retire_job",
     "revive_jobs",
     "running_slot",
+    "runs_with_tasks",
     "save_planned_slots",
     "save_progress",
+    "save_task",
     "set_paused",
     "supersede_waiting",
     "sync_jobs",
+    "task_of",
 ]

@@ -36,16 +36,16 @@ def due_jobs(jobs: Iterable[str]) -> list[str]:
 
 
 READ_AGENDA = """
-SELECT CASE WHEN j.retired_at IS NULL THEN j.cron END, j.noted_until, extract(epoch FROM coalesce(
+SELECT CASE WHEN j.retired_at IS NULL THEN j.cron END, j.zone, j.noted_until, extract(epoch FROM coalesce(
     l.expires_at, (SELECT min(due_at) FROM jobs_run WHERE job = j.name AND outcome = 'waiting')
 ) - clock_timestamp())::float8
 FROM jobs_job j JOIN jobs_lock l ON l.job = j.name WHERE j.name = ANY(%(jobs)s)
 """
 
 
-def read_agenda(jobs: Iterable[str]) -> list[tuple[str | None, datetime, float | None]]:
-    """Returns each job's cron expression (None if it is retired), the time up to which its slots are planned, and the
-    seconds until its lock expires or else until its next waiting run is due."""
+def read_agenda(jobs: Iterable[str]) -> list[tuple[str | None, str, datetime, float | None]]:
+    """Returns each job's cron expression (None if it is retired) and zone, the time up to which its slots are
+    planned, and the seconds until its lock expires or else until its next waiting run is due."""
     return list(run_prepared(READ_AGENDA, {"jobs": list(jobs)}).fetchall())
 
 
@@ -100,7 +100,7 @@ SELECT %(job)s, slot, 'waiting', 'by_hand', %(by)s, '', '{}', '[]', '', '', 0
 FROM unnest(%(slots)s::timestamptz[]) AS slot
 ON CONFLICT (job, scheduled_for) DO UPDATE
 SET outcome = 'waiting', origin = 'by_hand', asked_by = excluded.asked_by, due_at = clock_timestamp(), attempt = 0,
-    reason = '', error_class = '', started_at = NULL, ended_at = NULL, owner = '',
+    reason = '', error_class = '', started_at = NULL, ended_at = NULL, owner = '', task_id = '',
     earlier = CASE WHEN r.started_at IS NULL THEN r.earlier ELSE r.earlier || jsonb_build_object(
         'attempt', r.attempt, 'started_at', r.started_at, 'ended_at', r.ended_at, 'outcome', r.outcome,
         'error_class', r.error_class, 'reason', r.reason) END

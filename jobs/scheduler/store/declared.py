@@ -20,14 +20,16 @@ class DeclaredJob(Protocol):
     @property
     def cron(self) -> str: ...
     @property
+    def zone_name(self) -> str: ...
+    @property
     def lock_ttl(self) -> timedelta: ...
 
 
 INSERT_JOBS = """
-WITH declared AS (SELECT * FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text)),
+WITH declared AS (SELECT * FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text, zone text)),
 inserted AS (
-    INSERT INTO jobs_job (name, cron, first_seen_at, noted_until)
-    SELECT name, cron, clock.now, clock.now FROM declared, (SELECT clock_timestamp() AS now) clock
+    INSERT INTO jobs_job (name, cron, zone, first_seen_at, noted_until)
+    SELECT name, cron, zone, clock.now, clock.now FROM declared, (SELECT clock_timestamp() AS now) clock
     ON CONFLICT DO NOTHING RETURNING name
 )
 INSERT INTO jobs_lock (job, owner) SELECT name, '' FROM inserted ON CONFLICT DO NOTHING
@@ -35,9 +37,9 @@ INSERT INTO jobs_lock (job, owner) SELECT name, '' FROM inserted ON CONFLICT DO 
 # A changed schedule starts now: slots that it would have had in the past were not missed. Planned slots stay.
 SYNC_JOBS = """
 UPDATE jobs_job j
-SET cron = d.cron, noted_until = greatest(j.noted_until, clock_timestamp())
-FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text)
-WHERE j.name = d.name AND j.cron <> d.cron
+SET cron = d.cron, zone = d.zone, noted_until = greatest(j.noted_until, clock_timestamp())
+FROM jsonb_to_recordset(%s::jsonb) AS d (name text, cron text, zone text)
+WHERE j.name = d.name AND (j.cron, j.zone) <> (d.cron, d.zone)
 """
 # A job that returns counts as new: it has missed no slots, and is not overdue.
 REVIVE_JOBS = """
@@ -49,7 +51,7 @@ RETIRE_JOBS = "UPDATE jobs_job SET retired_at = clock_timestamp() WHERE retired_
 
 
 def _declared(jobs: Iterable[DeclaredJob]) -> str:
-    return dumps([{"name": job.name, "cron": job.cron} for job in jobs])
+    return dumps([{"name": job.name, "cron": job.cron, "zone": job.zone_name} for job in jobs])
 
 
 def insert_missing_jobs(jobs: Iterable[DeclaredJob]) -> None:

@@ -21,7 +21,8 @@ UPDATE jobs_run r SET token = NULL, {changes}
 FROM freed WHERE r.id = %(run)s AND r.token = %(token)s
 """
 FINISH = END_RUN.format(
-    changes="outcome = %(outcome)s, ended_at = clock_timestamp(), error_class = %(error_class)s, reason = %(reason)s"
+    changes="outcome = %(outcome)s, error_class = %(error_class)s, reason = %(reason)s,"
+    " ended_at = greatest(started_at, coalesce(%(ended_at)s::timestamptz, clock_timestamp()))"
 )
 REQUEUE = END_RUN.format(
     changes="outcome = 'waiting', started_at = NULL, attempt = attempt - %(uncounted)s,"
@@ -32,9 +33,16 @@ REQUEUE = END_RUN.format(
 )
 
 
-def finish(claimed: ClaimedRun, outcome: SlotOutcome, *, error_class: str = "", reason: str = "") -> bool:
+def finish(
+    claimed: ClaimedRun,
+    outcome: SlotOutcome,
+    *,
+    error_class: str = "",
+    reason: str = "",
+    ended_at: datetime | None = None,
+) -> bool:
     """Saves the final result of the slot and frees the lock. Returns whether it was still ours."""
-    return _end_run(FINISH, claimed, outcome=outcome, error_class=error_class, reason=reason)
+    return _end_run(FINISH, claimed, outcome=outcome, error_class=error_class, reason=reason, ended_at=ended_at)
 
 
 def requeue(
@@ -61,10 +69,13 @@ def _end_run(sql: str, claimed: ClaimedRun, **values: Any) -> bool:
 
 
 def lock_expired_runs(jobs: Iterable[str]) -> list[ClaimedRun]:
-    """Returns runs whose lock has expired and locks them until the transaction ends: `finish` or `requeue` them."""
+    """Returns runs whose lock has expired and locks them until the transaction ends: `finish` or `requeue` them.
+
+    A run that waits for its task has no process that could have crashed.
+    """
     rows = fetch_tuples(
         "SELECT r.id, r.job, r.scheduled_for, r.attempt, l.token FROM jobs_lock l JOIN jobs_run r ON r.id = l.run_id"
-        " WHERE l.job = ANY(%s) AND l.expires_at <= clock_timestamp() FOR UPDATE OF l SKIP LOCKED",
+        " WHERE l.job = ANY(%s) AND l.expires_at <= clock_timestamp() AND r.task_id = '' FOR UPDATE OF l SKIP LOCKED",
         [list(jobs)],
     )
     return [ClaimedRun(*row) for row in rows]

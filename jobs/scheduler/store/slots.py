@@ -11,12 +11,12 @@ from jobs.messages import dumps
 from jobs.scheduler.rules import PlannedSlot
 
 
-def planned_until(jobs: Iterable[str]) -> dict[str, tuple[str, datetime]]:
-    """Returns each job's cron expression and the time up to which its slots are planned."""
+def planned_until(jobs: Iterable[str]) -> dict[str, tuple[str, str, datetime]]:
+    """Returns each job's cron expression and zone, and the time up to which its slots are planned."""
     rows = fetch_tuples(
-        "SELECT name, cron, noted_until FROM jobs_job WHERE name = ANY(%s) AND retired_at IS NULL", [list(jobs)]
+        "SELECT name, cron, zone, noted_until FROM jobs_job WHERE name = ANY(%s) AND retired_at IS NULL", [list(jobs)]
     )
-    return {name: (expression, until) for name, expression, until in rows}
+    return {name: (expression, zone, until) for name, expression, zone, until in rows}
 
 
 @dataclass(frozen=True)
@@ -24,6 +24,7 @@ class SlotPlanning:
     """A job that is locked for planning. `running`: the slot that the job runs now."""
 
     cron: str
+    zone: str
     planned_until: datetime
     is_paused: bool
     running: datetime | None
@@ -32,7 +33,7 @@ class SlotPlanning:
 def lock_for_planning(job: str) -> SlotPlanning | None:
     """Locks the job until the transaction ends. None if another scheduler plans it, or if it is unknown or retired."""
     rows = fetch_tuples(
-        "SELECT cron, noted_until, paused_at IS NOT NULL,"
+        "SELECT cron, zone, noted_until, paused_at IS NOT NULL,"
         " (SELECT scheduled_for FROM jobs_run r WHERE r.job = j.name AND r.outcome = 'running')"
         " FROM jobs_job j WHERE name = %s AND retired_at IS NULL FOR NO KEY UPDATE SKIP LOCKED",
         [job],

@@ -1,0 +1,91 @@
+"""Lets a task declare its own schedule, and turns such tasks into scheduled jobs."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from importlib import import_module
+from typing import Any, TypeVar
+
+from django.core.exceptions import ImproperlyConfigured
+from django.utils.functional import LazyObject
+
+from jobs.scheduler.scheduled_task import AnyTask
+from jobs.tasks.discovery import task_modules
+
+Decorated = TypeVar("Decorated")
+MENTION = re.compile(rb"\bperiodic\b")
+
+
+@dataclass(frozen=True)
+class Period:
+    """What one `@periodic` says. `options` are those of `Job`."""
+
+    name: str
+    cron: str
+    args: Sequence[Any]
+    kwargs: Mapping[str, Any]
+    options: Mapping[str, Any]
+
+
+def periodic(
+    cron: str, *, name: str = "", args: Sequence[Any] = (), kwargs: Mapping[str, Any] | None = None, **options: Any
+) -> Callable[[Decorated], Decorated]:
+    """Enqueues a task on a schedule. Put it above or below `@task`, in tasks.py or below tasks/ of an app.
+
+    `name`: that of the scheduled job, by default `orders-send-report` for `orders.tasks.send_report`.
+    `args`, `kwargs`: for the task. `options`: those of `Job`, such as `zone`, `catch_up` and `heartbeat`.
+    """
+    if not isinstance(cron, str):
+        raise TypeError('@periodic needs a schedule, as in @periodic("0 3 * * *").')
+    if isinstance(args, str):
+        raise TypeError(f"The args of @periodic must be a list, as in args=[{args!r}].")
+
+    def mark(decorated: Any) -> Any:
+        function = decorated.func if isinstance(decorated, AnyTask) else decorated
+        path = [*function.__module__.split("."), function.__name__]
+        if "tasks" not in path[:-1]:
+            raise ImproperlyConfigured(
+                f"The scheduler would not find {'.'.join(path)}. Move it to tasks.py or below tasks/ of an app."
+            )
+        period = Period(name or _default_name(path), cron, args, kwargs or {}, options)
+        vars(function)["task_periods"] = [*_periods_of(function), period]
+        return decorated
+
+    return mark
+
+
+def find_periodic_tasks() -> list[tuple[Period, Callable[[], object]]]:
+    """Returns each `@periodic` of the project, with the handler for its job."""
+    return [
+        (period, partial(task.enqueue, *period.args, **period.kwargs))
+        for module, file in task_modules().items()
+        # Other modules stay unimported: they may be slow to load, or need a library that the project lacks.
+        if MENTION.search(file.read_bytes())
+        for task in _tasks_defined_in(module)
+        for period in _periods_of(task.func)
+    ]
+
+
+def _tasks_defined_in(module: str) -> list[AnyTask]:
+    tasks = []
+    for name, value in vars(import_module(module)).items():
+        if issubclass(type(value), LazyObject):  # `isinstance` would evaluate it
+            continue
+        if inspect.isfunction(value) and _periods_of(value):
+            raise ImproperlyConfigured(f"{module}.{name} has @periodic, so it needs @task too.")
+        if isinstance(value, AnyTask) and (value.func.__module__, value.func.__name__) == (module, name):
+            tasks.append(value)
+    return tasks
+
+
+def _periods_of(function: object) -> list[Period]:
+    return getattr(function, "task_periods", [])
+
+
+def _default_name(path: Sequence[str]) -> str:
+    words = " ".join(part for part in path if part != "tasks").replace("_", " ")
+    return "-".join(words.lower().split())
