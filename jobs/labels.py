@@ -103,6 +103,15 @@ REDRIVE_STARTED_PARTLY = (
     "Redrive {redrive} has started. It sends {sent:,} of {total} and leaves out {left_out:,}: {reasons}."
 )
 
+# --- The pages of tasks -----------------------------------------------------------------------------------------
+
+TASK_ACTIONS_DONE = {**ACTIONS_DONE, "redrive": "retried"}
+TASK_NOT_FOUND = "There is no task with this ID. It may have been deleted after it finished."
+TASKS_OLDER_THAN_LEDGER = (
+    "A task that was enqueued more than {days} days ago may have succeeded since, and would then run a second time."
+    " Name the person who agreed to this."
+)
+
 # --- What `manage.py dead_letters` recommends -------------------------------------------------------------------
 
 # {selected} names dead letters: “This dead letter”, “3 dead letters from mch_082”.

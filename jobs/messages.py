@@ -32,6 +32,7 @@ TRACEPARENT = "traceparent"  # the attribute with the trace context
 NO_TRACE: Mapping[str, str] = MappingProxyType({})
 # Attributes that messages which follow from this one do not inherit.
 NOT_INHERITED = frozenset({"only_for", "readapted_from", "caused_by"})
+TASK_TYPE_PREFIXES = ("run-tasks-", "run-atomic-tasks-")  # jobs/tasks/messages.py writes these messages
 
 
 def new_event_id() -> str:
@@ -46,6 +47,18 @@ def new_event_id() -> str:
 def is_command(message_type: str) -> bool:
     """Returns whether a type is a command (`send_alert_email`), not an event (`entity.past_tense`)."""
     return "." not in message_type
+
+
+def is_task(message_type: str) -> bool:
+    """Returns whether messages of this type are calls of tasks."""
+    return message_type.startswith(TASK_TYPE_PREFIXES)
+
+
+def task_name(message_type: str, body: Any) -> str:
+    """Returns the path of the task that a message calls, or "" for any other message. Imports no task."""
+    if is_task(message_type) and isinstance(body, Mapping):
+        return str(body.get("task", ""))
+    return ""
 
 
 @dataclass(frozen=True, slots=True)

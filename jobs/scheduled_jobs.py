@@ -20,6 +20,7 @@ from jobs.queue import months, retention
 from jobs.scheduler import store
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import CatchUp, Job, Run
+from jobs.task_list.store import fill_in_names
 from jobs.tasks import store as tasks_store
 
 Result = TypeVar("Result")
@@ -38,8 +39,11 @@ def purge_ledger(run: Run) -> None:
 
 
 def purge_task_results(run: Run) -> None:
+    """Deletes old results, and completes those that were stored without their task's name."""
     before = database.now() - settings.TASK_RESULT_RETENTION
-    Chunks(run).repeat(lambda: tasks_store.purge(before, batch=BATCH), of="results removed")
+    chunks = Chunks(run)
+    chunks.repeat(lambda: tasks_store.purge(before, batch=BATCH), of="results removed")
+    chunks.repeat(lambda: fill_in_names(batch=BATCH), of="names filled in")
 
 
 def purge_dead_letters(run: Run) -> None:

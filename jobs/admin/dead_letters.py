@@ -50,6 +50,7 @@ class DeadLetterFilterForm(forms.Form):
     decision = forms.ChoiceField(choices=DECISIONS, required=False)
     subscription = forms.ChoiceField(required=False)
     origin = forms.CharField(required=False, max_length=200)
+    task = forms.CharField(required=False, max_length=300)
     error = forms.CharField(required=False, max_length=200, label="error class")
     event_id = forms.CharField(required=False, max_length=200, label="event ID")
     within = forms.ChoiceField(choices=AGES, required=False, label="age")

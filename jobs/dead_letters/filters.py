@@ -21,6 +21,7 @@ class Selection:
     """Dead letters that match every filter given.
 
     error         class of the error
+    task          path of the task that failed
     decision      one of the decisions, or "open" for dead letters that need one
     redrive       the redrive that they were last in; with "open", the dead letters that it did not send
     since, until  when they were dead-lettered
@@ -40,6 +41,7 @@ class Selection:
     until: datetime | None = None
     up_to: int | None = None
     after: int | None = None
+    task: str = ""
 
     @property
     def is_everything(self) -> bool:
@@ -141,7 +143,9 @@ def normalize_reason(reason: str) -> str:
     return " ".join(text.split())[:MAX_LENGTH]
 
 
-def fingerprint(subscription: str, message_type: str, error_class: str, reason: str) -> str:
+def fingerprint(subscription: str, message_type: str, error_class: str, reason: str, task: str = "") -> str:
     """Returns 16 hexadecimal digits. Among a million kinds, a collision has a chance of one in forty million."""
     kind = "\x1f".join((subscription, message_type, error_class, normalize_reason(reason)))
+    if task:
+        kind += f"\x1f{task}"
     return hashlib.sha256(kind.encode(errors="backslashreplace")).hexdigest()[:16]

@@ -19,7 +19,9 @@ from jobs.event_history.timeline import DeliveryFacts, QueuedDelivery, Subscript
 from jobs.hooks import Fact, FoundEvent, LoggedEvent, Section, load_event_history_hooks
 from jobs.lib import tracing
 from jobs.lib.database import now as database_now
+from jobs.messages import is_task, task_name
 from jobs.models import AuditEntry, DeadLetter, PastDelivery, Subscription
+from jobs.task_list.texts import format_arguments
 
 MAX_SEARCH_LENGTH = 300
 MAX_RECORDS = 200  # of each kind, for one event and its follow-ups
@@ -29,13 +31,14 @@ SubscriptionEvent = tuple[str, str]  # the name of a subscription, and an event 
 
 @dataclass(frozen=True)
 class MessageHistory:
-    """A message, and what each subscription did with it."""
+    """A message, and what each subscription did with it. `task`: the path of the task that it calls, if any."""
 
     event_id: str
     type: str
     key: str
     published_at: datetime
     timelines: list[SubscriptionTimeline]
+    task: str
 
 
 @dataclass(frozen=True)
@@ -54,6 +57,7 @@ class EventHistory:
     caused_by: str
     trace_id: str
     readapted: list[datetime]
+    task_arguments: str
     follow_ups: list[MessageHistory]
     counted: int
     more: bool
@@ -77,15 +81,15 @@ def load_event_history(event_id: str) -> EventHistory | None:
         origin.append(Fact("Request", request))
     return EventHistory(
         event_id=event_id,
-        message=MessageHistory(event_id, first.type, first.key, first.published_at, []) if first else None,
+        message=_describe_message(first, []) if first else None,
         timelines=records.build_timelines(event_id, first),
         origin=origin,
         caused_by=first.attributes.get("caused_by", "") if first else "",
         trace_id=tracing.trace_id(first.attributes) if first else "",
         readapted=[message.published_at for message in messages[1:]],
+        task_arguments=_describe_arguments(first) if first else "",
         follow_ups=[
-            MessageHistory(m.event_id, m.type, m.key, m.published_at, records.build_timelines(m.event_id, m))
-            for m in shown
+            _describe_message(message, records.build_timelines(message.event_id, message)) for message in shown
         ],
         counted=min(len(follow_ups), settings.EVENT_HISTORY_COUNT_LIMIT),
         more=len(follow_ups) > settings.EVENT_HISTORY_COUNT_LIMIT,
@@ -93,6 +97,15 @@ def load_event_history(event_id: str) -> EventHistory | None:
         not_kept=[*_limitations(), *hooks.limitations],
         now=records.now,
     )
+
+
+def _describe_message(message: LoggedEvent, timelines: list[SubscriptionTimeline]) -> MessageHistory:
+    task = task_name(message.type, message.body)
+    return MessageHistory(message.event_id, message.type, message.key, message.published_at, timelines, task)
+
+
+def _describe_arguments(message: LoggedEvent) -> str:
+    return format_arguments(message.body) if is_task(message.type) else ""
 
 
 def _limitations() -> list[str]:
@@ -212,7 +225,10 @@ def find_events(text: str) -> list[FoundEvent]:
         return [FoundEvent(text, "event ID")]
     if trace := TRACE_ID.fullmatch(text.lower()):
         messages = store.load_trace(trace[1])
-        return _unique([FoundEvent(m.event_id, f"{m.type}, part of this trace", m.published_at) for m in messages])
+        return _unique(
+            FoundEvent(m.event_id, f"{task_name(m.type, m.body) or m.type}, part of this trace", m.published_at)
+            for m in messages
+        )
     hooks = load_event_history_hooks()
     return _unique(hooks.find(text)) or _unique(store.search_attributes(["request_id", *hooks.search_attributes], text))
 

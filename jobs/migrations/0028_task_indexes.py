@@ -3,8 +3,8 @@
 from django.db import migrations
 
 INDEXES = {
-    "jobs_task_result_name": "(name, queue, event_id)",
-    "jobs_task_result_errors": "(name, queue, event_id) WHERE errors <> '[]'",
+    "jobs_task_result_name": "(name, queue, enqueued_at)",
+    "jobs_task_result_errors": "(name, queue, enqueued_at) WHERE errors <> '[]'",
 }
 
 

@@ -11,6 +11,7 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from jobs.lib.plurals import count_of
+from jobs.messages import task_name
 
 
 class DeadLetterDecision(models.TextChoices):
@@ -193,6 +194,11 @@ class DeadLetter(models.Model):
 
     def __str__(self) -> str:
         return f"{self.event_id} for {self.subscription_name}: {self.cause}"
+
+    @property
+    def task(self) -> str:
+        """Returns the path of the task that failed, or "" for any other message."""
+        return task_name(self.message_type, self.body)
 
 
 class DeadLetterCount(models.Model):

@@ -75,7 +75,7 @@ async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: li
 
 def log_failure(message: Message, error: BaseException) -> None:
     """Logs an unexpected error with its task. In the task's context, error trackers add what the task has told them."""
-    log_if_unexpected("task.failed", message, error, task=str(message.body.get("task")))
+    log_if_unexpected("task.failed", message, error)
 
 
 def announce_failure(result: TaskResult[Any], error: BaseException) -> None:

@@ -257,6 +257,7 @@ class ExternalExecutor:
             "record.retry",
             subscription=self.route.name,
             event_id=effect.message.event_id,
+            **failures.task_field(effect.message),
             error_class=type(error).__name__,
             reason=reason_of(error),
         )
@@ -324,7 +325,8 @@ class ExternalExecutor:
                     failures.give_back(effect.claim, self.route, effect.message)
                 else:
                     settle.put_back(effect.claim, [effect.message], charged=False)
-                log.info("effect.given_back", subscription=self.route.name, event_id=effect.message.event_id)
+                task = failures.task_field(effect.message)
+                log.info("effect.given_back", subscription=self.route.name, event_id=effect.message.event_id, **task)
                 self._forget([effect])
         last_try_until = time.monotonic() + LAST_TRY_SECONDS
         for group in in_groups(self._in(Stage.FINISHED)):

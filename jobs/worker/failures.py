@@ -17,7 +17,7 @@ from jobs.dead_letters.filters import fingerprint
 from jobs.errors import AwayError, LeaseLostError, RejectedError, StoppedError, ThrottledError
 from jobs.hooks import origin_of
 from jobs.lib import database, tracing
-from jobs.messages import Message, NewMessage
+from jobs.messages import Message, NewMessage, is_task, task_name
 from jobs.metrics.counters import worker_counters
 from jobs.models import DeadLetter
 from jobs.processes.registry import process_name
@@ -123,10 +123,16 @@ def note_logged(message: Message, error: BaseException) -> None:
 def _log_fields(message: Message, error: BaseException) -> dict[str, object]:
     return {
         "event_id": message.event_id,
+        **task_field(message),
         "receive_count": message.receive_count,
         "error_class": type(error).__name__,
         **tracing.log_fields(message.attributes),
     }
+
+
+def task_field(message: Message | NewMessage) -> dict[str, str]:
+    """Returns the field `task`, as for a log line, if the message calls a task."""
+    return {"task": task_name(message.type, message.body)} if is_task(message.type) else {}
 
 
 def give_back(held: HeldDeliveries, route: Route, message: Message, error: BaseException | None = None) -> None:
@@ -191,6 +197,7 @@ def dead_letter(
         "delivery.dead_lettered",
         subscription=consumer,
         event_id=message.event_id,
+        **task_field(message),
         cause=cause.value,
         **tracing.log_fields(message.attributes),
     )
@@ -229,7 +236,9 @@ def _details(
         # After a crash it was another worker, and nobody knows which.
         worker="" if cause is DeadLetter.Cause.WORKER_CRASH else process_name(),
         origin=_origin(message),
-        fingerprint=fingerprint(consumer, message.type, error_class, settle.clean_text(reason, 2_000)),
+        fingerprint=fingerprint(
+            consumer, message.type, error_class, settle.clean_text(reason, 2_000), **task_field(message)
+        ),
     )
 
 

@@ -13,6 +13,7 @@ CONDITIONS = {
     "subscription": "subscription_name = %(subscription)s",
     "origin": "origin = %(origin)s",
     "error": "error_class = %(error)s",
+    "task": "body ->> 'task' = %(task)s",
     "event_id": "event_id = %(event_id)s",
     "decision": "decision = %(decision)s",
     "redrive": "redrive_id = %(redrive)s",

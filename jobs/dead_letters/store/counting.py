@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from jobs.lib.database import fetch_all
+from jobs.messages import TASK_TYPE_PREFIXES
 
 # The subscriptions with undecided dead letters, one index lookup for each.
 SUBSCRIPTIONS = """
@@ -66,9 +67,10 @@ def count_undecided_by_age(now: datetime) -> dict[str, tuple[int, ...]]:
 MAIN_CAUSES = f"""
 {SUBSCRIPTIONS}
 SELECT s.name, CASE WHEN min(d.origin) = max(d.origin) THEN min(d.origin) ELSE '' END AS origin,
-       mode() WITHIN GROUP (ORDER BY left(d.error_class || ': ' || d.reason, 300)) AS error
+       mode() WITHIN GROUP (ORDER BY left(concat_ws(': ', d.task, d.error_class, d.reason), 300)) AS error
 FROM subscription s CROSS JOIN LATERAL (
-    SELECT origin, error_class, reason FROM jobs_deadletter
+    SELECT origin, error_class, reason, CASE WHEN message_type ^@ ANY (%(task_types)s) THEN body ->> 'task' END AS task
+    FROM jobs_deadletter
     WHERE subscription_name = s.name AND waits_from <= %(now)s ORDER BY waits_from LIMIT 1000
 ) d WHERE s.name IS NOT NULL GROUP BY s.name
 """
@@ -76,4 +78,5 @@ FROM subscription s CROSS JOIN LATERAL (
 
 def find_main_causes(now: datetime) -> dict[str, tuple[str, str]]:
     """Returns the shared origin, or "", and the most frequent error of each subscription's due dead letters."""
-    return {row.name: (row.origin, row.error) for row in fetch_all(MAIN_CAUSES, {"now": now})}
+    rows = fetch_all(MAIN_CAUSES, {"now": now, "task_types": list(TASK_TYPE_PREFIXES)})
+    return {row.name: (row.origin, row.error) for row in rows}

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any
 
 from jobs.conf import settings
-from jobs.dead_letters.filters import Selection
+from jobs.dead_letters.filters import Selection, fingerprint
 from jobs.dead_letters.store.conditions import sql_conditions, where_clause
 from jobs.hooks import DeadLetterMessage
 from jobs.lib.database import fetch_all, fetch_value
@@ -53,9 +53,7 @@ def load_page(selection: Selection, *, before: str = "") -> DeadLetterPage:
     matches = [row for row in rows if row.matches]
     is_full = len(matches) == settings.DEAD_LETTER_PAGE
     last = matches[-1] if is_full else next((row for row in rows if not row.matches), None)
-    dead_letters = DeadLetter.objects.defer("body", "attributes", "traceback", "failures").in_bulk(
-        [row.id for row in matches]
-    )
+    dead_letters = DeadLetter.objects.defer("attributes", "traceback", "failures").in_bulk([row.id for row in matches])
     return DeadLetterPage(
         [dead_letters[row.id] for row in matches if row.id in dead_letters],
         f"{last.dead_lettered_at.isoformat()},{last.id}" if last else None,
@@ -103,6 +101,7 @@ WITH grouped AS MATERIALIZED (
 )
 SELECT grouped.fingerprint, grouped.count, grouped.waiting, origin.origins, origin.some_origins, hourly.spark,
        last.subscription_name AS subscription, last.message_type, last.error_class, last.reason,
+       coalesce(last.body ->> 'task', '') AS task,
        last.dead_lettered_at AS last, first.dead_lettered_at AS first
 FROM grouped
 CROSS JOIN LATERAL (
@@ -128,7 +127,14 @@ MAX_GROUPS = 50
 
 def load_groups(*, undecided: bool = True, now: datetime) -> list[Any]:
     """Returns the groups with the most recent dead letters, at most MAX_GROUPS, as rows with the columns of GROUPS."""
-    return fetch_all(GROUPS, {"undecided": undecided, "limit": MAX_GROUPS, "now": now})
+    groups = fetch_all(GROUPS, {"undecided": undecided, "limit": MAX_GROUPS, "now": now})
+    return [group if _is_of_one_task(group) else group._replace(task="") for group in groups]
+
+
+def _is_of_one_task(group: Any) -> bool:
+    """Returns whether the group's fingerprint includes its task. Older fingerprints are shared by several tasks."""
+    of_task = fingerprint(group.subscription, group.message_type, group.error_class, group.reason, group.task)
+    return bool(group.fingerprint == of_task)
 
 
 def count_dead_letters(

@@ -35,6 +35,7 @@ FILTERS = {
     "subscription": "only those in this subscription",
     "origin": "only those from this sender, for example a customer's ID",
     "error": "only those with this error class, for example ValueError",
+    "task": "only those of this task, for example orders.tasks.export_customers",
     "event_id": "only those of this event",
     "redrive": "only those of this redrive, for example the ones it did not send",
     "since": "only those that failed at or after this time, for example 2026-03-14T09:00Z",
@@ -304,6 +305,10 @@ def _one_line(reason: str, longest: int = 150) -> str:
     return " ".join(reason.split())[:longest]
 
 
+def _with_task(task: str, error: str) -> str:
+    return f"{task}: {error}" if task else error
+
+
 def _show_groups(now: datetime, *, undecided: bool) -> tuple[Any, str]:
     groups = store.load_groups(undecided=undecided, now=now)
     lines = []
@@ -312,7 +317,7 @@ def _show_groups(now: datetime, *, undecided: bool) -> tuple[Any, str]:
         lines += [
             f"{g.fingerprint}  {g.waiting:>7,} of {g.count:,} undecided  {g.subscription}  "
             f"last {span(now - g.last)} ago{origins}",
-            f"    {g.error_class}: {_one_line(g.reason)}",
+            f"    {_with_task(g.task, g.error_class)}: {_one_line(g.reason)}",
         ]
     facts = [{**g._asdict(), "first": g.first.isoformat(), "last": g.last.isoformat()} for g in groups]
     if largest := selectors.find_largest_problem(groups):
@@ -327,13 +332,13 @@ def _show_dead_letters(options: dict[str, Any]) -> tuple[Any, str]:
     lines = [
         f"{dead_letter.pk:>8}  {utc(dead_letter.dead_lettered_at)}  {dead_letter.subscription_name}  "
         f"{dead_letter.event_id}  {dead_letter.get_decision_display() or 'undecided'}  "
-        f"{_one_line(reasons[dead_letter.pk], 80)}"
+        f"{_with_task(dead_letter.task, _one_line(reasons[dead_letter.pk], 80))}"
         for dead_letter in dead_letters
     ]
     facts = [
         {"id": dead_letter.pk, "event_id": dead_letter.event_id, "subscription": dead_letter.subscription_name,
          "decision": dead_letter.decision, "reason": dead_letter.reason, "latest_reason": reasons[dead_letter.pk],
-         "origin": dead_letter.origin,
+         "origin": dead_letter.origin, "task": dead_letter.task,
          "dead_lettered_at": dead_letter.dead_lettered_at.isoformat()}
         for dead_letter in dead_letters
     ]  # fmt: skip
@@ -351,9 +356,9 @@ def _show_details(dead_letter_id: int, now: datetime) -> tuple[Any, str]:
         "reason": dead_letter.reason, "receive_count": dead_letter.receive_count, "failures": dead_letter.failures,
         "body": details.body, "wrong": [vars(field) for field in wrong], "decision": dead_letter.decision,
         "raw_body": details.raw.text if details.raw else None, "superseded": details.is_superseded,
-        "journey": [[time.isoformat(), text] for time, text in details.timeline],
+        "journey": [[time.isoformat(), text] for time, text in details.timeline], "task": dead_letter.task,
     }  # fmt: skip
-    lines = [str(dead_letter), f"{dead_letter.error_class}: {dead_letter.reason}"]
+    lines = [str(dead_letter), _with_task(dead_letter.task, f"{dead_letter.error_class}: {dead_letter.reason}")]
     lines += [f"Attempts: {dead_letter.receive_count}", details.body, *(["Problems:"] if wrong else [])]
     lines += [f"  {field.name}: {field.wrong}. Expected: {field.wanted}. Actual: {field.found}" for field in wrong]
     lines += ["History:", *(f"  {utc(time)}  {text}" for time, text in details.timeline)]

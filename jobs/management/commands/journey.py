@@ -64,6 +64,8 @@ def _format_history(history: EventHistory) -> Iterator[str]:
         yield f"  published {_format_time(message.published_at)} as {message.type}, key {message.key}"
     else:
         yield "  The message is not in the log. It was deleted, or it could not be published."
+    if message and message.task:
+        yield f"  task {message.task}({history.task_arguments})"
     yield from (f"  re-adapted {_format_time(time)}" for time in history.readapted)
     yield from (f"  {fact.name}: {fact.value}" for fact in history.origin)
     if history.caused_by:
@@ -84,7 +86,7 @@ def _format_history(history: EventHistory) -> Iterator[str]:
         yield from ("", f"Follow-up messages: {total}, of which {len(history.follow_ups)} are shown")
         for follow_up in history.follow_ups:
             published = _format_time(follow_up.published_at)
-            yield f"  {follow_up.event_id} {follow_up.type}, key {follow_up.key}, {published}"
+            yield f"  {follow_up.event_id} {follow_up.task or follow_up.type}, key {follow_up.key}, {published}"
             yield from _format_timelines(follow_up.timelines, "  ")
     yield from ("", "Limits of this history")
     yield from (f"  {line}" for line in history.not_kept)

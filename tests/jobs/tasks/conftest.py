@@ -4,11 +4,16 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from django.contrib.auth.models import Permission
+from django.test import Client
 
 from jobs.queue.declared import ensure_subscriptions
 from jobs.subscriptions import load_routes
 from jobs.tasks.api import task_enqueued, task_finished, task_started
+from tests.cast import with_app
 from tests.jobs.tasks import examples
+from tests.jobs.tasks.pages import Staff
+from winecellar.accounts.models import User
 
 
 @pytest.fixture(autouse=True)
@@ -36,3 +41,17 @@ def signals() -> Iterator[list[tuple[str, str, int]]]:
     yield sent
     for signal in (task_enqueued, task_started, task_finished):
         signal.disconnect(note)
+
+
+@pytest.fixture
+def staff() -> Staff:
+    """Signs in a member of staff with these permissions."""
+
+    def sign_in(*codenames: str) -> Client:
+        person = User.objects.create_user(f"staff{User.objects.count()}@winecellar.example", None, is_staff=True)
+        person.user_permissions.set(Permission.objects.filter(content_type__app_label="jobs", codename__in=codenames))
+        client = Client()
+        client.force_login(with_app(person))
+        return client
+
+    return sign_in

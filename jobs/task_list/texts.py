@@ -1,0 +1,45 @@
+"""Writes the arguments, results and errors of tasks for people. The project's hook for dead letters masks secrets."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from jobs.hooks import load_dead_letter_hooks
+from jobs.messages import replace_unstorable
+
+
+def format_arguments(body: Mapping[str, Any]) -> str:
+    """Returns the arguments in a task's message as in a call: `"a.csv", limit=10`."""
+    # The hook finds secrets by the names of their fields, so it gets JSON.
+    masked = _mask(_as_json([body.get("args", []), body.get("kwargs", {})]))
+    try:
+        args, kwargs = json.loads(masked)
+    except ValueError:
+        return masked
+    positional = [_as_json(value) for value in args]
+    named = [f"{name}={_as_json(value)}" for name, value in kwargs.items()]
+    return ", ".join(positional + named)
+
+
+def format_return_value(json_text: str) -> str:
+    return _mask(_as_json(json.loads(json_text), indent=2))
+
+
+def format_traceback(error: Mapping[str, str]) -> str:
+    return _mask(error["traceback"])
+
+
+def name_error(error: Mapping[str, str]) -> str:
+    """Returns the name of an error's class."""
+    return error["exception_class_path"].rpartition(".")[2]
+
+
+def _as_json(value: Any, indent: int | None = None) -> str:
+    # The event history has read the numbers as Decimals. A return value can have half a surrogate pair.
+    return str(replace_unstorable(json.dumps(value, ensure_ascii=False, indent=indent, default=float)))
+
+
+def _mask(text: str) -> str:
+    return load_dead_letter_hooks().mask(text)

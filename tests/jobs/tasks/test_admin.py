@@ -1,0 +1,221 @@
+"""The pages of tasks: finding them, what they show, and retrying and cancelling."""
+
+import re
+from datetime import timedelta
+from typing import Any
+
+import pytest
+from django.db import connection
+from django.test import Client
+from django.test.utils import CaptureQueriesContext
+from django.utils import timezone
+
+from jobs.dead_letters import services as dead_letter_services
+from jobs.dead_letters.filters import Selection
+from jobs.lib import database
+from jobs.models import AuditEntry, DeadLetter, Redrive, TaskRecord
+from jobs.models.dead_letters import DeadLetterDecision
+from jobs.task_list import services, store
+from jobs.testing import run_job
+from jobs.worker.worker import drain
+from tests.jobs.conftest import effects, make_visible
+from tests.jobs.tasks import examples
+from tests.jobs.tasks.examples import echo, return_odd_values, write, write_atomic
+from tests.jobs.tasks.pages import Staff, both_kinds, fail, text_of
+
+LIST = "/admin/jobs/taskrecord/"
+
+
+@pytest.fixture
+def operator(staff: Staff) -> Client:
+    return staff("view_taskrecord", "redrive_deadletter", "discard_deadletter")
+
+
+def listed(client: Client, **filters: str) -> list[str]:
+    return [row.task.event_id for row in client.get(LIST, filters).context["rows"]]
+
+
+def page_of(client: Client, result: Any) -> str:
+    return text_of(client.get(LIST, {"name": result.id}, follow=True))
+
+
+def act(client: Client, action: str, *results: Any, **fields: str) -> Any:
+    query = "&".join(f"task={result.id}" for result in results)
+    return client.post(f"{LIST}act/{action}/?{query}", {"note": "Fixed the cause", **fields}, follow=True)
+
+
+@both_kinds
+def test_each_status_finds_exactly_its_tasks(writer: Any, operator: Client) -> None:
+    [failed] = fail(writer, "failed")
+    examples.broken.update(["recovered", "retrying"])
+    recovered = writer.enqueue("recovered")
+    drain()
+    examples.broken.remove("recovered")
+    make_visible()
+    successful, retrying = writer.enqueue("successful"), writer.enqueue("retrying")
+    drain()
+    scheduled = writer.using(run_after=timezone.now() + timedelta(days=1)).enqueue("scheduled")
+    due = writer.using(run_after=timezone.now() - timedelta(days=1)).enqueue("due")
+    assert listed(operator, status="failed") == [failed.id]
+    assert listed(operator, status="successful") == [successful.id, recovered.id]
+    assert listed(operator, status="waiting") == [due.id, retrying.id]
+    assert listed(operator, status="scheduled") == [scheduled.id]
+    assert listed(operator, status="running") == listed(operator, status="cancelled") == []
+    assert listed(operator) == [due.id, scheduled.id, retrying.id, successful.id, recovered.id, failed.id]
+
+
+def test_a_task_is_listed_as_running_while_its_function_runs(operator: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = []
+    monkeypatch.setattr(examples, "_write", lambda name: seen.append(listed(operator, status="running")))
+    result = examples.write_without_transaction.enqueue("a")
+    drain()
+    assert (seen, listed(operator, status="running")) == ([[result.id]], [])
+
+
+@pytest.mark.parametrize("status", ["", "waiting"])
+def test_a_whole_name_finds_that_task_and_a_part_finds_all_that_have_it(status: str, operator: Client) -> None:
+    plain, atomic = write.enqueue("a"), write_atomic.enqueue("b")
+    email, other = write.using(queue_name="emails").enqueue("c"), echo.enqueue()
+    assert listed(operator, status=status, name=write.module_path) == [email.id, plain.id]
+    assert listed(operator, status=status, name="WRITE") == [email.id, atomic.id, plain.id]
+    assert listed(operator, status=status, queue="default") == [other.id, atomic.id, plain.id]
+    assert listed(operator, status=status, name="write", queue="emails") == [email.id]
+    assert "No tasks match." in text_of(operator.get(LIST, {"status": status, "name": "%"}))
+
+
+@pytest.mark.parametrize("status", ["", "waiting"])
+def test_the_pages_show_each_task_once_even_if_all_have_the_same_time(
+    status: str, operator: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(store, "PAGE_SIZE", 2)
+    ids = [writer.enqueue("a").id for writer in [write, echo, write_atomic] * 2]
+    TaskRecord.objects.update(enqueued_at=timezone.now())
+    pages, query = [], f"status={status}"
+    while query:
+        context = operator.get(f"{LIST}?{query}").context
+        pages.append([row.task.event_id for row in context["rows"]])
+        query = context["next_page"]
+    ids.sort(reverse=True)
+    assert pages == [ids[:2], ids[2:4], ids[4:]]
+
+
+def test_the_list_makes_as_many_queries_for_many_tasks_as_for_one(operator: Client) -> None:
+    counts = []
+    for names in ("a", "bcdefg"):
+        fail(write, *names)
+        with CaptureQueriesContext(connection) as queries:
+            operator.get(LIST)
+        counts.append(len(queries))
+    assert counts[0] == counts[1]
+
+
+@pytest.mark.parametrize(
+    "query", ["?status=lost", "?before=yesterday", "?name=%00", "?queue=%00", "?before=0001-01-01T00:00%2B23:00,x"]
+)
+def test_a_wrong_filter_lists_nothing(query: str, operator: Client) -> None:
+    echo.enqueue()
+    assert operator.get(LIST + query).context["rows"] == []
+
+
+@pytest.mark.parametrize("event_id", ["evt_5Fgone", "%00"])
+def test_the_page_of_a_task_that_does_not_exist_says_so(event_id: str, operator: Client) -> None:
+    assert "There is no task with this ID" in text_of(operator.get(f"{LIST}{event_id}/change/", follow=True))
+
+
+def test_the_pages_show_arguments_and_result_without_secrets(operator: Client) -> None:
+    result, odd = echo.enqueue("<b>Ünal</b>", 1.5, password="hunter2"), return_odd_values.enqueue()
+    drain()
+    for text in (page_of(operator, result), text_of(operator.get(LIST))):
+        assert '"<b>Ünal</b>", 1.5, password=' in text
+        assert "hunter2" not in text
+    assert 'Result [ [ "<b>Ünal</b>", 1.5 ],' in page_of(operator, result)
+    assert r'Result [ "\u0000", 1e+100,' in page_of(operator, odd)
+
+
+def test_the_page_of_a_failed_task_shows_each_error_even_without_its_code(
+    operator: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    [result] = fail(write, "a")
+    monkeypatch.delattr(examples, "write")
+    text = page_of(operator, result)
+    assert "Attempts 2" in text
+    assert re.findall(r"(\d)\. ValueError Traceback .*? a is broken", text) == ["1", "2"]
+    assert "Nothing was sent" in text_of(act(operator, "retry", result))
+    assert not Redrive.objects.exists()
+
+
+def test_results_without_a_name_are_listed_and_get_it_from_the_hourly_job(operator: Client) -> None:
+    result = write.using(queue_name="emails", run_after=timezone.now() + timedelta(days=1)).enqueue("a")
+    TaskRecord.objects.update(name="", queue="", run_after=None)
+    TaskRecord.objects.create(event_id="evt_without_message", enqueued_at=timezone.now())
+    assert f'{write.module_path} "a"' in text_of(operator.get(LIST))
+    run_job("task-results")
+    assert listed(operator, name=write.module_path, queue="emails", status="scheduled") == [result.id]
+    assert listed(operator, name="unknown") == ["evt_without_message"]
+
+
+@both_kinds
+def test_a_retry_is_the_redrive_of_the_dead_letter_and_runs_the_task_once(writer: Any, operator: Client) -> None:
+    [result] = fail(writer, "a")
+    seen_as_failed = store.load_tasks([result.id])
+    text = text_of(act(operator, "retry", result))
+    assert "1 task will run again." in text
+    assert re.search(r"Retried by staff\d+@winecellar.example: Fixed the cause", text)
+    assert (listed(operator, status="waiting"), listed(operator, status="failed")) == ([result.id], [])
+    dead_letter = DeadLetter.objects.get()
+    assert AuditEntry.objects.first().dead_letter_ids == [dead_letter.pk]
+
+    again = {"by": "bob", "note": "again", "now": database.now()}
+    assert "Nothing was retried" in text_of(act(operator, "retry", result))
+    assert services.retry(tasks=seen_as_failed, **again) == 0
+    selection = Selection(ids=(dead_letter.pk,))
+    assert dead_letter_services.redrive(selection=selection, kind=DeadLetterDecision.REDRIVE, **again).ids == []
+    drain(["dead-letter-redrive"])
+    assert listed(operator, status="waiting") == [result.id]
+    drain()
+    assert (effects(), listed(operator, status="successful")) == (["a"], [result.id])
+
+
+def test_a_task_that_fails_again_can_be_retried_again(operator: Client) -> None:
+    [result] = fail(write, "a")
+    act(operator, "retry", result)
+    examples.broken.add("a")
+    fail(write)
+    assert listed(operator, status="failed") == [result.id]
+    act(operator, "retry", result)
+    drain()
+    assert effects() == ["a"]
+
+
+def test_a_retry_leaves_out_tasks_that_have_not_failed_or_were_discarded(operator: Client) -> None:
+    failed, discarded = fail(write, "a", "b")
+    dead_letter_services.discard(selection=Selection(event_id=discarded.id), by="bob", note="no", now=database.now())
+    waiting = write.enqueue("c")
+    assert "This task was discarded" in page_of(operator, discarded)
+    confirmation = operator.get(f"{LIST}act/retry/", {"task": [failed.id, discarded.id, waiting.id]})
+    assert "does not apply to 2 of the tasks" in text_of(confirmation)
+    assert "This field is required" in text_of(act(operator, "retry", failed, note=" "))
+    assert not Redrive.objects.exists()
+    act(operator, "retry", failed, discarded, waiting)
+    drain()
+    assert sorted(effects()) == ["a", "c"]
+
+
+def test_the_retry_of_a_task_that_is_older_than_the_ledger_asks_who_agreed(operator: Client, settings: Any) -> None:
+    [result] = fail(write, "a")
+    settings.LEDGER_RETENTION = timedelta(0)
+    assert "Agreed with" in text_of(act(operator, "retry", result))
+    assert not Redrive.objects.exists()
+    act(operator, "retry", result, told="Bob")
+    assert Redrive.objects.get().told == "Bob"
+
+
+def test_viewing_and_each_action_need_their_permission(staff: Staff) -> None:
+    [failed] = fail(write, "a")
+    blind = staff("view_deadletter", "redrive_deadletter")
+    assert blind.get(LIST).status_code == blind.get(f"{LIST}{failed.id}/change/").status_code == 403
+    assert act(blind, "retry", failed).status_code == 403
+    reader = staff("view_taskrecord")
+    assert "Retry" not in page_of(reader, failed)
+    assert act(reader, "retry", failed).status_code == 403
+    assert "Retry task" in page_of(staff("view_taskrecord", "redrive_deadletter"), failed)
