@@ -91,6 +91,10 @@ class TimeLimitError(Exception):
     """A task or a scheduled run has taken longer than it may."""
 
 
+class TaskCancelledError(Exception):
+    """Is the last error in the result of a task that was cancelled. Nothing raises it."""
+
+
 class ChildDiedError(Exception):
     """The child process that ran a task has ended without an answer."""
 

@@ -16,7 +16,7 @@ from jobs.models.queue import (
     Subscription,
 )
 from jobs.models.schedule import JobLock, JobRun, Process, ScheduledJob
-from jobs.models.tasks import TaskRecord
+from jobs.models.tasks import TaskRecord, UniqueTaskKey
 
 __all__ = [
     "AuditEntry",
@@ -41,4 +41,5 @@ __all__ = [
     "ScheduledJob",
     "Subscription",
     "TaskRecord",
+    "UniqueTaskKey",
 ]

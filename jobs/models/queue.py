@@ -140,6 +140,7 @@ class Delivery(models.Model):
     first_received_at = models.DateTimeField(null=True)
     failures = models.JSONField(null=True)
     delayed = models.BooleanField(db_default=False)
+    priority = models.SmallIntegerField(null=True, help_text="Only tasks have one.")
 
     class Meta:
         managed = False

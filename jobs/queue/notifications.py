@@ -1,4 +1,4 @@
-"""Tells workers at once which partitions have work, with NOTIFY and LISTEN.
+"""Tells workers at once which partitions have work and which running tasks are cancelled, with NOTIFY and LISTEN.
 
 A lost notification does no harm, as workers ask regularly. NOTIFY inside the publishing transaction would serialize
 all commits, so it is sent after the commit: a lone one on the caller's connection, and those of a busy process by a
@@ -20,13 +20,14 @@ from django.db import connection
 from psycopg.pq import ExecStatus
 
 from jobs.conf import settings
-from jobs.lib.database import Recovery
+from jobs.lib.database import Recovery, execute
 from jobs.queue import Partition
 
 log = structlog.get_logger(__name__)
 
 
 CHANNEL = "jobs_ready"
+CANCELLATIONS = "jobs_cancelled"  # a channel whose payloads are event ids
 # Its commit does not wait for the disk, as nothing was written. A payload consists of digits, colons and commas.
 NOTIFY = f"NOTIFY {CHANNEL}, '{{payload}}'"
 MAX_PAYLOAD = 7_000  # the server takes 8,000 bytes
@@ -115,6 +116,11 @@ def notify_workers(partitions: Iterable[Partition]) -> None:
         connection.close()
 
 
+def announce_cancellation(event_id: str) -> None:
+    """Tells workers at the commit to stop an effect. That is rare enough to be sent inside the transaction."""
+    execute("SELECT pg_notify(%s, %s)", [CANCELLATIONS, event_id])
+
+
 def _send(session: psycopg.Connection, partitions: Iterable[Partition]) -> None:
     for payload in _payloads(partitions):
         result = session.pgconn.exec_(NOTIFY.format(payload=payload).encode())  # a cursor would take twice as long
@@ -123,11 +129,12 @@ def _send(session: psycopg.Connection, partitions: Iterable[Partition]) -> None:
 
 
 class Listener(threading.Thread):
-    """Calls `on_ready` with the partitions that any process has notified. Reconnects until it is closed."""
+    """Passes on the partitions and the cancellations that any process has notified. Reconnects until it is closed."""
 
-    def __init__(self, on_ready: Callable[[set[Partition]], None]) -> None:
+    def __init__(self, on_ready: Callable[[set[Partition]], None], on_cancellation: Callable[[str], None]) -> None:
         super().__init__(name="listener", daemon=True)
         self._on_ready = on_ready
+        self._on_cancellation = on_cancellation
         self._closed = threading.Event()
         self._stop_reader, self._stop_writer = os.pipe()
         self.connected = threading.Event()
@@ -137,7 +144,7 @@ class Listener(threading.Thread):
         while not self._closed.is_set():
             try:
                 with _connect() as session:
-                    session.execute(f"LISTEN {CHANNEL}")
+                    session.execute(f"LISTEN {CHANNEL}; LISTEN {CANCELLATIONS}")
                     self.connected.set()
                     recovery.succeeded()
                     self._listen(session)
@@ -157,7 +164,10 @@ class Listener(threading.Thread):
             session.pgconn.consume_input()
             partitions: set[Partition] = set()
             while notification := session.pgconn.notifies():
-                partitions |= _parse(notification.extra.decode())
+                if notification.relname.decode() == CANCELLATIONS:
+                    self._on_cancellation(notification.extra.decode())
+                else:
+                    partitions |= _parse(notification.extra.decode())
             if partitions:
                 self._on_ready(partitions)
             elif not self._closed.is_set():

@@ -3,6 +3,7 @@
 backend         enqueues tasks and finds their results; the setting TASKS names it
 atomicity       lets a task ask to commit with its acknowledgement, and to be ordered
 periodic_tasks  lets a task declare its schedule; discovery finds the modules of tasks
+cancelling      cancels a task that waits or runs
 routes          declares two subscriptions for each queue name
 ordinary_tasks  is the handler of one, whose tasks run in child processes; atomic_tasks is that of the other
 attempts        calls a task and sends its signals, for both; bookkeeping notes attempts in the results
@@ -13,6 +14,7 @@ backport        raises the errors and sends the signals of that backport on Djan
 """
 
 from jobs.tasks.atomicity import atomic
+from jobs.tasks.cancelling import CancelOutcome, cancel
 from jobs.tasks.periodic_tasks import periodic
 
-__all__ = ["atomic", "periodic"]
+__all__ = ["CancelOutcome", "atomic", "cancel", "periodic"]

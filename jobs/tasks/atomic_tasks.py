@@ -32,6 +32,8 @@ def apply(messages: Sequence[Message]) -> None:
     blank = tracing.context_with_current_span()
     blank.run(structlog.contextvars.bind_contextvars, **structlog.contextvars.get_contextvars())
     for started, message in zip(note_starts(messages), messages, strict=True):  # `messages` stops a slow batch
+        if started is None:
+            continue
         context = blank.copy()
         try:
             result = build_result(attempts.load_call(message), started.row)

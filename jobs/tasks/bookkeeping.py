@@ -28,17 +28,17 @@ class StartedTask(NamedTuple):
     row: TaskRow
 
 
-def note_starts(messages: Sequence[Message]) -> list[StartedTask]:
-    """Notes an attempt in the result of each message."""
+def note_starts(messages: Sequence[Message]) -> list[StartedTask | None]:
+    """Notes an attempt in the result of each message. Returns None for a task that was cancelled."""
     now, worker = timezone.now(), process_name()
     rows = store.start([message.event_id for message in messages], worker=worker, crash=CRASH, now=now)
+    missing = [message.event_id for message in messages if message.event_id not in rows]
+    cancelled = store.find_cancelled(missing) if missing else set()
     # A replayed message may have outlived its result.
     now_text = now.isoformat()
     purged = TaskRow("", TaskResultStatus.RUNNING, now_text, now_text, now_text, worker_ids=json.dumps([worker]))
-    return [
-        StartedTask(message, rows.get(message.event_id) or purged._replace(event_id=message.event_id))
-        for message in messages
-    ]
+    rows |= {event_id: purged._replace(event_id=event_id) for event_id in missing if event_id not in cancelled}
+    return [StartedTask(message, rows[message.event_id]) if message.event_id in rows else None for message in messages]
 
 
 def note_failure(message: Message, error: BaseException, *, is_final: bool) -> TaskRow | None:

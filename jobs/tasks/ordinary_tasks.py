@@ -40,6 +40,7 @@ def make_handler(*, processes: int, threads: int, time_limit: timedelta) -> InCh
         threads=threads,
         runs_alone=was_in_a_crash,
         undo_prepare=lambda messages: store.undo_start([message.event_id for message in messages]),
+        find_cancelled=lambda messages: store.find_cancelled([message.event_id for message in messages]),
         log_failure=attempts.log_failure,
         conclude=announce,
         needs_conclusion=lambda performed: not performed.is_announced,
@@ -67,8 +68,8 @@ def perform(started: StartedTask, *, time_limit: timedelta) -> Performed:
     return Performed(succeeded.success, is_announced=is_unobserved)
 
 
-def record(pairs: Sequence[tuple[Message, Performed]]) -> None:
-    store.succeed([performed.success for _, performed in pairs])
+def record(pairs: Sequence[tuple[Message, Performed | None]]) -> None:
+    store.succeed([performed.success for _, performed in pairs if performed])
 
 
 def record_failure(message: Message, error: BaseException, is_final: bool) -> None:

@@ -58,7 +58,7 @@ UPDATE jobs_task_result r
 SET status = 'RUNNING', started_at = coalesce(r.started_at, %(now)s), last_attempted_at = %(now)s, finished_at = NULL,
     worker_ids = r.worker_ids || to_jsonb(%(worker)s::text),
     errors = CASE r.status WHEN 'RUNNING' THEN r.errors || %(crash)s::jsonb ELSE r.errors END
-WHERE r.event_id = ANY (%(ids)s)
+WHERE r.event_id = ANY (%(ids)s) AND r.cancelled_at IS NULL
 RETURNING {COLUMNS}
 """
 # The commit does not wait for the disk: a crash of the server would lose only the note of an attempt.
@@ -66,7 +66,10 @@ START_ALONE = f"{START}, set_config('synchronous_commit', 'off', true)"
 
 
 def start(event_ids: Sequence[str], *, worker: str, crash: Mapping[str, str], now: datetime) -> dict[str, TaskRow]:
-    """Notes an attempt of each task, and returns the rows by id. `crash` is the error for an attempt without an end."""
+    """Notes an attempt of each task that is not cancelled, and returns their rows by id.
+
+    `crash` is the error for an attempt without an end.
+    """
     parameters = {"ids": list(event_ids), "worker": worker, "crash": dumps(crash), "now": now}
     rows = fetch_tuples(START if connection.in_atomic_block else START_ALONE, parameters)
     return {row[0]: TaskRow(*row[: len(TaskRow._fields)]) for row in rows}
@@ -74,10 +77,10 @@ def start(event_ids: Sequence[str], *, worker: str, crash: Mapping[str, str], no
 
 UNDO_START = """
 UPDATE jobs_task_result
-SET status = 'READY', worker_ids = worker_ids - -1,
+SET status = CASE WHEN cancelled_at IS NULL THEN 'READY' ELSE status END, worker_ids = worker_ids - -1,
     started_at = CASE WHEN jsonb_array_length(worker_ids) > 1 THEN started_at END,
     last_attempted_at = CASE WHEN jsonb_array_length(worker_ids) > 1 THEN last_attempted_at END
-WHERE event_id = ANY (%s) AND status = 'RUNNING'
+WHERE event_id = ANY (%s) AND (status = 'RUNNING' OR cancelled_at IS NOT NULL)
 """
 
 
@@ -120,6 +123,36 @@ def fail(event_id: str, error: Mapping[str, str], *, is_final: bool, worker: str
     """Notes a failed attempt, and returns the row unless it was purged."""
     parameters = {"event_id": event_id, "error": dumps(error), "is_final": is_final, "worker": worker, "now": now}
     return next((TaskRow(*row) for row in fetch_tuples(FAIL, parameters)), None)
+
+
+class TaskState(NamedTuple):
+    status: str
+    is_cancelled: bool
+
+
+LOCK_STATE = "SELECT status, cancelled_at IS NOT NULL FROM jobs_task_result WHERE event_id = %s FOR NO KEY UPDATE"
+
+
+def lock_state(event_id: str) -> TaskState | None:
+    return next((TaskState(*row) for row in fetch_tuples(LOCK_STATE, [event_id])), None)
+
+
+MARK_CANCELLED = """
+UPDATE jobs_task_result
+SET status = 'FAILED', errors = errors || %(error)s::jsonb, cancelled_at = %(now)s, finished_at = %(now)s
+WHERE event_id = %(event_id)s
+"""
+
+
+def mark_cancelled(event_id: str, error: Mapping[str, str], *, now: datetime) -> None:
+    execute(MARK_CANCELLED, {"event_id": event_id, "error": dumps(error), "now": now})
+
+
+FIND_CANCELLED = "SELECT event_id FROM jobs_task_result WHERE event_id = ANY (%s) AND cancelled_at IS NOT NULL"
+
+
+def find_cancelled(event_ids: Sequence[str]) -> set[str]:
+    return {event_id for (event_id,) in fetch_tuples(FIND_CANCELLED, [list(event_ids)])}
 
 
 READ = f"SELECT {COLUMNS} FROM jobs_task_result r WHERE r.event_id = %s"

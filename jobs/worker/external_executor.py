@@ -345,6 +345,9 @@ class ExternalExecutor:
         """Starts no more effects. Threads cannot be stopped, so those that run end with the process."""
         self._pool.shutdown(wait=False)
 
+    def stop_cancelled(self, event_id: str) -> None:
+        """Stops the effect of a cancelled message, which is impossible in a thread. Any thread may call it."""
+
     def free_slots(self, concurrency: int | None) -> int:
         """Returns how many effects may start now. The operator can lower the route's limit, not raise it."""
         at_once = min(concurrency or self.handler.at_once, self.handler.at_once)

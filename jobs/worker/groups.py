@@ -70,6 +70,11 @@ class ConsumerGroup:
     def mark_ready(self, partitions: Iterable[Partition]) -> None:
         self.partitions.mark_ready(p for p in partitions if p.subscription in self.subscriptions)
 
+    def stop_cancelled(self, event_id: str) -> None:
+        for consumer in self.consumers:
+            if isinstance(consumer, ExternalConsumer):
+                consumer.executor.stop_cancelled(event_id)
+
     @property
     def applied(self) -> int:
         return self._applied_by_spares + sum(consumer.applied for consumer in {*self.consumers, *self.threads})

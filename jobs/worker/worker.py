@@ -86,7 +86,8 @@ class Worker:
         number = registry.register_process(KIND, process_name())
         close_connection()  # this thread needs it no more
         is_worker = self._host.mode is Mode.WORKER
-        listener = Listener(self._on_notification) if settings.WORKER_LISTEN and is_worker else None
+        listens = settings.WORKER_LISTEN and is_worker
+        listener = Listener(self._on_notification, self._on_cancellation) if listens else None
         if listener:
             listener.start()
         reporter = MetricsReporter(self._current_work, number)
@@ -213,6 +214,11 @@ class Worker:
     def _on_notification(self, partitions: set[Partition]) -> None:
         for group in self._groups:
             group.mark_ready(partitions)
+
+    def _on_cancellation(self, event_id: str) -> None:
+        for group in self._groups:
+            group.stop_cancelled(event_id)
+        log.debug("worker.heard_cancellation", event_id=event_id)
 
     def _current_work(self) -> dict[str, Any]:
         """Returns what operators see of this worker."""

@@ -43,6 +43,14 @@ def elsewhere() -> Iterator[Elsewhere]:
         other.close()
 
 
+def waits_for_a_lock() -> bool:
+    """Returns whether any session of this database does."""
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT pg_stat_clear_snapshot()")
+        cursor.execute("SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'")
+        return cursor.rowcount > 0
+
+
 class Open:
     """A transaction in another session that stays open after `act`, until it is told how to end."""
 

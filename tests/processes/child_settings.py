@@ -4,10 +4,12 @@ import os
 import socket
 from datetime import timedelta
 
+from jobs.worker.children import pace
 from tests.jobs.process_settings import *  # noqa: F403
 
 if os.environ["DJANGO_SETTINGS_MODULE"] == __name__:
     socket.setdefaulttimeout(0.5)  # as some projects do; the worker's own sockets must wait for longer
+    pace.AHEAD_SECONDS = float(os.environ.get("TEST_AHEAD", pace.AHEAD_SECONDS))
 WORKER_GRACE = timedelta(hours=1)
 OPTIONS = {
     "default": {"MAX_ATTEMPTS": 1},

@@ -35,9 +35,9 @@ def start(queue_db: None, settings: Any, processes: Processes) -> Iterator[Start
     load_routes.cache_clear()
     ensure_subscriptions()
 
-    def start_worker(backend: str = "default", *flags: str) -> Any:
+    def start_worker(backend: str = "default", *flags: str, **environment: str) -> Any:
         name = "tasks-default" if backend == "default" else f"tasks-{backend}-default"
-        return processes.worker(name, *flags, DJANGO_SETTINGS_MODULE=child_settings.__name__)
+        return processes.worker(name, *flags, DJANGO_SETTINGS_MODULE=child_settings.__name__, **environment)
 
     yield start_worker
     processes.end()

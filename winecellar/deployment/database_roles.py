@@ -60,7 +60,7 @@ RULES = (
     TableRule(
         "jobs_(lock|process|breaker|rate)", "Only workers update their shared state.", web=READ_ONLY, read=READ_ONLY
     ),
-    TableRule("jobs_task_result", "The results and tracebacks of tasks can contain private data."),
+    TableRule("jobs_task_(result|unique_key)", "The results and tracebacks of tasks can contain private data."),
     TableRule("jobs_(redrive|deadletter)", "Dead letters can contain private data of merchants and users."),
     TableRule(
         "pricing_(pricehistory|availability)",

@@ -158,7 +158,7 @@ class _ChannelServer:
             awaits_conclusion = error is not None or handler.needs_conclusion(result)
             seconds, cpu_seconds = time.monotonic() - began_at, time.thread_time() - cpu_before
             self.send(ChildAnswer(result, error, awaits_conclusion, seconds, cpu_seconds))
-            if awaits_conclusion or self._is_spent or time.monotonic() >= request.begin_by:
+            if awaits_conclusion or self._is_spent or time.monotonic() >= request.begin_by or self._channel.has_rung():
                 return
 
     def _conclude(self, handler: InChildren, request: ConcludeRequest) -> None:

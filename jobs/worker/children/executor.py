@@ -65,8 +65,19 @@ class ChildExecutor(ExternalExecutor):
         self._children.recent.clear()
 
     def advance(self) -> int:
-        self._put_back_cancelled()
-        return super().advance()
+        self._put_back_not_begun()
+        ended = super().advance()
+        self._look_for_cancelled()
+        return ended
+
+    def stop_cancelled(self, event_id: str) -> None:
+        self._children.stop_task(event_id)
+
+    def _look_for_cancelled(self) -> None:
+        """Finds the cancellations whose notification did not arrive: their leases could not be renewed."""
+        if lost := [effect.message for effect in self._in(Stage.RUNNING) if not effect.has_lease]:
+            for event_id in self.handler.find_cancelled(lost):
+                self.stop_cancelled(event_id)
 
     def _begin(self, tasks: list[tuple[Effect, Any]]) -> None:
         """Deals the tasks out to the free slots like cards, so that the oldest ones begin first."""
@@ -96,13 +107,13 @@ class ChildExecutor(ExternalExecutor):
             effect.run(future)
         return assignment
 
-    def _put_back_cancelled(self) -> None:
-        cancelled = [effect for effect in self._in(Stage.RUNNING) if effect.future and effect.future.cancelled()]
-        for group in in_groups(cancelled):
+    def _put_back_not_begun(self) -> None:
+        not_begun = [effect for effect in self._in(Stage.RUNNING) if effect.future and effect.future.cancelled()]
+        for group in in_groups(not_begun):
             claim, messages = group[0].claim, [effect.message for effect in group]
             with transaction.atomic():
-                still_ours = settle.put_back(claim, messages, charged=False)
-                if still_ours == len(messages):
+                lost = len(messages) - settle.put_back(claim, messages, charged=False)
+                if not lost or lost == len(self.handler.find_cancelled(messages)):  # no other worker has one
                     self.handler.undo_prepare(messages)
             self._forget(group)
             notify_workers([claim.partition])
@@ -126,7 +137,7 @@ class ChildExecutor(ExternalExecutor):
 
     def _stop_effects(self) -> None:
         self._children.interrupt()
-        self._put_back_cancelled()
+        self._put_back_not_begun()
 
     def wait_for_any(self, seconds: float) -> None:
         self._has_changed.wait(seconds)

@@ -17,6 +17,7 @@ class InChildren(External):
     threads           how many of the `at_once` effects share a child
     runs_alone        says of what `prepare` returned that it needs a child to itself, whatever `threads` says
     undo_prepare      is called in the transaction that puts back messages whose effects never began
+    find_cancelled    returns the event ids of those messages that were cancelled since their claim
     log_failure       logs an error that the child could not log, such as its own death
     conclude          is called after the commit that has acknowledged or dead-lettered a message, with the error if
                       there was one. It runs in the child and the context of `perform`, if those still exist
@@ -26,6 +27,7 @@ class InChildren(External):
     threads: int
     runs_alone: Callable[[Any], bool]
     undo_prepare: Callable[[Sequence[Message]], None]
+    find_cancelled: Callable[[Sequence[Message]], set[str]]
     log_failure: Callable[[Message, BaseException], None]
     conclude: Callable[[Message, BaseException | None], None]
     needs_conclusion: Callable[[Any], bool]

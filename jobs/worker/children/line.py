@@ -5,6 +5,7 @@ from __future__ import annotations
 import select
 import socket
 import time
+from contextlib import suppress
 from typing import Any
 
 from jobs.conf import settings
@@ -37,6 +38,10 @@ class ChildLine:
         except ConnectionError:
             return False
         return True
+
+    def ring(self) -> None:
+        with suppress(OSError):  # the child has ended, or the line is closed
+            self._channel.bell.send(b".", socket.MSG_DONTWAIT)
 
     def wait_for_bell(self, deadline: float) -> None:
         self._poll(self._channel.bell, deadline)

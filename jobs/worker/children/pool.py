@@ -40,6 +40,11 @@ class Assignment:
     request: PerformRequest | ConcludeRequest
     unanswered: deque[tuple[Message, Future[Any]]] = field(default_factory=deque)
     alone: bool = False
+    is_late: bool = False  # no further task can begin, so the one that is unanswered runs
+    to_stop: set[str] = field(default_factory=set)  # event ids
+
+    def unanswered_ids(self) -> set[str]:
+        return {message.event_id for message, _ in self.unanswered.copy()}  # the slot's thread may change it
 
     def cancel(self, *, keep: int = 0) -> None:
         while len(self.unanswered) > keep:
@@ -93,6 +98,20 @@ class ChildPool:
         with self._changed:
             self._changed.wait_for(lambda: set(self._busy.values()).isdisjoint(assignments), seconds)
 
+    def stop_task(self, event_id: str) -> None:
+        """Keeps a task from beginning, or kills its child as soon as it is known to run. Any thread may call it."""
+        with self._changed:
+            for slot, assignment in self._busy.items():
+                if event_id in assignment.unanswered_ids():
+                    assignment.to_stop.add(event_id)
+                    slot.skip_later_tasks()
+                    self._kill_if_unwanted(slot, assignment)
+
+    def _kill_if_unwanted(self, slot: ChildSlot, assignment: Assignment) -> None:
+        with self._changed:  # so that the slot gets no other assignment meanwhile
+            if assignment.is_late and assignment.to_stop & assignment.unanswered_ids():
+                slot.kill_child()
+
     def interrupt(self) -> None:
         """Cancels what waits, kills what runs, and waits a moment until the futures show that."""
         with self._changed:
@@ -142,6 +161,8 @@ class ChildPool:
             if len(assignment.unanswered) > 1:
                 assignment.cancel(keep=1)
                 self._on_change()
+            assignment.is_late = True
+            self._kill_if_unwanted(slot, assignment)
 
         times = []
         to_conclude = None

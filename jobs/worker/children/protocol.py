@@ -8,7 +8,8 @@
                        ◀──  EndOfRequest
 
 Switching between processes costs more than a quick task. So a request can have several tasks, and the worker sleeps
-until the child rings a bell. Each answer is written at once all the same, so that a crash loses none.
+until the child rings a bell. Each answer is written at once all the same, so that a crash loses none. If the worker
+rings, the child begins no further task of the request.
 """
 
 from __future__ import annotations
@@ -83,6 +84,13 @@ class ChildChannel:
 
     def send(self, value: object) -> None:
         self.data.sendall(encode(value))
+
+    def has_rung(self) -> bool:
+        """Returns whether the other end has rung since the last call, without waiting."""
+        try:
+            return bool(self.bell.recv(READ_BYTES, socket.MSG_DONTWAIT))
+        except BlockingIOError:
+            return False
 
     def has_buffered(self) -> bool:
         """Returns whether an object has begun to arrive, even if `data` is not readable."""

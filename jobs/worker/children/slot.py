@@ -51,6 +51,11 @@ class ChildSlot:
     def is_spent(self) -> bool:
         return self._line is not None and self._line.child.is_spent
 
+    def skip_later_tasks(self) -> None:
+        """Lets the child begin no further task of its request. Any thread may call it."""
+        if line := self._line:
+            line.ring()
+
     def kill_child(self) -> None:
         """Any thread may call it."""
         if line := self._line:
@@ -95,7 +100,7 @@ class ChildSlot:
             if self.is_interrupted:
                 raise StoppedError("the worker was stopped before this had ended") from None
             if line.child.was_killed:
-                raise StoppedError("another task in the same process has passed its time limit") from None
+                raise StoppedError("another task in the same process was cancelled or passed its time limit") from None
             raise line.with_stacks(ChildDiedError(f"The task's process {end}.")) from None
         if isinstance(received, EndOfRequest):
             if received.is_spent:

@@ -12,8 +12,8 @@ from django.db import IntegrityError, connection, transaction
 from django.utils import timezone, translation
 
 from jobs.errors import PermanentError
-from jobs.models import Breaker
-from jobs.tasks import atomic
+from jobs.models import Breaker, TaskRecord
+from jobs.tasks import atomic, cancel
 
 if django.VERSION < (6, 0):
     from django_tasks import task
@@ -154,3 +154,9 @@ def speak_german_atomic() -> None:
 @atomic
 def read_state_atomic() -> list[str]:
     return read_state.call()
+
+
+@task
+@atomic(ordered_by="key")
+def cancel_the_last(key: str) -> None:
+    cancel(TaskRecord.objects.latest("enqueued_at").event_id)

@@ -1,0 +1,63 @@
+"""Cancels tasks, for projects and for the admin.
+
+Guarantee: once the transaction has committed, the result stays as it is, and there is no retry and no dead letter.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+import structlog
+from django.db import transaction
+from django.utils import timezone
+
+from jobs.messages import UNSTORABLE
+from jobs.queue import notifications, withdrawal
+from jobs.tasks.store import lock_state, mark_cancelled, read
+
+log = structlog.get_logger(__name__)
+CANCELLED = {"exception_class_path": "jobs.errors.TaskCancelledError", "traceback": "The task was cancelled.\n"}
+
+
+class CancelOutcome(StrEnum):
+    CANCELLED = "cancelled"  # it was waiting, and does not run
+    STOPPING = "stopping"  # it was running, and its worker stops it
+    ALREADY_CANCELLED = "already_cancelled"
+    ALREADY_FINISHED = "already_finished"
+    NOT_FOUND = "not_found"
+
+
+def cancel(result_id: str) -> CancelOutcome:
+    """Cancels the task with this result id, in the open transaction or at once, and returns what has happened.
+
+    The result becomes FAILED, and its last error is a TaskCancelledError. An atomic task that runs cannot be stopped,
+    so this waits for the end of its batch.
+    """
+    if not isinstance(result_id, str):
+        raise TypeError(f"Pass the id of a result, not a {type(result_id).__name__}.")
+    if UNSTORABLE.search(result_id) or read(result_id) is None:
+        return CancelOutcome.NOT_FOUND
+    with transaction.atomic():
+        outcome = _cancel(result_id)
+    log.info("task.cancel", event_id=result_id, outcome=outcome.value)
+    return outcome
+
+
+def _cancel(result_id: str) -> CancelOutcome:
+    # Workers also lock the delivery before the result.
+    had_redrive = withdrawal.skip_queued_redrive(result_id)
+    had_delivery = withdrawal.delete_delivery(result_id)
+    state = lock_state(result_id)
+    if state is None:
+        return CancelOutcome.NOT_FOUND
+    if state.is_cancelled:
+        return CancelOutcome.ALREADY_CANCELLED
+    has_failed_for_good = state.status == "FAILED" and not (had_redrive or had_delivery)
+    if state.status == "SUCCESSFUL" or has_failed_for_good:
+        return CancelOutcome.ALREADY_FINISHED
+    withdrawal.settle_sent_redrive(result_id)
+    mark_cancelled(result_id, CANCELLED, now=timezone.now())
+    if state.status != "RUNNING":
+        return CancelOutcome.CANCELLED
+    notifications.announce_cancellation(result_id)
+    return CancelOutcome.STOPPING
