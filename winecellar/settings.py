@@ -284,6 +284,7 @@ CELLAR_MAX_PER_ROW = 1_200
 # So does an average of more than five cases per row: 269 rows once became 450,381 bottles.
 CELLAR_MAX_MEAN_PER_ROW = 60
 CELLAR_PREVIEW_RETENTION = timedelta(days=1)  # how long an unconfirmed upload is kept
+CELLAR_INVITATION_LIFETIME = timedelta(days=7)  # of a link to share a cellar; it may wait for the weekend
 
 # --- Purchases (see docs/purchases.md) --------------------------------------------------------------------------
 
@@ -380,6 +381,8 @@ ACTION_RATES = {
     "setup-email": "10/m/user",
     "cellar-import": "10/m/user,60/h/user",  # reads a file of up to 20 MB
     "import-columns": "10/m/user,60/h/user",  # reads that file again
+    "household-copy": "10/m/user,60/h/user",  # reads a whole cellar
+    "household-invite": "10/m/user,30/d/user",
     "bottle-add": "60/m/user",
     "bottle-add-other": "60/m/user",
 }
@@ -403,8 +406,9 @@ REPLICA_CONNECTION = {  # libpq's timeouts for replicas
     "keepalives_count": 3,
     "tcp_user_timeout": 5_000,  # milliseconds
 }
-# Operators act on what they see, so their pages always read from the primary.
-REPLICA_NEVER_FOR = ("/admin/", "/shops", "/mailbox", "/setup")
+# Operators act on what they see, so their pages always read from the primary. So do invitations, which one person
+# opens just after another has created them.
+REPLICA_NEVER_FOR = ("/admin/", "/shops", "/mailbox", "/setup", "/cellar/join/", "/cellar/household")
 # Paths for clients that keep no cookies and view no pages. They always use the primary and get no position cookie.
 REPLICA_NO_VISITORS = (
     "/feeds/",

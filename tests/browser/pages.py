@@ -72,6 +72,10 @@ PAGES = [
     At("account-erase", "/account/delete"),
     At("cellar", "/cellar"),
     At("cellar-settings", "/cellar/settings"),
+    At("household", "/cellar/household"),
+    At("household-join", "/cellar/join/{invitation}", STRANGER),
+    At("household-join", "/cellar/join/{invitation}"),
+    At("household-join", "/cellar/join/forged", STRANGER, 404),
     At("bottle-search", "/cellar/add?wine=montrose"),
     At("bottle-add-other", "/cellar/add/other"),
     At("bottle-add", "/cellar/add/{wine}"),
@@ -111,6 +115,7 @@ NO_PAGES = {
         "bottle-receive",
         *("address-works", "notifications-read", "email-preferences", "feed-open", "feed-on", "feed-close"),
         *("channel-add", "channel-ntfy", "channel-action", "reader-settings", "visitor-alert"),
+        *("household-invite", "household-revoke", "household-remove", "household-leave", "household-copy"),
         *("import-apply", "import-undo", "import-discard"),
     },
     "asks for a second factor that the demo's people do not have": {

@@ -68,6 +68,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
     preview = page.url.rpartition("/")[2]
     stock = site.ask("SELECT min(id) FROM purchases_stockitem WHERE on_hand > 2")
     purchase = buys(page, site, stock)
+    invitation = invites(page)
     context.close()
     assert preview.isdigit(), "the file is shown before it is taken"
     dana = site.ask("SELECT id FROM accounts_user WHERE email = 'demo@winecellar.example'")
@@ -81,6 +82,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
         "bottle": site.ask("SELECT min(id) FROM cellars_bottle WHERE quantity > 0"),
         "entry": site.ask("SELECT min(id) FROM cellars_consumption"),
         "preview": preview,
+        "invitation": invitation,
         "stock": stock,
         "sold_wine": site.ask("SELECT wine_id FROM purchases_stockitem WHERE id = %s", stock),
         "purchase": purchase,
@@ -92,6 +94,14 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
         "unsubscribe": make_token(UnsubscribeRequest(Scope.ALERT, dana, met, stamp="")),
         "mailbox": mailboxes.SIGNER.sign(mailboxes.hash_mailbox("nora@winecellar.example")),
     }
+
+
+def invites(page: Any) -> str:
+    """Returns the key of a link to the cellar."""
+    page.goto("/cellar/household")
+    page.get_by_label("Your name").fill("Dana")
+    page.get_by_role("button", name="Create invitation link").click()
+    return str(page.locator(".secret code").inner_text()).rpartition("/")[2]
 
 
 def a_pasted_page(site: Site, user: int, *offers: Any) -> int:

@@ -446,7 +446,10 @@ def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     assert "Opened Ch. Montrose 2016." in page.words
     entry = Consumption.objects.get()
     assert (entry.on.isoformat(), entry.how, entry.rating, entry.note) == ("2026-03-13", "drunk", None, "")
-    assert "The last of these bottles has already been taken out." in post(alice, f"/cellar/bottles/{one.pk}/open", on=on).words
+    assert (
+        "The last of these bottles has already been taken out."
+        in post(alice, f"/cellar/bottles/{one.pk}/open", on=on).words
+    )
 
 
 def test_the_diary_has_all_entries_by_date_and_finished_wines_can_be_bought_again(alice: Client) -> None:

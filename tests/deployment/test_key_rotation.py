@@ -14,6 +14,7 @@ from django.core import mail, signing
 from django.core.cache import cache
 from django.core.management import call_command
 from django.test import Client
+from django.utils import timezone
 
 from alerts.channels import services, telegram
 from alerts.models import Alert, Channel, EmailPreference
@@ -21,9 +22,11 @@ from jobs.worker.worker import drain
 from tests.accounts.conftest import link_in, mail_to
 from tests.alerts.test_telegram import TOKEN, key_on_page, sends
 from tests.cast import NOW, alert, merchant, person, price, wine
+from tests.cellars.cast import cellar
 from tests.deployment.test_log_keys import addresses_with_keys
 from winecellar.accounts import mailboxes
 from winecellar.accounts.models import User
+from winecellar.cellars.household import invitations
 from winecellar.purchases.emails import SIGNER
 from winecellar.purchases.models import Purchase, StockItem
 
@@ -134,6 +137,11 @@ def read_feed() -> Callable[[], bool]:
     return lambda: Client().get(link).status_code == 200
 
 
+def join_household() -> Callable[[], bool]:
+    key = invitations.invite(cellar=cellar(), user_id=person().pk, name="Alice", now=timezone.now())
+    return lambda: Client().get(f"/cellar/join/{key}").status_code == 200
+
+
 def connect_telegram() -> Callable[[], bool]:
     client = Client()
     client.force_login(person())
@@ -173,6 +181,7 @@ LINKS: dict[str, Callable[[], Callable[[], bool]]] = {
     "alert-activate": activate_alert,
     "atom-feed": read_feed,
     "block-mailbox": block_mailbox,
+    "household-join": join_household,
     "ship-order": ship_order,
     "unsubscribe": unsubscribe,
 }

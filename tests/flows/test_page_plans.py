@@ -132,6 +132,7 @@ def test_pages_read_growing_tables_by_index() -> None:
         "/cellar",
         "/cellar/bottles/{bottle}",
         "/cellar/diary",
+        "/cellar/household",
         "/purchases",
         "/purchases/{purchase}",
     ):

@@ -53,6 +53,8 @@ class AccountAdapter(rate_limits.SignInLimits, DefaultAccountAdapter):
 
     def set_password(self, user: Any, password: str) -> None:
         if not user.address_is_confirmed and self.request.user.pk != user.pk:  # a reset, by the address's owner
+            if settings.EMAIL_URL:  # otherwise an operator has passed the link on
+                callbacks.stop_sharing_cellar(user_id=user.pk)
             services.forget_previous_owner(user_id=user.pk)
         services.set_password(user=user, password=password)
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from datetime import datetime
+from typing import Any
 
 from jobs.lib.callbacks import Callback
 
@@ -22,6 +24,30 @@ def detach_buyer(*, user_id: int, email: str) -> None:
 @Callback
 def delete_pending_alerts(*, user_id: int, email: str) -> None:
     """Deletes the alerts that were requested for the address of an erased account. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
+def revoke_invitations(*, user_id: int) -> None:
+    """Ends the invitations to an account's cellar, which an intruder may have created. Connected by cellars."""
+    raise NotImplementedError
+
+
+@Callback
+def stop_sharing_cellar(*, user_id: int) -> None:
+    """Separates an account from its household, since it may have passed to another person. Connected by cellars."""
+    raise NotImplementedError
+
+
+@Callback
+def leave_household(*, user_id: int) -> None:
+    """Leaves the shared cellar of an account that is being erased to its other people. Connected by cellars."""
+    raise NotImplementedError
+
+
+@Callback
+def list_shared_notes(*, user_id: int) -> Iterator[dict[str, Any]]:
+    """Yields the notes that a person wrote in the cellars of others. Connected by cellars."""
     raise NotImplementedError
 
 

@@ -82,6 +82,7 @@ PAGES = {
     "alerts": "alerts",
     "wines": "wines",
     "channels": "notification-settings",
+    "household": "household",
 }
 
 CONFIRM_ADDRESS = AccountEmail(
@@ -199,6 +200,13 @@ NOTICES = {
         button="Open settings",
         link="channels",
         footer="Not you? Remove the link and change your password.",
+    ),
+    "member_joined": AccountEmail(
+        subject="Your cellar has a new member",
+        text="“{name}” used your invitation, and can now see and change your cellar at Winecellar.",
+        button="See members",
+        link="household",
+        footer="Not who you invited? Remove the member. If you sent no invitation, change your password too.",
     ),
     "alert_requested": AccountEmail(
         "Activate your alert for {wine}",

@@ -20,7 +20,7 @@ from jobs.lib import deprecation
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from security.encryption import seal
-from winecellar.accounts import mailboxes
+from winecellar.accounts import callbacks, mailboxes
 from winecellar.accounts.emails import ComposedEmail, compose, is_confirmed
 from winecellar.accounts.events import ADDRESS_CONFIRMED, email_command
 from winecellar.accounts.models import AccountMail, Session, User
@@ -37,7 +37,7 @@ def publish_address_confirmed(*, user_id: int) -> None:
 
 
 def set_password(*, user: User, password: str | None) -> None:
-    """Saves a new password and cancels a requested change of address, since an intruder may have requested it.
+    """Saves a new password, and cancels what an intruder may have left: a change of address, and invitations.
 
     Sessions that began with the old password end. `None` leaves the account without a usable password.
     """
@@ -46,6 +46,7 @@ def set_password(*, user: User, password: str | None) -> None:
         user.set_password(password)
         user.save(update_fields=["password"])
         EmailAddress.objects.filter(user=user, primary=False).delete()
+        callbacks.revoke_invitations(user_id=user.pk)
 
 
 def forget_previous_owner(*, user_id: int) -> None:

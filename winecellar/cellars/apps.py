@@ -7,6 +7,12 @@ class CellarsConfig(AppConfig):
 
     def ready(self) -> None:
         from pricing import callbacks
+        from winecellar.accounts import callbacks as accounts
         from winecellar.cellars import services
+        from winecellar.cellars.household import invitations, personal_data
 
         callbacks.move_bottles.connect(services.move_to_wine)
+        accounts.revoke_invitations.connect(invitations.revoke_all)
+        accounts.stop_sharing_cellar.connect(personal_data.stop_sharing)
+        accounts.leave_household.connect(personal_data.leave_household)
+        accounts.list_shared_notes.connect(personal_data.list_shared_notes)

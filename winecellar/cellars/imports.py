@@ -91,12 +91,14 @@ def apply(
         _copy_bottles(import_, plan, [lot for lot in plan.changes.new if not lot.entries], now)
         _add_history(import_, plan, [lot for lot in plan.changes.new if lot.entries], now)
         changed = _choose_differences(import_, plan, differences)
-        import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now)
+        import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now, cellar.author_id)
+        _sign_new_rows(import_, cellar.author_id, now)
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
         import_.state, import_.applied_at = Import.State.APPLIED, now
         import_.save(update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced"])
     if alerts_for and plan.parsed.wishes:  # afterwards, since alerts lock their owner and their wine
         import_.report["alerts"] = _create_alerts(alerts_for, cellar, plan, now)
+        import_.report["alerts_for"] = alerts_for.pk
         import_.save(update_fields=["report"])
     return import_
 
@@ -127,6 +129,14 @@ def _choose_differences(import_: Import, plan: Plan, ids: Collection[str] | None
         return [each for each in plan.changes.differences if not each.doubt]
     ids = {*ids, *(import_.report.get("unlisted", ()) if UNLISTED in ids else ())}
     return [each for each in plan.changes.differences if each.id in ids]
+
+
+def _sign_new_rows(import_: Import, author_id: int | None, now: datetime) -> None:
+    """In a shared cellar, the notes of a file are those of the user who imports it."""
+    if author_id:
+        Bottle.objects.filter(imported_by=import_).exclude(note="", rating=None).update(author=author_id)
+        entries = Consumption.objects.filter(bottle__cellar=import_.cellar_id, created_at=now, author=None)
+        entries.update(author=author_id)
 
 
 def _create_alerts(user: AbstractBaseUser, cellar: Cellar, plan: Plan, now: datetime) -> dict[str, int]:

@@ -61,6 +61,10 @@ CONSUMPTION_UNDONE = "The bottles are back in your cellar."
 MOVED = "Moved {bottles} to {location}."
 MOVED_NOWHERE = "Moved {bottles}."
 DELETED = "The bottles were deleted."
+BOTTLES_CHANGED_MEANWHILE = (
+    "Nothing was saved, because these bottles were changed while you were editing. Open them again to see the change."
+)
+ENTRY_CHANGED_MEANWHILE = "This entry was changed while you were editing. Save again to replace it with yours."
 NO_BOTTLES_LEFT = "The last of these bottles has already been taken out."
 NOT_ENOUGH_BOTTLES = "You only have {bottles} here."
 CELLAR_FULL = "Your cellar can hold {maximum:,} bottles and already has {count:,}."

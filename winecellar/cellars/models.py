@@ -3,6 +3,7 @@
 Each bottle has its owner's description of the wine, and a link to the catalogue's wine if we know it.
 """
 
+import hashlib
 from decimal import Decimal
 
 from django.conf import settings
@@ -232,6 +233,11 @@ class Bottle(models.Model):
         return self.full_name
 
     @property
+    def version(self) -> str:
+        """Returns a text that differs after each change by a user."""
+        return self.changed_at.isoformat() if self.changed_at else ""
+
+    @property
     def vintage_label(self) -> str:
         return vintage_label(self.vintage, non_vintage=self.non_vintage)
 
@@ -267,6 +273,11 @@ class Consumption(models.Model):
 
     def __str__(self) -> str:
         return f"{self.quantity} of {self.bottle_id}: {self.how}"
+
+    @property
+    def version(self) -> str:
+        """Returns a text that differs after each change."""
+        return hashlib.sha256(f"{self.on} {self.rating} {self.note}".encode()).hexdigest()
 
 
 class Night(models.Model):

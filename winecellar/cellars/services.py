@@ -30,6 +30,10 @@ class CellarRefusedError(Exception):
     """The change is not possible. The message tells the user why."""
 
 
+class EditConflictError(CellarRefusedError):
+    """Saving a form would overwrite a change that its user has not seen."""
+
+
 def get_or_create_cellar(*, user_id: int, now: datetime, currency: str = "") -> Cellar:
     """Returns the cellar that a user uses. Never reads from a replica, so that removing a member counts at once.
 
@@ -44,9 +48,15 @@ def get_or_create_cellar(*, user_id: int, now: datetime, currency: str = "") -> 
 
 
 def update_cellar(*, cellar: Cellar, currency: str, **settings: bool) -> None:
-    """Changes a cellar's settings. The currency is also that of all other pages."""
+    """Changes a cellar's settings. The currency is also that of its owner's other pages."""
     Cellar.objects.filter(pk=cellar.pk).update(currency=currency, **settings)
-    get_user_model().objects.filter(pk=cellar.owner_id).update(currency=currency)
+    if cellar.owner_id is not None:
+        get_user_model().objects.filter(pk=cellar.owner_id).update(currency=currency)
+
+
+def set_drink_reminder(*, user_id: int, is_on: bool) -> None:
+    """Saves a choice for the weekly email. It is kept in the user's own cellar, also while they use another."""
+    Cellar.objects.filter(owner=user_id).update(drink_reminder=is_on)
 
 
 def add_bottles(
@@ -69,11 +79,22 @@ def add_bottles(
 
 
 def update_bottles(
-    *, cellar: Cellar, bottle_id: int, quantity: int, details: Mapping[str, Any], now: datetime
+    *,
+    cellar: Cellar,
+    bottle_id: int,
+    quantity: int,
+    details: Mapping[str, Any],
+    now: datetime,
+    seen_version: str | None = None,
 ) -> Bottle:
-    """Changes a row's quantity and details. Raises CellarRefusedError if the cellar is full."""
+    """Changes a row's quantity and details. `seen_version` is the row's `version` when the user began to edit it.
+
+    Raises CellarRefusedError if the cellar is full, and EditConflictError.
+    """
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
+        if seen_version not in (None, bottle.version):
+            raise EditConflictError(labels.BOTTLES_CHANGED_MEANWHILE)
         if quantity > bottle.quantity:
             _check_room(cellar, quantity - bottle.quantity)
         author_id = cellar.author_id if _changes_note(bottle, details) else bottle.author_id
@@ -108,10 +129,24 @@ def consume_bottles(
         )
 
 
-def update_entry(*, cellar: Cellar, entry_id: int, on: date, rating: int | None, note: str, now: datetime) -> None:
-    """Changes an entry of the diary. Raises Consumption.DoesNotExist."""
+def update_entry(
+    *,
+    cellar: Cellar,
+    entry_id: int,
+    on: date,
+    rating: int | None,
+    note: str,
+    now: datetime,
+    seen_version: str | None = None,
+) -> None:
+    """Changes an entry of the diary. `seen_version` is its `version` when the user began to edit it.
+
+    Raises Consumption.DoesNotExist and EditConflictError.
+    """
     with transaction.atomic():
         bottle, entry = _lock_entry(cellar, entry_id)
+        if seen_version not in (None, entry.version):
+            raise EditConflictError(labels.ENTRY_CHANGED_MEANWHILE)
         if _changes_note(entry, {"rating": rating, "note": note}):
             entry.author_id = cellar.author_id
         entry.on, entry.rating, entry.note = on, rating, note
@@ -193,9 +228,11 @@ def _lock_entry(cellar: Cellar, entry_id: int) -> tuple[Bottle, Consumption]:
 
 
 def _changes_note(row: Bottle | Consumption, fields: Mapping[str, Any]) -> bool:
-    """Browsers send line breaks in their own way, which is no change."""
-    note, rating = fields.get("note", row.note), fields.get("rating", row.rating)
-    return bool(note.split() != row.note.split() or rating != row.rating)
+    """Returns whether `fields` have other words, or another rating without any. Browsers change line breaks."""
+    words = fields.get("note", row.note).split()
+    if words or row.note:
+        return bool(words != row.note.split())
+    return bool(fields.get("rating", row.rating) != row.rating)
 
 
 def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:

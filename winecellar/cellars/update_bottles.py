@@ -42,9 +42,17 @@ def make_keys(count: int) -> list[str]:
 
 
 def update_bottles(
-    changes: Changes, held: Sequence[HeldRow], accepted: Iterable[Difference], find_match: FindMatch, now: datetime
+    changes: Changes,
+    held: Sequence[HeldRow],
+    accepted: Iterable[Difference],
+    find_match: FindMatch,
+    now: datetime,
+    author_id: int | None,
 ) -> list[dict[str, Any]]:
-    """Changes the rows, and returns what `restore_bottles` needs. Leaves out those that were changed meanwhile."""
+    """Changes the rows, and returns what `restore_bottles` needs. Leaves out those that were changed meanwhile.
+
+    In a shared cellar, the file's notes get `author_id`.
+    """
     by_row: defaultdict[HeldRow, list[Difference]] = defaultdict(list)
     for difference in accepted:
         by_row[difference.row].append(difference)
@@ -54,6 +62,7 @@ def update_bottles(
         keys = _list_keys(row, by_row[row], paired, is_listed=row in changes.listed)
         if by_row[row] or set(map(normalize_key, keys)) != set(map(normalize_key, row.keys)):
             planned[row] = _split_row(row, by_row[row], keys, find_match)
+            _sign_notes(planned[row], author_id)
     bottles = Bottle.objects.select_for_update().order_by("pk").in_bulk([row.id for row in planned]) if planned else {}
     replaced = []
     for row, parts in planned.items():
@@ -61,8 +70,17 @@ def update_bottles(
         if bottle and (bottle.changed_at, bottle.quantity) == (row.changed_at, row.quantity):
             replaced.append(_write_row(bottle, parts, [each.entry for each in by_row[row] if each.entry], now))
     for entry_id, entry in changes.noted.items():
-        Consumption.objects.filter(pk=entry_id).update(rating=entry.rating, note=entry.note[:MAX_NOTE_LENGTH])
+        stored, note = Consumption.objects.filter(pk=entry_id), entry.note[:MAX_NOTE_LENGTH]
+        if author_id:
+            stored.exclude(note=note).update(author=author_id)
+        stored.update(rating=entry.rating, note=note)
     return replaced
+
+
+def _sign_notes(parts: Iterable[_Part], author_id: int | None) -> None:
+    for part in parts:
+        if author_id and "note" in part.values:
+            part.values["author_id"] = author_id
 
 
 def _list_keys(row: HeldRow, accepted: Sequence[Difference], paired: Collection[str], *, is_listed: bool) -> list[str]:

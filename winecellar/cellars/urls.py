@@ -2,11 +2,20 @@
 
 from django.urls import path
 
-from winecellar.cellars.views import adding, bottles, cellar, diary, imports
+from winecellar.cellars.household import join_views
+from winecellar.cellars.household import views as household
+from winecellar.cellars.views import adding, bottles, cellar, diary, imports, settings
 
 urlpatterns = [
     path("cellar", cellar.cellar_page, name="cellar"),
-    path("cellar/settings", cellar.cellar_settings, name="cellar-settings"),
+    path("cellar/settings", settings.cellar_settings, name="cellar-settings"),
+    path("cellar/household", household.household_page, name="household"),
+    path("cellar/household/invite", household.invite, name="household-invite"),
+    path("cellar/household/invitations/<int:pk>/revoke", household.revoke, name="household-revoke"),
+    path("cellar/household/members/<int:pk>/remove", household.remove, name="household-remove"),
+    path("cellar/household/leave", household.leave, name="household-leave"),
+    path("cellar/household/copy", household.copy_own_bottles, name="household-copy"),
+    path("cellar/join/<str:key>", join_views.join, name="household-join"),
     path("cellar/add", adding.add_search, name="bottle-search"),
     path("cellar/add/other", adding.add_other, name="bottle-add-other"),
     path("cellar/add/<str:wine_id>", adding.add_wine, name="bottle-add"),

@@ -40,6 +40,7 @@ from winecellar.accounts.emails import compose
 from winecellar.accounts.forms import address_field
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
+from winecellar.cellars.household.personal_data import stop_sharing
 from winecellar.web.reader import browser_timezone
 
 LIFETIME = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS)
@@ -153,7 +154,7 @@ def _confirmed_user(request: HttpRequest, pending: PendingAlert) -> User:
     """Returns the account of the address, which the person has just shown to be theirs.
 
     Anybody could have signed up with the address before, and would still know the password. So an account that was not
-    confirmed loses its password, unless the person is signed in to it.
+    confirmed loses its password and its household, unless the person is signed in to it.
     """
     user = User.objects.filter(email=pending.email).first()
     if user is None and not settings.SIGN_UP_OPEN:
@@ -165,4 +166,5 @@ def _confirmed_user(request: HttpRequest, pending: PendingAlert) -> User:
         del user.address_is_confirmed  # cached
         if request.user.pk != user.pk:
             accounts.set_password(user=user, password=None)
+            stop_sharing(user_id=user.pk)
     return user

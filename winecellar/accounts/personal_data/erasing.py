@@ -58,6 +58,7 @@ def erase_account(*, user: User) -> None:
 def _run_erasure_steps(person: User) -> None:
     """Cleans up what deleting the person's rows would leave behind."""
     callbacks.detach_buyer(user_id=person.pk, email=person.email)
+    callbacks.leave_household(user_id=person.pk)
     callbacks.delete_pending_alerts(user_id=person.pk, email=person.email)
     unsent_emails.delete_for_address(user_id=person.pk, email=person.email)
     callbacks.record_erasure(user_id=person.pk, email=person.email)

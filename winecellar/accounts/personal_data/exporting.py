@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import base64
 import json
-from collections.abc import Iterator, Set
+from collections.abc import Iterable, Iterator, Set
 from datetime import datetime
 from typing import Any
 
 from django.core.serializers.json import DjangoJSONEncoder
 from django.db.models import ForeignKey, Model
 
+from winecellar.accounts import callbacks
 from winecellar.accounts.models import User
 from winecellar.accounts.personal_data.tables import PersonalRelation, exported_relations
 
@@ -34,18 +35,23 @@ PAGE_SIZE = 1_000
 def export(*, person: User, now: datetime) -> Iterator[str]:
     """Yields a JSON document piece by piece, so that a long history needs little memory.
 
-    It has `exported_at`, `person`, and a list of rows for each model.
+    It has `exported_at`, `person`, their notes in the cellars of others, and a list of rows for each model.
     """
     relations = {relation.name: relation for relation in exported_relations()}
     relations |= {old_name: relations[name] for old_name, name in OLD_NAMES.items()}
     exported: Set[type[Model]] = {User, *(relation.model for relation in relations.values())}
     yield f'{{"exported_at": {_to_json(now)}, "person": {_to_json(_export_row(person, exported))}'
+    yield from _write_list("notes in shared cellars", callbacks.list_shared_notes(user_id=person.pk))
     for name, relation in relations.items():
-        yield f",\n{_to_json(name)}: ["
-        for number, row in enumerate(_read_rows(relation, person, exported)):
-            yield f"{',' if number else ''}\n{_to_json(_export_row(row, exported))}"
-        yield "]"
+        yield from _write_list(name, (_export_row(row, exported) for row in _read_rows(relation, person, exported)))
     yield "}\n"
+
+
+def _write_list(name: str, rows: Iterable[dict[str, Any]]) -> Iterator[str]:
+    yield f",\n{_to_json(name)}: ["
+    for number, row in enumerate(rows):
+        yield f"{',' if number else ''}\n{_to_json(row)}"
+    yield "]"
 
 
 def _read_rows(relation: PersonalRelation, person: User, exported: Set[type[Model]]) -> Iterator[Model]:

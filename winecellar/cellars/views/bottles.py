@@ -42,7 +42,7 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
         "is_scaled": bottle.wine is not None
         and bottle.wine.size_ml != bottle.size_ml
         and row.source in (Source.OFFER, Source.LAST_OFFER),
-        "consumptions": list(bottle.consumptions.all()),
+        "consumptions": list(bottle.consumptions.select_related("author")),
         "offer": None if bottle.quantity or not bottle.wine_id else best_offer(bottle.wine_id),
         "consume_form": ConsumeForm(today=timezone.localdate(now)),
         "move_form": MoveForm(initial={"quantity": bottle.quantity, "location": bottle.location, "bin": bottle.bin}),
@@ -64,13 +64,17 @@ def bottle_edit(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
                 quantity=form.cleaned_data["quantity"],
                 details=form.details(),
                 now=timezone.now(),
+                seen_version=request.POST.get("version"),
             )
+        except services.EditConflictError as error:
+            form.add_error(None, str(error))
         except services.CellarRefusedError as error:
             form.add_error("quantity", str(error))
         else:
             messages.success(request, labels.SAVED)
             return redirect("bottle", pk=pk)
-    return render(request, "cellar/edit.html", {"form": form, "bottle": bottle})
+    version = request.POST.get("version", bottle.version)
+    return render(request, "cellar/edit.html", {"form": form, "bottle": bottle, "version": version})
 
 
 @own_cellar

@@ -1,22 +1,20 @@
-"""Serves the cellar's page, with its value, bottles and latest changes, and its settings."""
+"""Serves the cellar's page, with its value, bottles and latest changes."""
 
 from collections.abc import Callable
 from datetime import UTC, date, datetime, timedelta
 
-from django.contrib import messages
 from django.core.paginator import Paginator
 from django.http import HttpRequest, HttpResponse
-from django.shortcuts import redirect, render
+from django.shortcuts import render
 from django.utils import timezone
-from django.views.decorators.http import require_http_methods, require_safe
+from django.views.decorators.http import require_safe
 
 from pricing.names.bottle_sizes import format_size
 from pricing.pictures.selectors import find_pictures
 from pricing.text import fold
 from pricing.views import page_number
-from winecellar.cellars import labels, selectors, services
+from winecellar.cellars import labels, selectors
 from winecellar.cellars.bottle_list import BottleFilter, HeldBottles, group_bottles, list_ready_bottles, sum_worth
-from winecellar.cellars.forms import CellarForm
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.valuation_rules import Source
 from winecellar.cellars.views.helpers import get_query_text, own_cellar
@@ -107,15 +105,3 @@ def _list_options(bottles: list[HeldBottles], name: str) -> list[tuple[str, str]
         return [(str(size), format_size(size)) for size in sorted({row.size_ml for row in bottles})]
     field = {"region": "main_region", "vintage": "vintage_label"}.get(name, name)
     return [(value, value) for value in sorted({getattr(row, field) for row in bottles} - {""}, key=fold)]
-
-
-@own_cellar
-@require_http_methods(["GET", "HEAD", "POST"])
-def cellar_settings(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    currencies = list(selectors.rates_on(timezone.now().date()))
-    form = CellarForm(request.POST or None, instance=cellar, currencies=currencies)
-    if request.method == "POST" and form.is_valid():
-        services.update_cellar(cellar=cellar, **form.cleaned_data)
-        messages.success(request, labels.SAVED)
-        return redirect("cellar")
-    return render(request, "cellar/settings.html", {"cellar": cellar, "form": form})

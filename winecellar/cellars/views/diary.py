@@ -60,8 +60,18 @@ def edit_entry(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     entry = selectors.find_entry(cellar, pk)
     initial = {"on": entry.on, "rating": entry.rating, "note": entry.note}
     form = EntryForm(request.POST or None, today=timezone.localdate(), initial=initial)
+    is_conflict = False
     if request.method == "POST" and form.is_valid():
-        services.update_entry(cellar=cellar, entry_id=pk, now=timezone.now(), **form.cleaned_data)
-        messages.success(request, labels.SAVED)
-        return redirect("diary")
-    return render(request, "cellar/entry.html", {"form": form, "bottle": entry.bottle, "entry": entry})
+        seen_version = request.POST.get("version")
+        try:
+            services.update_entry(
+                cellar=cellar, entry_id=pk, now=timezone.now(), seen_version=seen_version, **form.cleaned_data
+            )
+        except services.EditConflictError as error:
+            form.add_error(None, str(error))
+            entry, is_conflict = selectors.find_entry(cellar, pk), True
+        else:
+            messages.success(request, labels.SAVED)
+            return redirect("diary")
+    context = {"form": form, "cellar": cellar, "bottle": entry.bottle, "entry": entry, "is_conflict": is_conflict}
+    return render(request, "cellar/entry.html", context)

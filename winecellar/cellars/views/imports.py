@@ -85,6 +85,8 @@ def upload_again_if_missing(view: View) -> View:
 def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     import_ = Import.objects.defer("content", "replaced").get(pk=pk, cellar=cellar)
     report, matched = import_.report, selectors.list_matched_wines(import_)
+    if report.get("alerts_for", cellar.owner_id) != request.user.pk:  # alerts are personal
+        report.pop("alerts", None)
     context = {
         "cellar": cellar,
         "import": import_,

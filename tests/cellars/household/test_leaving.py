@@ -1,0 +1,171 @@
+"""Joining, leaving, exporting and erasing lose nobody else's data, and reveal nothing beyond the cellar."""
+
+import json
+import re
+from typing import Any
+
+import pytest
+from django.contrib.admin.models import ADDITION, LogEntry
+from django.db import IntegrityError, connection, transaction
+from django.test import Client
+
+from tests.accounts.conftest import PASSWORD, mail_to
+from tests.accounts.test_export import exported
+from tests.cast import person
+from tests.cellars.cast import bottle, cellar, value
+from tests.cellars.household.cast import DETAILS, browser, get, link, member, opens, post
+from tests.concurrency.test_webhooks import at_once
+from winecellar.accounts.models import User
+from winecellar.accounts.personal_data import erase_account
+from winecellar.cellars.household.models import Author, Invitation, Membership
+from winecellar.cellars.models import Bottle, Cellar, Consumption, Valuation
+
+pytestmark = pytest.mark.usefixtures("alice")
+
+
+@pytest.mark.parametrize("how", ["leaves", "is removed"])
+def test_a_members_own_cellar_stays_private_and_comes_back(alice: Client, how: str) -> None:
+    shared, private = bottle(name="Pommard", quantity=2), bottle(name="Rayas", inside=cellar("bob"))
+    assert "Your own cellar with 1 bottle stays private" in get(browser("bob"), link()).replace("\u00a0", " ")
+    bob = member()
+    opens(bob, shared, "Lovely")
+    assert "Rayas" not in get(alice, "/cellar")
+    assert alice.get(f"/cellar/bottles/{private.pk}").status_code == 404
+    if how == "leaves":
+        post(bob, "/cellar/household/leave")
+    else:
+        post(alice, f"/cellar/household/members/{Author.objects.get(name='Bobby').pk}/remove")
+    assert "Rayas" in get(bob, "/cellar")
+    assert "Lovely" not in get(bob, "/cellar/diary")
+    assert bob.post(f"/cellar/bottles/{shared.pk}/remove").status_code == 404
+    assert "· Bobby Lovely" in get(alice, "/cellar/diary")
+    assert "Bobby" not in get(alice, "/cellar/household")
+
+
+def test_the_owner_cannot_leave(alice: Client) -> None:
+    member()
+    assert "you can’t leave it" in post(alice, "/cellar/household/leave", delete="1")
+    assert Membership.objects.get().cellar == cellar()
+
+
+def test_an_erased_members_notes_stay_without_their_name(alice: Client) -> None:
+    bottle(name="Rayas", inside=cellar("bob"))
+    bob = member()
+    post(bob, "/cellar/add/other", **DETAILS, note="A present")
+    opens(bob, cellar().bottles.get(), "Lovely")
+    erase_account(user=person("bob"))
+    assert list(Bottle.objects.values_list("name", "note", "author")) == [("Pommard", "A present", None)]
+    assert list(Consumption.objects.values_list("note", "author")) == [("Lovely", None)]
+    assert [author.name for author in Author.objects.all()] == ["Ali"]
+
+
+@pytest.mark.parametrize("was_staff", [False, True])
+def test_the_first_member_inherits_the_cellar_of_an_erased_owner(*, was_staff: bool) -> None:
+    shared = bottle(name="Pommard", note="From my father", own_value="40").cellar
+    bob, charlie = member("bob"), member("charlie")
+    post(bob, "/cellar/settings", drink_reminder="on")
+    link()
+    value()
+    if was_staff:  # such an account stays as a number
+        LogEntry.objects.create(user=person(), action_flag=ADDITION)
+    erase_account(user=person())
+    assert (cellar("bob"), cellar("bob").drink_reminder) == (shared, True)
+    assert Valuation.objects.get(cellar=shared).value == 40
+    assert "Note From my father" in get(charlie, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Bobby · Owner Charlieby (you)" in get(charlie, "/cellar/household")
+    assert not Invitation.objects.exists()
+
+
+def test_an_heir_with_bottles_of_their_own_keeps_them_private_and_manages_the_shared_cellar() -> None:
+    bottle(name="Pommard")
+    bottle(name="Rayas", inside=cellar("bob"))
+    bob, charlie = member("bob"), member("charlie")
+    erase_account(user=person())
+    value()
+    assert "Pommard" in get(charlie, "/cellar")
+    assert "Rayas" not in get(charlie, "/cellar")
+    assert "/cellar/join/" in post(bob, "/cellar/household/invite", name="Bobby")
+    assert "Rayas" in post(bob, "/cellar/household/leave")
+    assert not Invitation.objects.exists()
+    assert "Nothing was changed." in post(charlie, "/cellar/household/leave")
+    assert "this deletes the cellar" in get(charlie, "/cellar/household")
+    post(charlie, "/cellar/household/leave", delete="1")
+    assert Bottle.objects.get().name == "Rayas"
+
+
+@pytest.mark.parametrize("has_own_bottles", [False, True])
+def test_people_who_erase_their_accounts_at_once_leave_the_cellar_to_the_last(*, has_own_bottles: bool) -> None:
+    bottle(name="Pommard")
+    for name in ("bob", "charlie") if has_own_bottles else ():
+        bottle(inside=cellar(name))
+    member("bob")
+    charlie, people = member("charlie"), [person("alice"), person("bob")]
+    at_once(2, lambda number: erase_account(user=people[number]))
+    assert "Pommard" in get(charlie, "/cellar")
+    erase_account(user=person("charlie"))
+    assert not Cellar.objects.exists()
+
+
+def test_an_export_has_the_persons_own_notes_and_nothing_about_the_others(alice: Client) -> None:
+    shared = bottle(name="Pommard", quantity=3, location="Garage")
+    bob = member()
+    opens(alice, shared, "Firm")
+    opens(bob, shared, "Lovely")
+    link()
+    post(bob, "/cellar/household/leave")
+    bobs, alices = exported(person("bob")), exported(person())
+    assert bobs["notes in shared cellars"] == [
+        {"wine": "Pommard", "on": "2024-03-01", "rating": None, "note": "Lovely"}
+    ]
+    assert [word for word in ("alice", "Ali", "Firm", "Garage") if word in json.dumps(bobs)] == []
+    assert {entry["note"] for entry in alices["consumptions"]} == {"Firm", "Lovely"}
+    assert [word for word in ("bob", Invitation.objects.get().token_sha256) if word in json.dumps(alices)] == []
+
+
+@pytest.mark.parametrize(("email_url", "members"), [("smtp://localhost", 0), ("", 1)])
+def test_somebody_who_takes_back_their_address_is_not_in_the_strangers_household(
+    settings: Any, email_url: str, members: int
+) -> None:
+    """Anybody can join with another person's address. Without a provider, only operators see the link."""
+    nora = person("nora", confirmed=False)
+    member("nora")
+    visitor = Client()
+    visitor.post("/new-password", {"email": nora.email})
+    form = visitor.get(link_in_reset(nora))["Location"]
+    settings.EMAIL_URL = email_url
+    visitor.post(form, {"password1": PASSWORD})
+    assert User.objects.get(pk=nora.pk).check_password(PASSWORD)
+    assert Membership.objects.count() == members
+
+
+def link_in_reset(user: User) -> str:
+    return re.findall(r"/new-password/\S+", str(mail_to(user.email).body))[0]
+
+
+def erase_as_previous_release(user: User) -> None:
+    """0.2.0 deletes the rows of the tables that it knows."""
+    with transaction.atomic(), connection.cursor() as cursor:
+        cursor.execute(
+            "DELETE FROM cellars_bottle USING cellars_cellar c WHERE cellar_id = c.id AND owner_id = %s", [user.pk]
+        )
+        cursor.execute("DELETE FROM cellars_cellar WHERE owner_id = %s", [user.pk])
+        for table in ("account_emailaddress", "accounts_session", "accounts_accountmail"):
+            cursor.execute(f"DELETE FROM {table} WHERE user_id = %s", [user.pk])
+        cursor.execute("DELETE FROM accounts_user WHERE id = %s", [user.pk])
+
+
+def test_the_previous_release_erases_a_member_and_then_the_owner(alice: Client) -> None:
+    post(member(), "/cellar/add/other", **DETAILS, note="A present")
+    link()
+    erase_as_previous_release(person("bob"))
+    assert "Note A present" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    erase_as_previous_release(person())
+    assert [model for model in (User, Author, Invitation, Membership) if model.objects.exists()] == []
+
+
+def test_the_previous_release_cannot_erase_an_owner_with_the_bottles_of_members() -> None:
+    bottle(name="Pommard")
+    bob = member()
+    with pytest.raises(IntegrityError):
+        erase_as_previous_release(person())
+    assert "Pommard" in get(bob, "/cellar")
