@@ -65,11 +65,15 @@ class NearTarget:
 
 @dataclass(frozen=True, slots=True)
 class CellarChange:
-    """The value of a cellar, and its value a week `before`."""
+    """The value of a cellar, and what it was `before` the week's price changes.
+
+    Summaries from 0.2.0 have the whole value of a week before, and are not `by_prices`.
+    """
 
     currency: str
     value: Decimal
     before: Decimal | None
+    by_prices: bool = True
 
     @property
     def change(self) -> Decimal | None:
@@ -124,6 +128,8 @@ def to_json(week: Week) -> dict[str, Any]:
     stored = {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
     # Apart from their lines, in which 0.2.0 accepts no new key.
     stored["titles"] = {str(line["alert_id"]): line.pop("title") for line in stored["fired"]}
+    if stored["cellar"]:
+        stored["by_prices"] = stored["cellar"].pop("by_prices")
     return stored
 
 
@@ -151,7 +157,7 @@ def from_json(stored: dict[str, Any]) -> Week:
         fired=[SentAlert(**entry) for entry in fired],
         fired_count=stored.get("fired_count", 0),
         close=[NearTarget(**load(entry)) for entry in lines.get("close", [])],
-        cellar=CellarChange(**load(cellar)) if cellar else None,
+        cellar=CellarChange(**load(cellar), by_prices=stored.get("by_prices", False)) if cellar else None,
         notifications=stored.get("notifications"),
         drink=stored.get("drink", []),
     )

@@ -70,8 +70,8 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts]) -> tuple[str, frozense
     """
     aliases = list(dict.fromkeys(aliases))[:MAX_ALIASES]
     titles = {(wine.name, wine.producer), *((alias.title, alias.producer) for alias in aliases)}
-    described = {*(title for title, _ in titles), *(alias.category for alias in aliases)}
-    terms = {term for each in described for term in _read(each)}
+    described = _descriptions(wine, aliases)
+    terms = {term for description in described for term in _read(description)}
     named_places = _find_places(wine, terms)
     places = {name for place in named_places for name in (place.name, *place.within)}
     grapes = _find_grapes(wine, terms, named_places)
@@ -93,6 +93,16 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts]) -> tuple[str, frozense
         *map(code_tag, _find_codes(wine, aliases)),
     }
     return " ".join(_weighted(lexeme, by_weight) for lexeme in lexemes), words
+
+
+def list_grapes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:
+    """Returns the grapes by which a wine's document is found."""
+    terms = {term for description in _descriptions(wine, aliases) for term in _read(description)}
+    return _find_grapes(wine, terms, _find_places(wine, terms))
+
+
+def _descriptions(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:
+    return {wine.name, *(alias.title for alias in aliases), *(alias.category for alias in aliases)}
 
 
 def sort_key(wine: WineFacts) -> str:

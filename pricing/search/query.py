@@ -102,7 +102,7 @@ def suggest(text: str) -> SearchResults:
         return SearchResults([], "", 0)
     terms[-1] = replace(terms[-1], may_be_prefix=True)
     results = _find(query, terms, "")
-    if not results.count and (corrected := _correct(terms)):
+    if not results.count and (corrected := correct_spelling(terms)):
         results = _find(query, read_search(corrected), "")
     return replace(results, wine_ids=results.wine_ids[:SUGGESTIONS])
 
@@ -132,7 +132,7 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
     results = _find(query, terms, after)
     if results.count or not terms:
         return _add_similar(results, query, terms)
-    if corrected := _correct(terms):
+    if corrected := correct_spelling(terms):
         terms = read_search(corrected)
         if (results := _find(query, terms, after)).count:
             return _add_similar(replace(results, corrected=corrected), query, terms)
@@ -149,7 +149,7 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
     return replace(results, wine_ids=_sort_closest(closest, query.order), count=len(closest), is_partial=True)
 
 
-def _correct(terms: list[SearchTerm]) -> str:
+def correct_spelling(terms: list[SearchTerm]) -> str:
     """Returns the search with its misspelled words corrected, or "" if it has none."""
     corrections = find_corrections(term.words[0] for term in terms if term.role is TermRole.OWN)
     return " ".join(corrections.get(term.typed, term.typed) for term in terms) if corrections else ""

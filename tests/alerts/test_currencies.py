@@ -18,7 +18,7 @@ from pricing.money.amounts import format_money
 from tests.alerts.market import CURRENCIES, ask, emails, page, plain, sell, sell_out, set_rates, subjects
 from tests.cast import person, wine
 from winecellar.cellars.models import Bottle, Cellar
-from winecellar.cellars.selectors import compare_with_now, list_bottles
+from winecellar.cellars.selectors import compare_with_now, list_values
 from winecellar.cellars.valuation import value_cellars
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -225,9 +225,9 @@ def test_a_cellar_is_worth_the_shops_amount_whatever_the_rate():
         value_cellars(slot=slot, fenced=transaction.atomic, progress=lambda *_, **__: None, now=slot)
     assert [(each.value, each.is_converted) for each in cellar.valuations.all()] == [(78, False), (78, False)]
     now = timezone.now()
-    change = compare_with_now(cellar.valuations.first(), list_bottles(cellar, now=now), now=now).change
+    change = compare_with_now(cellar.valuations.first(), list_values(cellar, now=now), now=now).change
     assert (change.amount("price"), change.amount("rate")) == (4, 0)
-    assert "€82.00" in page("/cellar", user=person())
+    assert "€82.00" in page("/cellar/value", user=person())
     sell("GB", "17.00")
     assert "≈ €20.00 £17.00" in page("/cellar", user=person())
 

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from datetime import timedelta
 from decimal import Decimal
 from email import message_from_bytes, policy
 from typing import Any
@@ -17,6 +16,7 @@ from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
 
+from alerts.digest import content
 from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
 from alerts.models import Alert, Digest, DigestWeek, Notification
 from jobs.models import Delivery, JobRun, LoggedMessage
@@ -251,21 +251,12 @@ def test_digests_have_their_own_subscription() -> None:
     assert list(Delivery.objects.values_list("subscription__name", flat=True)) == ["digest-delivery"]
 
 
-def test_cellars_provide_their_value_now_and_a_week_ago() -> None:
-    from tests.cellars.cast import cellar
-    from winecellar.cellars.models import Valuation
-    from winecellar.cellars.selectors import weekly_cellar_values
-
-    mine = cellar()
-    for day, value in ((SLOT.date(), "1200.00"), (SLOT.date() - timedelta(days=8), "1000.00")):
-        Valuation.objects.create(
-            cellar=mine, day=day, currency="EUR", usd_rate=1, value=value, bottles=2, without_value=0
-        )
-    (worth,) = weekly_cellar_values([mine.owner_id], on=SLOT.date()).values()
-    assert worth == ("EUR", Decimal("1200.00"), Decimal("1000.00"))
-    assert weekly_cellar_values([mine.owner_id + 1], on=SLOT.date()) == {}
-    Valuation.objects.filter(day=SLOT.date() - timedelta(days=8)).update(currency="USD")
-    assert weekly_cellar_values([mine.owner_id], on=SLOT.date())[mine.owner_id].before is None
+def test_a_summary_of_the_last_release_does_not_call_its_change_one_of_prices() -> None:
+    stored = content.to_json(content.Week(cellar=content.CellarChange("EUR", Decimal(1200), Decimal(1000))))
+    assert set(stored["cellar"]) == {"currency", "value", "before"}  # all that 0.2.0 accepts
+    assert content.from_json(stored).cellar.by_prices
+    del stored["by_prices"]
+    assert not content.from_json(stored).cellar.by_prices
 
 
 def test_people_who_ask_for_it_are_reminded_what_to_drink_next() -> None:

@@ -71,6 +71,8 @@ PAGES = [
     At("mfa_activate_totp", "/account/two-step/turn-on"),
     At("account-erase", "/account/delete"),
     At("cellar", "/cellar"),
+    At("cellar", "/cellar?q=red&show=ready"),
+    At("cellar-value", "/cellar/value"),
     At("cellar-settings", "/cellar/settings"),
     At("household", "/cellar/household"),
     At("household-join", "/cellar/join/{invitation}", STRANGER),

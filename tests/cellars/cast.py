@@ -25,10 +25,16 @@ def cellar(owner: str = "alice", **fields: Any) -> Cellar:
 def bottle(of: Wine | None = None, *, inside: Cellar | None = None, **fields: Any) -> Bottle:
     known = {"name": of.name, "vintage": of.vintage, "size_ml": of.size_ml} if of else {"name": "Old Friend"}
     facts: dict[str, Any] = {"quantity": 1, "keys": [new_key()], **known, **fields}
-    for amount, currency in (("paid", "paid_currency"), ("own_value", "own_currency")):
+    for amount, currency in (
+        ("paid", "paid_currency"),
+        ("own_value", "own_currency"),
+        ("imported_value", "imported_currency"),
+    ):
         if facts.get(amount):
             facts[amount] = Decimal(facts[amount])
             facts.setdefault(currency, "USD")
+    if facts.get("imported_value"):
+        facts.setdefault("imported_value_on", NIGHT)
     return Bottle.objects.create(cellar=inside or cellar(), wine=of, linked_by="person" if of else "", **facts)
 
 

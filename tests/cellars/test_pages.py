@@ -101,17 +101,52 @@ def test_an_empty_cellar_shows_the_next_step(alice: Client) -> None:
 
 
 @pytest.mark.usefixtures("full")
-def test_the_cellar_page_shows_value_changes_and_unvalued_bottles(alice: Client) -> None:
-    words = get(alice, "/cellar").words
-    assert "$405.00 Bottles 9 You paid $50.00 Difference $0.00 (0%)" in words  # 3 × 110 + 50 + 25
-    assert "These bottles don’t count towards your cellar’s value." in words
-    assert "We know what you paid for 1 bottle with a value, now worth $50.00." in words
+def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Client) -> None:
+    words = get(alice, "/cellar/value").words
+    assert (
+        "$405.00 3 bottles at shop prices 1 bottle at your own estimate 1 bottle at the price you paid"
+        " 4 bottles without a price Bottles 9"
+    ) in words  # 3 × 110 + 25 + 50
     assert "+$5.00 since" in words
     for cause in ("Prices Ch. Montrose 2016 +$30.00 +$30.00", "Bottles removed Talbot −$50.00 −$50.00",
                   "Bottles added Newcomer +$25.00 +$25.00"):  # fmt: skip
         assert cause in words
-    assert "Ch. Montrose 2016 3 bottles · past its drinking window" in words
-    assert "Anon 4 bottles" in words
+    assert "Anon 4 bottles" in get(alice, "/cellar?show=unvalued").words
+
+
+@pytest.mark.usefixtures("full")
+def test_the_cellar_begins_with_what_to_drink_and_where_and_two_taps_open_it(alice: Client) -> None:
+    page = get(alice, "/cellar")
+    assert "Drink next Ch. Montrose 2016 Cellar, A1 · 3 bottles · past its drinking window Open" in page.words
+    assert "All Red 3" in page.words
+    assert "Drink next" not in get(alice, "/cellar?colour=white").words
+    first_tap = next(link["href"] for link in page.all("a") if link["href"].endswith("/open"))
+    form = {field["name"]: field.get("value", "") for field in get(alice, first_tap).all("input")}
+    assert "Opened Ch. Montrose 2016." in post(alice, first_tap, **form).words
+
+
+def test_the_address_of_the_years_chart_leads_to_its_page(alice: Client) -> None:
+    assert alice.get("/cellar?days=365")["Location"] == "/cellar/value?days=365"
+
+
+def test_a_newly_matched_bottle_is_no_rise_on_the_page_or_in_the_chart(alice: Client, full: Cellar) -> None:
+    Offer.objects.update(price_usd=Decimal("100.00"))
+    full.bottles.filter(name="Anon").update(wine=wine(), linked_by="person")
+    assert "Newly valued by shops Anon +$400.00" in get(alice, "/cellar/value").words
+    assert alice.get("/cellar/value").context["chart"].high is None  # a flat line
+    assert alice.get("/cellar/value?chart=total").context["chart"].low.value == 400
+
+
+def test_a_wines_page_shows_my_bottles_and_last_note_of_its_other_vintages(alice: Client) -> None:
+    older = bottle(wine("2", vintage=2010), quantity=2, location="Attic", bin="B2")
+    Consumption.objects.create(bottle=older, quantity=1, on="2024-05-01", rating=95, note="Cedar")
+    wine()
+    Wine.objects.update(family_id="00000000-0000-4000-8000-000000000001")
+    bottle(vintage=1990, family_id=Wine.objects.first().family_id)
+    bottle(wine("3", name="Latour", vintage=2000))
+    bottle(wine(), inside=cellar("bob"), location="Theirs")
+    words = get(alice, "/wines/wn_4417").words
+    assert "My cellar 1 × 75 cl of 1990 2 × 75 cl of 2010 Attic, B2 On the 2010: 95/100 Cedar" in words
 
 
 def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any) -> None:
@@ -121,9 +156,10 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
     )  # fmt: skip
     page = post(alice, "/cellar/add/wn_4417", **DETAILS | {"name": "Montrose", "vintage": "2016", "paid": "100",
                                                            "paid_currency": "USD"})  # fmt: skip
-    worth = "$220.00 Bottles 2 You paid $200.00 Difference +$20.00 (10%)"
-    assert worth in page.words
-    assert worth in get(alice, "/cellar").words
+    gain = "Bottles 2 You paid $200.00 Difference +$20.00 (10%)"
+    worth = f"$220.00 2 bottles at shop prices {gain}"
+    assert f"$220.00 {gain}" in page.words
+    assert worth in get(alice, "/cellar/value").words
     Bottle.objects.all().delete()
     upload(alice, inventory("1", "2", NativePrice="100", NativePriceCurrency="USD"))
     assert worth in post(alice, f"/cellar/imports/{Import.objects.get().pk}/apply").words
@@ -132,12 +168,12 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
 def test_value_chart_and_change_agree_after_changes_during_the_day(alice: Client, full: Cellar) -> None:
     Offer.objects.update(price_usd=Decimal("80.00"))
     bottle(name="Gift", quantity=2, own_value="10.00")
-    context, page = alice.get("/cellar").context, get(alice, "/cellar")
+    context, page = alice.get("/cellar/value").context, get(alice, "/cellar/value")
     assert context["worth"].value == context["chart"].now.value == 335
-    assert [row[-1] for row in page.table("Without a price")] == ["$335.00", "$400.00", "$400.00"]
+    assert [row[3] for row in page.table("Without a price")] == ["$335.00", "$400.00", "$400.00"]
     assert [row[-1] for row in page.table("Reason")] == ["−$60.00", "−$50.00", "+$45.00"]
     assert "−$65.00 since" in page.words
-    assert "My cellar $335.00 −$65.00 since" in get(alice, "/").words
+    assert "My cellar $335.00 +$30.00 from price changes this week" in get(alice, "/").words
 
 
 def test_past_values_are_marked_if_a_part_was_converted(alice: Client, today: Any) -> None:
@@ -146,30 +182,31 @@ def test_past_values_are_marked_if_a_part_was_converted(alice: Client, today: An
     night(today - timedelta(days=2))
     Bottle.objects.update(own_currency="EUR")
     night(today - timedelta(days=1))
-    assert [row[-1] for row in get(alice, "/cellar").table("Without a price")] == ["≈ $55.00", "≈ $55.00", "$50.00"]
+    assert [row[3] for row in get(alice, "/cellar/value").table("Without a price")] == [
+        "≈ $55.00",
+        "≈ $55.00",
+        "$50.00",
+    ]
     assert [row[-1] for row in get(alice, f"/cellar/bottles/{mine.pk}").table("Based on")] == ["≈ $55.00", "$50.00"]
 
 
 def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar, today: Any) -> None:
     nights = [(today - timedelta(days=days)).date().isoformat() for days in range(3)]
-    page = get(alice, "/cellar?sort=value")
+    page = get(alice, "/cellar/value")
     assert page.table("Without a price") == [
-        ["Now", "9", "4", "$405.00"],
-        [nights[1], "9", "4", "$400.00"],
-        [nights[2], "9", "4", "$400.00"],
+        ["Now", "9", "4", "$405.00", "+$30.00"],
+        [nights[1], "9", "4", "$400.00", ""],
+        [nights[2], "9", "4", "$400.00", ""],
     ]
     assert page.table("Region") == [["Bordeaux", "3", "$330.00"], ["Unknown", "6", "$75.00"]]
-    assert page.table("Value each") == [
-        [
-            "",
-            "Ch. Montrose 2016 75 cl · Bordeaux · past its drinking window · Cellar, A1 Open a bottle of Ch. Montrose",
-            "3",
-            "$110.00",
-        ],
-        ["", "Talbot Magnum, 1.5 l Open a bottle of Talbot", "1", "$50.00 price you paid"],
-        ["", "Newcomer 75 cl Open a bottle of Newcomer", "1", "$25.00 your estimate"],
-        ["", "Anon 75 cl Open a bottle of Anon", "4", "– no price yet"],
-    ]
+    assert page.table("Colour") == [["Red", "3", "$330.00"], ["Unknown", "6", "$75.00"]]
+    assert (
+        "9 bottles Ch. Montrose 2016 Cellar, A1 · 3 bottles · past its drinking window Bordeaux · $110.00 each"
+        " Open a bottle of Ch. Montrose"
+        " Talbot 1 × Magnum, 1.5 l $50.00 each (price you paid) Open a bottle of Talbot"
+        " Newcomer 1 bottle $25.00 each (your estimate) Open a bottle of Newcomer"
+        " Anon 4 bottles no price yet Open a bottle of Anon"
+    ) in get(alice, "/cellar?sort=value").words
     montrose = full.bottles.get(name="Ch. Montrose")
     Bottle.objects.filter(pk=montrose.pk).update(
         paid="90.00", paid_currency="EUR", own_value="120.00", own_currency="USD", producer="Montrose SA",
@@ -187,6 +224,8 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
         "Difference": "+$63.00 (21%)",
         "Price per bottle": "€90.00",
         "Producer": "Montrose SA",
+        "Colour": "Red",
+        "Grapes": "Cabernet Sauvignon, Merlot going by its name and origin",
         "Drink": "2000 to 2040",
         "Location": "Cellar",
         "Bin": "A1",
@@ -201,16 +240,16 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
 @pytest.mark.parametrize(
     ("query", "there", "not_there"),
     [
-        ("q=montrose", "3 of 9 bottles", "Newcomer 75"),
-        ("region=Bordeaux", "3 of 9 bottles", "Newcomer 75"),
-        ("vintage=2016", "3 of 9 bottles", "Newcomer 75"),
-        ("size=1500", "1 of 9 bottles", "Newcomer 75"),
-        ("location=Cellar&sort=value", "3 of 9 bottles", "Newcomer 75"),
-        ("show=unvalued", "4 of 9 bottles", "Newcomer 75"),
-        ("show=ready", "3 of 9 bottles", "Newcomer 75"),
-        ("q=nothing+of+the+kind", "No bottles match", "Newcomer 75"),
+        ("q=montrose", "3 of 9 bottles", "Newcomer"),
+        ("region=Bordeaux", "3 of 9 bottles", "Newcomer"),
+        ("vintage=2016", "3 of 9 bottles", "Newcomer"),
+        ("size=1500", "1 of 9 bottles", "Newcomer"),
+        ("location=Cellar&sort=value", "3 of 9 bottles", "Newcomer"),
+        ("show=unvalued", "4 of 9 bottles", "Newcomer"),
+        ("show=ready", "3 of 9 bottles", "Newcomer"),
+        ("q=nothing+of+the+kind", "No bottles match", "Newcomer"),
         ("page=99&sort=drink&days=365", " 9 bottles", "No bottles match"),
-        ("days=x&page=-1&show=zzz&sort=zzz&size=%3Cb%3E", "No bottles match", "Newcomer 75"),
+        ("days=x&page=-1&show=zzz&sort=zzz&size=%3Cb%3E", "No bottles match", "Newcomer"),
     ],
 )
 def test_bottles_are_filtered_by_query_parameters(alice: Client, query: str, there: str, not_there: str) -> None:
@@ -221,12 +260,12 @@ def test_bottles_are_filtered_by_query_parameters(alice: Client, query: str, the
 
 @pytest.mark.usefixtures("full")
 def test_a_cellars_page_makes_the_same_few_queries_however_many_bottles_there_are(alice: Client) -> None:
-    with CaptureQueriesContext(
-        connection,
-    ) as few:
+    get(alice, "/cellar")  # works out the facts of new bottles
+    with CaptureQueriesContext(connection) as few:
         get(alice, "/cellar")
     for number in range(60):
         bottle(name=f"More {number}", paid="5")
+    get(alice, "/cellar")
     with CaptureQueriesContext(connection) as many:
         get(alice, "/cellar")
     assert len(few) == len(many) <= 16
@@ -241,17 +280,18 @@ def test_changing_the_currency_converts_every_amount(
     alice: Client, full: Cellar, today: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     rates = {"USD": Decimal(1), "EUR": Decimal("0.5")}
-    for module in ("selectors", "selectors.bottles", "selectors.valuations"):
+    for module in ("selectors", "selectors.values", "selectors.valuations"):
         monkeypatch.setattr(f"winecellar.cellars.{module}.rates_on", lambda day: rates)
     Night.objects.update(rates={currency: str(rate) for currency, rate in rates.items()})
     assert "Saved" in post(alice, "/cellar/settings", currency="EUR").words
     full.refresh_from_db()
     assert (full.currency, full.scales_by_size) == ("EUR", False)
-    page = get(alice, "/cellar")
-    assert "€202.50 Bottles 9 You paid €25.00" in page.words
+    page = get(alice, "/cellar/value")
+    assert "Value today ≈ €202.50" in page.words
     assert "+€2.50 since" in page.words
-    assert [row[-1] for row in page.table("Without a price")] == ["≈ €202.50", "≈ €200.00", "≈ €200.00"]
-    assert re.findall(r"\$[0-9.]+", page.words) == ["$110.00"]  # the shop's own amount
+    assert [row[3] for row in page.table("Without a price")] == ["≈ €202.50", "≈ €200.00", "≈ €200.00"]
+    assert re.findall(r"\$[0-9.]+", page.words) == []
+    assert "≈ €55.00 $110.00 each" in get(alice, "/cellar").words
     montrose = full.bottles.get(name="Ch. Montrose")
     page = get(alice, f"/cellar/bottles/{montrose.pk}")
     assert [row[-1] for row in page.table("Based on")] == ["≈ €50.00", "≈ €50.00"]

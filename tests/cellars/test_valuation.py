@@ -16,11 +16,12 @@ from pricing.models import Availability, ExchangeRate, Offer
 from pricing.money.reference_rates import reference_rates
 from tests.cast import merchant, wine
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, history, offered, unfenced, valuation, value
+from tests.cellars.reference import ShopPrice, Valuer
 from winecellar.cellars import selectors
 from winecellar.cellars import valuation as nightly
 from winecellar.cellars.models import Night, NightPrice, Valuation, ValuationLines
 from winecellar.cellars.selectors import valuations
-from winecellar.cellars.valuation_rules import Amount, OfferPrice, Source, ValuationBasis, value_bottle
+from winecellar.cellars.valuation_rules import Source
 from winecellar.cellars.value_changes import ValuationLine
 
 D = Decimal
@@ -33,7 +34,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.promise]
 def rated(monkeypatch: pytest.MonkeyPatch) -> dict[str, Decimal]:
     """The night's rates, which a test may change."""
     kept = dict(RATES)
-    for module in (selectors.bottles, nightly):
+    for module in (selectors.values, nightly):
         monkeypatch.setattr(module, "rates_on", lambda day: dict(kept))
     return kept
 
@@ -173,45 +174,42 @@ def test_sql_and_python_valuations_agree_on_every_kind_of_bottle(rated: dict[str
     offered("0.01", of=magnum)
     offered("71.05", of=old, hours=24 * 90, seen=24 * 45)
     asked = {
-        fresh.pk: OfferPrice(D("133.37"), 750),
-        magnum.pk: OfferPrice(D("0.01"), 1500),
-        old.pk: OfferPrice(D("71.05"), 750, NIGHT - timedelta(days=45)),
+        fresh.pk: ShopPrice(D("133.37"), 750),
+        magnum.pk: ShopPrice(D("0.01"), 1500),
+        old.pk: ShopPrice(D("71.05"), 750, NIGHT - timedelta(days=45)),
     }
     owners = [cellar(name, currency=code, scales_by_size=scales) for name, code, scales in (
         ("alice", "USD", True), ("bob", "EUR", False), ("charlie", "JPY", True))]  # fmt: skip
     for _ in range(600):
-        money = [(str(dice.randrange(1, 30_000) / 100), dice.choice(["USD", "EUR", "JPY", "XAF"])) for _ in range(2)]
+        money = [(str(dice.randrange(1, 30_000) / 100), dice.choice(["USD", "EUR", "JPY", "XAF"])) for _ in range(3)]
         known = {"size_ml": dice.choice([375, 750, 1500, 187]), "quantity": dice.randrange(1, 30)}
         if dice.random() < 0.3:
             known |= {"own_value": money[0][0], "own_currency": money[0][1]}
         if dice.random() < 0.6:
             known |= {"paid": money[1][0], "paid_currency": money[1][1]}
+        if dice.random() < 0.4:
+            known |= {"imported_value": money[2][0], "imported_currency": money[2][1]}
+            known |= {"imported_value_on": NIGHT - timedelta(days=dice.choice([44, 45, 46]))}
         of = dice.choice([fresh, old, gone, magnum, None])
         bottle(of, inside=dice.choice(owners), **known)
     value()
     seen = set()
     for owner in owners:
-        basis, total = ValuationBasis(owner.currency, rated, owner.scales_by_size), D(0)
+        valuer, total = Valuer(owner.currency, rated, owner.scales_by_size), D(0)
         found = {line.bottle_id: line for line in valuations.list_valuation_lines(valuation(owner))}
         on_pages = [
-            (row.id, row.unit_value, row.source, row.seen_on) for row in selectors.list_bottles(owner, now=SLOT)
+            (row.bottle_id, row.unit_value, row.source, row.seen_on) for row in selectors.list_values(owner, now=SLOT)
         ]
         assert on_pages == sorted((id_, line.unit_value, line.source, line.seen_on) for id_, line in found.items())
         for one in owner.bottles.all():
-            expected = value_bottle(
-                basis=basis,
-                size_ml=one.size_ml,
-                own=Amount(one.own_value, one.own_currency) if one.own_value else None,
-                offer=asked.get(one.wine_id or ""),
-                paid=Amount(one.paid, one.paid_currency) if one.paid else None,
-            )
+            amount, source, seen_on = valuer.value(one, asked.get(one.wine_id))
             line = found.pop(one.pk)
-            assert (line.unit_value, line.source, line.seen_on) == (expected.amount, expected.source, expected.seen_on)
+            assert (line.unit_value, line.source, line.seen_on) == (amount, source, seen_on)
             assert line.quantity == one.quantity
-            total += (expected.amount or 0) * one.quantity
-            seen.add((owner.currency, expected.source))
+            total += (amount or 0) * one.quantity
+            seen.add((owner.currency, source))
         assert found == {}
-        assert valuation(owner).value == total
+        assert valuation(owner).value == selectors.sum_worth(owner, now=SLOT).value == total
     assert len(seen) == 3 * len(Source)
 
 

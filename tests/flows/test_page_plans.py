@@ -130,6 +130,8 @@ def test_pages_read_growing_tables_by_index() -> None:
         "/notifications",
         "/notifications/weeks/{digest}",
         "/cellar",
+        "/cellar?q=montrose",
+        "/cellar/value",
         "/cellar/bottles/{bottle}",
         "/cellar/diary",
         "/cellar/household",

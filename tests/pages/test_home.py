@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable
-from datetime import date, timedelta
+from datetime import timedelta
 from typing import Any
 from uuid import uuid4
 
@@ -243,14 +243,14 @@ def test_bottles_that_are_ready_are_suggested(as_alice: Client) -> None:
 
 
 @pytest.mark.django_db
-def test_the_cellar_shows_its_value_and_the_change_since_its_last_valuation(as_alice: Client) -> None:
+def test_the_cellar_shows_its_value_what_it_rests_on_and_the_weeks_price_changes(as_alice: Client) -> None:
     bottle(None, inside=cellar_of("alice", currency="EUR"), own_value="420", own_currency="EUR")
-    for day, value in ((13, "400.00"), (14, "412.50")):
+    for days, change in ((1, "5.00"), (2, "2.50"), (9, "80.00")):
         Valuation.objects.create(
-            cellar=cellar_of("alice"), day=date(2019, 3, day), currency="EUR", usd_rate="0.9", value=value, bottles=3,
-            without_value=1,
+            cellar=cellar_of("alice"), day=timezone.now().date() - timedelta(days=days), currency="EUR",
+            usd_rate="0.9", value="100.00", price_change=change, bottles=3, without_value=1,
         )  # fmt: skip
-    assert "My cellar €420.00 +€7.50 since 14 Mar 2019" in words(as_alice)
+    assert "My cellar €420.00 +€7.50 from price changes this week 1 bottle at your own estimate" in words(as_alice)
 
 
 @pytest.mark.usefixtures("cellar")
@@ -265,7 +265,7 @@ def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_asser
     as_alice.get("/")  # a new visit is written to the session
     # The session, the person, their address, that it works, what is unread; the drops with wines and offers, and all
     # pictures; their alerts: how many, those at their price, their twins, the offers; their wines, those for any
-    # vintage, the drops, offers and names; the cellar, its bottles, rates and offers, its values; merchants'
-    # credentials.
-    with django_assert_num_queries(5 + 4 + 4 + 5 + 5 + 1):
+    # vintage, the drops, offers and names; the cellar, bottles without facts, those to drink, rates, the value, its
+    # change; merchants' credentials.
+    with django_assert_num_queries(5 + 4 + 4 + 5 + 6 + 1):
         as_alice.get("/")

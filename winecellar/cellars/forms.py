@@ -23,7 +23,7 @@ COUNT = re.compile(r"[0-9]{1,7}")
 SIZES = (187, 200, 375, 500, 750, 1000, 1500, 3000, 4500, 5000, 6000, 9000, 12_000, 15_000)
 # These have the same value in the form and in Bottle.
 PLAIN_FIELDS = (
-    *("name", "producer", "colour", "country", "region", "size_ml", "drink_from", "drink_until"),
+    *("name", "producer", "colour", "country", "region", "grapes", "size_ml", "drink_from", "drink_until"),
     *("paid", "own_value", "purchased_on", "store", "location", "bin", "rating", "note"),
 )
 NUMBER_INPUT = forms.TextInput(attrs={"inputmode": "numeric", "autocomplete": "off", "size": 6})
@@ -149,6 +149,7 @@ class BottleForm(forms.Form):
     colour = forms.ChoiceField(label="Colour", required=False)
     country = forms.CharField(label="Country", max_length=80, required=False)
     region = forms.CharField(label="Region", max_length=120, required=False)
+    grapes = forms.CharField(label="Grapes", max_length=200, required=False)
     quantity = CountField("Bottles")
     paid = PriceField(label="Price per bottle", required=False, largest=LARGEST_PRICE)
     paid_currency = currency_field("Price currency")

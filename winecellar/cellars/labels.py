@@ -6,13 +6,16 @@ from datetime import date
 from decimal import Decimal
 
 from winecellar.cellars.bottle_list import DrinkWindowState, HeldBottles, drink_window_state
-from winecellar.cellars.valuation_rules import Source
+from winecellar.cellars.valuation_rules import SOURCE_GROUPS, Source
 from winecellar.cellars.value_changes import ValueChange
+from winecellar.cellars.worth import Worth
 
 # Below a value in a table.
 SOURCES = {
     Source.OWN: "your estimate",
     Source.OFFER: "lowest shop price",
+    Source.LAST_OFFER: "last shop price, {when}",
+    Source.IMPORTED: "from your file, {when}",
     Source.PAID: "price you paid",
     Source.NONE: "no price yet",
 }
@@ -20,11 +23,19 @@ SOURCES = {
 SOURCE_SENTENCES = {
     Source.OWN: "This is your own estimate.",
     Source.OFFER: "This is the lowest shop price today.",
+    Source.LAST_OFFER: "This is the last shop price, from {when}.",
+    Source.IMPORTED: "This is the value in the file that you imported, from {when}. No shop has a newer price.",
     Source.PAID: "This is the price you paid.",
     Source.NONE: "We have no price for this wine yet. Add your own estimate to include it in your cellar’s value.",
 }
-LAST_PRICE = "last shop price, {when}"
-LAST_PRICE_SENTENCE = "This is the last shop price, seen {when}."
+# Beside the total, after a number of bottles, by the value of `show` that lists them.
+VALUED_BY = {
+    "by-shops": "at shop prices",
+    "by-estimate": "at your own estimate",
+    "by-file": "at the value in your file",
+    "by-price-paid": "at the price you paid",
+    "unvalued": "without a price",
+}
 DRINK_BY = "drink by {last}"
 DRINK_WINDOWS = {
     DrinkWindowState.UNKNOWN: "",
@@ -40,7 +51,17 @@ CAUSES = {
     "rate": "Exchange rate",
     "added": "Bottles added",
     "removed": "Bottles removed",
+    "matched": "Newly valued by shops",
     "revalued": "Your estimates and other changes",
+}
+SHOWN = {
+    "ready": "Ready to drink",
+    "by-shops": "Valued at shop prices",
+    "by-estimate": "Valued at your estimate",
+    "by-file": "Valued by your file",
+    "by-price-paid": "Valued at the price paid",
+    "unvalued": "Without a price",
+    "unlinked": "Not matched to a wine",
 }
 SORTS = {"name": "Name", "vintage": "Vintage", "value": "Value", "drink": "Drink by", "location": "Location"}
 UNKNOWN_GROUP = "Unknown"
@@ -77,17 +98,25 @@ IMPORT_CANCELED = "The import was cancelled."
 
 def format_source(source: Source, seen_on: date | None, day: date) -> str:
     """Returns, for example, “last shop price, 12 days ago”. `day` is that of the valuation."""
-    return LAST_PRICE.format(when=_format_age(seen_on, day)) if seen_on else SOURCES[source]
+    return SOURCES[source].format(when=seen_on and _format_age(seen_on, day))
 
 
 def describe_source(source: Source, seen_on: date | None, day: date) -> str:
     """Returns a sentence about the current value of a bottle."""
-    return LAST_PRICE_SENTENCE.format(when=_format_age(seen_on, day)) if seen_on else SOURCE_SENTENCES[source]
+    return SOURCE_SENTENCES[source].format(when=seen_on and _format_age(seen_on, day))
 
 
 def _format_age(seen_on: date, day: date) -> str:
-    days = (day - seen_on).days
+    days = max((day - seen_on).days, 0)
+    if days > 90:
+        return f"{seen_on:%b %Y}"
     return {0: "today", 1: "yesterday"}.get(days, f"{days} days ago")
+
+
+def list_sources(worth: Worth) -> list[tuple[str, int, str]]:
+    """Returns what a total rests on: the value of `show`, the number of bottles, and the words after it."""
+    counts = {show: sum(worth.by_source[source] for source in sources) for show, sources in SOURCE_GROUPS.items()}
+    return [(show, count, VALUED_BY[show]) for show, count in counts.items() if count]
 
 
 def format_drink_window(bottle: HeldBottles, year: int) -> str:

@@ -9,6 +9,7 @@ from decimal import Decimal
 from django.conf import settings
 from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
+from django.contrib.postgres.search import SearchVectorField
 from django.core.serializers.json import DjangoJSONEncoder
 from django.db import models
 from django.db.models import F, Q
@@ -17,7 +18,7 @@ from django.db.models.functions import Now
 from pricing.models import PRICE_DECIMALS, PRICE_DIGITS, Wine
 from pricing.names.display_names import with_producer
 from pricing.names.listed import MatchedBy
-from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
+from winecellar.cellars.bottle_list import describe_place, name_with_vintage, vintage_label
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH
 from winecellar.cellars.household.models import Author
 from winecellar.cellars.valuation_rules import Source
@@ -242,8 +243,39 @@ class Bottle(models.Model):
         return vintage_label(self.vintage, non_vintage=self.non_vintage)
 
     @property
+    def place(self) -> str:
+        return describe_place(self.location, self.bin)
+
+    @property
     def full_name(self) -> str:
         return name_with_vintage(with_producer(self.name, self.producer), self.vintage, non_vintage=self.non_vintage)
+
+
+class BottleFacts(models.Model):
+    """What is known about a row of bottles from its owner, its wine and its name. A cache that facts.py writes."""
+
+    # The migration adds a constraint that cascades in Postgres, since 0.2.0 deletes bottles without knowing this table.
+    bottle = models.OneToOneField(
+        Bottle, on_delete=models.CASCADE, primary_key=True, related_name="facts", db_constraint=False
+    )
+    version = models.TextField(help_text="Of the rules that made these facts.")
+    colour = models.TextField()
+    country = models.TextField()
+    region = models.TextField()
+    main_region = models.TextField(help_text="Bordeaux for Pauillac. The country if there is no region.")
+    grapes = models.TextField()
+    drink_from = models.PositiveSmallIntegerField(null=True)
+    drink_until = models.PositiveSmallIntegerField(null=True)
+    is_suggested = models.BooleanField(help_text="Whether the drinking window is ours, not the owner's.")
+    sort_name = models.TextField(db_collation="C")
+    words = SearchVectorField(help_text="As in the search document of a wine.")
+    own_words = SearchVectorField(help_text="Those of its place, its shop and its notes.")
+
+    class Meta:
+        verbose_name_plural = "bottle facts"
+
+    def __str__(self) -> str:
+        return f"facts of {self.bottle_id}"
 
 
 class Consumption(models.Model):
@@ -307,6 +339,7 @@ class NightPrice(models.Model):
     last_usd = models.DecimalField(max_digits=EXACT_DIGITS, decimal_places=EXACT_DECIMALS, null=True)
     last_seen_on = models.DateField(null=True)
     currency = models.CharField(max_length=3, db_default="USD", help_text="In which the shop stated the price.")
+    previous_share = models.FloatField(null=True, help_text="The price of the night before, divided by this one.")
 
     class Meta:
         constraints = (
@@ -339,6 +372,12 @@ class Valuation(models.Model):
     )
     is_converted = models.BooleanField(
         null=True, help_text="Whether a part of the value was in another currency. Null if it was valued in dollars."
+    )
+    price_change = models.DecimalField(
+        max_digits=VALUE_DIGITS,
+        decimal_places=PRICE_DECIMALS,
+        null=True,
+        help_text="What shop prices and exchange rates have added since the night before. Null if not recorded.",
     )
     valued_at = models.DateTimeField(db_default=Now())
     factor = Decimal(1)  # not a column: the conversion factor, if selectors changed the currency

@@ -4,10 +4,11 @@ from django.urls import path
 
 from winecellar.cellars.household import join_views
 from winecellar.cellars.household import views as household
-from winecellar.cellars.views import adding, bottles, cellar, diary, imports, settings
+from winecellar.cellars.views import adding, bottles, cellar, diary, imports, settings, value
 
 urlpatterns = [
     path("cellar", cellar.cellar_page, name="cellar"),
+    path("cellar/value", value.value_page, name="cellar-value"),
     path("cellar/settings", settings.cellar_settings, name="cellar-settings"),
     path("cellar/household", household.household_page, name="household"),
     path("cellar/household/invite", household.invite, name="household-invite"),

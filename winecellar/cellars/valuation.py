@@ -21,7 +21,7 @@ from jobs.scheduler.job import Run
 from pricing.offers.store import SHOP_OFFERS
 from winecellar.cellars.models import Cellar, Night
 from winecellar.cellars.selectors import rates_on
-from winecellar.cellars.valuation_rules import Source
+from winecellar.cellars.valuation_rules import JOIN_VALUE, Source
 
 Fenced = Callable[[], AbstractContextManager[Any]]
 Progress = Callable[..., object]
@@ -75,6 +75,7 @@ INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (%(day)s, %(slot)s, %(rates)s::jsonb, %(now)s, 0)
 ON CONFLICT (day) DO NOTHING
 """
+PREVIOUS_NIGHT = "SELECT day, rates FROM cellars_night WHERE day < %(day)s ORDER BY day DESC LIMIT 1"
 # Each offer's price as of the slot: its own, or from the price history if it is newer. Prices in other currencies are
 # converted at this night's rate. `ended_at` is set if the price was withdrawn by then, which the offer shows, or the
 # availability history if the offer came back since. Wines without a current offer keep their last one. Prices without
@@ -108,11 +109,16 @@ WITH rate AS MATERIALIZED (
           AND a.observed_at <= %(slot)s
         ORDER BY a.observed_at DESC, a.id DESC LIMIT 1
     ) availability ON true
+), previous_price AS (
+    SELECT wine_id, size_ml, coalesce(offer_usd, last_usd) AS previous_usd FROM cellars_nightprice
+    WHERE day = (SELECT day FROM ({PREVIOUS_NIGHT}) previous)
 )
-INSERT INTO cellars_nightprice (day, wine_id, size_ml, currency, offer_usd, last_usd, last_seen_on)
+INSERT INTO cellars_nightprice (day, wine_id, size_ml, currency, offer_usd, last_usd, last_seen_on, previous_share)
 SELECT DISTINCT ON (wine_id) %(day)s, wine_id, size_ml, currency, CASE WHEN is_current THEN usd END,
-       CASE WHEN NOT is_current THEN usd END, CASE WHEN NOT is_current THEN last_at::date END
-FROM offer JOIN pricing_wine wine ON wine.id = offer.wine_id WHERE counts
+       CASE WHEN NOT is_current THEN usd END, CASE WHEN NOT is_current THEN last_at::date END,
+       previous_usd::float8 / nullif(usd, 0)::float8
+FROM offer JOIN pricing_wine wine ON wine.id = offer.wine_id LEFT JOIN previous_price USING (wine_id, size_ml)
+WHERE counts
 ORDER BY wine_id, is_current DESC, CASE WHEN NOT is_current THEN last_at END DESC, usd, currency
 """  # noqa: S608  (constants)
 
@@ -134,48 +140,42 @@ UPDATE cellars_night SET valued_to = (SELECT max(id) FROM next)
 WHERE day = %(day)s AND EXISTS (SELECT FROM next)
 RETURNING (SELECT valued_to FROM progress), valued_to, (SELECT count(*) FROM next)
 """
-# The same rules as valuation_rules.value_bottle. nullif: a value that rounds to 0 is unknown. With a range of cellars
-# and one aggregate over one join, the planner estimates the rows well and avoids nested loops. OFFSET 0 makes it
-# calculate each value once, not wherever the column is used, and look up exchange rates only where they are needed.
-VALUE_CELLARS = """
-WITH line AS (
-    SELECT c.id AS cellar_id, c.currency, per_usd, b.id AS bottle_id, b.quantity,
-           coalesce(by_owner, by_offer, by_paid) AS unit,
-           CASE WHEN by_owner IS NOT NULL THEN %(own)s
-                WHEN by_offer IS NOT NULL THEN CASE WHEN p.offer_usd IS NULL THEN %(last_offer)s ELSE %(offer)s END
-                WHEN by_paid IS NOT NULL THEN %(paid)s ELSE %(none)s END AS source,
-           CASE WHEN by_owner IS NULL AND by_offer IS NOT NULL THEN p.last_seen_on END AS seen_on,
-           CASE WHEN by_owner IS NOT NULL THEN b.own_currency WHEN by_offer IS NOT NULL THEN p.currency
-                WHEN by_paid IS NOT NULL THEN b.paid_currency END AS stated_currency
+# With a range of cellars and one aggregate over one join, the planner estimates the rows well and avoids nested loops.
+# `price_change` compares each wine's price with its own of the night before, so a bottle that has only just been added
+# or matched is no gain. Lines store an imported value as a price paid with a date, since 0.2.0 knows no other source.
+VALUE_CELLARS = f"""
+WITH prices AS (
+    SELECT *, coalesce(offer_usd, last_usd) AS usd FROM cellars_nightprice WHERE day = %(day)s
+), line AS (
+    SELECT c.id AS cellar_id, c.currency, per_usd, b.id AS bottle_id, b.quantity, value.*,
+           CASE WHEN is_shop THEN 1 - p.previous_share * previous_rate_share END AS gained_share
     FROM cellars_night night
     CROSS JOIN cellars_cellar c
-    CROSS JOIN LATERAL (SELECT (rates ->> c.currency)::numeric AS per_usd OFFSET 0) rate
-    LEFT JOIN cellars_bottle b
-      ON b.cellar_id = c.id AND b.quantity > 0
-    LEFT JOIN (SELECT *, coalesce(offer_usd, last_usd) AS usd FROM cellars_nightprice WHERE day = %(day)s) p
-      ON p.wine_id = b.wine_id AND (p.size_ml = b.size_ml OR c.scales_by_size)
-    CROSS JOIN LATERAL (SELECT
-        nullif(CASE WHEN b.own_value IS NULL OR b.own_currency = c.currency THEN b.own_value
-                    ELSE round(b.own_value * per_usd / (rates ->> b.own_currency)::numeric, 2) END, 0) AS by_owner,
-        nullif(round(CASE WHEN p.size_ml = b.size_ml THEN p.usd * per_usd
-                          ELSE p.usd * b.size_ml / p.size_ml * per_usd END, 2), 0) AS by_offer,
-        nullif(CASE WHEN b.paid IS NULL OR b.paid_currency = c.currency THEN b.paid
-                    ELSE round(b.paid * per_usd / (rates ->> b.paid_currency)::numeric, 2) END, 0) AS by_paid
+    CROSS JOIN LATERAL (
+        SELECT (rates ->> c.currency)::numeric AS per_usd,
+               (SELECT (previous.rates ->> c.currency)::float8 FROM ({PREVIOUS_NIGHT}) previous)
+               / (rates ->> c.currency)::float8 AS previous_rate_share
         OFFSET 0
-    ) value
+    ) rate
+    LEFT JOIN cellars_bottle b ON b.cellar_id = c.id AND b.quantity > 0
+    LEFT JOIN prices p ON p.wine_id = b.wine_id
+    {JOIN_VALUE}
     WHERE night.day = %(day)s AND c.id > %(after)s AND c.id <= %(last)s AND per_usd IS NOT NULL
 ), valued AS MATERIALIZED (
     SELECT cellar_id, min(currency) AS currency, min(per_usd) AS per_usd, coalesce(sum(quantity * unit), 0) AS value,
            coalesce(sum(quantity), 0) AS bottles,
            coalesce(sum(quantity) FILTER (WHERE unit IS NULL), 0) AS without_value,
            coalesce(bool_or(stated_currency <> currency), false) AS is_converted,
+           coalesce(sum(gained_share * quantity * unit), 0) AS price_change,
            array_agg(bottle_id) AS bottle_ids, array_agg(quantity) AS quantities, array_agg(unit) AS unit_values,
-           array_agg(source) AS sources, array_agg(seen_on) AS seen_on, array_agg(stated_currency) AS currencies
+           array_replace(array_agg(source), {Source.IMPORTED}, {Source.PAID}) AS sources,
+           array_agg(seen_on) AS seen_on, array_agg(stated_currency) AS currencies
     FROM line GROUP BY cellar_id
 ), totals AS (
     INSERT INTO cellars_valuation (cellar_id, day, currency, usd_rate, value, bottles, without_value, is_converted,
-                                   valued_at)
-    SELECT cellar_id, %(day)s, currency, per_usd, value, bottles, without_value, is_converted, %(now)s FROM valued
+                                   price_change, valued_at)
+    SELECT cellar_id, %(day)s, currency, per_usd, value, bottles, without_value, is_converted, price_change, %(now)s
+    FROM valued
     ON CONFLICT (cellar_id, day) DO NOTHING
 ), lines AS (
     INSERT INTO cellars_valuationlines (cellar_id, day, bottle_ids, quantities, unit_values, sources, seen_on,
@@ -185,11 +185,10 @@ WITH line AS (
     ON CONFLICT (cellar_id, day) DO NOTHING
 )
 SELECT count(*), coalesce(sum(bottles), 0), coalesce(sum(without_value), 0) FROM valued
-"""
+"""  # noqa: S608  (constants)
 # Enough memory to join a chunk's bottles without temporary files. Sequential scans look cheaper while there are few
 # bottles, but the cost of a night would grow with the square of their number. For JIT, see database.USE_INDEXES.
 CHUNK_SETTINGS = "SET LOCAL work_mem = '32MB'; SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
-SOURCES = {source.name.lower(): source.value for source in Source}
 
 
 def _value_chunk(day: date, now: datetime) -> tuple[int, ValuationTotals]:
@@ -199,7 +198,7 @@ def _value_chunk(day: date, now: datetime) -> tuple[int, ValuationTotals]:
         return 0, ValuationTotals()
     [(after, last, chunk_size)] = claimed
     execute(CHUNK_SETTINGS)
-    parameters = {"day": day, "after": after, "last": last, "now": now, **SOURCES}
+    parameters = {"day": day, "after": after, "last": last, "now": now}
     [(cellars, bottles, without_value)] = fetch_tuples(VALUE_CELLARS, parameters)
     return chunk_size, ValuationTotals(cellars, int(bottles), int(without_value))
 

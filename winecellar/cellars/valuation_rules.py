@@ -1,103 +1,77 @@
-"""Calculates the value of a bottle. Pure.
-
-The nightly valuation (valuation.py) has the same rules in SQL; tests compare the two.
-"""
+"""Decides what a bottle is worth. The rule is SQL, which pages and the nightly valuation share."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
-from datetime import date
-from decimal import ROUND_HALF_UP, Decimal
 from enum import IntEnum
-
-from pricing.money import CENT
-from pricing.money.conversion import Converted, CurrencyAmount
 
 USD = "USD"
 
 
 class Source(IntEnum):
-    """The sources of a value in order of precedence. The numbers are stored in the database."""
+    """Where a value comes from. The numbers are stored in the database."""
 
     OWN = 1  # set by the owner
     OFFER = 2  # the best current offer
     LAST_OFFER = 3  # the last known offer
+    IMPORTED = 5  # the market value in an imported file
     PAID = 4
     NONE = 9
 
-
-@dataclass(frozen=True, slots=True)
-class Amount:
-    amount: Decimal
-    currency: str
+    @property
+    def is_shop(self) -> bool:
+        return self in (Source.OFFER, Source.LAST_OFFER)
 
 
-@dataclass(frozen=True, slots=True)
-class OfferPrice:
-    """The price of a wine's bottle of `size_ml`. `seen_on` is set if the offer is no longer current.
-
-    `stated` is the shop's own amount.
-    """
-
-    usd: Decimal
-    size_ml: int
-    seen_on: date | None = None
-    stated: CurrencyAmount | None = None
+# How pages tell the sources apart. The keys are values of `show` in the address of the cellar.
+SOURCE_GROUPS = {
+    "by-shops": {Source.OFFER, Source.LAST_OFFER},
+    "by-estimate": {Source.OWN},
+    "by-file": {Source.IMPORTED},
+    "by-price-paid": {Source.PAID},
+    "unvalued": {Source.NONE},
+}
 
 
-@dataclass(frozen=True, slots=True)
-class BottleValue:
-    """The value of one bottle. `amount` is None, never 0, if it is unknown."""
-
-    amount: Decimal | None
-    source: Source
-    seen_on: date | None = None
+def in_cellar_currency(amount: str, currency: str) -> str:
+    """Returns SQL that converts a column of a bottle. It is NULL if a rate is missing or the result rounds to 0."""
+    return f"""nullif(CASE WHEN {amount} IS NULL OR {currency} = c.currency THEN {amount}
+                           ELSE round({amount} * per_usd / (rates ->> {currency})::numeric, 2) END, 0)"""
 
 
-NO_VALUE = BottleValue(None, Source.NONE)
-
-
-@dataclass(frozen=True, slots=True)
-class ValuationBasis:
-    """A cellar's currency, the exchange rates (units for one US dollar), and whether prices scale with the size."""
-
-    currency: str
-    rates: Mapping[str, Decimal]
-    scales_by_size: bool = True
-
-    def convert(self, money: Amount) -> Decimal | None:
-        """Converts to the cellar's currency. None if a rate is missing or the result rounds to 0."""
-        if money.currency == self.currency:
-            exact = money.amount
-        elif money.currency in self.rates and self.currency in self.rates:
-            exact = money.amount * self.rates[self.currency] / self.rates[money.currency]
-        else:
-            return None
-        return exact.quantize(CENT, ROUND_HALF_UP) or None
-
-    def scale(self, offer: OfferPrice, size_ml: int) -> Amount | None:
-        """Returns the offer's price for a bottle of this size. None for another size if prices do not scale."""
-        if offer.size_ml == size_ml:
-            return Amount(offer.usd, USD)
-        return Amount(offer.usd * size_ml / offer.size_ml, USD) if self.scales_by_size else None
-
-
-def value_bottle(
-    *,
-    basis: ValuationBasis,
-    size_ml: int,
-    own: Amount | None = None,
-    offer: OfferPrice | None = None,
-    paid: Amount | None = None,
-) -> BottleValue:
-    """Values one bottle by the first source that has a value."""
-    if own and (amount := basis.convert(own)):
-        return BottleValue(amount if own.currency == basis.currency else Converted(amount), Source.OWN)
-    if offer and (price := basis.scale(offer, size_ml)) and (amount := basis.convert(price)):
-        if offer.stated and offer.stated.currency != basis.currency:
-            amount = Converted(amount, offer.stated if offer.size_ml == size_ml else None)
-        return BottleValue(amount, Source.LAST_OFFER if offer.seen_on else Source.OFFER, offer.seen_on)
-    if paid and (amount := basis.convert(paid)):
-        return BottleValue(amount if paid.currency == basis.currency else Converted(amount), Source.PAID)
-    return NO_VALUE
+# Joins `value` to a statement with these names:
+#   b, c      a bottle and its cellar
+#   rates     the units of each currency for one US dollar, as JSON; per_usd: that of the cellar's currency
+#   p         the price of its wine, if any: size_ml, usd, currency, and last_seen_on if no shop has it any more
+# `value.unit` is the value of one bottle, or NULL. `seen_on` is the date of a last or imported price.
+# The first of these counts: the owner's estimate, a shop's price, an imported value, the price paid. A shop's last
+# price gives way to an imported value that is newer.
+# OFFSET 0 makes Postgres calculate each amount once, not wherever it is used.
+JOIN_VALUE = f"""
+CROSS JOIN LATERAL (SELECT
+    {in_cellar_currency("b.own_value", "b.own_currency")} AS by_owner,
+    nullif(round(CASE WHEN p.size_ml = b.size_ml THEN p.usd * per_usd
+                      WHEN c.scales_by_size THEN p.usd * b.size_ml / p.size_ml * per_usd END, 2), 0) AS by_shop,
+    {in_cellar_currency("b.imported_value", "b.imported_currency")} AS by_file,
+    {in_cellar_currency("b.paid", "b.paid_currency")} AS by_paid
+    OFFSET 0
+) amounts
+CROSS JOIN LATERAL (SELECT CASE
+    WHEN by_owner IS NOT NULL THEN {Source.OWN}
+    WHEN by_shop IS NOT NULL AND p.last_seen_on IS NULL THEN {Source.OFFER}
+    WHEN by_shop IS NOT NULL AND (by_file IS NULL OR p.last_seen_on >= b.imported_value_on) THEN {Source.LAST_OFFER}
+    WHEN by_file IS NOT NULL THEN {Source.IMPORTED}
+    WHEN by_paid IS NOT NULL THEN {Source.PAID}
+    ELSE {Source.NONE} END AS source
+) chosen
+CROSS JOIN LATERAL (SELECT
+    source,
+    source IN ({Source.OFFER}, {Source.LAST_OFFER}) AS is_shop,
+    CASE source WHEN {Source.OWN} THEN by_owner WHEN {Source.IMPORTED} THEN by_file WHEN {Source.PAID} THEN by_paid
+                ELSE by_shop END AS unit,
+    CASE source WHEN {Source.LAST_OFFER} THEN p.last_seen_on WHEN {Source.IMPORTED} THEN b.imported_value_on
+                END AS seen_on,
+    CASE source WHEN {Source.OWN} THEN b.own_currency WHEN {Source.IMPORTED} THEN b.imported_currency
+                WHEN {Source.PAID} THEN b.paid_currency WHEN {Source.NONE} THEN NULL
+                ELSE p.currency END AS stated_currency
+) value
+"""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
@@ -31,18 +31,22 @@ class ValuationLine:
 
 @dataclass(frozen=True, slots=True)
 class BottleChange:
-    """The change in value of one row of bottles, by cause. `revalued`: own values, prices paid, another source."""
+    """The change in value of one row of bottles, by cause.
+
+    `matched`: shops have begun to value it, or value it as another wine. `revalued`: all other changes of its source.
+    """
 
     bottle_id: int
     added: Decimal = ZERO
     removed: Decimal = ZERO
     price: Decimal = ZERO
     rate: Decimal = ZERO
+    matched: Decimal = ZERO
     revalued: Decimal = ZERO
 
     @property
     def total(self) -> Decimal:
-        return self.added + self.removed + self.price + self.rate + self.revalued
+        return self.added + self.removed + self.price + self.rate + self.matched + self.revalued
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,6 +62,11 @@ class ValueChange:
     def amount(self, cause: str) -> Decimal:
         return sum((getattr(row, cause) for row in self.rows), ZERO)
 
+    @property
+    def by_market(self) -> Decimal:
+        """Returns what prices and exchange rates have added."""
+        return self.amount("price") + self.amount("rate")
+
     def largest(self, cause: str, limit: int) -> list[BottleChange]:
         """Returns the rows that a cause changed most."""
         changed = [row for row in self.rows if getattr(row, cause)]
@@ -65,17 +74,31 @@ class ValueChange:
 
 
 def explain_change(
-    before: Iterable[ValuationLine], after: Iterable[ValuationLine], *, rate_changes: Mapping[str, Decimal]
+    before: Iterable[ValuationLine],
+    after: Iterable[ValuationLine],
+    *,
+    rate_changes: Mapping[str, Decimal],
+    rematched: Collection[int] = (),
 ) -> ValueChange:
-    """Compares two nights in the same currency. `rate_changes` say by what factor each currency's value in it moved."""
+    """Compares two nights in the same currency. `rate_changes` say by what factor each currency's value in it moved.
+
+    `rematched` are the IDs of bottles that have another wine or size by now.
+    """
     old = {line.bottle_id: line for line in before}
     new = {line.bottle_id: line for line in after}
-    rows = [_compare(old.get(id_), new.get(id_), rate_changes) for id_ in sorted(old.keys() | new.keys())]
+    rows = [
+        _compare(old.get(bottle_id), new.get(bottle_id), rate_changes, is_rematched=bottle_id in rematched)
+        for bottle_id in sorted(old.keys() | new.keys())
+    ]
     return ValueChange(tuple(row for row in rows if row != BottleChange(row.bottle_id)))
 
 
 def _compare(
-    before: ValuationLine | None, after: ValuationLine | None, rate_changes: Mapping[str, Decimal]
+    before: ValuationLine | None,
+    after: ValuationLine | None,
+    rate_changes: Mapping[str, Decimal],
+    *,
+    is_rematched: bool,
 ) -> BottleChange:
     """Splits a row's change by cause. Added and removed bottles count at their value while in the cellar."""
     if before is None:
@@ -87,9 +110,10 @@ def _compare(
     added = (after.unit_value or ZERO) * (after.quantity - kept)
     removed = -(before.unit_value or ZERO) * (before.quantity - kept)
     difference = ((after.unit_value or ZERO) - (before.unit_value or ZERO)) * kept
-    is_offer = after.source in {Source.OFFER, Source.LAST_OFFER}
-    if before.source != after.source or not is_offer or before.unit_value is None:
+    if not after.source.is_shop:
         return BottleChange(before.bottle_id, added=added, removed=removed, revalued=difference)
+    if is_rematched or not before.source.is_shop or before.unit_value is None:
+        return BottleChange(before.bottle_id, added=added, removed=removed, matched=difference)
     # The effect of the exchange rate on an unchanged price; the rest is the change of the price itself.
     rate_change = rate_changes.get(before.currency or after.currency or USD, 1)
     by_rate = ((before.unit_value * rate_change).quantize(CENT, ROUND_HALF_UP) - before.unit_value) * kept

@@ -6,7 +6,7 @@ The home page reads from alerts and cellars, which may not import each other.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import NamedTuple
@@ -36,10 +36,12 @@ from pricing.pictures.selectors import find_pictures
 from pricing.search.query import Query, find
 from pricing.selectors import ListedWine, list_wines
 from winecellar.cellars import selectors
-from winecellar.cellars.bottle_list import HeldBottles, Worth, list_ready_bottles, sum_worth
-from winecellar.cellars.labels import format_drink_window
-from winecellar.cellars.models import Bottle, Cellar, Valuation
+from winecellar.cellars.bottle_list import HeldBottles
+from winecellar.cellars.facts import describe_cellars
+from winecellar.cellars.labels import format_drink_window, list_sources
+from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.selectors.cellars import cellar_id_of
+from winecellar.cellars.worth import Worth
 
 LIST_LENGTH = 5  # of each list; the others are on pages of their own
 DROPS_SHOWN = 8
@@ -61,19 +63,18 @@ class HomeDrop(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Home:
-    """What a signed-in user sees. `valuation` is the cellar's last before today."""
+    """What a signed-in user sees. `price_change` is what prices have added to the cellar in a week."""
 
     alert_count: int
     met_alerts: list[AlertView]
     cellar: Cellar | None
-    worth: Worth
-    valuation: Valuation | None
-    ready: list[tuple[HeldBottles, str]]  # with the drinking window in words
+    worth: Worth | None = None
+    price_change: Decimal | None = None
+    ready: Sequence[tuple[HeldBottles, str]] = ()  # with the drinking window in words
 
     @property
-    def value_change(self) -> Decimal | None:
-        """Returns the change in the cellar's value since `valuation`, as the cellar's page does."""
-        return self.worth.value - self.valuation.value if self.valuation else None
+    def sources(self) -> list[tuple[str, int, str]]:
+        return list_sources(self.worth) if self.worth else []
 
 
 @require_safe
@@ -170,17 +171,22 @@ def _list_first_wines(*, besides: Sequence[Wine], now: datetime) -> list[ListedW
 
 
 def read_home(user_id: int, *, now: datetime) -> Home:
-    """Loads a person's alerts and cellar: 9 queries."""
-    cellar, today = selectors.find_cellar(user_id), timezone.localdate(now)
-    year = today.year
-    bottles = selectors.list_bottles(cellar, now=now) if cellar else []
-    return Home(
+    """Loads a person's alerts and cellar."""
+    home = Home(
         alert_count=Alert.live.filter(user_id=user_id).count(),
         met_alerts=list_met_alerts(user_id=user_id, limit=LIST_LENGTH, now=now),
-        cellar=cellar,
-        worth=sum_worth(bottles),
-        valuation=selectors.last_valuation(cellar, before=today) if cellar else None,
-        ready=[(row, format_drink_window(row, year)) for row in list_ready_bottles(bottles, year)[:LIST_LENGTH]],
+        cellar=selectors.find_cellar(user_id),
+    )
+    if home.cellar is None:
+        return home
+    year = timezone.localdate(now).year
+    describe_cellars([home.cellar.pk])
+    ready = selectors.list_ready_bottles(home.cellar, year=year, limit=LIST_LENGTH)
+    return replace(
+        home,
+        worth=selectors.sum_worth(home.cellar, now=now),
+        price_change=selectors.weekly_price_change(home.cellar, on=now.date()),
+        ready=[(row, format_drink_window(row, year)) for row in ready],
     )
 
 

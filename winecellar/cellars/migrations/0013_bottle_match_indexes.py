@@ -1,7 +1,7 @@
-"""Builds the indexes by which bottles are matched, while the table is in use."""
+"""Builds the indexes by which bottles are matched, and checks their imported values, while the table is in use."""
 
 from django.contrib.postgres.indexes import GinIndex
-from django.contrib.postgres.operations import AddIndexConcurrently
+from django.contrib.postgres.operations import AddIndexConcurrently, ValidateConstraint
 from django.db import migrations, models
 
 
@@ -19,4 +19,5 @@ class Migration(migrations.Migration):
             model_name="bottle",
             index=models.Index(fields=["matched_version"], name="cellars_bottle_by_matcher"),
         ),
+        ValidateConstraint(model_name="bottle", name="cellars_bottle_imported_value"),
     ]

@@ -7,9 +7,11 @@ from typing import NamedTuple
 
 from django.db.models import F, Q
 
+from pricing.models import Wine
 from pricing.text import fold
 from winecellar.cellars.bottle_list import MAX_SEARCH_WORDS, vintage_label
 from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.selectors.bottles import is_bottle_of
 from winecellar.cellars.selectors.cellars import cellar_id_of
 
 
@@ -74,20 +76,25 @@ def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
 
 
 class WineNote(NamedTuple):
-    """A rating out of 100, a text, or both. `on` is the day of a diary entry. Only a shared cellar has authors."""
+    """A rating out of 100, a text, or both, with the bottle's vintage. `on` is the day of a diary entry.
 
+    Only a shared cellar has authors.
+    """
+
+    vintage: int | None
     rating: int | None
     text: str
     author: str | None
     on: date | None = None
 
 
-def find_last_note(*, user_id: int, wine_id: str) -> WineNote | None:
-    """Returns the last note on a wine in a user's diary, or else on one of its bottles: at most 2 queries."""
+def find_last_note(*, user_id: int, wine: Wine) -> WineNote | None:
+    """Returns the last note on any vintage of a wine, from the diary or else from a bottle: at most 2 queries."""
     says_something = Q(rating__isnull=False) | ~Q(note="")
-    bottles = Bottle.objects.filter(cellar=cellar_id_of(user_id), wine_id=wine_id)
+    bottles = Bottle.objects.filter(is_bottle_of(wine), cellar=cellar_id_of(user_id))
     entries = Consumption.objects.filter(says_something, bottle__in=bottles)
-    if entry := entries.values_list("rating", "note", "author__name", "on").first():
+    if entry := entries.values_list("bottle__vintage", "rating", "note", "author__name", "on").first():
         return WineNote(*entry)
-    bottle = bottles.filter(says_something).order_by("-pk").values_list("rating", "note", "author__name").first()
+    noted = bottles.filter(says_something).order_by("-pk")
+    bottle = noted.values_list("vintage", "rating", "note", "author__name").first()
     return WineNote(*bottle) if bottle else None

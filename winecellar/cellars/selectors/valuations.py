@@ -7,21 +7,29 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import date, datetime, time, timedelta
+from datetime import date, datetime, timedelta
 from decimal import ROUND_HALF_UP, Decimal
-from typing import NamedTuple
 
-from pricing.history.chart_drawing import PriceChart, draw
+from jobs.lib.database import fetch_tuples
 from pricing.money import CENT
 from pricing.money.conversion import Converted
-from pricing.offers.price_steps import PriceStep
-from winecellar.cellars.bottle_list import HeldBottles
 from winecellar.cellars.models import Bottle, Cellar, Night, Valuation, ValuationLines
-from winecellar.cellars.selectors.cellars import find_cellar_ids, rates_on
+from winecellar.cellars.selectors.cellars import rates_on
 from winecellar.cellars.valuation_rules import USD, Source
 from winecellar.cellars.value_changes import BottleChange, ValuationLine, ValueChange, explain_change
 
 NO_BOTTLE = 0
+# Finds the bottles to which their present wine and size would have given another value on the night of a valuation.
+FIND_REMATCHED = """
+SELECT line.bottle_id
+FROM cellars_valuation v JOIN cellars_valuationlines lines USING (cellar_id, day),
+     LATERAL unnest(lines.bottle_ids, lines.unit_values) AS line (bottle_id, unit)
+WHERE v.id = %s AND NOT coalesce((
+    SELECT abs(coalesce(p.offer_usd, p.last_usd) * b.size_ml / p.size_ml * v.usd_rate - line.unit) <= 0.01
+    FROM cellars_bottle b JOIN cellars_nightprice p ON p.day = v.day AND p.wine_id = b.wine_id
+    WHERE b.id = line.bottle_id
+), false)
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,22 +41,8 @@ class ValueComparison:
     change: ValueChange | None
 
 
-class WeeklyCellarValue(NamedTuple):
-    """The value of a cellar in its currency. `before` is that of a week ago; None if it cannot be compared."""
-
-    currency: str
-    value: Decimal
-    before: Decimal | None
-
-
-def last_valuation(cellar: Cellar, *, before: date) -> Valuation | None:
-    """Returns the last valuation before a day, in the cellar's currency: 1 query, 2 after that was changed."""
-    nights = Valuation.objects.filter(cellar=cellar, day__lt=before).order_by("-day")[:1]
-    return next(iter(convert_valuations(nights, cellar.currency)), None)
-
-
 def list_valuations(cellar: Cellar, *, before: date, period: timedelta) -> list[Valuation]:
-    """Returns the valuations of the period before a day in the same way, the latest first."""
+    """Returns the valuations of the period before a day, in the cellar's currency, the latest first."""
     nights = Valuation.objects.filter(cellar=cellar, day__gte=before - period, day__lt=before).order_by("-day")
     return convert_valuations(nights, cellar.currency)
 
@@ -70,6 +64,7 @@ def convert_valuations(valuations: Iterable[Valuation], currency: str) -> list[V
             rate = Decimal(nights[row.day].rates[currency])
             row.factor = rate / row.usd_rate
             row.currency, row.usd_rate, row.value = currency, rate, Converted(_round(row.value * row.factor))
+            row.price_change = row.price_change and _round(row.price_change * row.factor)
         elif row.is_converted or (row.is_converted is None and currency != USD):  # None: valued in dollars
             row.value = Converted(row.value)
         converted.append(row)
@@ -78,25 +73,6 @@ def convert_valuations(valuations: Iterable[Valuation], currency: str) -> list[V
 
 def _round(amount: Decimal) -> Decimal:
     return amount.quantize(CENT, ROUND_HALF_UP)
-
-
-def weekly_cellar_values(user_ids: Collection[int], *, on: date) -> dict[int, WeeklyCellarValue]:
-    """Returns the values by user on a day, or on the day before if that night was missed: 2 queries."""
-    cellar_ids = find_cellar_ids(user_ids)
-    days = [on - timedelta(days=days_ago) for days_ago in (0, 1, 7, 8)]
-    valuations: dict[int, dict[date, Valuation]] = {}
-    for valuation in Valuation.objects.filter(cellar__in=cellar_ids.values(), day__in=days):
-        valuations.setdefault(valuation.cellar_id, {})[valuation.day] = valuation
-    values = {}
-    for user_id, cellar_id in cellar_ids.items():
-        by_day = valuations.get(cellar_id, {})
-        now, before = by_day.get(days[0]) or by_day.get(days[1]), by_day.get(days[2]) or by_day.get(days[3])
-        if now is not None and now.bottles:
-            is_comparable = before is not None and before.currency == now.currency
-            values[user_id] = WeeklyCellarValue(
-                now.currency, now.value, before.value if before and is_comparable else None
-            )
-    return values
 
 
 def list_valuation_lines(valuation: Valuation) -> list[ValuationLine]:
@@ -109,24 +85,38 @@ def make_line(lines: ValuationLines, index: int, valuation: Valuation) -> Valuat
     value, currency = lines.unit_values[index], lines.currencies[index] if lines.currencies else None
     if value is not None and (valuation.factor != 1 or currency not in (None, valuation.currency)):
         value = Converted(_round(value * valuation.factor))
-    return ValuationLine(
-        lines.bottle_ids[index],
-        lines.quantities[index],
-        value,
-        Source(lines.sources[index]),
-        lines.seen_on[index],
-        currency,
+    source, seen_on = Source(lines.sources[index]), lines.seen_on[index]
+    if source is Source.PAID and seen_on:
+        source = Source.IMPORTED  # see VALUE_CELLARS
+    return ValuationLine(lines.bottle_ids[index], lines.quantities[index], value, source, seen_on, currency)
+
+
+def bottle_value_history(bottle: Bottle, cellar: Cellar, *, before: date) -> list[tuple[Valuation, ValuationLine]]:
+    """Returns the values of a bottle before a day, in the cellar's currency, the latest first: at most 3 queries.
+
+    Goes back as far as valuation lines are kept.
+    """
+    rows = ValuationLines.objects.filter(cellar=cellar, day__lt=before, bottle_ids__contains=[bottle.pk]).order_by(
+        "-day"
     )
+    lines = {row.day: row for row in rows}
+    valuations = Valuation.objects.filter(cellar=cellar, day__in=list(lines)).order_by("-day")
+    return [
+        (valuation, make_line(line, line.bottle_ids.index(bottle.pk), valuation))
+        for valuation in convert_valuations(valuations, cellar.currency)
+        for line in [lines[valuation.day]]
+    ]
 
 
-def compare_with_now(before: Valuation, bottles: Sequence[HeldBottles], *, now: datetime) -> ValueComparison:
-    """Explains the difference between a night and the bottles' value now. The causes add up to it: up to 3 queries."""
-    new = [ValuationLine(row.id, row.quantity, row.unit_value, row.source, row.seen_on) for row in bottles]
+def compare_with_now(before: Valuation, new: Sequence[ValuationLine], *, now: datetime) -> ValueComparison:
+    """Explains the difference between a night and the bottles' values now. The causes add up to it: up to 4 queries."""
     difference = sum(line.value for line in new) - before.value
     old, rates = list_valuation_lines(before), rates_on(now.date())
     if (before.bottles and not old) or before.currency not in rates:
         return ValueComparison(before, difference, None)
-    change = explain_change(old, new, rate_changes=_rate_changes(before, rates, {line.currency for line in old}))
+    rate_changes = _rate_changes(before, rates, {line.currency for line in old})
+    rematched = {bottle_id for (bottle_id,) in fetch_tuples(FIND_REMATCHED, [before.pk])}
+    change = explain_change(old, new, rate_changes=rate_changes, rematched=rematched)
     if rounding := difference - change.total:  # a converted total is not quite the sum of its converted lines
         change = ValueChange((*change.rows, BottleChange(NO_BOTTLE, rate=rounding)))
     return ValueComparison(before, difference, change)
@@ -152,13 +142,3 @@ def top_movers(change: ValueChange, causes: Iterable[str], limit: int) -> dict[s
         cause: [(bottles[row.bottle_id], getattr(row, cause)) for row in rows if row.bottle_id in bottles]
         for cause, rows in largest.items()
     }
-
-
-def draw_values(nights: Sequence[Valuation], value: Decimal, *, now: datetime) -> PriceChart | None:
-    """Draws valuations, which are the latest first, and ends with the value now. Days are in the zone of `now`."""
-    days = [(datetime.combine(night.day, time(), now.tzinfo), night.value) for night in reversed(nights)]
-    today = datetime.combine(now.date(), time(), now.tzinfo)
-    steps = [PriceStep(at, "", amount) for at, amount in (*days, (today, value))]
-    if not nights or not any(step.price for step in steps):
-        return None
-    return draw(steps, since=steps[0].at, until=now, has_times=False)

@@ -8,12 +8,12 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
+from pricing.models import Wine
 from pricing.selectors import best_offer
 from winecellar.cellars import labels, selectors, services
-from winecellar.cellars.bottle_list import sum_worth
+from winecellar.cellars.facts import describe_if_missing
 from winecellar.cellars.forms import BottleForm, ConsumeForm, MoveForm
 from winecellar.cellars.models import Cellar
-from winecellar.cellars.valuation_rules import Source
 from winecellar.cellars.views.adding import search_context
 from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, own_cellar
 from winecellar.templatetags.cellar import bottle_count
@@ -28,7 +28,9 @@ def bottle_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
 def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any) -> HttpResponse:
     bottle = selectors.find_bottle(cellar, pk)
     now = timezone.now()
-    (row,) = selectors.list_bottles(cellar, now=now, pk=pk)
+    describe_if_missing(pk)
+    (row,) = selectors.list_bottles(cellar, [pk])
+    (value,) = selectors.list_values(cellar, now=now, ids=[pk])
     context = {
         "cellar": cellar,
         "bottle": bottle,
@@ -37,11 +39,11 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
             for valuation, line in selectors.bottle_value_history(bottle, cellar, before=timezone.localdate(now))
         ],
         "row": row,
-        "worth": sum_worth([row]),
-        "source": labels.describe_source(row.source, row.seen_on, now.date()),
-        "is_scaled": bottle.wine is not None
-        and bottle.wine.size_ml != bottle.size_ml
-        and row.source in (Source.OFFER, Source.LAST_OFFER),
+        "colour": Wine.Colour(row.colour).label if row.colour else "",
+        "value": value,
+        "worth": selectors.sum_worth(cellar, now=now, ids=[pk]),
+        "source": labels.describe_source(value.source, value.seen_on, now.date()),
+        "is_scaled": value.source.is_shop and bottle.wine is not None and bottle.wine.size_ml != bottle.size_ml,
         "consumptions": list(bottle.consumptions.select_related("author")),
         "offer": None if bottle.quantity or not bottle.wine_id else best_offer(bottle.wine_id),
         "consume_form": ConsumeForm(today=timezone.localdate(now)),

@@ -1,107 +1,115 @@
-"""Serves the cellar's page, with its value, bottles and latest changes."""
+"""Serves the cellar's page, which finds a bottle to drink."""
 
-from collections.abc import Callable
-from datetime import UTC, date, datetime, timedelta
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import datetime
+from typing import NamedTuple
 
 from django.core.paginator import Paginator
 from django.http import HttpRequest, HttpResponse
-from django.shortcuts import render
+from django.shortcuts import redirect, render
+from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
+from pricing.models import Wine
 from pricing.names.bottle_sizes import format_size
 from pricing.pictures.selectors import find_pictures
-from pricing.text import fold
 from pricing.views import page_number
 from winecellar.cellars import labels, selectors
-from winecellar.cellars.bottle_list import BottleFilter, HeldBottles, group_bottles, list_ready_bottles, sum_worth
+from winecellar.cellars.bottle_list import HeldBottles
+from winecellar.cellars.facts import describe_cellars
 from winecellar.cellars.models import Cellar
+from winecellar.cellars.selectors.browsing import BottleFilter
+from winecellar.cellars.selectors.overview import CellarOverview
 from winecellar.cellars.valuation_rules import Source
+from winecellar.cellars.value_changes import ValuationLine
 from winecellar.cellars.views.helpers import get_query_text, own_cellar
 
 PAGE_SIZE = 50
-LIST_LENGTH = 8  # of the short lists beside the value
-MAX_GROUPS = 8
-TABLE_LENGTH = 100  # rows of the table below the chart
-PERIODS = {"90": timedelta(days=90), "365": timedelta(days=365)}
-FILTERS = ("region", "vintage", "size", "location")
-GROUPS: dict[str, Callable[[HeldBottles], str]] = {
-    "Region": lambda row: row.main_region or labels.UNKNOWN_GROUP,
-    "Vintage": lambda row: row.vintage_label or labels.UNKNOWN_GROUP,
-    "Size": lambda row: format_size(row.size_ml),
-}
+DRINK_NEXT = 5  # rows
+
+
+class ShownBottles(NamedTuple):
+    """A row of the list. `source` says where its value comes from, unless that is a shop's price today."""
+
+    bottles: HeldBottles
+    drink_window: str
+    value: ValuationLine
+    source: str
 
 
 @own_cellar
 @require_safe
 def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    now, today = timezone.now(), timezone.localdate()
-    bottles = selectors.list_bottles(cellar, now=now)
-    bottle_filter = BottleFilter(
-        search=get_query_text(request, "q"),
-        **{name: get_query_text(request, name) for name in FILTERS},
-        show=get_query_text(request, "show"),
-        sort=get_query_text(request, "sort") or "name",
-    )
-    filtered = bottle_filter.apply(bottles, today.year)
-    page = Paginator(filtered, PAGE_SIZE).get_page(max(page_number(request), 1))
-    ready = list_ready_bottles(bottles, today.year)
-    unvalued = [row for row in bottles if row.source is Source.NONE]
+    if list(request.GET) == ["days"]:  # the chart was on this page in 0.2.0
+        return redirect(reverse("cellar-value", query={"days": get_query_text(request, "days")}))
+    now = timezone.localtime()
+    describe_cellars([cellar.pk])
+    overview = selectors.read_overview(cellar)
+    chosen = _read_filter(request)
+    found = selectors.find_bottles(cellar, chosen, now=now)
+    page = Paginator(found.ids, PAGE_SIZE).get_page(max(page_number(request), 1))
+    rows = _list_rows(cellar, list(page), now)
+    ready = []
+    if page.number == 1 and chosen == BottleFilter(colour=chosen.colour):
+        ready = selectors.list_ready_bottles(cellar, year=now.year, limit=DRINK_NEXT + 1, colour=chosen.colour)
+    shown = [*ready, *(row.bottles for row in rows)]
     context = {
         "cellar": cellar,
-        "bottles": bottles,
-        "worth": sum_worth(bottles),
-        "filter": bottle_filter,
-        "filtered_count": sum(row.quantity for row in filtered),
+        "overview": overview,
+        "filter": chosen,
+        "is_filtered": chosen != BottleFilter(),
+        "has_more_filters": replace(chosen, search="", colour="") != BottleFilter(),
+        "colours": _list_colours(overview),
+        "options": _list_options(overview),
+        "found": found,
         "page": page,
-        "rows": [(row, _source_label(row, now.date()), labels.format_drink_window(row, today.year)) for row in page],
-        "options": {name: _list_options(bottles, name) for name in FILTERS},
-        "sorts": labels.SORTS.items(),
+        "rows": rows,
+        "ready": [(row, labels.format_drink_window(row, now.year)) for row in ready[:DRINK_NEXT]],
+        "has_more_ready": len(ready) > DRINK_NEXT,
         "orders": selectors.list_orders(cellar),
-        "ready": [(row, labels.format_drink_window(row, today.year)) for row in ready[:LIST_LENGTH]],
-        "ready_count": sum(row.quantity for row in ready),
-        "has_more_ready": len(ready) > LIST_LENGTH,
-        "unvalued": unvalued[:LIST_LENGTH],
-        "has_more_unvalued": len(unvalued) > LIST_LENGTH,
-        "is_filtered": bottle_filter != BottleFilter(),
-        "groups": {title: group_bottles(bottles, key, max_groups=MAX_GROUPS) for title, key in GROUPS.items()},
-        **_value_context(cellar, bottles, get_query_text(request, "days"), timezone.localtime(now)),
+        "pictures": find_pictures(row.wine_id for row in shown if row.wine_id),
     }
-    context["pictures"] = find_pictures(row.wine_id for row in page if row.wine_id)
     return render(request, "cellar/cellar.html", context)
 
 
-def _value_context(cellar: Cellar, bottles: list[HeldBottles], days: str, now: datetime) -> dict[str, object]:
-    """Returns the chart of the cellar's value, and the causes of its change. Both end with the value now."""
-    period, today = PERIODS.get(days, PERIODS["90"]), now.date()
-    year = selectors.list_valuations(cellar, before=today, period=PERIODS["365"])
-    if not year:
-        return {}
-    nights = [night for night in year if night.day >= today - period]
-    comparison = selectors.compare_with_now(year[0], bottles, now=now.astimezone(UTC))
-    causes = []
-    if comparison.change:
-        listed = labels.list_causes(comparison.change)
-        movers = selectors.top_movers(comparison.change, [cause for cause, *_ in listed], 3)
-        causes = [(label, amount, movers[cause]) for cause, label, amount in listed]
+def _read_filter(request: HttpRequest) -> BottleFilter:
+    return BottleFilter(
+        search=get_query_text(request, "q"),
+        colour=get_query_text(request, "colour"),
+        region=get_query_text(request, "region"),
+        vintage=get_query_text(request, "vintage"),
+        size=get_query_text(request, "size"),
+        location=get_query_text(request, "location"),
+        show=get_query_text(request, "show"),
+        sort=get_query_text(request, "sort") or "name",
+    )
+
+
+def _list_rows(cellar: Cellar, ids: Sequence[int], now: datetime) -> list[ShownBottles]:
+    values = {line.bottle_id: line for line in selectors.list_values(cellar, now=now, ids=ids)}
+    rows = []
+    for bottles in selectors.list_bottles(cellar, [bottle_id for bottle_id in ids if bottle_id in values]):
+        value = values[bottles.id]
+        source = "" if value.source is Source.OFFER else labels.format_source(value.source, value.seen_on, now.date())
+        rows.append(ShownBottles(bottles, labels.format_drink_window(bottles, now.year), value, source))
+    return rows
+
+
+def _list_colours(overview: CellarOverview) -> list[tuple[str, str, int]]:
+    """Returns the colours that the cellar has, with their label and number of bottles."""
+    counts = overview.by_colour
+    return [(colour, label, counts[colour]) for colour, label in Wine.Colour.choices if counts[colour]]
+
+
+def _list_options(overview: CellarOverview) -> dict[str, list[tuple[str, str]]]:
+    """Returns the values and labels of each filter."""
     return {
-        "chart": selectors.draw_values(nights, sum_worth(bottles).value, now=now),
-        "history": nights[:TABLE_LENGTH],
-        "days": period.days,
-        "has_longer_history": year[-1].day < today - PERIODS["90"],
-        "comparison": comparison,
-        "causes": causes,
+        "region": [(region, region) for region in overview.regions],
+        "vintage": [(vintage, vintage) for vintage in overview.vintages],
+        "size": [(str(size), format_size(size)) for size in overview.sizes],
+        "location": [(location, location) for location in overview.locations],
+        "show": list(labels.SHOWN.items()),
+        "sort": list(labels.SORTS.items()),
     }
-
-
-def _source_label(row: HeldBottles, today: date) -> str:
-    """Returns where a value comes from, unless it is the usual source."""
-    return "" if row.source is Source.OFFER else labels.format_source(row.source, row.seen_on, today)
-
-
-def _list_options(bottles: list[HeldBottles], name: str) -> list[tuple[str, str]]:
-    """Returns the values and labels of a filter."""
-    if name == "size":
-        return [(str(size), format_size(size)) for size in sorted({row.size_ml for row in bottles})]
-    field = {"region": "main_region", "vintage": "vintage_label"}.get(name, name)
-    return [(value, value) for value in sorted({getattr(row, field) for row in bottles} - {""}, key=fold)]

@@ -10,7 +10,6 @@ from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from winecellar.cellars import imports, labels, selectors
-from winecellar.cellars.bottle_list import sum_worth
 from winecellar.cellars.files import own_format
 from winecellar.cellars.files.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.files.read_file import read_layouts
@@ -98,8 +97,9 @@ def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         "suggestions": matched.suggestions,
     }
     if import_.state == Import.State.APPLIED:
-        bottles = selectors.list_bottles(cellar, now=timezone.now(), imported_by=import_, quantity__gt=0)
-        context["worth"] = sum_worth(bottles)
+        ids = import_.bottles.filter(quantity__gt=0).values_list("pk", flat=True)
+        worth = selectors.sum_worth(cellar, now=timezone.now(), ids=ids)
+        context |= {"worth": worth, "sources": labels.list_sources(worth)}
     return render(request, "cellar/preview.html", context)
 
 

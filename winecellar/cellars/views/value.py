@@ -1,0 +1,75 @@
+"""Serves the page of a cellar's value: what it rests on, its chart, what changed, and its breakdown."""
+
+from collections.abc import Sequence
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import render
+from django.utils import timezone
+from django.views.decorators.http import require_safe
+
+from winecellar.cellars import labels, selectors, value_chart
+from winecellar.cellars.facts import describe_cellars
+from winecellar.cellars.models import Bottle, Cellar
+from winecellar.cellars.value_changes import ValuationLine, ValueChange
+from winecellar.cellars.views.helpers import get_query_text, own_cellar
+from winecellar.cellars.worth import group_bottles
+
+MAX_GROUPS = 8
+MOVERS = 3  # bottles below each cause
+TABLE_LENGTH = 100  # rows of the table below the chart
+QUARTER, YEAR = timedelta(days=90), timedelta(days=365)
+
+
+@own_cellar
+@require_safe
+def value_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
+    now = timezone.now()
+    describe_cellars([cellar.pk])
+    worth = selectors.sum_worth(cellar, now=now)
+    lines = selectors.list_values(cellar, now=now)
+    context = {
+        "cellar": cellar,
+        "worth": worth,
+        "sources": labels.list_sources(worth),
+        "groups": {
+            title: group_bottles(lines, group_labels, max_groups=MAX_GROUPS)
+            for title, group_labels in selectors.list_group_labels(cellar).items()
+        },
+        **_history_context(request, cellar, lines, worth.value, timezone.localtime(now)),
+    }
+    return render(request, "cellar/value.html", context)
+
+
+def _history_context(
+    request: HttpRequest, cellar: Cellar, lines: Sequence[ValuationLine], value: Decimal, now: datetime
+) -> dict[str, object]:
+    """Returns the chart of the cellar's value, and the causes of its change. Both end with the value now."""
+    today = now.date()
+    year = selectors.list_valuations(cellar, before=today, period=YEAR)
+    if not year:
+        return {}
+    period = YEAR if get_query_text(request, "days") == "365" else QUARTER
+    nights = [night for night in year if night.day >= today - period]
+    comparison = selectors.compare_with_now(year[0], lines, now=now.astimezone(UTC))
+    price_change = comparison.change.by_market if comparison.change else None
+    days = value_chart.list_days(nights, value_chart.DayValue(now, value, price_change))
+    shows_total = get_query_text(request, "chart") == "total"
+    drawn = days if shows_total else value_chart.follow_prices(days)
+    return {
+        "chart": value_chart.draw_values(drawn, now=now) if nights else None,
+        "shows_total": shows_total,
+        "history": nights[:TABLE_LENGTH],
+        "price_change": price_change,
+        "days": period.days,
+        "has_longer_history": year[-1].day < today - QUARTER,
+        "comparison": comparison,
+        "causes": _list_causes(comparison.change) if comparison.change else [],
+    }
+
+
+def _list_causes(change: ValueChange) -> list[tuple[str, Decimal, list[tuple[Bottle, Decimal]]]]:
+    causes = labels.list_causes(change)
+    movers = selectors.top_movers(change, [cause for cause, _, _ in causes], MOVERS)
+    return [(label, amount, movers[cause]) for cause, label, amount in causes]
