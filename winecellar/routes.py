@@ -34,6 +34,7 @@ from pricing.pictures import handler as pictures_handler
 from pricing.search import index as search_index
 from winecellar.accounts import emails as accounts_emails
 from winecellar.accounts.events import ADDRESS_CONFIRMED, SEND_ACCOUNT_EMAIL
+from winecellar.cellars import links
 from winecellar.purchases import emails as purchases_emails
 from winecellar.purchases.events import (
     CALL_OFF_PURCHASE,
@@ -163,6 +164,15 @@ ROUTES = [
         ordered=False,
         partitions=1,
         batch=200,
+    ),
+    # Links the bottles in cellars to new and changed wines. One partition, since its batches take turns anyway.
+    Route(
+        "bottle-matching",
+        (WINE_DESCRIBED, WINE_REGROUPED),
+        links.follow_wines,
+        ordered=False,
+        partitions=1,
+        batch=500,
     ),
     # Sends account emails. Separate, so that a sign-up confirmation never waits behind alert emails.
     Route(

@@ -21,7 +21,7 @@ from pricing.listings import scheduled_jobs as listings_scheduled_jobs
 from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
-from winecellar.cellars import imports, valuation
+from winecellar.cellars import imports, links, valuation
 from winecellar.cellars.selectors import drink_reminders, weekly_cellar_values
 from winecellar.deployment import scheduled_jobs as deployment_scheduled_jobs
 from winecellar.deployment.backups.restoring import BACKUP_JOB
@@ -79,6 +79,9 @@ SCHEDULE = [
     # Deletes expired sessions, account emails with expired links, and old counts of sign-in attempts.
     Job("account-leftovers", "55 3 * * *", accounts_scheduled_jobs.purge,
         heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    # Matches the bottles that were added or edited, and all of them after an upgrade that changes the matcher.
+    Job("match-bottles", "*/5 * * * *", links.match_due_bottles,
+        heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # Deletes cellar files that were uploaded but never confirmed.
     Job("import-previews", "5 4 * * *", imports.purge_previews,
         heartbeat=NIGHTLY, time_limit=30 * MINUTE),

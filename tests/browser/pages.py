@@ -87,6 +87,7 @@ PAGES = [
     At("diary", "/cellar/diary"),
     At("diary", "/cellar/diary?q=nothing+of+the+kind"),
     At("diary-entry", "/cellar/diary/{entry}"),
+    At("cellar-matches", "/cellar/matches"),
     At("cellar-import", "/cellar/import"),
     At("import", "/cellar/imports/{preview}"),
     At("import-columns", "/cellar/imports/{preview}/columns"),
@@ -114,7 +115,7 @@ NO_PAGES = {
     "by POST only, and back to a page above": {
         *("alert-pause", "alert-resume", "alert-snooze", "alert-delete", "alert-restore", "alerts-bulk", "alerts-undo"),
         *("bottle-consume", "bottle-move", "bottle-remove", "bottle-wine", "bottle-undo-consumption"),
-        "bottle-receive",
+        *("bottle-receive", "bottle-guess"),
         *("address-works", "notifications-read", "email-preferences", "feed-open", "feed-on", "feed-close"),
         *("channel-add", "channel-ntfy", "channel-action", "reader-settings", "visitor-alert"),
         *("household-invite", "household-revoke", "household-remove", "household-leave", "household-copy"),

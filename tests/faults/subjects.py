@@ -58,7 +58,7 @@ from pricing.feeds import credentials
 from pricing.feeds.raw_requests import FeedRequest, save_body
 from pricing.following.pasted import hosts
 from pricing.following.sources import services as sources
-from pricing.listings.wines import publish_regrouped
+from pricing.listings.wines import describe, publish_regrouped
 from pricing.models import (
     CatalogueFile,
     Correction,
@@ -83,6 +83,7 @@ from pricing.pictures.scheduled_jobs import fetch_command
 from tests.alerts.digests import fell, make, watcher
 from tests.cast import NOW, alert, merchant, person, price, wine, with_app
 from tests.catalogues.importing import csv, received, row, shelf, taken
+from tests.cellars.cast import cellar
 from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.pasted_pages import user as pages_user
 from tests.pricing.observed import seen
@@ -92,6 +93,8 @@ from tests.sources.following import SUBSCRIPTIONS, follow
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import ComposedEmail
 from winecellar.accounts.models import AccountMail, User
+from winecellar.cellars.models import Bottle
+from winecellar.cellars.services import add_bottles
 from winecellar.demo.stubs.shops import LocalShop
 from winecellar.purchases.models import StockItem
 
@@ -210,6 +213,17 @@ def joined_vintages() -> None:
     with transaction.atomic():
         Wine.objects.update(family_id=uuid4())
         publish_regrouped(["wn_2"], now=NOW)
+
+
+def a_bottle_and_its_new_wine() -> None:
+    details = {"name": "Château Montrose", "vintage": 2016}
+    add_bottles(cellar=cellar(), quantity=1, details=details, wine=None, now=NOW)
+    with transaction.atomic():
+        describe(wines=[wine()], now=NOW)
+
+
+def linked_bottles() -> list[Any]:
+    return list(Bottle.objects.values_list("wine_id", "linked_by"))
 
 
 def queue_account_email() -> None:
@@ -335,6 +349,7 @@ ROUTES = [
     route("digest-delivery", a_week, digests),
     route("alert-waking", an_unconfirmed_watcher, woken),
     route("vintage-alerts", joined_vintages, woken),
+    route("bottle-matching", a_bottle_and_its_new_wine, linked_bottles),
     route("account-mail", queue_account_email, account_mails),
     route("catalogue-refresh", a_list_of_wines, offered, turns=True),
     route("picture-fetching", a_new_picture, picture_attempts),

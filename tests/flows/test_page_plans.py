@@ -135,6 +135,7 @@ def test_pages_read_growing_tables_by_index() -> None:
         "/cellar/bottles/{bottle}",
         "/cellar/diary",
         "/cellar/household",
+        "/cellar/matches",
         "/purchases",
         "/purchases/{purchase}",
     ):

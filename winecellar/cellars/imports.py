@@ -27,14 +27,16 @@ from winecellar.cellars.compare_file import Difference
 from winecellar.cellars.files.parsed_rows import Lot
 from winecellar.cellars.import_plan import DETECT_ALL, STORED_DETAILS, ImportOptions, Plan, make_plan
 from winecellar.cellars.import_report import make_report
+from winecellar.cellars.links import match_changed_bottles
 from winecellar.cellars.match_wines import BottleIdentity
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
-from winecellar.cellars.update_bottles import make_keys, restore_bottles, update_bottles
+from winecellar.cellars.update_bottles import list_changed_rows, make_keys, restore_bottles, update_bottles
 
 HISTORY_CHUNK = 1_000
 PURGE_CHUNK = 50  # files of up to CELLAR_MAX_FILE_BYTES, deleted in one transaction
 COLUMNS = (
     *("cellar_id", "imported_by_id", "created_at", "keys", "quantity", "on_order", "wine_id", "linked_by"),
+    "wants_wine",
     *STORED_DETAILS,
 )
 # Many times faster than INSERT.
@@ -93,6 +95,7 @@ def apply(
         changed = _choose_differences(import_, plan, differences)
         import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now, cellar.author_id)
         _sign_new_rows(import_, cellar.author_id, now)
+        match_changed_bottles([*import_.bottles.values_list("pk", flat=True), *list_changed_rows(import_)])
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
         import_.state, import_.applied_at = Import.State.APPLIED, now
         import_.save(update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced"])
@@ -160,6 +163,7 @@ def undo(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
             return None
         Bottle.objects.filter(imported_by=import_, changed_at__isnull=True).delete()
         kept = restore_bottles(import_)
+        match_changed_bottles(list_changed_rows(import_))
         import_.state, import_.undone_at, import_.replaced = Import.State.UNDONE, now, []
         import_.save(update_fields=["state", "undone_at", "replaced"])
         return kept + Bottle.objects.filter(imported_by=import_).count()
@@ -182,11 +186,12 @@ def _bottle_row(import_: Import, plan: Plan, lot: Lot, now: datetime) -> tuple[A
     """Returns a lot's values in the order of COLUMNS."""
     match = plan.find_match(lot.details)
     wine = (match.wine_id, match.by.value) if match else (None, "")
+    wants_wine = True
     details = lot.details[: len(STORED_DETAILS)]
     keys = lot.keys
     if not (lot.is_exported and keys):
         keys = keys + make_keys(lot.quantity + lot.on_order - len(keys))
-    return (import_.cellar_id, import_.pk, now, keys, lot.quantity, lot.on_order, *wine, *details)
+    return (import_.cellar_id, import_.pk, now, keys, lot.quantity, lot.on_order, *wine, wants_wine, *details)
 
 
 def _copy_bottles(import_: Import, plan: Plan, lots: Iterable[Lot], now: datetime) -> None:

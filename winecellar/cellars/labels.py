@@ -69,7 +69,9 @@ UNKNOWN_GROUP = "Unknown"
 ADDED = "Added {bottles}."
 SAVED = "Saved."
 MATCHED = "Matched to {wine}."
-MATCH_REMOVED = "Match removed."
+MATCH_REMOVED = "Match removed. We won’t match these bottles again unless you choose a wine."
+GUESS_DECLINED = "We won’t suggest {wine} for these bottles again."
+GUESS_OUTDATED = "This question is no longer open."
 CONSUMED = {
     "drunk": "Marked {bottles} as drunk.",
     "given": "Marked {bottles} as given away.",

@@ -8,21 +8,20 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import islice
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from pricing.listings.known_wines import KnownWines
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
-from pricing.names.details import Vintage
 from pricing.names.display_names import with_producer
-from pricing.names.listed import MatchedBy, read_listing
-from pricing.names.matching import Description, Match, SoughtWine, find_wine
+from pricing.names.listed import MatchedBy
+from pricing.names.matching import Match
 from pricing.names.vocabulary import find_terms, spell_words
 from pricing.search.query import Query, find
+from winecellar.cellars.candidates import NearWines, SoughtBottle, read_label
 from winecellar.cellars.files.parsed_rows import BottleDetails, Lot
 
 MAX_SEARCHES = 100  # for one preview; each takes several queries
@@ -104,21 +103,21 @@ def find_wines(bottles: Collection[BottleDetails]) -> FoundWines:
     by_colour = {(identify(details), details.colour): details for details in bottles}
     # Nothing but the owner tells a red and a white wine of one name apart.
     colours = Counter(bottle for bottle, colour in by_colour if colour)
-    described = {bottle: _describe(details) for (bottle, _), details in by_colour.items() if colours[bottle] < 2}
-    known = KnownWines()
-    known.load_near([each for sizes in described.values() for each in sizes])
+    sought = {
+        bottle: SoughtBottle(read_label(details), details.gtin)
+        for (bottle, _), details in by_colour.items()
+        if colours[bottle] < 2
+    }
+    near = NearWines(sought.values())
     found = FoundWines({})
-    for bottle, sizes in described.items():
-        for description in sizes:
-            finding = find_wine(
-                SoughtWine(description), (wine for wine in known.near(description) if not wine.is_retired)
-            )
-            if finding.wine:
-                found.matches[bottle] = Match(finding.wine.id, finding.by)
-            elif len(finding.doubtful) == 1:
-                found.guesses[bottle] = finding.doubtful[0].id
-            if finding.wine or finding.doubtful:
-                break
+    for bottle, sought_bottle in sought.items():
+        # Instead of remote ones, the preview offers search results.
+        candidates = [candidate for candidate in near.list_candidates(sought_bottle) if not candidate.is_remote]
+        best = [candidate for candidate in candidates if candidate.is_own_size] or candidates
+        if certain := next((candidate for candidate in candidates if candidate.is_certain), None):
+            found.matches[bottle] = Match(certain.wine_id, certain.by)
+        elif len(best) == 1:
+            found.guesses[bottle] = best[0].wine_id
     return found
 
 
@@ -150,14 +149,3 @@ def suggest_wines(bottles: Iterable[BottleIdentity]) -> dict[BottleIdentity, lis
 def _own_words(name: str) -> list[str]:
     words = spell_words(name)
     return [words[start] for start, _, term in find_terms(words) if term is None and len(words[start]) > 2]
-
-
-def _describe(details: BottleDetails) -> list[Description]:
-    """Describes a bottle in its own size, and then as a standard bottle."""
-    listed = read_listing(details.name, gtin=details.gtin)
-    vintage = Vintage(details.vintage) if details.vintage or details.non_vintage else listed.vintage
-    category = f"{details.colour}, {details.region}"
-    own = Description(listed.title, vintage, details.size_ml, details.producer, category, listed.gtin)
-    if details.size_ml == BOTTLE_ML:
-        return [own]
-    return [own, replace(own, title=own.clean_title, size_ml=BOTTLE_ML, gtin="")]

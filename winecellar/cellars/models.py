@@ -191,6 +191,8 @@ class Bottle(models.Model):
             models.Index(name="cellars_bottle_of_author", fields=["author"], condition=Q(author__isnull=False)),
             # For the bottles that a new wine may be. With `fastupdate`, each of its keys would scan a pending list.
             GinIndex(name="cellars_bottle_by_key", fields=["match_keys"], fastupdate=False),
+            # For the bottles that another vintage describes.
+            models.Index(name="cellars_bottle_of_family", fields=["family_id"], condition=Q(family_id__isnull=False)),
             # For the job `match-bottles`.
             models.Index(name="cellars_bottle_by_matcher", fields=["matched_version"]),
         )

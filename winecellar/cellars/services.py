@@ -20,9 +20,12 @@ from pricing.currencies.display_currency import shown_currency
 from pricing.models import Wine
 from pricing.names.listed import MatchedBy
 from winecellar.cellars import labels
+from winecellar.cellars.candidates import read_label
 from winecellar.cellars.files.parsed_rows import SITE_KEY, BottleDetails
+from winecellar.cellars.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.cellars.selectors.cellars import select_cellar
+from winecellar.cellars.selectors.questions import select_asked
 from winecellar.templatetags.cellar import bottle_count
 
 
@@ -62,20 +65,25 @@ def set_drink_reminder(*, user_id: int, is_on: bool) -> None:
 def add_bottles(
     *, cellar: Cellar, quantity: int, details: Mapping[str, Any], wine: Wine | None, now: datetime
 ) -> Bottle:
-    """Adds a row of bottles. `details` are its descriptive fields. Raises CellarRefusedError if the cellar is full."""
+    """Adds a row of bottles. `details` are its descriptive fields. Without a `wine`, we look for it.
+
+    Raises CellarRefusedError if the cellar is full.
+    """
     with transaction.atomic():
         Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
         _check_room(cellar, quantity)
-        return Bottle.objects.create(
+        bottle = Bottle.objects.create(
             cellar=cellar,
             quantity=quantity,
             wine=wine and (wine.merged_into or wine),
             linked_by=MatchedBy.PERSON.value if wine else "",
+            wants_wine=True,
             keys=[new_key()],
             author_id=cellar.author_id,
             created_at=now,
             **details,
         )
+        return _match(bottle)
 
 
 def update_bottles(
@@ -98,7 +106,13 @@ def update_bottles(
         if quantity > bottle.quantity:
             _check_room(cellar, quantity - bottle.quantity)
         author_id = cellar.author_id if _changes_note(bottle, details) else bottle.author_id
-        return _save(bottle, now, quantity=quantity, author_id=author_id, **details)
+        label = read_label(bottle)
+        _save(bottle, now, quantity=quantity, author_id=author_id, **details)
+        if read_label(bottle) == label:
+            return bottle
+        if bottle.linked_by == MatchedBy.NAME:  # by the name that it had
+            _save(bottle, now, wine=None, linked_by="", wants_wine=True)
+        return _match(bottle)
 
 
 def consume_bottles(
@@ -186,15 +200,33 @@ def move_bottles(*, cellar: Cellar, bottle_id: int, quantity: int, location: str
             # Bottles on order, and the keys that identify bottles in files, stay with the old row.
             bottle.pk, bottle._state.adding = None, True
             bottle.keys, bottle.quantity, bottle.on_order, bottle.created_at = [new_key()], quantity, 0, now
+            bottle.matched_version = 0  # a wine that appears right now finds only the old row
             bottle.save()
         return _save(bottle, now, location=location, bin=bin)
 
 
 def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetime) -> Bottle:
-    """Links bottles to a wine of the catalogue, or to none."""
+    """Links bottles to a wine of the catalogue, or to none. Only their owner changes that again."""
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
-        return _save(bottle, now, wine=wine, linked_by=MatchedBy.PERSON.value if wine else "")
+        _choose_wine(bottle, wine, now)
+        return _match(bottle)
+
+
+def answer_guess(*, cellar: Cellar, bottle_id: int, wine: Wine, is_right: bool, now: datetime) -> bool:
+    """Accepts or declines our guess for a row and all with its label. Returns False if we no longer ask about it."""
+    with transaction.atomic():
+        label = read_label(cellar.bottles.get(pk=bottle_id))
+        asked = select_asked(cellar).filter(guess=wine, **label._asdict())
+        bottles = list(asked.select_for_update(of=("self",)).order_by("pk"))
+        for bottle in bottles:
+            if is_right:
+                _choose_wine(bottle, wine, now)
+            else:
+                bottle.declined_wines.append(wine.pk)
+                bottle.save(update_fields=["declined_wines"])
+        match_changed_bottles([bottle.pk for bottle in bottles])
+        return bool(bottles)
 
 
 def move_to_wine(*, source_id: str, target_id: str, ids: Collection[int] | None) -> list[int]:
@@ -225,6 +257,25 @@ def _lock_entry(cellar: Cellar, entry_id: int) -> tuple[Bottle, Consumption]:
     entries = Consumption.objects.filter(pk=entry_id, bottle__cellar=cellar)
     bottle = _lock(cellar, entries.get().bottle_id)
     return bottle, entries.select_for_update(of=("self",)).get()
+
+
+def _choose_wine(bottle: Bottle, wine: Wine | None, now: datetime) -> None:
+    """The owner has thereby declined the wine that the bottle had, and the one that we asked about."""
+    declined = {*bottle.declined_wines, bottle.wine_id, bottle.guess_id} - {wine.pk if wine else None}
+    _save(
+        bottle,
+        now,
+        wine=wine,
+        linked_by=MatchedBy.PERSON.value if wine else "",
+        wants_wine=wine is not None,
+        declined_wines=sorted(filter(None, declined)),
+    )
+
+
+def _match(bottle: Bottle) -> Bottle:
+    match_changed_bottles([bottle.pk])
+    bottle.refresh_from_db()
+    return bottle
 
 
 def _changes_note(row: Bottle | Consumption, fields: Mapping[str, Any]) -> bool:

@@ -151,12 +151,20 @@ def _columns(bottle: Bottle, part: _Part, now: datetime) -> dict[str, Any]:
     edited = bottle.file_values if bottle.changed_at else {}
     file_values = edited and {name: value for name, value in edited.items() if name not in part.values}
     counts = {"quantity": part.quantity, "on_order": part.on_order, "keys": part.keys}
-    return {**part.values, **counts, "file_values": file_values, "changed_at": now}
+    columns = {**part.values, **counts, "file_values": file_values, "changed_at": now}
+    if bottle.wants_wine is False and bottle.wine_id is None:
+        columns |= {"wine_id": None, "linked_by": ""}
+    return columns
+
+
+def list_changed_rows(import_: Import) -> list[int]:
+    """Returns the IDs of the rows that `update_bottles` has changed or split off."""
+    return [pk for replaced in import_.replaced for pk in (replaced["id"], *replaced["added"])]
 
 
 def restore_bottles(import_: Import) -> int:
     """Undoes `update_bottles`, except for rows that were changed since. Returns their number."""
-    ids = [pk for each in import_.replaced for pk in (each["id"], *each["added"])]
+    ids = list_changed_rows(import_)
     bottles = Bottle.objects.select_for_update().filter(cellar=import_.cellar_id, pk__in=ids).order_by("pk")
     unchanged = {pk for pk, changed_at in bottles.values_list("pk", "changed_at") if changed_at == import_.applied_at}
     restored = [each for each in import_.replaced if unchanged.issuperset((each["id"], *each["added"]))]

@@ -4,7 +4,7 @@ from django.urls import path
 
 from winecellar.cellars.household import join_views
 from winecellar.cellars.household import views as household
-from winecellar.cellars.views import adding, bottles, cellar, diary, imports, settings, value
+from winecellar.cellars.views import adding, bottles, cellar, diary, imports, questions, settings, value
 
 urlpatterns = [
     path("cellar", cellar.cellar_page, name="cellar"),
@@ -23,6 +23,7 @@ urlpatterns = [
     path("cellar/bottles/<int:pk>", bottles.bottle_page, name="bottle"),
     path("cellar/bottles/<int:pk>/edit", bottles.bottle_edit, name="bottle-edit"),
     path("cellar/bottles/<int:pk>/wine", bottles.bottle_wine, name="bottle-wine"),
+    path("cellar/bottles/<int:pk>/guess", questions.answer, name="bottle-guess"),
     path("cellar/bottles/<int:pk>/open", diary.open_bottle, name="bottle-open"),
     path("cellar/bottles/<int:pk>/receive", bottles.bottle_receive, name="bottle-receive"),
     path("cellar/bottles/<int:pk>/consume", bottles.bottle_consume, name="bottle-consume"),
@@ -31,6 +32,7 @@ urlpatterns = [
     path("cellar/consumed/<int:pk>/undo", bottles.bottle_undo_consumption, name="bottle-undo-consumption"),
     path("cellar/diary", diary.diary_page, name="diary"),
     path("cellar/diary/<int:pk>", diary.edit_entry, name="diary-entry"),
+    path("cellar/matches", questions.questions_page, name="cellar-matches"),
     path("cellar/export", imports.export, name="cellar-export"),
     path("cellar/import", imports.upload, name="cellar-import"),
     path("cellar/imports/<int:pk>", imports.import_page, name="import"),

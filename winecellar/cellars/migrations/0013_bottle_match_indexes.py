@@ -14,6 +14,13 @@ class Migration(migrations.Migration):
             model_name="bottle",
             index=GinIndex(fastupdate=False, fields=["match_keys"], name="cellars_bottle_by_key"),
         ),
+        migrations.RunSQL("DROP INDEX CONCURRENTLY IF EXISTS cellars_bottle_of_family", migrations.RunSQL.noop),
+        AddIndexConcurrently(
+            model_name="bottle",
+            index=models.Index(
+                condition=models.Q(family_id__isnull=False), fields=["family_id"], name="cellars_bottle_of_family"
+            ),
+        ),
         migrations.RunSQL("DROP INDEX CONCURRENTLY IF EXISTS cellars_bottle_by_matcher", migrations.RunSQL.noop),
         AddIndexConcurrently(
             model_name="bottle",

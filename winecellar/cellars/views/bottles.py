@@ -34,6 +34,7 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
     context = {
         "cellar": cellar,
         "bottle": bottle,
+        "is_asked": selectors.is_asked(cellar, bottle),
         "values": [
             (valuation, line, labels.format_source(line.source, line.seen_on, valuation.day))
             for valuation, line in selectors.bottle_value_history(bottle, cellar, before=timezone.localdate(now))

@@ -68,6 +68,7 @@ def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         "rows": rows,
         "ready": [(row, labels.format_drink_window(row, now.year)) for row in ready[:DRINK_NEXT]],
         "has_more_ready": len(ready) > DRINK_NEXT,
+        "question_count": selectors.count_questions(cellar),
         "orders": selectors.list_orders(cellar),
         "pictures": find_pictures(row.wine_id for row in shown if row.wine_id),
     }

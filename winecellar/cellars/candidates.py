@@ -1,0 +1,147 @@
+"""Asks the matcher which wines of the catalogue a bottle is or may be, for imports and for stored bottles."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import NamedTuple
+from uuid import UUID
+
+from pricing.listings.known_wines import KnownWines
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.details import Vintage
+from pricing.names.families import find_family
+from pricing.names.listed import MatchedBy, read_listing
+from pricing.names.matching import Description, FoundWine, KnownWine, SoughtWine, find_wine
+from pricing.names.wine_names import WineName
+
+# Between the names of one producer: “La Spinetta (Rivetti)”, “G. Roumier / Christophe Roumier”.
+_BETWEEN_NAMES = re.compile(r" \(|\)| / ")
+
+
+class BottleLabel(NamedTuple):
+    """What an owner has said about the wine in a bottle."""
+
+    name: str
+    producer: str
+    vintage: int | None
+    non_vintage: bool
+    size_ml: int
+    colour: str
+    country: str
+    region: str
+
+
+def read_label(bottle: object) -> BottleLabel:
+    """Reads a Bottle, or the BottleDetails of a file."""
+    return BottleLabel(*(getattr(bottle, field) for field in BottleLabel._fields))
+
+
+class Candidate(NamedTuple):
+    """A wine of the bottle's vintage. It has the bottle's size, or else is the standard bottle.
+
+    A remote one fits only if the bottle's name is read with a word more or less.
+    """
+
+    wine_id: str
+    is_own_size: bool
+    is_certain: bool = False
+    is_remote: bool = False
+    by: MatchedBy = MatchedBy.NAME
+
+
+@dataclass(frozen=True)
+class SoughtBottle:
+    """A bottle whose wine is looked for. Only files have barcodes."""
+
+    label: BottleLabel
+    gtin: str = ""
+
+    @cached_property
+    def description(self) -> Description:
+        label = self.label
+        listed = read_listing(label.name, gtin=self.gtin)
+        vintage = Vintage(label.vintage) if label.vintage or label.non_vintage else listed.vintage
+        category = f"{label.colour}, {label.region}, {label.country}"
+        return Description(listed.title, vintage, label.size_ml, label.producer, category, listed.gtin)
+
+    @cached_property
+    def readings(self) -> list[list[Description]]:
+        """Returns its descriptions in its own size, and then as a standard bottle. The first of each is the owner's."""
+        own = self.description
+        sizes = [own]
+        if own.size_ml != BOTTLE_ML:
+            sizes.append(replace(own, title=own.clean_title, size_ml=BOTTLE_ML, gtin=""))
+        return [[described, *_name_producer_singly(described)] for described in sizes]
+
+    @property
+    def descriptions(self) -> list[Description]:
+        return [described for of_size in self.readings for described in of_size]
+
+    @property
+    def keys(self) -> list[int]:
+        """Returns the keys of all wines that could become its candidate or its family."""
+        return sorted({key for described in self.descriptions for key in described.keys.sought})
+
+
+class NearWines:
+    """The wines that share a key with some bottles. Loading them takes at most 6 queries."""
+
+    def __init__(self, bottles: Collection[SoughtBottle]) -> None:
+        self._known = KnownWines()
+        if bottles:
+            self._known.load_near([described for bottle in bottles for described in bottle.descriptions])
+
+    def list_candidates(self, bottle: SoughtBottle) -> list[Candidate]:
+        """Returns those of its own size first, and of each size the most likely first."""
+        candidates: list[Candidate] = []
+        for described, *other_readings in bottle.readings:
+            is_own_size = described.size_ml == bottle.label.size_ml
+            finding = self._find(described)
+            if finding.wine:
+                return [*candidates, Candidate(finding.wine.id, is_own_size, is_certain=True, by=finding.by)]
+            guesses = _list_guesses(described, finding) or self._guess_by(other_readings)
+            candidates += [Candidate(wine.id, is_own_size, is_remote=not finding.doubtful) for wine in guesses]
+        return candidates
+
+    def find_family(self, bottle: SoughtBottle) -> UUID | None:
+        family = find_family(SoughtWine(bottle.description), self._known.near(bottle.description))
+        return family.id if family else None
+
+    def _find(self, described: Description) -> FoundWine:
+        return find_wine(SoughtWine(described), (wine for wine in self._known.near(described) if not wine.is_retired))
+
+    def _guess_by(self, readings: Sequence[Description]) -> Sequence[KnownWine]:
+        """None of these is certain: brackets may also tell two estates apart, as in “Beauséjour (Duffau)”."""
+        for described in readings:
+            finding = self._find(described)
+            if guesses := [finding.wine] if finding.wine else _list_guesses(described, finding):
+                return guesses
+        return ()
+
+
+def _name_producer_singly(described: Description) -> Iterator[Description]:
+    """CellarTracker gives some producers two names at once, of which shops use one."""
+    names = [name.strip() for name in _BETWEEN_NAMES.split(described.producer) if name.strip()]
+    if len(names) > 1:
+        for name in names[:2]:
+            yield replace(described, title=described.title.replace(described.producer, name), producer=name)
+
+
+def _list_guesses(described: Description, finding: FoundWine) -> Sequence[KnownWine]:
+    """Collectors write a word more or less than shops: “Flaccianello della Pieve”, or “Solaia” without Antinori."""
+    if finding.doubtful or len(finding.related) != 1:
+        return finding.doubtful
+    name, other = described.name, finding.related[0].descriptions[0].name
+    # A wine that shares only the producer's name is one of its other wines.
+    shares_cuvee = bool((name.own_words - name.common) & other.words)
+    # So is one that adds a word and lacks another: “Lytton Springs” beside “Syrah Lytton Estate”.
+    ours, theirs = _list_words(name), _list_words(other)
+    is_shorter_or_longer = ours <= theirs or theirs <= ours
+    return finding.related if shares_cuvee and is_shorter_or_longer else ()
+
+
+def _list_words(name: WineName) -> frozenset[str]:
+    return name.words | name.producer | name.grapes

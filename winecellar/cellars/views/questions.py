@@ -1,0 +1,41 @@
+"""Serves the questions whether bottles are a wine of the catalogue, and takes the answers."""
+
+from django.contrib import messages
+from django.core.exceptions import BadRequest
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import redirect, render
+from django.utils import timezone
+from django.views.decorators.http import require_POST, require_safe
+
+from winecellar.cellars import labels, selectors, services
+from winecellar.cellars.models import Cellar
+from winecellar.cellars.views.helpers import find_wine, own_cellar
+
+PAGE_SIZE = 50  # further questions move up as these are answered
+
+
+@own_cellar
+@require_safe
+def questions_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
+    context = {
+        "questions": selectors.list_questions(cellar, limit=PAGE_SIZE),
+        "question_count": selectors.count_questions(cellar),
+    }
+    return render(request, "cellar/matches.html", context)
+
+
+@own_cellar
+@require_POST
+def answer(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
+    if request.POST.get("answer") not in ("yes", "no"):
+        raise BadRequest("The answer must be yes or no")
+    is_right = request.POST["answer"] == "yes"
+    wine = find_wine(request.POST.get("wine", ""))
+    if services.answer_guess(cellar=cellar, bottle_id=pk, wine=wine, is_right=is_right, now=timezone.now()):
+        text = labels.MATCHED if is_right else labels.GUESS_DECLINED
+        messages.success(request, text.format(wine=wine.display_name))
+    else:
+        messages.info(request, labels.GUESS_OUTDATED)
+    if request.POST.get("from") == "list":
+        return redirect("cellar-matches")
+    return redirect("bottle", pk=pk)
