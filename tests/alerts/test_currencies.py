@@ -229,7 +229,7 @@ def test_a_cellar_is_worth_the_shops_amount_whatever_the_rate():
     assert (change.amount("price"), change.amount("rate")) == (4, 0)
     assert "€82.00" in page("/cellar/value", user=person())
     sell("GB", "17.00")
-    assert "≈ €20.00 £17.00" in page("/cellar", user=person())
+    assert "≈ €20.00 (£17.00) each" in page("/cellar", user=person())
 
 
 AMOUNT = re.compile(r"(≈ )?((?:[$€£¥]|CHF )[0-9,]+(?:\.[0-9]{2})?)(?: \(((?:[$€£¥]|CHF )[0-9,.]+)\))?")

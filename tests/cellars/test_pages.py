@@ -147,6 +147,7 @@ def test_a_wines_page_shows_my_bottles_and_last_note_of_its_other_vintages(alice
     bottle(wine(), inside=cellar("bob"), location="Theirs")
     words = get(alice, "/wines/wn_4417").words
     assert "My cellar 1 × 75 cl of 1990 2 × 75 cl of 2010 Attic, B2 On the 2010: 95/100 Cedar" in words
+    assert "In my cellar" in words
 
 
 def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any) -> None:
@@ -291,7 +292,7 @@ def test_changing_the_currency_converts_every_amount(
     assert "+€2.50 since" in page.words
     assert [row[3] for row in page.table("Without a price")] == ["≈ €202.50", "≈ €200.00", "≈ €200.00"]
     assert re.findall(r"\$[0-9.]+", page.words) == []
-    assert "≈ €55.00 $110.00 each" in get(alice, "/cellar").words
+    assert "≈ €55.00 ($110.00) each" in get(alice, "/cellar").words
     montrose = full.bottles.get(name="Ch. Montrose")
     page = get(alice, f"/cellar/bottles/{montrose.pk}")
     assert [row[-1] for row in page.table("Based on")] == ["≈ €50.00", "≈ €50.00"]
