@@ -13,9 +13,10 @@ from contextlib import suppress
 from itertools import count, islice
 from typing import BinaryIO, NamedTuple
 
-from pricing.tables.columns import Kind
+from pricing.tables.columns import Kind, is_known_name
 from pricing.tables.csv_cells import make_reader
 from pricing.tables.header_row import Header, find_header
+from pricing.tables.kinds import NAME
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.text_stream import HEAD_LENGTH, Text, open_texts
 
@@ -36,10 +37,19 @@ class Row(NamedTuple):
 class Sheet:
     """A table. `sample` has its first rows, and `rows` all of them, to be read once. Raises UnreadableFileError.
 
-    `kinds` are the columns by which its header is found. `fixed` are the names of a table that may lack them.
+    `kinds` are the columns by which its header is found. `fixed` are the names of a table that may lack them. If it
+    `has_summaries`, another table below it is read as further rows, unless that has wines too.
     """
 
-    def __init__(self, text: Text, kinds: Sequence[Kind], *, delimiter: str = "", fixed: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        text: Text,
+        kinds: Sequence[Kind],
+        *,
+        delimiter: str = "",
+        fixed: Sequence[str] = (),
+        has_summaries: bool = False,
+    ) -> None:
         self.text, self.name, self.hidden = text, text.name, text.hidden
         head = text.head[:HEAD_LENGTH]
         header = find_header(head, kinds, "," if text.name else delimiter)
@@ -51,8 +61,8 @@ class Sheet:
         self.header, self.header_line, self.titles = header.names, header.line, header.titles
         self.sample: list[Row] = []
         with suppress(UnreadableFileError):  # raised again by `rows`, if it is not because the head ends
-            self.sample.extend(islice(_read_rows(Text(iter([head]), text.name), header), SAMPLE_ROWS))
-        self.rows = _read_rows(text, header)
+            self.sample.extend(islice(_read_rows(Text(iter([head]), text.name), header, has_summaries), SAMPLE_ROWS))
+        self.rows = _read_rows(text, header, has_summaries)
 
     def values(self, place: int) -> list[str]:
         """Returns the first cells of a column that are not empty, without headings."""
@@ -60,7 +70,9 @@ class Sheet:
         return [row.cells[place] for row in rows if row.cells[place]]
 
 
-def read_sheets(stream: BinaryIO, *, kinds: Sequence[Kind], limits: FileLimits, encoding: str = "") -> Iterator[Sheet]:
+def read_sheets(
+    stream: BinaryIO, *, kinds: Sequence[Kind], limits: FileLimits, encoding: str = "", has_summaries: bool = False
+) -> Iterator[Sheet]:
     """Yields the sheets that have cells. Read each before you ask for the next. Raises UnreadableFileError."""
     numbers = count(1)
 
@@ -72,12 +84,12 @@ def read_sheets(stream: BinaryIO, *, kinds: Sequence[Kind], limits: FileLimits, 
     for text in open_texts(stream, encoding=encoding, limits=limits):
         if not text.name and _MARKUP.match(text.head):
             raise UnreadableFileError("This is a web page, XML or JSON. Save the table as CSV or as a workbook.")
-        sheet = Sheet(text, kinds)
+        sheet = Sheet(text, kinds, has_summaries=has_summaries)
         sheet.rows = limited(sheet.rows)
         yield sheet
 
 
-def _read_rows(text: Text, header: Header) -> Iterator[Row]:
+def _read_rows(text: Text, header: Header, has_summaries: bool) -> Iterator[Row]:
     names, width = header.names, len(header.names)
     reader = make_reader(islice(text.lines(), header.ends, None), header.delimiter, width)
     named = [place for place, name in enumerate(names) if name] or [0]
@@ -99,7 +111,7 @@ def _read_rows(text: Text, header: Header) -> Iterator[Row]:
                 if cells[first] != names[first] and cells[middle] != names[middle] and cells[last] != names[last]:
                     yield row
                 else:
-                    yield from _unless_header(row, names)
+                    yield from _unless_header(row, names, has_summaries)
         except csv.Error as error:
             line, before = before + 1 + header.ends, reader.line_num
             yield Row(line, [""] * width, error=_describe_quotes(text, line, before + header.ends, error))
@@ -121,7 +133,7 @@ def describe_width(found: int, width: int) -> str:
     return f"This row has {found} cells, but the first line has {width}."
 
 
-def _unless_header(row: Row, names: Sequence[str]) -> Iterator[Row]:
+def _unless_header(row: Row, names: Sequence[str], has_summaries: bool) -> Iterator[Row]:
     """Leaves out a repeated header. One that begins with another text is a heading: “White wines, Year, Price”."""
     others = [place for place, cell in enumerate(row.cells) if cell and cell.lower() != names[place].lower()]
     if len(set(filter(None, row.cells)).intersection(names)) < min(2, len(names)) or row.error:
@@ -129,6 +141,9 @@ def _unless_header(row: Row, names: Sequence[str]) -> Iterator[Row]:
     elif others in ([0], [1]) and others[0] < len(names) - 1:
         cells = [cell if place in others else "" for place, cell in enumerate(row.cells)]
         yield Row(row.line, cells, cells[others[0]])
+    elif others and has_summaries and not any(is_known_name(cell, [NAME]) for cell in row.cells if cell):
+        first = next(filter(None, row.cells))
+        yield Row(row.line, [""] * len(names), first)
     elif others:
         reason = "Another table with other columns begins here. Put it on a sheet or in a file of its own."
         raise UnreadableFileError(reason, line=row.line)

@@ -3,11 +3,14 @@
 import csv
 import io
 from collections.abc import Sequence
+from datetime import date
 
 from winecellar.cellars.files.bottle_details import Formats
-from winecellar.cellars.files.read_file import CellarFile, read_file
+from winecellar.cellars.files.open_sheets import CellarFile
+from winecellar.cellars.files.read_file import read_file
 from winecellar.cellars.files.sheet_reader import CellarLimits
 
+TODAY = date(2030, 5, 17)
 INVENTORY = {
     "iWine": "11",
     "Barcode": "0100",
@@ -138,4 +141,4 @@ def inventory(*barcodes: str, **fields: str) -> bytes:
 
 def read(content, *, encoding="", sheets=None, max_bottles=100_000, max_mean=60, **formats):
     file = CellarFile(content, encoding=encoding, sheets=sheets or {})
-    return read_file(file, Formats(**formats), CellarLimits(max_bottles, 1_200, max_mean, 10**7))
+    return read_file(file, Formats(TODAY, **formats), CellarLimits(max_bottles, 1_200, max_mean, 10**7))

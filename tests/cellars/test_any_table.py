@@ -242,7 +242,7 @@ def test_vivinos_scans_are_no_bottles():
 def test_cellartracker_with_chosen_columns_has_the_owners_score_only():
     parsed = table("iWine,Wine,Vintage,Value,CScore,PNotes,PScore", "7,Musar,2012,55,91.4,1,95")
     assert lots(parsed, "rating", "own_value", "note") == [("Musar", 1, 95, None, "")]
-    assert "each row counts as one" in parsed.questions[0]
+    assert parsed.sheets[0].lacks_quantity
 
 
 def test_too_many_rows_are_refused_before_any_is_parsed():

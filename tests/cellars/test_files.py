@@ -21,6 +21,7 @@ from tests.cellars.exports import (
     LIST,
     NOTES,
     PURCHASE,
+    TODAY,
     Row,
     browser,
     inventory,
@@ -301,6 +302,7 @@ def lots(draw: st.DrawFn) -> Lot:
     year, nv = draw(st.sampled_from([(2016, False), (1899, False), (None, True), (None, False)]))
     window = sorted(one for one in (draw(YEARS), draw(YEARS)) if one)
     paid, own = draw(st.none() | AMOUNTS), draw(st.none() | AMOUNTS)
+    market_value = draw(st.none() | AMOUNTS)
     details = BottleDetails(
         name=draw(TRICKY.filter(bool)),
         producer=draw(TRICKY),
@@ -324,6 +326,10 @@ def lots(draw: st.DrawFn) -> Lot:
         source_wine=draw(st.sampled_from(["", "ct:11"])),
         wine_id=draw(st.sampled_from(["", "wn_4417"])),
         rating=draw(st.none() | st.integers(1, 100)),
+        grapes=draw(TRICKY),
+        imported_value=market_value,
+        imported_currency="GBP" if market_value else "",
+        imported_value_on=draw(st.dates(max_value=TODAY)) if market_value else None,
     )
     keys = [draw(st.sampled_from(["wc:1", "inventory:0 1%20", "list:ct|7#1"]))]
     return Lot(details, draw(st.integers(0, 1200)), keys, draw(st.integers(0, 12)), draw(st.lists(ENTRIES, max_size=3)))

@@ -352,3 +352,77 @@ def test_accepting_all_differences_makes_the_cellar_equal_to_the_file(versions, 
         imports.undo(cellar=cellar(), import_id=latest.pk, now=now())
         assert count_bottles() == before
         transaction.set_rollback(True)
+
+
+def valued(value, day="", grapes=""):
+    return f"Wine,Vintage,Qty,Market price (EUR),Valued on,Grapes\nMusar,2012,6,{value},{day},{grapes}\n".encode()
+
+
+def undo(import_):
+    return imports.undo(cellar=cellar(), import_id=import_.pk, now=now())
+
+
+def test_a_later_file_refreshes_market_values_and_adds_grapes_without_a_question():
+    first = bring(valued(40, "2024-01-01"))
+    preview = look(valued(55, grapes="Cinsault"))
+    assert (offered(preview), preview.report["revalued"]) == ([], 6)
+    second = confirm(preview, differences=[])
+    fields = ("imported_value", "imported_currency", "imported_value_on", "grapes", "paid", "own_value")
+    assert held(*fields) == [("Musar", 6, 55, "EUR", SLOT.date(), "Cinsault", None, None)]
+    assert undo(second) == 0
+    assert held(*fields) == [("Musar", 6, 40, "EUR", date(2024, 1, 1), "", None, None)]
+    assert (undo(first), held()) == (0, [])
+
+
+@pytest.mark.parametrize("content", [valued(30, "2023-01-01"), valued(""), valued(40, "2024-01-01")])
+def test_an_older_value_or_none_changes_nothing(content):
+    bring(valued(40, "2024-01-01"))
+    assert bring(content).report["refreshed"] == 0
+    assert held("imported_value", "imported_value_on") == [("Musar", 6, 40, date(2024, 1, 1))]
+
+
+def test_undoing_imports_in_any_order_leaves_no_value_of_theirs():
+    bring(valued(""))
+    second, third = bring(valued(50, "2024-01-01")), bring(valued(60, "2024-06-01"))
+    drink("Musar")
+    undo(second)
+    assert held("imported_value") == [("Musar", 5, 60)]
+    undo(third)
+    assert held("imported_value") == [("Musar", 5, None)]
+
+
+def test_other_grapes_are_a_difference():
+    bring(valued("", grapes="Cinsault"))
+    assert offered(look(valued("", grapes="Carignan"))) == [
+        ("Musar 2012", "Change 6 bottles: grapes from “Cinsault” to “Carignan”.", True)
+    ]
+
+
+def test_grapes_that_the_owner_changed_are_kept_unless_they_accept_those_of_the_file():
+    bring(valued("", grapes="Cinsault"))
+    edit("Musar", grapes="Carignan")
+    assert [is_selected for *_, is_selected in offered(look(valued("", grapes="Cinsault")))] == [False]
+    assert held("file_values") == [("Musar", 6, {})], "0.2.0 fails on a field that it does not know"
+
+
+def test_bottles_are_found_again_when_a_namesake_changes_their_name():
+    header, kabinett, auslese = (
+        "Wine,Vintage,Qty,Paid (EUR),Level\n",
+        "Prüm,2020,6,25,Kabinett\n",
+        "Prüm,2020,2,60,Auslese\n",
+    )
+    first = bring((header + kabinett).encode())
+    second = bring((header + auslese + kabinett).encode())
+    assert held() == [("Prüm", 6), ("Prüm Auslese", 2)]
+    undo(second)
+    undo(first)
+    bring((header + auslese + kabinett).encode())
+    bring((header + kabinett).encode())
+    assert held() == [("Prüm Kabinett", 6)]
+
+
+def test_bottles_that_were_imported_without_the_producer_above_them_are_not_doubled():
+    content = b"Producer,Wine,Qty,Paid (EUR)\nLeflaive,Meursault,1,190\n,Bourgogne Blanc,2,85\n"
+    bring(content, sheets={"0": {"use": "cellar", "columns": ["producer", "name", "quantity", "paid"]}})
+    assert held()[0] == ("Bourgogne Blanc", 2)
+    assert is_settled(content)

@@ -444,9 +444,11 @@ def test_what_was_exported_imports_again_to_the_same_cellar() -> None:
     bring(tabs(CONSUMED, DRUNK))
     bring(tabs(INVENTORY, {"Barcode": "9", "Location": "(pending)"}))
     bottle(montrose, name="Split", location="Attic")
+    bring(b"Wine,Qty,Grapes,Market price (GBP),Valued on\nMusar,1,Cinsault,41.50,2024-03-31\n")
     before = exported(cellar())
     bob = cellar("bob")
-    assert bring(before, into=bob)["new"] == 10
+    assert bring(before, into=bob)["new"] == 11
+    assert b"Cinsault,41.50,GBP,2024-03-31" in before
     assert sorted(exported(bob).splitlines()) == sorted(before.splitlines())
     assert diary(bob) == diary()
     assert len(diary()) == 2

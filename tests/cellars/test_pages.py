@@ -18,6 +18,7 @@ from alerts.models import Alert
 from pricing.models import Offer, Wine
 from pricing.search import index as search_index
 from tests.cast import merchant, person, wine
+from tests.catalogues.reading import workbook
 from tests.cellars import cast
 from tests.cellars.cast import bottle, cellar
 from tests.cellars.exports import INVENTORY, inventory, tabs
@@ -659,6 +660,22 @@ def test_the_preview_names_each_column_and_its_owner_can_change_them(alice: Clie
     assert "Is this right?" not in page.words
     post(alice, f"/cellar/imports/{Import.objects.get().pk}/apply")
     assert list(Bottle.objects.values_list("name", "quantity", "paid_currency")) == [("Musar", 4, "CHF")]
+
+
+def test_the_columns_of_a_large_workbook_are_chosen_page_by_page(alice: Client) -> None:
+    wide = [["Wine", "Qty", *(f"Extra {number}" for number in range(700))], ["Musar", 1, *["x"] * 699, 4]]
+    upload(alice, workbook(wide, wide, [["Wine", "Qty"], ["Krug", 2]]))
+
+    def address(query: str = "") -> str:
+        return f"/cellar/imports/{Import.objects.get().pk}/columns{query}"
+
+    page = get(alice, address())
+    assert len(page.all("select")) < 100
+    assert {"?sheet=0&column=700", "?sheet=2"} <= {link["href"] for link in page.all("a")}
+    post(alice, address("?sheet=0&column=700"), **{"sheet0-use": "cellar", "columns0-column_701": "quantity"})
+    post(alice, address("?sheet=1"), **{"sheet1-use": "unused"})
+    post(alice, f"/cellar/imports/{Import.objects.get().pk}/apply")
+    assert list(Bottle.objects.values_list("name", "quantity")) == [("Krug", 2), ("Musar", 4)]
 
 
 def test_a_table_without_a_known_column_for_the_wine_leads_to_choosing_one(alice: Client) -> None:

@@ -29,10 +29,13 @@ from winecellar.cellars.pair_bottles import (
 # Fields that change together. Only a key shows that a bottle with another name, vintage or size is the same.
 WINE_FIELDS = (("name",), ("producer",), ("vintage", "non_vintage"), ("size_ml",))
 WINDOW, PAID = ("drink_from", "drink_until"), ("paid", "paid_currency")
+GRAPES = ("grapes",)
 OTHER_FIELDS = (
     *(PAID, ("purchased_on",), ("store",), ("location",), ("bin",), WINDOW, ("rating",), ("note",)),
-    *(("own_value", "own_currency"), ("colour",), ("country",), ("region",)),
+    *(("own_value", "own_currency"), ("colour",), ("country",), ("region",), GRAPES),
 )
+# The fields before the market value, which changes without a question.
+COMPARED = slice(BottleDetails._fields.index("imported_value"))
 
 
 class DifferenceKind(StrEnum):
@@ -186,18 +189,22 @@ def _compare_exported(row: HeldRow, pair: Pair, parsed: ParsedFile) -> Iterator[
 def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt | None) -> Iterator[Difference]:
     """Yields the fields that the file has changed since the last import. An empty cell changes nothing."""
     details = pair.lot.details
-    if not pair.bottles or details[:-2] == row.details[:-2]:
+    if not pair.bottles or details[COMPARED] == row.details[COMPARED]:
         return
     values: defaultdict[Doubt | None, dict[str, Any]] = defaultdict(dict)
     for names in (*WINE_FIELDS, *OTHER_FIELDS) if pair.keys else OTHER_FIELDS:
         new, old, before = ([getattr(each, name) for name in names] for each in (details, row.details, row.listed_as))
         if not any(new) or parsed.fields.isdisjoint(names):
             continue
+        if names == GRAPES and row.never_had_grapes:  # refresh_bottles.py adds them
+            continue
         if names == WINDOW:
             new, before = _complete_window(new, old), _complete_window(before, old)
         if new in (old, before):
             continue
-        if old != before or (any(old) and not row.in_file):
+        # Remove after 0.3.0: 0.2.0 keeps us from remembering whether the owner changed the grapes.
+        may_be_edited = not row.in_file or (names == GRAPES and row.changed_at)
+        if old != before or (any(old) and may_be_edited):
             reason: Doubt | None = Doubt.EDITED
         elif names == PAID and any(old) and row.details.purchased_on and "purchased_on" not in parsed.fields:
             reason = Doubt.LESS_EXACT  # lists without purchases have average prices

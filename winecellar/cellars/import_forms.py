@@ -1,6 +1,5 @@
 """Validates the forms for uploading a cellar, and for saying how to read it."""
 
-from collections.abc import Sequence
 from typing import Any
 
 from django import forms
@@ -9,12 +8,13 @@ from django.http import QueryDict
 
 from pricing.column_choice import ColumnChoiceForm
 from pricing.constants import CURRENCIES
-from pricing.tables.sheets import Row
+from pricing.tables.limits import MAX_COLUMNS, MAX_SHEETS
 from winecellar.cellars import labels
 from winecellar.cellars.files.cells import RATING_SCALES
-from winecellar.cellars.files.column_kinds import CHOICES, FROM_PROGRAMS
+from winecellar.cellars.files.column_kinds import CHOICES, FROM_PROGRAMS, SEVERAL
+from winecellar.cellars.files.column_pages import COLUMNS_PER_PAGE, ShownSheet
 from winecellar.cellars.files.date_cells import DAY_FIRST, MONTH_FIRST
-from winecellar.cellars.files.layout import NAMING, CellarLayout
+from winecellar.cellars.files.layout import NAMING
 from winecellar.cellars.files.words import Use
 
 DETECT = "Detect automatically"
@@ -87,18 +87,49 @@ class OptionsForm(_FormatForm):
         return data | {"is_additional": bool(data["is_additional"]), "rating_scale": data["rating_scale"] or 0}
 
 
+class ColumnPageForm(forms.Form):
+    """Where a page of columns begins, counted from 0."""
+
+    sheet = forms.IntegerField(required=False, min_value=0, max_value=MAX_SHEETS)
+    column = forms.IntegerField(required=False, min_value=0, max_value=MAX_COLUMNS)
+
+    def start(self) -> tuple[int, int]:
+        """Returns the sheet and the column; the first ones if the address is wrong."""
+        data = self.cleaned_data if self.is_valid() else {}
+        return data.get("sheet") or 0, data.get("column") or 0
+
+
 class CellarSheetForm(forms.Form):
-    """What a sheet is, and in `columns` what each of its columns is."""
+    """What a sheet is, and in `columns` what each of its columns on this page is."""
 
     use = forms.ChoiceField(label="These rows are", choices=labels.SHEET_USES.items())
+    has_producers_above = forms.TypedChoiceField(
+        label="A wine without a producer",
+        required=False,
+        choices=[("", "Has none"), ("True", "Has the one above it")],
+        coerce=bool,
+    )
+    last_line = forms.IntegerField(
+        label="Last line with bottles", required=False, min_value=1, widget=forms.NumberInput({"placeholder": DETECT})
+    )
 
-    def __init__(
-        self, data: QueryDict | None, *, index: int, layout: CellarLayout, rows: Sequence[Row], use: Use
-    ) -> None:
-        super().__init__(data, prefix=f"sheet{index}", initial={"use": use})
-        self.sheet_name = layout.name
+    def __init__(self, data: QueryDict | None, *, sheet: ShownSheet, use: Use) -> None:
+        layout = sheet.layout
+        initial = {"use": use, "has_producers_above": layout.has_producers_above or "", "last_line": layout.last_line}
+        super().__init__(data, prefix=f"sheet{sheet.number}", initial=initial)
+        self.sheet, self.number, self.sheet_name = sheet, sheet.number, layout.name
+        if layout.program.mark:
+            del self.fields["has_producers_above"], self.fields["last_line"]
         kinds = (*CHOICES, *(kind for kind in FROM_PROGRAMS if kind.key in layout.program.columns))
-        self.columns = ColumnChoiceForm(data, columns=layout.columns, rows=rows, kinds=kinds, prefix=f"columns{index}")
+        self.columns = ColumnChoiceForm(
+            data, columns=sheet.columns, rows=sheet.examples, kinds=kinds, prefix=f"columns{sheet.number}"
+        )
+
+    def other_pages(self) -> list[tuple[int, int]]:
+        """Returns the start and the end of each range of columns that is not shown."""
+        width, shown = len(self.sheet.layout.columns), {column.place for column in self.sheet.columns}
+        starts = range(0, width, COLUMNS_PER_PAGE)
+        return [(start, min(start + COLUMNS_PER_PAGE, width)) for start in starts if start not in shown]
 
     def is_valid(self) -> bool:
         return all([self.columns.is_valid(), super().is_valid()])
@@ -110,7 +141,17 @@ class CellarSheetForm(forms.Form):
         return use
 
     def choice(self) -> dict[str, Any]:
-        return {"use": self.cleaned_data["use"], "columns": self._kinds()}
+        return {
+            "use": self.cleaned_data["use"],
+            "columns": self._kinds(),
+            "has_producers_above": bool(self.cleaned_data.get("has_producers_above")),
+            "last_line": self.cleaned_data.get("last_line"),
+        }
 
     def _kinds(self) -> list[str]:
-        return [column.kind for column in self.columns.chosen()]
+        """Columns on other pages keep their kind, unless it was given to one on this page."""
+        chosen = {column.place: column.kind for column in self.columns.chosen()}
+        taken = set(chosen.values()) - SEVERAL
+        kept = {column.place: column.kind for column in self.sheet.layout.columns if column.kind not in taken}
+        kinds = kept | chosen
+        return [kinds.get(column.place, "") for column in self.sheet.layout.columns]

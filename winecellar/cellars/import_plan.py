@@ -12,12 +12,14 @@ from pricing.names.matching import Match
 from winecellar.cellars import labels
 from winecellar.cellars.compare_file import Changes, DiaryRow, DifferenceKind, compare_file
 from winecellar.cellars.files.bottle_details import Formats
+from winecellar.cellars.files.open_sheets import CellarFile
 from winecellar.cellars.files.parsed_rows import BottleDetails, Lot, ParsedFile, UnreadableCellarFileError
-from winecellar.cellars.files.read_file import CellarFile, read_file
+from winecellar.cellars.files.read_file import read_file
 from winecellar.cellars.files.sheet_reader import CellarLimits
 from winecellar.cellars.match_wines import BottleIdentity, FoundWines, WineFinder, identify
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
 from winecellar.cellars.pair_bottles import HeldRow
+from winecellar.cellars.refresh_bottles import Refresh, find_refreshes
 
 # The details in the order of the table's columns. The barcode and the wine's id are only used to find the wine.
 STORED_DETAILS = BottleDetails._fields[: BottleDetails._fields.index("gtin")]
@@ -55,6 +57,7 @@ class Plan:
     held: list[HeldRow]
     changes: Changes
     wines: FoundWines
+    refreshes: list[Refresh]
 
     def find_match(self, details: BottleDetails) -> Match | None:
         return self.wines.matches.get(identify(details))
@@ -85,7 +88,14 @@ def make_plan(
     """
     cellar, options = import_.cellar, ImportOptions.of(import_)
     currency = options.currency or cellar.currency
-    formats = Formats(options.decimal_sign, options.date_order, currency, bool(options.currency), options.rating_scale)
+    formats = Formats(
+        today=import_.created_at.date(),
+        decimal_sign=options.decimal_sign,
+        date_order=options.date_order,
+        currency=currency,
+        is_currency_chosen=bool(options.currency),
+        rating_scale=options.rating_scale,
+    )
     parsed = read_file(file_of(import_), formats, cellar_limits())
     held = list(_load_rows(cellar))
     finder = WineFinder(matches)
@@ -101,7 +111,7 @@ def make_plan(
     asked = [*(Lot(wish, 0, []) for wish in parsed.wishes), *changes.new]
     finder.find([*asked, *(each.pair.lot for each in changes.differences if each.pair and each.is_other_wine)])
     wines = finder.ask_about(asked) if matches is None else FoundWines(matches | dict(chosen or {}))
-    return Plan(parsed, held, changes, wines)
+    return Plan(parsed, held, changes, wines, list(find_refreshes(held)))
 
 
 def _load_rows(cellar: Cellar) -> Iterator[HeldRow]:

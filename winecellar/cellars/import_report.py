@@ -15,7 +15,7 @@ from winecellar.cellars import labels
 from winecellar.cellars.bottle_list import name_with_vintage, vintage_label
 from winecellar.cellars.compare_file import OTHER_FIELDS, WINE_FIELDS, Difference, DifferenceKind
 from winecellar.cellars.files.column_kinds import LABELS
-from winecellar.cellars.files.parsed_rows import BottleDetails, SkippedRow
+from winecellar.cellars.files.parsed_rows import BottleDetails, CellarSheetSummary, SkippedRow
 from winecellar.cellars.files.words import Use
 from winecellar.cellars.import_plan import Plan
 from winecellar.cellars.match_wines import identify
@@ -24,10 +24,15 @@ from winecellar.templatetags.cellar import bottle_count
 MAX_REPORTED_ROWS = 200  # of each list in the report; the others are only counted
 MAX_DIFFERENCES = 500  # each is a field of the form, of which Django takes 1,000
 MAX_SHOWN_TEXT = 120
+MAX_QUESTIONS = 20
+MAX_REPORTED_COLUMNS = 400  # of all sheets together
 
 
 def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]:
-    """The numbers count bottles, except `rows`, `rejected`, `skipped`, `wishes`, `unknown` and `paid` (money)."""
+    """The numbers count bottles, except `rows`, `rejected`, `skipped`, `wishes`, `unknown` and `paid` (money).
+
+    `refreshed` counts the changes that need no question.
+    """
     parsed, changes, wines = plan.parsed, plan.changes, plan.wines
     in_cellar = [lot for lot in changes.new if lot.quantity]
     paid: dict[str, Decimal] = defaultdict(Decimal)
@@ -40,6 +45,7 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         if bottle not in wines.matches and bottle not in wines.guesses and bottle not in wines.suggestions
     }
     consumed = sum(each.kind is DifferenceKind.CONSUMED for each in differences)
+    revalued = {refresh["id"] for refresh in plan.refreshes if "imported_value" in refresh["after"]}
     # Those that we do not suggest come first, since they are only accepted one by one.
     listed = sorted(differences, key=lambda each: (not each.doubt, list(DifferenceKind).index(each.kind)))
     return {
@@ -55,24 +61,17 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         "history": consumed + len(changes.noted) + sum(len(lot.entries) for lot in changes.new),
         "matched": sum(lot.quantity for lot in in_cellar if plan.find_match(lot.details)),
         "without_price": sum(lot.quantity for lot in in_cellar if not lot.details.paid),
+        "with_value": sum(lot.quantity for lot in in_cellar if lot.details.imported_value),
+        "revalued": sum(row.bottles for row in plan.held if row.id in revalued),
+        "refreshed": len(plan.refreshes),
         "undated": parsed.undated,
         "finished": len(parsed.finished),
         "paid": {currency: str(amount) for currency, amount in sorted(paid.items())},
         "differences": [_describe(each) for each in listed[:MAX_DIFFERENCES]],
         "unlisted": [each.id for each in listed[MAX_DIFFERENCES:] if not each.doubt],
         "difference_count": len(differences),
-        "questions": parsed.questions,
-        "sheets": [
-            {
-                "name": sheet.name,
-                "use": labels.SHEET_USES[sheet.use],
-                "is_used": sheet.use != Use.UNUSED,
-                "rows": sheet.rows,
-                "columns": [[name, LABELS[kind]] for name, kind in sheet.columns if kind],
-                "unused": [name for name, kind in sheet.columns if name and not kind],
-            }
-            for sheet in parsed.sheets
-        ],
+        "questions": parsed.questions[:MAX_QUESTIONS],
+        "sheets": list(_describe_sheets(parsed.sheets)),
         "lots": len(in_cellar),
         "first_lots": [
             [_name(lot.details), lot.quantity, _format(lot.details, ("paid",))] for lot in in_cellar[:MAX_REPORTED_ROWS]
@@ -91,6 +90,24 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
         "unknown": len(unknown),
         "unknown_wines": list(unknown)[:MAX_REPORTED_ROWS],
     }
+
+
+def _describe_sheets(sheets: Iterable[CellarSheetSummary]) -> Iterator[dict[str, Any]]:
+    room = MAX_REPORTED_COLUMNS
+    for sheet in sheets:
+        is_used = sheet.use != Use.UNUSED
+        columns = sheet.columns[:room] if is_used else []
+        room -= len(columns)
+        yield {
+            "name": sheet.name,
+            "use": labels.SHEET_USES[sheet.use],
+            "is_used": is_used,
+            "rows": sheet.rows,
+            "lacks_quantity": sheet.lacks_quantity,
+            "columns": [[name[:MAX_SHOWN_TEXT], LABELS[kind]] for name, kind in columns if kind],
+            "unused": [name[:MAX_SHOWN_TEXT] for name, kind in columns if name and not kind],
+            "more_columns": len(sheet.columns) - len(columns),
+        }
 
 
 def _count(differences: Iterable[Difference], kind: DifferenceKind) -> int:

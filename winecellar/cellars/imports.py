@@ -30,6 +30,7 @@ from winecellar.cellars.import_report import make_report
 from winecellar.cellars.links import match_changed_bottles
 from winecellar.cellars.match_wines import BottleIdentity
 from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
+from winecellar.cellars.refresh_bottles import refresh_bottles, undo_refreshes
 from winecellar.cellars.update_bottles import list_changed_rows, make_keys, restore_bottles, update_bottles
 
 HISTORY_CHUNK = 1_000
@@ -92,13 +93,17 @@ def apply(
         plan = make_plan(import_, *_load_matches(import_, accepted, chosen_wines))
         _copy_bottles(import_, plan, [lot for lot in plan.changes.new if not lot.entries], now)
         _add_history(import_, plan, [lot for lot in plan.changes.new if lot.entries], now)
+        import_.refreshed = plan.refreshes
+        refresh_bottles(import_)
         changed = _choose_differences(import_, plan, differences)
         import_.replaced = update_bottles(plan.changes, plan.held, changed, plan.find_match, now, cellar.author_id)
         _sign_new_rows(import_, cellar.author_id, now)
         match_changed_bottles([*import_.bottles.values_list("pk", flat=True), *list_changed_rows(import_)])
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
         import_.state, import_.applied_at = Import.State.APPLIED, now
-        import_.save(update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced"])
+        import_.save(
+            update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced", "refreshed"]
+        )
     if alerts_for and plan.parsed.wishes:  # afterwards, since alerts lock their owner and their wine
         import_.report["alerts"] = _create_alerts(alerts_for, cellar, plan, now)
         import_.report["alerts_for"] = alerts_for.pk
@@ -163,9 +168,11 @@ def undo(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
             return None
         Bottle.objects.filter(imported_by=import_, changed_at__isnull=True).delete()
         kept = restore_bottles(import_)
+        undo_refreshes(import_)
         match_changed_bottles(list_changed_rows(import_))
-        import_.state, import_.undone_at, import_.replaced = Import.State.UNDONE, now, []
-        import_.save(update_fields=["state", "undone_at", "replaced"])
+        import_.state, import_.undone_at = Import.State.UNDONE, now
+        import_.replaced, import_.refreshed = [], []
+        import_.save(update_fields=["state", "undone_at", "replaced", "refreshed"])
         return kept + Bottle.objects.filter(imported_by=import_).count()
 
 

@@ -179,6 +179,8 @@ IMPLAUSIBLE_QUANTITIES = (
 )
 SKIPPED_TOTAL = "{cell} is a total."
 SKIPPED_HEADING = "{cell} is a heading."
+SKIPPED_SUMMARY = "The row is below your bottles, in a summary."
+SKIPPED_PRODUCER = "The row names the producer of the wines below it."
 SKIPPED_NUMBERS = "The row has only numbers."
 SKIPPED_SCAN = "{cell} was scanned, but is not in your cellar."
 SHEET_USES = {
@@ -194,6 +196,17 @@ NO_QUANTITY_COLUMN = "We found no column with the number of bottles, so each row
 COLUMNS_TIED = "Both “{used}” and “{other}” could be “{meaning}”. We used “{used}”."
 COLUMN_RESEMBLES = "We didn’t use “{column}”, but it could be “{meaning}”."
 QUANTITY_IN_CASES = "We took “{column}” for the number of cases, and prices for those of a case."
+AMOUNT_OF_ROW = "We took “{column}” to be for all bottles of a row, not for one."
+AMOUNT_OF_BOTTLE = "We took “{column}” to be for one bottle, not for all bottles of a row."
+PAID_OR_MARKET = "We took “{column}” for the price you paid, not for the market value."
+SUMMARY_ASSUMED = (
+    "We took the rows from line {line} for a summary. If they are bottles, enter the last line with bottles."
+)
+PRODUCER_ABOVE = "Some wines have no producer. We didn’t give them the one written above them."
+ROWS_DIFFER = (
+    "Lines {first} and {second} differ in “{column}” ({values}), but we took them for the same wine. If they are not,"
+    " use that column as part of the name."
+)
 SHEET_WITHOUT_QUANTITY = "We left out the sheet “{sheet}”, because it has no column with the number of bottles."
 CURRENCY_ASSUMED = "Some prices don’t name their currency. We assumed {currency}."
 RATING_SCALE = "We took your ratings to be out of {scale}, and converted them to 100."
@@ -211,8 +224,8 @@ FIELDS = {
     **{
         name: name for name in ("name", "producer", "vintage", "location", "bin", "rating", "note", "country", "region")
     },
-    **{"size_ml": "size", "paid": "price paid", "purchased_on": "date bought", "store": "shop", "colour": "color"},
-    **{"drink_from": "drinking window", "own_value": "your estimate"},
+    **{"size_ml": "size", "paid": "price paid", "purchased_on": "date bought", "store": "shop", "colour": "colour"},
+    **{"drink_from": "drinking window", "own_value": "your estimate", "grapes": "grapes"},
 }
 DOUBTS = {
     "edited": "You have changed these bottles here. The file may be older.",

@@ -90,6 +90,9 @@ class Import(models.Model):
     replaced = models.JSONField(
         db_default=[], encoder=DjangoJSONEncoder, help_text="The former values of changed bottles, for undoing."
     )
+    refreshed = models.JSONField(
+        db_default=[], encoder=DjangoJSONEncoder, help_text="The market values and grapes that it gave older bottles."
+    )
     created_at = models.DateTimeField(db_default=Now())
     applied_at = models.DateTimeField(null=True)
     undone_at = models.DateTimeField(null=True)

@@ -81,6 +81,10 @@ class HeldRow:
     def listed_as(self) -> BottleDetails:
         return self.in_file or self.details
 
+    @property
+    def never_had_grapes(self) -> bool:
+        return not (self.details.grapes or self.listed_as.grapes)
+
 
 @dataclass(slots=True, eq=False)
 class Pair:
@@ -137,6 +141,7 @@ def pair_bottles(
         others = [row for row in held if row not in numbered]
         for identify in (_with_size(source_of, parsed), _with_size(name_of, parsed)):
             _pair_alike(unknown, others, parsed, identify, identify)
+        _pair_renamed(unknown, others, parsed)
         wine_of = _with_size(find_wines([each.lot for each in unknown if each.count]), parsed)
         _pair_alike(unknown, others, parsed, _with_size(attrgetter("wine_id"), parsed), wine_of)
     return new + [_as_lot(each) for each in unknown if each.count]
@@ -237,6 +242,26 @@ def _pair_alike(
             _pair_equal(bottles, candidates, likeness, parsed.fields)
             if not (bottles := [each for each in bottles if each.count]):
                 break
+
+
+def _pair_renamed(sought: Sequence[_Sought], rows: Sequence[HeldRow], parsed: ParsedFile) -> None:
+    """Pairs the same purchases under another name that their cells give.
+
+    A name depends on the other rows of its file: it gets its Prädikat or grape once another wine has the same name.
+    """
+    by_name = defaultdict(list)
+    identify = _with_size(name_of, parsed)
+    for row in rows:
+        if any(row.unpaired.values()):
+            by_name[identify(row.listed_as)].append(row)
+    renamed = defaultdict(list)
+    for bottles in sought if by_name else ():
+        if bottles.count:
+            for wine in dict.fromkeys(map(identify, parsed.list_other_names(bottles.lot.details))):
+                renamed[wine].append(bottles)
+    for wine, candidates in by_name.items():
+        for likeness in (LIKENESSES[0], PURCHASE) if wine in renamed else ():
+            _pair_equal(renamed[wine], candidates, likeness, parsed.fields)
 
 
 def _pair_equal(sought: list[_Sought], rows: list[HeldRow], likeness: Sequence[str], fields: set[str]) -> None:

@@ -3,17 +3,25 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from datetime import date
 from functools import cache, lru_cache, partial
 from typing import NamedTuple, TypeVar
 
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from winecellar.cellars import labels
-from winecellar.cellars.files import cells, price_cells, wine_names
+from winecellar.cellars.files import cells, price_cells, wine_names, words
 from winecellar.cellars.files.cells import RowError
-from winecellar.cellars.files.date_cells import make_date_parser
-from winecellar.cellars.files.parsed_rows import MAX_LENGTHS, MAX_NOTE_LENGTH, MAX_RATING, BottleDetails, ParsedFile
+from winecellar.cellars.files.date_cells import find_date, make_date_parser
+from winecellar.cellars.files.parsed_rows import (
+    MAX_LENGTHS,
+    MAX_NOTE_LENGTH,
+    MAX_RATING,
+    BottleDetails,
+    ParsedFile,
+    UnreadableCellarFileError,
+)
 from winecellar.cellars.files.price_cells import NO_PRICE, Price
 from winecellar.cellars.files.sheet_cells import Cells, KeptSheet
 
@@ -21,6 +29,7 @@ Value = TypeVar("Value")
 
 SHORTEST_LIMIT = min(MAX_LENGTHS.values())
 ONE_BOTTLE = Packing(1, BOTTLE_ML)
+MARKET_KINDS = ("market_value", "market_total")
 PENDING_LOCATION = "(pending)"  # CellarTracker's, for bottles on order
 # The fields of BottleDetails that a kind of column gives, where the names differ.
 FIELDS = {
@@ -30,8 +39,12 @@ FIELDS = {
 
 
 class Formats(NamedTuple):
-    """How the owner says that the file is written; empty values are detected. `currency` is that of the cellar."""
+    """How the owner says that the file is written; empty values are detected. `currency` is that of the cellar.
 
+    `today` is the day of the import, which dates the market values that the file does not.
+    """
+
+    today: date
     decimal_sign: str = ""
     date_order: str = ""
     currency: str = "USD"
@@ -49,14 +62,26 @@ class DetailsReader:
         self.columns = {column.kind: column for column in reversed(sheet.used)}
         parsed.fields.update(name for kind in self.columns for name in FIELDS.get(kind, (kind,)))
         prices = sheet.distinct("paid", "paid_total", "own_value", "target")
-        dates = sheet.distinct("purchased_on", "consumed_on", "tasted_on")
+        dates = sheet.distinct("purchased_on", "consumed_on", "tasted_on", "valued_on")
         # Cached, because a cellar has many bottles, and few vintages, sizes, places and prices.
         self.clean = lru_cache(maxsize=10_000)(program.read_text)
         self._amount = price_cells.make_amount_parser(prices, formats.decimal_sign)
+        self._market_amount = self._amount
+        with suppress(UnreadableCellarFileError):  # unclear market values are left out, and refuse no file
+            values = sheet.distinct(*MARKET_KINDS)
+            self._market_amount = price_cells.make_amount_parser([*prices, *values], formats.decimal_sign)
+        self._valued_on = self._find_date_of_values()
         self._price = cache(self._parse_price)
         self._packing = cache(self._parse_packing)
         self._date = make_date_parser(dates, order=formats.date_order, default_order=program.date_order)
         self._rating = cache(partial(cells.parse_rating, scale=self._find_scale(sheet.distinct("rating"))))
+
+    def _find_date_of_values(self) -> date:
+        """Returns the date in the header of the market values or in the sheet's title, or else today."""
+        headers = [self.columns[kind].name for kind in MARKET_KINDS if kind in self.columns]
+        titles = filter(words.dates_table, self.layout.titles)
+        dates = (find_date(text, self.formats.date_order) for text in (*headers, *titles))
+        return next(filter(None, dates), self.formats.today)
 
     def _find_scale(self, ratings: list[str]) -> int:
         """Returns the smallest usual scale that has room for the ratings, or for nine in ten."""
@@ -99,15 +124,18 @@ class DetailsReader:
     def date(self, kind: str, cell: str) -> date | None:
         return self.field(kind, self._date, cell, default=None) if cell else None
 
-    def name(self, row: Cells) -> tuple[str, str]:
-        """Returns the name, "" if the row has none, and the cell or the part of the name with the vintage."""
+    def name(self, row: Cells, additions: Sequence[str] = ()) -> tuple[str, str]:
+        """Returns the name, "" if the row has none, and the cell or the part of the name with the vintage.
+
+        `additions` tell the wine from others of its name.
+        """
         name = self.clean(row.name)
         if self.program.mark:
             return cells.parse_name(name), row.vintage
         parts = map(self.clean, (row.producer, row.appellation, row.grapes, row.cuvee))
         if not (name or row.producer or row.appellation or row.cuvee):
             return "", ""
-        name = wine_names.compose_name(name, *parts)
+        name = wine_names.add_parts(wine_names.compose_name(name, *parts), additions)
         shorter, vintage = wine_names.split_vintage(name)
         if vintage and row.vintage in {"", vintage}:
             return cells.parse_name(shorter), vintage
@@ -130,7 +158,8 @@ class DetailsReader:
         return self.field(kind, self._price, kind, cell, currency, bottles, default=NO_PRICE) if cell else NO_PRICE
 
     def _parse_price(self, kind: str, cell: str, row_currency: str, bottles: int) -> Price:
-        amount = price_cells.to_price(self._amount(cell), cell, bottles)
+        parse = self._market_amount if kind in MARKET_KINDS else self._amount
+        amount = price_cells.to_price(parse(cell), cell, bottles)
         if amount is None:
             return NO_PRICE
         marks = (cells.parse_text(row_currency), self.columns[kind].currency)
@@ -138,6 +167,13 @@ class DetailsReader:
         if not (is_certain or self.formats.is_currency_chosen):
             self.parsed.ask(labels.CURRENCY_ASSUMED.format(currency=currency))
         return amount, currency
+
+    def add_market_value(self, details: BottleDetails, row: Cells, value: Price) -> BottleDetails:
+        amount, currency = value
+        if amount is None:
+            return details
+        valued_on = min(self.date("valued_on", row.valued_on) or self._valued_on, self.formats.today)
+        return details._replace(imported_value=amount, imported_currency=currency, imported_value_on=valued_on)
 
     def details(self, row: Cells, name: str, vintage: str, size_ml: int, paid: Price, pack: int) -> BottleDetails:
         text, field = self.text, self.field
@@ -161,8 +197,9 @@ class DetailsReader:
             *self.price("own_value", row.own_value, row.own_currency or row.currency, pack),
             text("source_wine", row.source_wine and self.program.source_prefix + cells.parse_id(row.source_wine)),
             field("rating", self._rating, row.rating, default=None) if row.rating else None,
-            row.gtin,
-            text("wine_id", row.wine_id),
+            text("grapes", row.grapes),
+            gtin=row.gtin,
+            wine_id=text("wine_id", row.wine_id),
         )
 
 

@@ -8,11 +8,12 @@ from decimal import ROUND_HALF_UP, Decimal
 
 from pricing.names.bottle_sizes import Packing, UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
-from pricing.names.vocabulary import PLACES, WordKind, find_terms, spell_words
+from pricing.names.vocabulary import PLACES, WordKind, find_terms, list_terms, spell_words
 from winecellar.cellars import labels
 from winecellar.cellars.files.parsed_rows import MAX_LENGTHS, MAX_RATING
 
 MIN_SIZE_ML, MAX_SIZE_ML = 50, 30_000
+MAX_KIND_LENGTH = 29
 EMPTY_WORDS = frozenset({"", "unknown", "(n/a)", "n/a", "#n/a", "na", "none", "null", "9999", "-", "–", "—"})
 # Words of collectors that a shop's list would not have.
 USUAL_SIZES = {
@@ -120,6 +121,13 @@ def parse_colour(cell: str) -> str:
     found = [term.value for kind in (WordKind.STYLE, WordKind.COLOUR) for term in terms if term.kind is kind]
     found += [PLACES[term.value].style for term in terms if term.kind is WordKind.PLACE]  # Champagne, Port
     return next(filter(None, found), "white" if cell.lower() == "orange" else "")
+
+
+def is_kind_of_drink(cell: str) -> bool:
+    """Returns whether a cell is like “Red”, “Champagne” or “Spirits”."""
+    if len(cell) > MAX_KIND_LENGTH:
+        return False
+    return bool(parse_colour(cell)) or any(term.kind is WordKind.OTHER_DRINK for term in list_terms(cell))
 
 
 def parse_drink_window(first: str, last: str, both: str = "") -> tuple[int | None, int | None]:

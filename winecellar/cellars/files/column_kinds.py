@@ -9,7 +9,7 @@ from pricing.tables import kinds
 from pricing.tables.columns import Kind
 from winecellar.cellars.files import cells, date_cells, words
 
-OTHERS = "others"  # prices and scores that are not the owner's; shown as unused
+OTHERS = "others"  # columns that we know to be of no use, such as other people's scores; shown as unused
 
 
 def _kind(
@@ -45,6 +45,8 @@ _is_rating = _reads(cells.parse_rating)
 _is_window = _reads(cells.parse_window)
 _is_date = date_cells.is_date
 
+PLAIN_VALUE = _split("value, worth, wert, valeur, valore, valor, waarde, varde, verdi, vaerdi")
+OF_THE_MARKET = _split("market, markt, mercato, mercado, current, actuel, aktuell, now, today, retail")
 _REMAINING = _split(
     """remaining, bottles remaining, bottles left, left, qty left, qty remaining, in cellar, restant, restantes, reste,
     bouteilles restantes, restbestand, ubrig, rimaste, rimanenti, quedan, resterend, kvar, igjen, tilbage, jaljella,
@@ -58,16 +60,17 @@ WINE = (
         label="Part of the name",
         fits=kinds.is_text,
     ),
+    replace(kinds.SWEETNESS, key="variant", label="Part of the name, if two wines have the same"),
     replace(kinds.NAME, names=("wine", *kinds.NAME.names)).plus("label", "etichetta", "nom de la cuvee"),
     kinds.PRODUCER.plus(*kinds.BRAND.names),
     kinds.APPELLATION.plus("subregion"),
-    kinds.GRAPES,
+    replace(kinds.GRAPES, words=_split("grape, varietal, rebsorte, cepage, vitign, druiv"), fits=kinds.is_text),
     kinds.VINTAGE,
     kinds.SIZE.plus("bottle"),
     replace(
         kinds.COLOUR,
         words=(*kinds.COLOUR.words, *kinds.CATEGORY.names, "style", "art"),
-        fits=lambda cell: len(cell) < 30 and bool(cells.parse_colour(cell)),
+        fits=cells.is_kind_of_drink,
         several=True,
     ),
     kinds.COUNTRY,
@@ -121,10 +124,9 @@ PURCHASE = (
         "paid",
         "Price paid per bottle",
         (*kinds.COST.names, "native price", *kinds.UNIT_PRICE.names, "your price", *kinds.PRICE.names, "wine price"),
-        (*kinds.COST.words, *kinds.PRICE.words, "kauf", "koop"),
+        (*kinds.COST.words, *kinds.PRICE.words, "kauf", "kosten", "koop"),
         kinds.is_amount,
-        unless=kinds.ROW_PRICE.words
-        + _split("market, markt, current, actuel, aktuell, retail, sale, vente, verkauf, target, max"),
+        unless=OF_THE_MARKET + _split("sale, vente, verkauf, target, max"),
     ),
     Kind(
         "paid_total",
@@ -163,6 +165,33 @@ PURCHASE = (
         "Your estimate per bottle",
         "own value, my value, my estimate, estimate, estimated value, valeur estimee, estimation, schatzwert",
         fits=kinds.is_amount,
+    ),
+    Kind(
+        "market_value",
+        "Market value per bottle",
+        _split(
+            """market value, market price, average market price, current value, current price, valuation, marktwert,
+            marktpreis, aktueller wert, aktueller preis, valeur actuelle, prix actuel, cote, valore di mercato, valor de
+            mercado, marktwaarde, huidige waarde, marknadsvarde, average price, retail price"""
+        )
+        + PLAIN_VALUE,
+        PLAIN_VALUE
+        + _split(
+            "market, valuation, marktwert, marktpreis, gesamtwert, zeitwert, current price, price now, price today"
+        ),
+        kinds.is_amount,
+        unless=_split(
+            """my, own, mein, eigener, date, rating, score, money, gain, loss, profit, change, increase, difference,
+            diff, growth, valoracion, purchase, paid, cost, ph, drunk, consumed"""
+        ),
+    ),
+    _kind("market_total", "Market value of the row", "total market price, total value", fits=kinds.is_amount),
+    _kind(
+        "valued_on",
+        "Date of the market value",
+        """valuation date, value date, date valued, valued on, valued, last valued, value updated, price date, price
+        updated, as of, as at, bewertet am, bewertungsdatum, wert vom, stand, date de la cote, date d estimation""",
+        fits=_is_date,
     ),
 )
 DRINKING = (
@@ -256,11 +285,9 @@ CHOICES = (*WINE, *BOTTLES, *PURCHASE, *DRINKING)
 _OTHERS = _kind(
     OTHERS,
     "",
-    """average rating, wine ratings count, community score, cscore, cnotes, pnotes, market price, average market price,
-    total market price, market value, current price, current value, retail price, list price, menu price, value,
-    valuation, total value, valeur, cote, prix actuel, marktpreis, marktwert, aktueller preis, wert, valore, valor,
-    waarde, varde, id, no, nr, number, regional wine style, link to wine, label image, scan date, scan review location,
-    added on, edit date, source address, bottle code""",
+    """average rating, wine ratings count, community score, cscore, cnotes, pnotes, list price, menu price, id, no, nr,
+    number, regional wine style, link to wine, label image, scan date, scan review location, added on, edit date, source
+    address, bottle code""",
     several=True,
 )
 # Columns that only a program's export has.
@@ -275,6 +302,7 @@ FROM_PROGRAMS = tuple(
         "entry_number": "Number of the tasting",
         "delivered": "Delivered",
         "own_currency": "Currency of your estimate",
+        "market_currency": "Currency of the market value",
         "how": "What happened to the bottle",
     }.items()
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from datetime import date, timedelta
 from functools import cache, lru_cache
 
@@ -29,6 +30,8 @@ _MONTH_AND_DAY = re.compile(rf"{_MONTH}[- .]+{_DAY}{_YEAR}")
 _MONTH_ONLY = re.compile(rf"(?:{_MONTH}|(?P<number>[01]?[0-9]))[-/. ]+(?P<year>[0-9]{{4}})")
 _WITHOUT_SIGNS = re.compile(r"((?:19|20)[0-9]{2})([01][0-9])([0-3][0-9])")
 _DAYS = re.compile(r"([34][0-9]{4})(?:[.,][0-9]+)?")
+MAX_DATE_WORDS = 5  # “11 de abril de 2021”
+_YEAR_ALONE = re.compile(r"\b(?:19|20)[0-9]{2}\b")
 
 
 def make_date_parser(cells: Iterable[str], *, order: str = "", default_order: str = "") -> DateParser:
@@ -56,6 +59,20 @@ def is_date(cell: str) -> bool:
     except ValueError:
         return False
     return True
+
+
+@lru_cache(maxsize=1_000)
+def find_date(text: str, order: str = "") -> date | None:
+    """Finds the date in a title or a header such as “Value (May 2024)”. A year alone is its last day."""
+    words = re.findall(r"[^\s()\[\]:_]+", text[:200])
+    for length in range(MAX_DATE_WORDS, 0, -1):
+        for start in range(len(words) - length + 1):
+            phrase = " ".join(words[start : start + length]).strip(".,;")
+            with suppress(ValueError, RowError):
+                if not phrase.isdecimal():
+                    return date(*_split_date(phrase, order or _detect_order([phrase], DAY_FIRST)))
+    year = _YEAR_ALONE.search(text[:200])
+    return date(int(year[0]), 12, 31) if year else None
 
 
 def _detect_order(cells: Iterable[str], default: str) -> str:

@@ -1,14 +1,14 @@
-"""Decides what a sheet and each of its columns are, unless the owner has chosen, and says what is doubtful. Pure."""
+"""Decides by their headers and cells what a sheet and each of its columns are, unless the owner has chosen. Pure."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from pricing.tables.columns import Column, Evidence, most, recognize
-from pricing.tables.headers import PER_BOTTLE, PER_CASE, PER_LITRE, normalize_name, read_name
+from pricing.tables.columns import Column, Evidence, Sampled, most, recognize
+from pricing.tables.headers import normalize_name
 from pricing.tables.kinds import is_text
 from pricing.tables.sheets import Row, Sheet
 from winecellar.cellars import labels
@@ -20,8 +20,6 @@ from winecellar.cellars.files.words import Use
 NAMING = frozenset({"name", "producer", "cuvee", "appellation"})
 COUNTING = frozenset({"quantity", "bought", "cases"})
 ONE_BOTTLE_A_ROW = frozenset({"bottle_number", "status", "consumed_on", "tasted_on", "bin", "wished"})
-# An unused column that looks like one of these would change the bottles.
-IMPORTANT = COUNTING | {"name", "vintage", "size", "colour", "paid", "pack"}
 DESCRIPTIONS = frozenset({"description", "beschreibung", "descripcion", "descrizione", "omschrijving"})
 VIVINO_SCANS = "scan date"
 _IN_BOTTLES = re.compile(r"bottle|btl|bouteille|flasche|bottigli|botella|flessen|flask", re.IGNORECASE)
@@ -29,7 +27,11 @@ _IN_BOTTLES = re.compile(r"bottle|btl|bouteille|flasche|bottigli|botella|flessen
 
 @dataclass(frozen=True)
 class CellarLayout:
-    """How to read a sheet. `first_row` is the sheet's header if that is a wine."""
+    """How to read a sheet. `first_row` is the sheet's header if that is a wine.
+
+    `ignored` are the places of columns that we know to be of no use, and `summary` the lines that are no bottles. The
+    owner may have chosen the `last_line` of bottles.
+    """
 
     name: str
     use: Use
@@ -38,6 +40,12 @@ class CellarLayout:
     table: str
     is_chosen: bool
     first_row: Row | None
+    titles: Sequence[str] = ()
+    ignored: frozenset[int] = frozenset()
+    summary: frozenset[int] = frozenset()
+    last_line: int | None = None
+    has_producers_above: bool = False
+    questions: Sequence[str] = ()
 
     @property
     def kinds(self) -> set[str]:
@@ -62,33 +70,49 @@ class CellarLayout:
         counted = self.find("quantity") or self.find("bought")
         return "cases" in self.kinds or bool(counted and _IN_BOTTLES.search(counted.name))
 
+    @property
+    def lacks_quantity(self) -> bool:
+        return self.use is Use.CELLAR and self.kinds.isdisjoint(COUNTING | ONE_BOTTLE_A_ROW)
+
     def find(self, kind: str) -> Column | None:
         return next((column for column in self.columns if column.kind == kind), None)
 
 
-def find_layout(sheet: Sheet, file_name: str, choice: Mapping[str, Any] | None) -> CellarLayout:
-    """`choice` has the owner's `use` and the kinds of the `columns`. Raises UnreadableCellarFileError."""
+def find_layout(sheet: Sheet, cells: Sampled, file_name: str, choice: Mapping[str, Any] | None) -> CellarLayout:
+    """Judges by `cells`, which are the sheet's first ones or all. Raises UnreadableCellarFileError.
+
+    `choice` has the owner's `use`, the kinds of the `columns`, and perhaps `last_line` and `has_producers_above`.
+    """
     program, table = find_program(sheet.header)
     if table in TABLES_WITHOUT_BOTTLES:
         raise UnreadableCellarFileError(labels.TABLE_WITHOUT_BOTTLES.format(table=table))
-    columns = recognize(sheet, column_kinds.RECOGNIZED)
+    columns = recognize(cells, column_kinds.RECOGNIZED)
+    ignored = frozenset(column.place for column in columns if column.kind == column_kinds.OTHERS or program.mark)
     first_row = None
     if program.mark:
         columns = _name_columns(columns, program)
     elif _is_wine(columns):
         first_row = Row(sheet.header_line, list(sheet.header))
-        columns = [replace(each, name="") for each in columns]
-    else:
-        columns = _correct_kinds(
-            [each if sheet.values(each.place) else replace(each, resembles="") for each in columns]
-        )
-    layout = CellarLayout(sheet.name, Use.UNUSED, columns, program, f"{program.name} {table}".strip(), False, first_row)
+        columns = [replace(column, name="") for column in columns]
+    columns = [_correct_kind(column) for column in columns]
+    table = f"{program.name} {table}".strip()
+    layout = CellarLayout(sheet.name, Use.UNUSED, columns, program, table, False, first_row, sheet.titles, ignored)
     if choice and len(choice["columns"]) == len(columns):
-        columns = [replace(each, kind=kind) for each, kind in zip(columns, choice["columns"], strict=True)]
-        return replace(layout, use=Use(choice["use"]), columns=columns, is_chosen=True)
+        return _apply_choice(layout, choice)
     if not (layout.has_header or layout.has_names):
-        layout = replace(layout, columns=_guess_name(sheet, columns))
+        layout = replace(layout, columns=_guess_name(cells, columns))
     return replace(layout, use=_guess_use(sheet, layout, file_name))
+
+
+def _apply_choice(layout: CellarLayout, choice: Mapping[str, Any]) -> CellarLayout:
+    return replace(
+        layout,
+        use=Use(choice["use"]),
+        columns=[replace(column, kind=kind) for column, kind in zip(layout.columns, choice["columns"], strict=True)],
+        last_line=choice.get("last_line"),
+        has_producers_above=choice.get("has_producers_above", False),
+        is_chosen=True,
+    )
 
 
 def _name_columns(columns: list[Column], program: ExportingProgram) -> list[Column]:
@@ -109,29 +133,16 @@ def _is_wine(columns: list[Column]) -> bool:
     return len(names) == 1 or any(re.search("(?:19|20)[0-9]{2}", name) for name in names)
 
 
-def _correct_kinds(columns: list[Column]) -> list[Column]:
-    """Prefers the price of a bottle to that of a case or a litre, and keeps a description beside a name as a note."""
-    prices = [each for each in columns if each.kind == "paid" or (each.resembles == "paid" and each.tied)]
-    prices = prices or [each for each in columns if not each.kind and each.currency and _names_no_other_price(each)]
-    paid = min((each for each in prices if each.per != PER_LITRE), key=lambda each: each.per == PER_CASE, default=None)
-    corrected = []
-    for column in columns:
-        kind = "" if column.kind == column_kinds.OTHERS else column.kind
-        if column in prices:
-            kind = "paid" if column is paid else ""
-        elif not kind and normalize_name(column.name) in DESCRIPTIONS:
-            kind = "note"
-        is_tied = column.tied and not (paid and column in prices and column.per != paid.per)
-        corrected.append(replace(column, kind=kind, tied=is_tied))
-    return corrected
+def _correct_kind(column: Column) -> Column:
+    """Leaves other people's prices and scores unused, and keeps a description beside a name as a note."""
+    if column.kind == column_kinds.OTHERS:
+        return replace(column, kind="")
+    if not column.kind and normalize_name(column.name) in DESCRIPTIONS:
+        return replace(column, kind="note")
+    return column
 
 
-def _names_no_other_price(column: Column) -> bool:
-    """Returns whether a header with a currency is like “€” or “CHF per bottle”."""
-    return not column.resembles and (column.per == PER_BOTTLE or not read_name(column.name).bare)
-
-
-def _guess_name(sheet: Sheet, columns: list[Column]) -> list[Column]:
+def _guess_name(sheet: Sampled, columns: list[Column]) -> list[Column]:
     """Takes the unused column with the most words for the name."""
     texts = [column for column in columns if not column.kind and most(sheet.values(column.place), is_text)]
     name = max(texts, key=lambda column: sum(map(len, sheet.values(column.place))), default=None)
@@ -147,22 +158,3 @@ def _guess_use(sheet: Sheet, layout: CellarLayout, file_name: str) -> Use:
     if "target" in layout.kinds and (named is None or COUNTING.isdisjoint(layout.kinds)):
         return Use.WISHES
     return named or Use.CELLAR
-
-
-def list_questions(layout: CellarLayout) -> Iterator[str]:
-    """Yields what the owner should check. Nothing is doubtful once they have chosen."""
-    if layout.is_chosen or layout.use is Use.UNUSED:
-        return
-    if not layout.has_header:
-        yield labels.NO_HEADER
-    for column in layout.columns:
-        if not column.kind and column.resembles in column_kinds.LABELS:
-            meaning, used = column_kinds.LABELS[column.resembles], layout.find(column.resembles)
-            if used and column.tied:
-                yield labels.COLUMNS_TIED.format(used=used.title, other=column.title, meaning=meaning)
-            elif not used and column.resembles in IMPORTANT:
-                yield labels.COLUMN_RESEMBLES.format(column=column.title, meaning=meaning)
-    if "pack" in layout.kinds and (counted := layout.find("quantity")) and not layout.counts_bottles:
-        yield labels.QUANTITY_IN_CASES.format(column=counted.name)
-    if layout.use is Use.CELLAR and layout.kinds.isdisjoint(COUNTING | ONE_BOTTLE_A_ROW):
-        yield labels.NO_QUANTITY_COLUMN

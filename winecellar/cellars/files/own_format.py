@@ -15,7 +15,7 @@ from pricing.exports.formulas import escape_formula
 from winecellar.cellars.files.parsed_rows import BottleDetails, Lot
 
 KEYS = "Winecellar keys"
-# Each column with its kind, and the field of BottleDetails that it holds. An export may lack the last five.
+# Each column with its kind, and the field of BottleDetails that it holds. Older exports lack those from “On order” on.
 COLUMNS = {
     KEYS: ("keys", ""),
     "Quantity": ("quantity", ""),
@@ -44,6 +44,10 @@ COLUMNS = {
     "Consumed": ("consumed", ""),
     "Consumed on": ("consumed_on", ""),
     "Consumed how": ("how", ""),
+    "Grapes": ("grapes", "grapes"),
+    "Market value": ("market_value", "imported_value"),
+    "Market value currency": ("market_currency", "imported_currency"),
+    "Market value on": ("valued_on", "imported_value_on"),
 }
 
 

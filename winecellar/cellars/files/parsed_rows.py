@@ -5,6 +5,7 @@ Every row of a file is in one of these, or is rejected with its line and a reaso
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from datetime import date
 from decimal import Decimal
@@ -16,6 +17,7 @@ MAX_LENGTHS = {
     "producer": 200,
     "country": 80,
     "region": 120,
+    "grapes": 200,
     "store": 120,
     "location": 80,
     "bin": 80,
@@ -56,8 +58,23 @@ class BottleDetails(NamedTuple):
     own_currency: str = ""
     source_wine: str = ""
     rating: int | None = None
+    grapes: str = ""
+    imported_value: Decimal | None = None
+    imported_currency: str = ""
+    imported_value_on: date | None = None
     gtin: str = ""
     wine_id: str = ""
+
+
+class NameParts(NamedTuple):
+    """The cells of a row from which another import may have made another name.
+
+    `producer` is empty if it is written above the row. `additions` are cells such as the Prädikat and the grape.
+    """
+
+    name: str
+    producer: str
+    additions: tuple[str, ...]
 
 
 class ConsumptionDetails(NamedTuple):
@@ -126,6 +143,7 @@ class CellarSheetSummary:
     columns: list[tuple[str, str]]
     rows: int = 0
     bottles: int = 0
+    lacks_quantity: bool = False
 
 
 @dataclass(slots=True)
@@ -152,6 +170,7 @@ class ParsedFile:
     rejected: list[SkippedRow] = field(default_factory=list)
     left_out: dict[str, LeftOut] = field(default_factory=dict)
     questions: list[str] = field(default_factory=list)
+    name_parts: dict[BottleDetails, NameParts] = field(default_factory=dict)
     _lots_by_details: dict[tuple[BottleDetails, bool], Lot] = field(default_factory=dict)
 
     def add(self, details: BottleDetails, keys: list[str], quantity: int, *, is_ordered: bool = False) -> None:
@@ -165,6 +184,15 @@ class ParsedFile:
         else:
             lot.quantity += quantity
         lot.keys += keys
+
+    def list_other_names(self, details: BottleDetails) -> Iterator[BottleDetails]:
+        """Yields the details with each name that another version of the file may have given these bottles."""
+        parts = self.name_parts.get(details)
+        if parts is None:
+            return
+        for producer in {parts.producer, details.producer}:
+            for addition in ("", *filter(None, parts.additions)):
+                yield details._replace(name=f"{parts.name} {addition}", producer=producer)
 
     def leave_out(self, column: str, line: int, reason: str) -> None:
         """Notes a cell that could not be read, of a row that is imported without it."""

@@ -35,6 +35,11 @@ def to_price(amount: Decimal | None, cell: str, bottles: int = 1) -> Decimal | N
     return price or None
 
 
+def has_currency(cell: str) -> bool:
+    parts = split_amount(cell)
+    return bool(parts and parts.signs)
+
+
 def find_currency(cell: str, *marks: str, default: str) -> tuple[str, bool]:
     """Returns the currency of a price, and whether it is certain. Raises RowError.
 

@@ -1,7 +1,7 @@
 """Says what the columns of CellarTracker's exports and of our own mean, so that nothing in them is guessed. Pure.
 
 CellarTracker writes the month first. Its vintage 1001 is NV, and the number of a consumed bottle (iConsumed) is the
-barcode that it had in the cellar.
+barcode that it had in the cellar. Its values are for one bottle, in the `Currency` of the account.
 """
 
 from __future__ import annotations
@@ -47,7 +47,8 @@ CELLARTRACKER = ExportingProgram(
         "producer": ("Producer",),
         "vintage": ("Vintage",),
         "size": ("Size", "BottleSize"),
-        "colour": ("Type",),
+        "colour": ("Type", "Color", "Category"),
+        "grapes": ("Varietal", "MasterVarietal"),
         "country": ("Country",),
         "region": ("Region",),
         "appellation": ("Appellation",),
@@ -68,6 +69,8 @@ CELLARTRACKER = ExportingProgram(
         "purchased_on": ("PurchaseDate",),
         "store": ("StoreName", "Store"),
         "own_value": ("MyValue",),
+        "market_value": ("Valuation", "Value", "CTValue", "WBValue"),
+        "market_currency": ("Currency",),
         "drink_from": ("BeginConsume",),
         "drink_until": ("EndConsume",),
         "rating": ("Rating", "MY", "PScore"),

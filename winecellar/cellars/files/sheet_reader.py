@@ -6,13 +6,13 @@ import re
 from collections import Counter
 from contextlib import suppress
 from functools import cache, partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from pricing.names.bottle_sizes import Packing
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, find_pack, normalize_name
 from pricing.text import fold
 from winecellar.cellars import labels
-from winecellar.cellars.files import cells, own_format, wine_names, words
+from winecellar.cellars.files import cells, namesakes, own_format, wine_names, words
 from winecellar.cellars.files.bottle_details import ONE_BOTTLE, PENDING_LOCATION, DetailsReader, Formats
 from winecellar.cellars.files.cells import RowError
 from winecellar.cellars.files.layout import COUNTING
@@ -24,6 +24,7 @@ from winecellar.cellars.files.parsed_rows import (
     Consumed,
     ConsumptionDetails,
     Lot,
+    NameParts,
     ParsedFile,
     SkippedRow,
     UnreadableCellarFileError,
@@ -34,6 +35,7 @@ from winecellar.cellars.files.sheet_cells import Cells, KeptRow, KeptSheet
 from winecellar.cellars.files.words import Use
 
 BOTTLE_STATES = {"1": Use.CELLAR, "-1": Use.ORDERED, "0": Use.CONSUMED}  # CellarTracker's
+NO_VALUE: dict[str, Any] = {"imported_value": None, "imported_currency": "", "imported_value_on": None}
 
 
 class CellarLimits(NamedTuple):
@@ -72,8 +74,8 @@ class SheetReader:
         self.is_counted = not self.kinds.isdisjoint(COUNTING)
         self.has_scans = self.layout.has_scans
         self.counts_bottles = self.layout.counts_bottles
-        paid = self.layout.find("paid")
-        self.priced_pack = int(find_pack(normalize_name(paid.name if paid else "")) or 1) or 1  # “Price per 6”
+        self.priced_packs = {column.kind: _find_priced_pack(column.name) for column in sheet.used}
+        self.additions = namesakes.find_additions(sheet, namesakes.find_namesakes(sheet))
         self.section = _Section(self.layout.use)
         self.count = cache(partial(cells.parse_quantity, max_quantity=limits.per_row))
         self.room = limits.total - sum(lot.quantity + lot.on_order for lot in parsed.lots)
@@ -82,22 +84,23 @@ class SheetReader:
 
     def read(self) -> None:
         """Raises UnreadableCellarFileError as soon as there are too many bottles."""
-        for kept, row in self.sheet:
+        for index, (kept, row) in enumerate(self.sheet):
             self.fields.line = kept.line
             try:
-                if reason := self._read_row(kept, row):
+                if reason := kept.skipped or self._read_row(index, kept, row):
                     self.parsed.skipped.append(SkippedRow(kept.line, reason, self.layout.name))
             except RowError as error:
                 self.parsed.rejected.append(SkippedRow(kept.line, str(error), self.layout.name))
             if self.room < 0:
                 raise UnreadableCellarFileError(labels.TOO_MANY_BOTTLES.format(maximum=self.limits.total))
 
-    def _read_row(self, kept: KeptRow, row: Cells) -> str:
+    def _read_row(self, index: int, kept: KeptRow, row: Cells) -> str:
         """Returns why the row is no wine, or "". Raises RowError."""
         if kept.error:
             raise RowError(kept.error)
-        name, vintage = self.fields.name(row)
-        if not (vintage or row.keys) and (words.is_total(kept.first) or words.is_total(name)):
+        name, vintage = self.fields.name(row, self.additions.get(index, ()))
+        has_vintage = words.is_plain_vintage(vintage) or bool(vintage and row.quantity)
+        if not (has_vintage or row.keys) and (words.is_total(kept.first) or words.is_total(name)):
             return labels.SKIPPED_TOTAL.format(cell=cells.quote(kept.first))
         if kept.heading and self._read_heading(kept.heading, name, vintage):
             return labels.SKIPPED_HEADING.format(cell=cells.quote(kept.heading))
@@ -112,12 +115,13 @@ class SheetReader:
         details = self.fields.details(row, name, vintage, packing.size_ml, self._price(row, use, counts, pack), pack)
         if self.section.colour and not details.colour:
             details = details._replace(colour=self.section.colour)
+        details = self.fields.add_market_value(details, row, self._market_value(row, counts, pack))
         if row.keys and self._add_exported(row, details, counts):
             return ""
         if use is Use.WISHES:
             self.parsed.wishes.append(details)
         elif counts.in_cellar or counts.on_order:
-            self._add_bottles(row, details, counts)
+            self._add_bottles(index, row, details, counts)
         elif self.has_scans:
             return labels.SKIPPED_SCAN.format(cell=cells.quote(name))
         elif use is not Use.CONSUMED or row.quantity:
@@ -205,20 +209,42 @@ class SheetReader:
             return price("target", row.target, row.currency)
         if not row.paid:
             return price("paid_total", row.paid_total, row.currency, counts.bought)
-        per = self.fields.columns["paid"].per
-        if per == PER_CASE and (pack := pack if pack > 1 else self.priced_pack) == 1:
-            self.fields.leave_out("paid", labels.CASE_SIZE_MISSING)
+        return self._price_of_one("paid", row.paid, row.currency, pack)
+
+    def _market_value(self, row: Cells, counts: _Counts, pack: int) -> Price:
+        """Returns the value of one bottle. That of a row is for the bottles that are left."""
+        bottles = counts.in_cellar + counts.on_order
+        if not (bottles or row.keys):
+            return NO_PRICE
+        currency = row.market_currency or row.currency
+        if row.market_value:
+            return self._price_of_one("market_value", row.market_value, currency, pack)
+        return self.fields.price("market_total", row.market_total, currency, bottles) if bottles else NO_PRICE
+
+    def _price_of_one(self, kind: str, cell: str, currency: str, pack: int) -> Price:
+        """Reads a cell that is for a bottle or a case."""
+        per = self.fields.columns[kind].per
+        if per == PER_CASE and (pack := pack if pack > 1 else self.priced_packs[kind]) == 1:
+            self.fields.leave_out(kind, labels.CASE_SIZE_MISSING)
             return NO_PRICE
         is_for_one = per == PER_BOTTLE or (self.counts_bottles and per != PER_CASE)
-        return price("paid", row.paid, row.currency, 1 if is_for_one else pack)
+        return self.fields.price(kind, cell, currency, 1 if is_for_one else pack)
 
-    def _add_bottles(self, row: Cells, details: BottleDetails, counts: _Counts) -> None:
+    def _add_bottles(self, index: int, row: Cells, details: BottleDetails, counts: _Counts) -> None:
         if row.tasting_note and (note := self.fields.clean(row.tasting_note)):
             details = details._replace(note=self.fields.shorten("note", f"{details.note}\n{note}".strip()))
+        if not self.layout.program.mark:
+            self.parsed.name_parts[details] = self._find_name_parts(index, row, details)
         for count, is_ordered in ((counts.in_cellar, False), (counts.on_order, True)):
             if count:
                 self.parsed.add(details, self._make_keys(row, count), count, is_ordered=is_ordered)
                 self.room -= count
+
+    def _find_name_parts(self, index: int, row: Cells, details: BottleDetails) -> NameParts:
+        name, producer = details.name, self.sheet.written_producers[index]
+        if index in self.additions or producer != row.producer:
+            name, _ = self.fields.name(row._replace(producer=producer))
+        return NameParts(name, producer, (row.variant, row.grapes, row.appellation or row.region))
 
     def _make_keys(self, row: Cells, count: int) -> list[str]:
         """Returns the keys of bottles that have a number, or whose purchase has one. Raises RowError."""
@@ -248,7 +274,7 @@ class SheetReader:
         wine = details.source_wine or f"{details.name}|{details.vintage}"
         key = CONSUMED_KEY + (row.bottle_number or row.entry_number or f"{wine}|{details.size_ml}|{on}")
         bottle_key = row.bottle_number and BARCODE_KEY + cells.parse_id(row.bottle_number)
-        details = details._replace(rating=None, note=details.note if "tasting_note" in self.kinds else "")
+        details = details._replace(rating=None, note=details.note if "tasting_note" in self.kinds else "", **NO_VALUE)
         self.parsed.consumed.append(
             Consumed(details, entry, f"{key}#{self._next_number(key)}", bottle_key, is_tasting=kind == "tasted_on")
         )
@@ -276,3 +302,8 @@ class SheetReader:
         if entry:
             lot.entries.append(entry)
         return True
+
+
+def _find_priced_pack(header: str) -> int:
+    """Returns the 6 of “Price per 6”, or else 1."""
+    return int(find_pack(normalize_name(header)) or 1) or 1

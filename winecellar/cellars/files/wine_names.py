@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from contextlib import suppress
 from functools import lru_cache
 
@@ -23,17 +24,23 @@ _GENERIC = {
     WordKind.WINE,
     WordKind.PARTICLE,
 }
+_DESCRIBING = _GENERIC | {WordKind.TIER, WordKind.SWEETNESS, WordKind.CLASS, WordKind.OPTIONAL}
 
 
 @lru_cache(maxsize=10_000)
 def compose_name(name: str, producer: str, appellation: str, grapes: str, cuvee: str) -> str:
     """Returns a name that stands alone. Without one of its own, a wine is named after its appellation and grape."""
     parts = [cuvee] if name else [appellation, "" if _BLEND.search(grapes) else grapes, cuvee]
-    name = name or producer
+    name = add_parts(name or producer, parts)
+    return " ".join(with_producer(name.strip(), producer).split())
+
+
+def add_parts(name: str, parts: Iterable[str]) -> str:
+    """Adds the parts that the name does not have yet."""
     for part in filter(None, parts):
         if not set(spell_words(part)) <= set(spell_words(name)):
             name = f"{name} {part}"
-    return " ".join(with_producer(name.strip(), producer).split())
+    return name
 
 
 @lru_cache(maxsize=10_000)
@@ -53,6 +60,13 @@ def find_size(name: str) -> Packing | None:
     return None
 
 
+@lru_cache(maxsize=10_000)
 def is_generic(text: str) -> bool:
     """Returns whether a text has only places, colours and grapes, like the heading “Red Burgundy”."""
     return all(term and term.kind in _GENERIC for *_, term in find_terms(spell_words(text)))
+
+
+def describes_wine(text: str) -> bool:
+    """Returns whether a text has only words that say which of a producer's wines it is: “Spätlese trocken”."""
+    kinds = [term and term.kind for *_, term in find_terms(spell_words(text[:100]))]
+    return bool(kinds) and _DESCRIBING.issuperset(kinds)

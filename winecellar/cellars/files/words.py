@@ -39,6 +39,24 @@ _TOTAL = re.compile(
     |anzahl|number\ of|nombre\ de|aantal|antall?)\b""",
     re.VERBOSE,
 )
+_SUMMARY = re.compile(
+    r"""(?:(?:cellar|wine)\ )?(?:summary|statistics|stats|overview|breakdown|legend|key|zusammenfassung|ubersicht
+    |statistik|auswertung|legende|recap\w*|resume|synthese|statistiques|riepilogo|resumen|overzicht|samenvatting
+    |sammanfattning|oversikt)(?:\ (?:by|of|nach|par|per|por)\ .*)?
+    |(?:(?:bottles|value)\ )?(?:by|per|nach|par|por)\ (?:colou?r|type|region|country|vintage|producer|grape|location
+    |farbe|land|jahrgang|couleur|pays|millesime)""",
+    re.VERBOSE,
+)
+_STATISTIC = re.compile(
+    r"""(?:average|avg|median|durchschnitt\w*|moyenne|prix\ moyen|gemiddeld\w*|promedio|last\ update\w*|updated
+    |most\ expensive|cheapest|oldest|youngest|count\ of|no\ of|gesamtwert|gesamtbestand
+    |(?:total|cellar|estimated|current|market|insured)\ (?:value|cost|worth|spent|paid|bottles)|valeur\ totale)\b
+    |(?:bottles|wines|value|cost|spent|capacity|flaschen|weine|wert|stand|bouteilles|valeur)(?:\ (?:left|in\ \w+))?$""",
+    re.VERBOSE,
+)
+_PLAIN_VINTAGE = re.compile(r"(?:1[89]|20)[0-9]{2}(?:\.0)?|N\.?V\.?", re.IGNORECASE)
+# In the title of a table that says of which day it is.
+_AS_OF = re.compile(r"\b(?:as (?:at|of)|valu\w+|updated|exported|stand|bewert\w+|per|valeur|au|valor\w*|waarde)\b")
 YES = frozenset({"yes", "y", "x", "true", "oui", "vrai", "ja", "wahr", "si", "kylla", "✓", "✔"})
 NO = frozenset({"no", "n", "false", "non", "faux", "nein", "falsch", "nee", "nej", "nei", "ei"})
 _HOW = {
@@ -64,6 +82,25 @@ def find_use(text: str) -> Use | None:
 
 def is_total(text: str) -> bool:
     return bool(_TOTAL.match(_plain(text)))
+
+
+def is_summary(text: str) -> bool:
+    """Returns whether a text is the title of a summary: “Statistics”, “By region”."""
+    return bool(_SUMMARY.fullmatch(_plain(text)))
+
+
+def is_statistic(text: str) -> bool:
+    """Returns whether a text names a figure about the cellar: “Average price”, “Bottles left”."""
+    return bool(_STATISTIC.match(_plain(text)))
+
+
+def is_plain_vintage(cell: str) -> bool:
+    """Returns whether a cell is like “2016” or “NV”. Below the table, that column may have any figure."""
+    return bool(_PLAIN_VINTAGE.fullmatch(cell))
+
+
+def dates_table(title: str) -> bool:
+    return bool(_AS_OF.search(_plain(title)))
 
 
 def is_yes_or_no(cell: str) -> bool:

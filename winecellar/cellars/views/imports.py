@@ -11,10 +11,10 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from winecellar.cellars import imports, labels, selectors
 from winecellar.cellars.files import own_format
+from winecellar.cellars.files.column_pages import read_page
 from winecellar.cellars.files.parsed_rows import UnreadableCellarFileError
-from winecellar.cellars.files.read_file import read_layouts
 from winecellar.cellars.files.words import Use
-from winecellar.cellars.import_forms import CellarSheetForm, FileForm, OptionsForm
+from winecellar.cellars.import_forms import CellarSheetForm, ColumnPageForm, FileForm, OptionsForm
 from winecellar.cellars.import_plan import OWN_COLUMNS, ImportOptions, cellar_limits, file_of
 from winecellar.cellars.models import Cellar, Import
 from winecellar.cellars.views.helpers import own_cellar, signed_in_user
@@ -57,7 +57,7 @@ def upload(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 
 
 def _upload_page(request: HttpRequest, cellar: Cellar, form: FileForm, *, is_missing: bool = False) -> HttpResponse:
-    latest = cellar.imports.defer("content", "report", "replaced", "links")[:SHOWN_IMPORTS]
+    latest = cellar.imports.defer("content", "report", "replaced", "refreshed", "links")[:SHOWN_IMPORTS]
     context = {"form": form, "imports": latest, "is_missing": is_missing}
     return render(request, "cellar/import.html", context, status=404 if is_missing else 200)
 
@@ -82,7 +82,7 @@ def upload_again_if_missing(view: View) -> View:
 @require_safe
 @upload_again_if_missing
 def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
-    import_ = Import.objects.defer("content", "replaced").get(pk=pk, cellar=cellar)
+    import_ = Import.objects.defer("content", "replaced", "refreshed").get(pk=pk, cellar=cellar)
     report, matched = import_.report, selectors.list_matched_wines(import_)
     if report.get("alerts_for", cellar.owner_id) != request.user.pk:  # alerts are personal
         report.pop("alerts", None)
@@ -91,7 +91,9 @@ def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         "import": import_,
         "is_preview": import_.state == Import.State.PREVIEW,
         "report": report,
-        "changes": any(report.get(name) for name in ("new", "ordered", "history", "differences", "wishes")),
+        "changes": any(
+            report.get(name) for name in ("new", "ordered", "history", "differences", "refreshed", "wishes")
+        ),
         "matches": matched.matches,
         "guesses": matched.guesses,
         "suggestions": matched.suggestions,
@@ -112,18 +114,18 @@ def import_columns(request: HttpRequest, cellar: Cellar, pk: int) -> HttpRespons
     if import_.state != Import.State.PREVIEW:
         return redirect("import", pk=pk)
     data, file, options = request.POST or None, file_of(import_), ImportOptions.of(import_)
-    layouts = read_layouts(file, cellar_limits())
-    is_unknown = all(layout.use is Use.UNUSED for layout, _ in layouts)
-    sheets = [
-        CellarSheetForm(
-            data, index=index, layout=layout, rows=rows, use=Use.CELLAR if is_unknown and not index else layout.use
-        )
-        for index, (layout, rows) in enumerate(layouts)
-    ]
+    reported = import_.report.get("sheets", [])
+    unused = {number for number, sheet in enumerate(reported) if not sheet["is_used"]}
+    is_unknown = len(unused) == len(reported)
+    first_sheet, first_column = ColumnPageForm(request.GET).start()
+    sheets: list[CellarSheetForm] = []
+    for sheet in read_page(file, cellar_limits(), first_sheet=first_sheet, first_column=first_column):
+        use = Use.UNUSED if sheet.number in unused else sheet.layout.use
+        sheets.append(CellarSheetForm(data, sheet=sheet, use=Use.CELLAR if is_unknown and not sheets else use))
     form = OptionsForm(data, initial=options._asdict())
     if all([each.is_valid() for each in (form, *sheets)]):  # noqa: C419  (each shows its errors)
-        chosen = {str(index): sheet.choice() for index, sheet in enumerate(sheets)}
-        options = options._replace(**form.options(), sheets=chosen)
+        chosen = {str(sheet.number): sheet.choice() for sheet in sheets}
+        options = options._replace(**form.options(), sheets={**options.sheets, **chosen})
         try:
             import_ = imports.preview(
                 cellar=cellar, file_name=file.name, content=file.content, options=options, now=timezone.now()
@@ -132,7 +134,9 @@ def import_columns(request: HttpRequest, cellar: Cellar, pk: int) -> HttpRespons
             form.add_error(None, str(error))
         else:
             return redirect("import", pk=import_.pk)
-    context = {"import": import_, "form": form, "sheets": sheets, "is_unknown": is_unknown}
+    shown = {sheet.number for sheet in sheets}
+    others = [(number, sheet["name"]) for number, sheet in enumerate(reported) if number not in shown]
+    context = {"import": import_, "form": form, "sheets": sheets, "other_sheets": others, "is_unknown": is_unknown}
     return render(request, "cellar/columns.html", context)
 
 
