@@ -1,9 +1,10 @@
-"""Indexes the results of tasks by name and queue, and apart from the others those with errors."""
+"""Indexes the results of tasks by name and queue, and apart from the others those with a time to run or with errors."""
 
 from django.db import migrations
 
 INDEXES = {
     "jobs_task_result_name": "(name, queue, enqueued_at)",
+    "jobs_task_result_run_after": "(name, queue, enqueued_at, run_after) WHERE run_after IS NOT NULL",
     "jobs_task_result_errors": "(name, queue, enqueued_at) WHERE errors <> '[]'",
 }
 

@@ -1,8 +1,7 @@
 """Runs the SQL of the list of tasks.
 
-No index has a task's status, since each attempt would pay for it. Unfinished tasks are found by their deliveries, and
-failed ones by the index of results with errors. The ids of results are collated as "C": where they are looked up in
-another table, `COLLATE "default"` lets Postgres use its index.
+No index has a task's status, since each attempt would pay for it. Waiting and running tasks are found by their
+deliveries. Results with errors, and those with a time to run, have an index each.
 """
 
 from __future__ import annotations
@@ -10,12 +9,14 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
+from django.db import transaction
 from django.db.models import TextChoices
 
 from jobs.lib.database import execute, fetch_all, fetch_tuples
+from jobs.messages import TASK_TYPE_PREFIXES
 
 PAGE_SIZE = 50
 
@@ -80,33 +81,49 @@ class ListPosition(NamedTuple):
 BEFORE = "(r.enqueued_at, r.event_id) < (%(before_time)s::timestamptz, %(before_id)s)"
 NEWEST_FIRST = "ORDER BY enqueued_at DESC, event_id DESC LIMIT %(limit)s"
 PAIRS = "unnest(%(names)s::text[], %(queues)s::text[]) AS pair (name, queue)"
-# Merges the newest results of each name and queue.
-FIND_BY_INDEX = f"""
+HAS_STATUS = f"{STATUS} = %(status)s"
+
+# Merges the newest results of each name and queue. A condition begins with that of its index.
+FIND_BY_NAME = f"""
 SELECT enqueued_at, event_id FROM {PAIRS} CROSS JOIN LATERAL (
     SELECT enqueued_at, event_id FROM jobs_task_result r
     WHERE r.name = pair.name AND r.queue = pair.queue AND {BEFORE} AND {{condition}} {NEWEST_FIRST}
 ) newest {NEWEST_FIRST}
 """
-FIND_AMONG = f"""
-SELECT enqueued_at, event_id FROM jobs_task_result r
-WHERE r.event_id IN ({{candidates}}) AND {STATUS} = %(status)s AND {BEFORE}
-  AND (r.name, r.queue) IN (SELECT name, queue FROM {PAIRS})
-{NEWEST_FIRST}
-"""
-DELIVERIES = "SELECT event_id FROM jobs_delivery"
-WITH_ERRORS = f"r.errors <> '[]' AND r.status = 'FAILED' AND {STATUS} = %(status)s"
-FIND = {
-    "": FIND_BY_INDEX.format(condition="true"),
-    ListedStatus.SCHEDULED: FIND_AMONG.format(candidates=f"{DELIVERIES} WHERE delayed"),
-    ListedStatus.WAITING: FIND_AMONG.format(
-        candidates=f"{DELIVERIES} WHERE visible_at <= statement_timestamp() OR first_received_at IS NOT NULL"
-        " UNION ALL SELECT event_id FROM jobs_deadletter WHERE redrive_id IS NOT NULL AND outcome = 'queued'"
-    ),
-    ListedStatus.RUNNING: FIND_AMONG.format(candidates=f"{DELIVERIES} WHERE first_received_at IS NOT NULL"),
-    ListedStatus.SUCCESSFUL: FIND_BY_INDEX.format(condition="r.status = 'SUCCESSFUL'"),
-    ListedStatus.FAILED: FIND_BY_INDEX.format(condition=WITH_ERRORS),
-    ListedStatus.CANCELLED: FIND_BY_INDEX.format(condition=WITH_ERRORS),
+CONDITIONS = {
+    "": "true",
+    ListedStatus.SCHEDULED: f"r.run_after > statement_timestamp() AND {HAS_STATUS}",
+    ListedStatus.WAITING: f"r.enqueued_at >= %(since)s AND {HAS_STATUS}",
+    ListedStatus.RUNNING: f"r.enqueued_at >= %(since)s AND {HAS_STATUS}",
+    ListedStatus.SUCCESSFUL: HAS_STATUS,
+    ListedStatus.FAILED: f"r.errors <> '[]' AND {HAS_STATUS}",
+    ListedStatus.CANCELLED: f"r.errors <> '[]' AND {HAS_STATUS}",
 }
+
+# The messages among which all tasks with a status are.
+DELIVERIES = """
+SELECT event_id, published_at FROM jobs_delivery
+WHERE subscription_id IN (SELECT id FROM jobs_subscription WHERE message_types ->> 0 ^@ ANY (%(task_types)s))
+"""
+CANDIDATES: dict[str, str] = {
+    ListedStatus.WAITING: f"""
+        {DELIVERIES} AND (visible_at <= statement_timestamp() OR first_received_at IS NOT NULL)
+        UNION ALL
+        SELECT event_id, published_at FROM jobs_deadletter WHERE redrive_id IS NOT NULL AND outcome = 'queued'
+    """,
+    ListedStatus.RUNNING: f"{DELIVERIES} AND first_received_at IS NOT NULL AND NOT delayed",
+}
+COUNT_CANDIDATES = "SELECT count(*), min(published_at) FROM ({candidates}) candidate"
+FIND_AMONG = f"""
+WITH r AS MATERIALIZED (
+    SELECT * FROM jobs_task_result WHERE event_id = ANY (ARRAY(SELECT event_id FROM ({{candidates}}) candidate))
+)
+SELECT enqueued_at, event_id FROM r JOIN {PAIRS} USING (name, queue) WHERE {BEFORE} AND {HAS_STATUS} {NEWEST_FIRST}
+"""
+MAX_CANDIDATES = 10_000  # among more, it is quicker to read the results since the oldest of them
+CLOCK_MARGIN = timedelta(minutes=10)  # a result has the time of the enqueuing host, a message that of the database
+# The planner cannot estimate STATUS. It would expect less than a page, and read all matches to sort them.
+PLAN_SETTINGS = "SET LOCAL enable_sort = off; SET LOCAL jit = off"
 
 
 @dataclass(frozen=True)
@@ -143,13 +160,28 @@ def load_page(pairs: Sequence[NameAndQueue], *, status: str = "", before: ListPo
         "before_time": before.enqueued_at if before else "infinity",
         "before_id": before.event_id if before else "",
         "limit": PAGE_SIZE + 1,
+        "task_types": list(TASK_TYPE_PREFIXES),
     }
-    positions = [ListPosition(*row) for row in fetch_tuples(FIND[status], parameters)]
+    positions = _find_positions(status, parameters)
     shown = positions[:PAGE_SIZE]
     tasks = load_tasks([position.event_id for position in shown])
     return TaskPage(tasks, shown[-1] if len(positions) > PAGE_SIZE else None)
 
 
+def _find_positions(status: str, parameters: dict[str, Any]) -> list[ListPosition]:
+    sql = FIND_BY_NAME.format(condition=CONDITIONS[status])
+    with transaction.atomic():
+        execute(PLAN_SETTINGS)
+        if candidates := CANDIDATES.get(status):
+            [(count, oldest)] = fetch_tuples(COUNT_CANDIDATES.format(candidates=candidates), parameters)
+            if count > MAX_CANDIDATES:
+                parameters = {**parameters, "since": oldest - CLOCK_MARGIN}
+            else:
+                sql = FIND_AMONG.format(candidates=candidates)
+        return [ListPosition(*row) for row in fetch_tuples(sql, parameters)]
+
+
+# With the result's own collation, Postgres could not use the log's index.
 MESSAGE = 'SELECT type, body FROM jobs_message WHERE event_id = r.event_id COLLATE "default" LIMIT 1'
 LOAD = f"""
 SELECT r.event_id, coalesce(m.body ->> 'task', r.name) AS name, coalesce(m.body ->> 'queue', r.queue) AS queue,

@@ -44,7 +44,13 @@ def act(client: Client, action: str, *results: Any, **fields: str) -> Any:
     return client.post(f"{LIST}act/{action}/?{query}", {"note": "Fixed the cause", **fields}, follow=True)
 
 
+@pytest.fixture(params=[store.MAX_CANDIDATES, 0], ids=["short queue", "long queue"])
+def _any_backlog(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(store, "MAX_CANDIDATES", request.param)
+
+
 @both_kinds
+@pytest.mark.usefixtures("_any_backlog")
 def test_each_status_finds_exactly_its_tasks(writer: Any, operator: Client) -> None:
     [failed] = fail(writer, "failed")
     examples.broken.update(["recovered", "retrying"])
@@ -64,6 +70,7 @@ def test_each_status_finds_exactly_its_tasks(writer: Any, operator: Client) -> N
     assert listed(operator) == [due.id, scheduled.id, retrying.id, successful.id, recovered.id, failed.id]
 
 
+@pytest.mark.usefixtures("_any_backlog")
 def test_a_task_is_listed_as_running_while_its_function_runs(operator: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     seen = []
     monkeypatch.setattr(examples, "_write", lambda name: seen.append(listed(operator, status="running")))
