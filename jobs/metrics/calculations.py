@@ -132,7 +132,7 @@ class SubscriptionMetrics:
 
     `promise`: the time within which a message should take effect. `latencies`: how many messages took how long from
     publication to effect, by bucket. `dead_letters`: undecided ones by age (snapshot.DEAD_LETTER_AGES).
-    `provider`: the circuit breaker of the service that its handler needs.
+    `provider`: the circuit breaker of the service that its handler needs. `task_attempts`: by outcome and task.
     """
 
     name: str
@@ -143,6 +143,7 @@ class SubscriptionMetrics:
     latencies: Mapping[int, int] = field(default_factory=dict)
     errors: Mapping[str, int] = field(default_factory=dict)
     unknown_types: Mapping[str, int] = field(default_factory=dict)
+    task_attempts: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     arrivals: ArrivalHistory | None = None
     dead_letters: Sequence[int] = ()
     provider: str = ""

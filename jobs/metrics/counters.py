@@ -16,13 +16,14 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from jobs.messages import Message
+from jobs.messages import Message, is_task, task_name
 from jobs.queue import Partition
 
 # Of one batch at most this many latencies are measured, evenly spread, and each counts for its neighbours: parsing a
 # time costs as much as making a message, and the messages of a batch were published close together.
 MAX_TIMED_MESSAGES = 16
 APPLIED, ERROR, UNKNOWN = "applied", "error", "unknown_type"
+TASK_SUCCEEDED, TASK_RETRIED, TASK_DEAD_LETTERED = "task_succeeded", "task_retried", "task_dead_lettered"
 
 # Latencies are counted in buckets whose bounds grow by a fifth: they are small, and counts of several workers add up.
 SMALLEST_BUCKET = 0.001  # seconds
@@ -90,12 +91,17 @@ class WorkerCounters:
     def count_applied(self, partition: Partition, messages: Sequence[Message]) -> None:
         """Counts acknowledged messages and their latencies. Call it after the transaction has committed."""
         latencies = self._latencies(messages)
+        tasks = _count_tasks(messages)
         with self._lock:
             self._counts.of(partition).acked += len(messages)
+            for task, count in tasks.items():
+                self._counts.occurrences[TASK_SUCCEEDED, partition.subscription, task] += count
             for bucket, count in latencies:
                 self._counts.occurrences[APPLIED, partition.subscription, str(bucket)] += count
 
-    def count_failed(self, partition: Partition, error_class: str, *, dead_lettered: bool) -> None:
+    def count_failed(self, partition: Partition, message: Message, error_class: str, *, dead_lettered: bool) -> None:
+        tasks = _count_tasks([message])
+        task_outcome = TASK_DEAD_LETTERED if dead_lettered else TASK_RETRIED
         with self._lock:
             counts = self._counts.of(partition)
             if dead_lettered:
@@ -103,6 +109,8 @@ class WorkerCounters:
             else:
                 counts.retried += 1
             self._counts.occurrences[ERROR, partition.subscription, error_class[:200]] += 1
+            for task in tasks:
+                self._counts.occurrences[task_outcome, partition.subscription, task] += 1
 
     def count_unknown_types(self, partition: Partition, types: Iterable[str]) -> None:
         with self._lock:
@@ -140,6 +148,13 @@ class WorkerCounters:
             (latency_bucket(now - messages[first].published_at.timestamp()), after - first)
             for first, after in pairwise(edges)
         ]
+
+
+def _count_tasks(messages: Sequence[Message]) -> Counter[str]:
+    """Counts the messages of one subscription by the name of their task. It has either only tasks or none."""
+    if not messages or not is_task(messages[0].type):
+        return Counter()
+    return Counter(task_name(message.type, message.body)[:200] for message in messages)
 
 
 worker_counters = WorkerCounters()

@@ -35,7 +35,7 @@ class _SnapshotCollector(Collector):
         return []  # otherwise registering collects everything once more
 
     def collect(self) -> Iterator[GaugeMetricFamily]:
-        for families in (_partitions, _subscriptions, _processes, _jobs, _database, _rest):
+        for families in (_partitions, _subscriptions, _tasks, _processes, _jobs, _database, _rest):
             yield from families(self._snapshot)
 
 
@@ -104,6 +104,17 @@ def _subscriptions(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
                  (((s.name, age), count) for s in subscriptions
                   for age, count in zip(DEAD_LETTER_AGES, s.dead_letters, strict=False)),
                  ("subscription", "age"))  # fmt: skip
+
+
+def _tasks(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:
+    attempts = [
+        ((subscription.name, task, outcome), count)
+        for subscription in snapshot.subscriptions
+        for outcome, counts in subscription.task_attempts.items()
+        for task, count in counts.items()
+    ]
+    labels = ("subscription", "task", "outcome")
+    yield _gauge("task_attempts", "Attempts of tasks that ended over the last minutes.", attempts, labels)
 
 
 def _processes(snapshot: MetricsSnapshot) -> Iterator[GaugeMetricFamily]:

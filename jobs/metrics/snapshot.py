@@ -19,7 +19,15 @@ from jobs.incidents.selectors import open_incidents
 from jobs.lib.time_format import span
 from jobs.metrics import postgres, queue_sampler
 from jobs.metrics.calculations import PartitionMetrics, SubscriptionMetrics
-from jobs.metrics.counters import APPLIED, ERROR, UNKNOWN, MessageCounts
+from jobs.metrics.counters import (
+    APPLIED,
+    ERROR,
+    TASK_DEAD_LETTERED,
+    TASK_RETRIED,
+    TASK_SUCCEEDED,
+    UNKNOWN,
+    MessageCounts,
+)
 from jobs.metrics.history import read_arrival_histories, read_message_counts, read_occurrences
 from jobs.models import Breaker, Incident, PartitionCount, Process, Subscription
 from jobs.scheduler.job import load_schedule
@@ -30,6 +38,7 @@ DAY = timedelta(days=1)
 UNSUBSCRIBED = "unsubscribed"
 # The upper bounds by which undecided dead letters are counted: the warning, the page, a day, five business days.
 DEAD_LETTER_AGES = ("5min", "15min", "1d", "7d", "older")
+TASK_OUTCOMES = {"succeeded": TASK_SUCCEEDED, "retried": TASK_RETRIED, "dead_lettered": TASK_DEAD_LETTERED}
 
 
 @dataclass(frozen=True)
@@ -143,7 +152,8 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
     minutes = (now - since) / timedelta(minutes=1)
     counts = read_message_counts(since)
     latencies_since = now - settings.METRICS_LATENCY_WINDOW
-    occurrences = read_occurrences({APPLIED: latencies_since, ERROR: latencies_since, UNKNOWN: since})
+    kinds = dict.fromkeys([APPLIED, ERROR, *TASK_OUTCOMES.values()], latencies_since)
+    occurrences = read_occurrences({**kinds, UNKNOWN: since})
     arrivals, undecided = read_arrival_histories(now - DAY), counting.count_undecided_by_age(now)
     partitions: dict[int, list[PartitionMetrics]] = {}
     for sample in samples:
@@ -161,6 +171,7 @@ def _subscriptions(samples: Sequence[PartitionCount], now: datetime) -> list[Sub
             latencies={int(bucket): count for bucket, count in occurrences.get((APPLIED, s.pk), {}).items()},
             errors=occurrences.get((ERROR, s.pk), {}),
             unknown_types=occurrences.get((UNKNOWN, s.pk), {}),
+            task_attempts={outcome: occurrences.get((kind, s.pk), {}) for outcome, kind in TASK_OUTCOMES.items()},
             arrivals=arrivals.get(s.pk),
             dead_letters=undecided.get(s.name, ()),
             provider=_provider(s.name),

@@ -100,7 +100,7 @@ def settle_failure(
             with _telling_the_route(route, message, error, is_final=False):
                 if not settle.put_back(held, [message], delay=delay, charged=charged, failure=stored):
                     raise LeaseLostError("another worker has the failed delivery by now")
-            worker_counters.count_failed(held.partition, type(error).__name__, dead_lettered=False)
+            worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=False)
             handler_failed.send(None, error=error, event_id=message.event_id)
         case cause:
             dead_letter(held, route, message, cause, error)
@@ -191,7 +191,7 @@ def dead_letter(
     with _telling_the_route(route, message, error, is_final=True):
         if settle.dead_letter(held, consumer, message, details) is None:
             raise LeaseLostError("lease lost before the message could be dead-lettered")
-    worker_counters.count_failed(held.partition, type(error).__name__, dead_lettered=True)
+    worker_counters.count_failed(held.partition, message, type(error).__name__, dead_lettered=True)
     handler_failed.send(None, error=error, event_id=message.event_id)
     log.warning(
         "delivery.dead_lettered",

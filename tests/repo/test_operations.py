@@ -62,6 +62,7 @@ def a_full_reading() -> MetricsSnapshot:
     s = of(held, partition(1))
     s = s.__class__(**{
         **s.__dict__, "paused_at": NOW, "latencies": {3: 1}, "errors": {"E": 1}, "unknown_types": {"t": 1},
+        "task_attempts": {"succeeded": {"t": 1}},
         "arrivals": ArrivalHistory(NOW, MINUTE, 1), "dead_letters": (1,) * len(DEAD_LETTER_AGES),
         "partitions": [p.__class__(p.sample, p.counts.__class__(1, 1, 1), p.minutes, p.now) for p in s.partitions],
     })  # fmt: skip

@@ -148,10 +148,10 @@ def test_latencies_use_the_database_clock_and_a_sample_of_each_batch() -> None:
 def test_unsaved_counts_are_restored_and_added_to_newer_ones() -> None:
     counters = WorkerCounters()
     counters.count_received(Partition(1, 0), 20)
-    counters.count_failed(Partition(1, 0), "KeyError", dead_lettered=False)
+    counters.count_failed(Partition(1, 0), message(NOW), "KeyError", dead_lettered=False)
     taken = counters.take()
     counters.count_received(Partition(1, 0), 5)
-    counters.count_failed(Partition(1, 0), "KeyError", dead_lettered=True)
+    counters.count_failed(Partition(1, 0), message(NOW), "KeyError", dead_lettered=True)
     counters.restore(taken)
     counts = counters.take()
     messages = counts.messages[1, 0]
