@@ -105,7 +105,7 @@ REDRIVE_STARTED_PARTLY = (
 
 # --- The pages of tasks -----------------------------------------------------------------------------------------
 
-TASK_ACTIONS_DONE = {**ACTIONS_DONE, "redrive": "retried"}
+TASK_ACTIONS_DONE = {**ACTIONS_DONE, "redrive": "retried", "cancel": "cancelled"}
 TASK_NOT_FOUND = "There is no task with this ID. It may have been deleted after it finished."
 TASKS_OLDER_THAN_LEDGER = (
     "A task that was enqueued more than {days} days ago may have succeeded since, and would then run a second time."

@@ -20,7 +20,7 @@ from jobs.hooks import Fact, FoundEvent, LoggedEvent, Section, load_event_histor
 from jobs.lib import tracing
 from jobs.lib.database import now as database_now
 from jobs.messages import is_task, task_name
-from jobs.models import AuditEntry, DeadLetter, PastDelivery, Subscription
+from jobs.models import AuditEntry, DeadLetter, PastDelivery, Subscription, TaskRecord
 from jobs.task_list.texts import format_arguments
 
 MAX_SEARCH_LENGTH = 300
@@ -129,6 +129,7 @@ class _Records:
     dead_letters: Mapping[SubscriptionEvent, Sequence[DeadLetter]]
     audit: Mapping[int, Sequence[AuditEntry]]
     applied: Mapping[SubscriptionEvent, datetime]
+    cancelled: Mapping[str, datetime | None]
 
     def has_event(self, event_id: str) -> bool:
         return bool(self._subscriptions_with(event_id))
@@ -164,10 +165,12 @@ class _Records:
             subscription = self.subscriptions.get(name)
             facts = DeliveryFacts(
                 published_at=message.published_at if message else self.now,
+                is_task=bool(message and is_task(message.type)),
                 subscribed_at=subscription.created_at if subscription else None,
                 paused_at=subscription.paused_at if subscription else None,
                 queued=self.queued.get((name, event_id), ()),
                 applied_at=self.applied.get((name, event_id)),
+                cancelled_at=self.cancelled.get(event_id),
                 past=self.past.get((name, event_id), ()),
                 dead_letters=self.dead_letters.get((name, event_id), ()),
                 audit=self.audit,
@@ -193,7 +196,9 @@ def _load_records(messages: Sequence[LoggedEvent], event_id: str) -> _Records:
     )
     consumers = {*subscriptions, *(name for name, _ in dead_letters)}
     applied = store.load_applied_times(sorted(consumers), ids)
-    return _Records(database_now(), subscriptions, queued, past, dead_letters, audit, applied)
+    task_ids = [message.event_id for message in messages if is_task(message.type)]
+    cancelled = dict(TaskRecord.objects.filter(pk__in=task_ids).values_list("pk", "cancelled_at"))
+    return _Records(database_now(), subscriptions, queued, past, dead_letters, audit, applied, cancelled)
 
 
 def _load_audit(dead_letter_ids: set[int]) -> dict[int, list[AuditEntry]]:

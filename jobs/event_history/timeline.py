@@ -28,6 +28,7 @@ class TimelineState(StrEnum):
     REDELIVERED = "redelivered"
     DEAD_LETTERED = "dead-lettered"
     DECIDED = "decided"
+    CANCELLED = "cancelled"
     UNKNOWN = "not known"
 
     @property
@@ -76,6 +77,8 @@ class DeliveryFacts:
     paused_at: datetime | None = None
     queued: Sequence[QueuedDelivery] = ()
     applied_at: datetime | None = None
+    is_task: bool = False
+    cancelled_at: datetime | None = None
     past: Sequence[PastDelivery] = ()
     dead_letters: Sequence[DeadLetter] = ()
     audit: Mapping[int, Sequence[AuditEntry]] = field(default_factory=dict)
@@ -98,6 +101,8 @@ def build_timeline(
     steps = [*_queued_steps(facts.queued), *_past_steps(facts)]
     for dead_letter in facts.dead_letters:
         steps += _dead_letter_steps(dead_letter, facts.audit.get(dead_letter.pk, ()))
+    if facts.cancelled_at:
+        steps.append(TimelineStep(facts.cancelled_at, TimelineState.CANCELLED, "removed from the queue"))
     # A dead letter without a message id was never published, so nobody received it.
     received = [
         *(delivery.first_received_at for delivery in facts.queued),
@@ -112,6 +117,8 @@ def build_timeline(
 
 def _present_state(facts: DeliveryFacts, *, now: datetime, ledger: timedelta) -> tuple[TimelineState, str]:
     is_forgotten = facts.published_at < now - ledger
+    if facts.cancelled_at:
+        return TimelineState.CANCELLED, "The task was cancelled."
     if queued := [delivery for delivery in facts.queued if delivery.delivery_id is not None]:
         state, summary = _queued_state(queued[0])
         return state, summary + (" The subscription is paused." if facts.paused_at else "")
@@ -135,6 +142,8 @@ def _present_state(facts: DeliveryFacts, *, now: datetime, ledger: timedelta) ->
         return TimelineState.UNKNOWN, "This subscription no longer exists."
     if facts.subscribed_at > facts.published_at:
         return TimelineState.UNKNOWN, "The subscription was created after this message and did not receive it."
+    if facts.is_task:  # only its result says that it was cancelled, and results are deleted
+        return TimelineState.UNKNOWN, "The task has succeeded or was cancelled. The details are no longer stored."
     if is_forgotten:
         return TimelineState.ACKED, f"Processed more than {ledger.days} days ago. The exact time is no longer stored."
     return (

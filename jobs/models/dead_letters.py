@@ -234,7 +234,7 @@ class _IdsField(ArrayField):  # type: ignore[type-arg]
 
 
 class AuditEntry(models.Model):
-    """An action on dead letters. Triggers refuse to change or delete a row (see the first migration)."""
+    """An action on dead letters or on a task. Triggers refuse to change or delete a row (see the first migration)."""
 
     id = models.BigAutoField(primary_key=True)
     at = models.DateTimeField()

@@ -10,6 +10,7 @@ from jobs.models.dead_letters import AuditEntry, DeadLetter
 from jobs.task_list.store import ListedStatus, ListedTask, NameAndQueue
 
 MAX_AUDIT_ENTRIES = 100
+UNFINISHED = (ListedStatus.SCHEDULED, ListedStatus.WAITING, ListedStatus.RUNNING)
 
 
 def select_pairs(pairs: Sequence[NameAndQueue], *, name: str, queue: str) -> list[NameAndQueue]:
@@ -32,6 +33,10 @@ def select_retryable(tasks: Sequence[ListedTask]) -> list[ListedTask]:
     dead_letters = find_dead_letters(tasks)
     undecided = {event_id for event_id, letter in dead_letters.items() if letter.waits_from}
     return [task for task in tasks if task.status is ListedStatus.FAILED and task.event_id in undecided]
+
+
+def select_unfinished(tasks: Sequence[ListedTask]) -> list[ListedTask]:
+    return [task for task in tasks if task.status in UNFINISHED]
 
 
 def load_audit(task: ListedTask) -> list[AuditEntry]:

@@ -1,7 +1,7 @@
 """Runs the SQL of the list of tasks.
 
 No index has a task's status, since each attempt would pay for it. Waiting and running tasks are found by their
-deliveries. Results with errors, and those with a time to run, have an index each.
+deliveries. Results with errors, cancelled ones and those with a time to run have an index each.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ STATUS = """
 CASE WHEN r.status = 'READY' AND r.run_after > statement_timestamp() THEN 'scheduled'
      WHEN r.status = 'READY' THEN 'waiting'
      WHEN r.status <> 'FAILED' THEN lower(r.status)
+     WHEN r.cancelled_at IS NOT NULL THEN 'cancelled'
      WHEN r.event_id IN (
          SELECT event_id FROM jobs_deadletter WHERE redrive_id IS NOT NULL AND outcome IN ('queued', 'sent'))
          THEN 'waiting'
@@ -97,7 +98,7 @@ CONDITIONS = {
     ListedStatus.RUNNING: f"r.enqueued_at >= %(since)s AND {HAS_STATUS}",
     ListedStatus.SUCCESSFUL: HAS_STATUS,
     ListedStatus.FAILED: f"r.errors <> '[]' AND {HAS_STATUS}",
-    ListedStatus.CANCELLED: f"r.errors <> '[]' AND {HAS_STATUS}",
+    ListedStatus.CANCELLED: "r.cancelled_at IS NOT NULL",
 }
 
 # The messages among which all tasks with a status are.

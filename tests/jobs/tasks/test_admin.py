@@ -5,7 +5,7 @@ from datetime import timedelta
 from typing import Any
 
 import pytest
-from django.db import connection
+from django.db import DataError, connection
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
@@ -16,6 +16,7 @@ from jobs.lib import database
 from jobs.models import AuditEntry, DeadLetter, Redrive, TaskRecord
 from jobs.models.dead_letters import DeadLetterDecision
 from jobs.task_list import services, store
+from jobs.tasks import cancel
 from jobs.testing import run_job
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible
@@ -62,12 +63,16 @@ def test_each_status_finds_exactly_its_tasks(writer: Any, operator: Client) -> N
     drain()
     scheduled = writer.using(run_after=timezone.now() + timedelta(days=1)).enqueue("scheduled")
     due = writer.using(run_after=timezone.now() - timedelta(days=1)).enqueue("due")
+    cancelled = writer.enqueue("cancelled")
+    cancel(cancelled.id)
     assert listed(operator, status="failed") == [failed.id]
     assert listed(operator, status="successful") == [successful.id, recovered.id]
     assert listed(operator, status="waiting") == [due.id, retrying.id]
     assert listed(operator, status="scheduled") == [scheduled.id]
-    assert listed(operator, status="running") == listed(operator, status="cancelled") == []
-    assert listed(operator) == [due.id, scheduled.id, retrying.id, successful.id, recovered.id, failed.id]
+    assert listed(operator, status="cancelled") == [cancelled.id]
+    assert listed(operator, status="running") == []
+    newest_first = [cancelled, due, scheduled, retrying, successful, recovered, failed]
+    assert listed(operator) == [result.id for result in newest_first]
 
 
 @pytest.mark.usefixtures("_any_backlog")
@@ -217,6 +222,39 @@ def test_the_retry_of_a_task_that_is_older_than_the_ledger_asks_who_agreed(opera
     assert Redrive.objects.get().told == "Bob"
 
 
+@both_kinds
+def test_cancelling_keeps_unfinished_tasks_from_running_and_is_audited(writer: Any, operator: Client) -> None:
+    failed, retried = fail(writer, "failed", "retried")
+    act(operator, "retry", retried)
+    waiting, _ = writer.enqueue("waiting"), writer.enqueue("other")
+    scheduled = writer.using(run_after=timezone.now() + timedelta(days=1)).enqueue("scheduled")
+    assert "3 tasks cancelled." in text_of(act(operator, "cancel", failed, retried, waiting, scheduled, note="Wrong"))
+    make_visible()
+    drain()
+    assert effects() == ["other"]
+    assert listed(operator, status="cancelled") == [scheduled.id, waiting.id, retried.id]
+    assert re.search(r"Cancelled by staff\d+@winecellar.example: Wrong", page_of(operator, waiting))
+    assert "Cancelled by" not in page_of(operator, failed)
+    assert "Nothing was cancelled" in text_of(act(operator, "cancel", waiting))
+    assert "Nothing was retried" in text_of(act(operator, "retry", retried))
+
+
+def test_a_task_that_finishes_before_its_cancellation_gets_no_audit_entry() -> None:
+    seen_as_waiting = store.load_tasks([write.enqueue("a").id])
+    drain()
+    entries = AuditEntry.objects.count()
+    assert services.cancel(tasks=seen_as_waiting, by="bob", note="too late") == 0
+    assert AuditEntry.objects.count() == entries
+
+
+def test_a_task_is_not_cancelled_without_its_audit_entry() -> None:
+    tasks = store.load_tasks([write.enqueue("a").id])
+    with pytest.raises(DataError):
+        services.cancel(tasks=tasks, by="bob", note="Postgres cannot store \x00")
+    drain()
+    assert effects() == ["a"]
+
+
 def test_viewing_and_each_action_need_their_permission(staff: Staff) -> None:
     [failed] = fail(write, "a")
     blind = staff("view_deadletter", "redrive_deadletter")
@@ -226,3 +264,8 @@ def test_viewing_and_each_action_need_their_permission(staff: Staff) -> None:
     assert "Retry" not in page_of(reader, failed)
     assert act(reader, "retry", failed).status_code == 403
     assert "Retry task" in page_of(staff("view_taskrecord", "redrive_deadletter"), failed)
+    waiting = write.enqueue("b")
+    retrier = staff("view_taskrecord", "redrive_deadletter")
+    assert "Cancel task" not in page_of(retrier, waiting)
+    assert act(retrier, "cancel", waiting).status_code == 403
+    assert "Cancel task" in page_of(staff("view_taskrecord", "discard_deadletter"), waiting)

@@ -5,12 +5,18 @@ from io import StringIO
 from typing import Any
 
 from django.core.management import call_command
+from prometheus_client.parser import text_string_to_metric_families
 from structlog.testing import capture_logs
 
 from jobs.dead_letters.filters import fingerprint
 from jobs.dead_letters.store import counting
 from jobs.lib import database
-from jobs.models import DeadLetter
+from jobs.metrics.counters import worker_counters
+from jobs.metrics.prometheus import render_metrics
+from jobs.metrics.reporter import report_counts
+from jobs.metrics.snapshot import read_metrics
+from jobs.models import DeadLetter, TaskRecord
+from jobs.tasks import cancel
 from tests.jobs.dead_letters.conftest import make_dead_letter
 from tests.jobs.tasks.examples import echo, write, write_without_transaction
 from tests.jobs.tasks.pages import Staff, both_kinds, fail, text_of
@@ -62,6 +68,33 @@ def test_the_event_history_names_the_task_and_shows_its_arguments_to_those_who_m
     text = text_of(staff("view_journey", "view_taskrecord").get(page, follow=True))
     assert f'Task {echo.module_path} Arguments 1.5, to="alice"' in text
     assert f"Task {echo.module_path} Published" in text_of(staff("view_journey").get(page, follow=True))
+
+
+def test_the_event_history_says_that_a_task_was_cancelled_while_it_has_its_result() -> None:
+    result = echo.enqueue()
+    cancel(result.id)
+    assert "The task was cancelled." in output_of("journey", result.id)
+    TaskRecord.objects.all().delete()
+    assert "The task has succeeded or was cancelled." in output_of("journey", result.id)
+
+
+@both_kinds
+def test_the_metrics_count_attempts_by_task_and_outcome(writer: Any, send: Any) -> None:
+    worker_counters.take()
+    for name in "abc":
+        writer.enqueue(name)
+    echo.enqueue()
+    send("an event")
+    fail(writer, "d")
+    report_counts()
+    families = text_string_to_metric_families(render_metrics(read_metrics(database.now())).decode())
+    [attempts] = [family for family in families if family.name == "jobs_task_attempts"]
+    assert {(sample.labels["task"], sample.labels["outcome"]): sample.value for sample in attempts.samples} == {
+        (echo.module_path, "succeeded"): 1,
+        (writer.module_path, "succeeded"): 3,
+        (writer.module_path, "retried"): 1,
+        (writer.module_path, "dead_lettered"): 1,
+    }
 
 
 @both_kinds
