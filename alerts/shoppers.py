@@ -45,4 +45,6 @@ def vintage_ids(vintages: Mapping[str, Iterable[Wine]]) -> Vintages:
 def vintages_of_alerts(alerts: Iterable[Alert]) -> dict[str, list[Wine]]:
     """Returns the other vintages for those alerts that are for any vintage, by wine: 2 queries, or none."""
     wine_ids = {alert.wine_id for alert in alerts if alert.any_vintage}
+    if not wine_ids:
+        return {}
     return find_other_vintages(list(Wine.objects.filter(pk__in=wine_ids)))

@@ -24,16 +24,25 @@ MIN_PERCENT = 5  # among all wines
 NOTABLE_PERCENT = 1  # among a person's own
 WINES_AT_ONCE = 2_000
 # A best price can have fallen only where an offer is cheaper than it was or than it began, or is new to an older wine.
-CANDIDATES = f"""
-SELECT DISTINCT offer.wine_id FROM pricing_anyoffer offer JOIN pricing_wine wine ON wine.id = offer.wine_id
+CHEAPER_OFFERS = f"""
+SELECT offer.wine_id FROM pricing_anyoffer offer
 LEFT JOIN {EARLIER_PRICE} ON true LEFT JOIN {FIRST_PRICE} ON true
-WHERE offer.occurred_at > %(earlier)s AND offer.withdrawn_at IS NULL AND wine.retired_at IS NULL {{condition}}
+WHERE offer.occurred_at > %(earlier)s AND offer.withdrawn_at IS NULL
   AND CASE WHEN earlier.native_currency = offer.native_currency
       THEN coalesce(offer.native_price, offer.price_usd)
            <= coalesce(earlier.native_price, earlier.price_usd) * %(share)s
       ELSE first.native_currency <> offer.native_currency
            OR coalesce(offer.native_price, offer.price_usd) <= coalesce(first.native_price, first.price_usd) * %(share)s
            OR EXISTS (SELECT FROM pricing_pricehistory WHERE wine_id = offer.wine_id AND observed_at <= %(earlier)s) END
+"""  # noqa: S608  (constants)
+CANDIDATES_OF_ALL = f"""
+SELECT id FROM pricing_wine WHERE retired_at IS NULL AND visibility = 'public' AND id IN ({CHEAPER_OFFERS})
+"""  # noqa: S608  (constants)
+# OFFSET 0 and ARRAY() make Postgres look up each wine by its index, and only those that it finds in pricing_wine.
+CANDIDATES_AMONG = f"""
+SELECT id FROM pricing_wine WHERE retired_at IS NULL AND id = ANY(ARRAY(
+    SELECT given FROM unnest(%(wines)s::text[]) given WHERE EXISTS ({CHEAPER_OFFERS} AND offer.wine_id = given OFFSET 0)
+))
 """  # noqa: S608  (constants)
 
 
@@ -69,10 +78,7 @@ def find_biggest_drops(*, now: datetime) -> int:
     """Replaces the list of the biggest drops, inside the caller's transaction. Returns their number."""
     earlier = now - WEEK
     values = {"earlier": earlier, "share": 1 - Decimal(MIN_PERCENT) / 100}
-    wine_ids = [
-        wine_id
-        for (wine_id,) in database.fetch_tuples(CANDIDATES.format(condition="AND wine.visibility = 'public'"), values)
-    ]
+    wine_ids = [wine_id for (wine_id,) in database.fetch_tuples(CANDIDATES_OF_ALL, values)]
     drops = _find_drops(wine_ids, Shopper(), earlier=earlier, limit=MAX_DROPS)
     BiggestDrop.objects.all().delete()
     rows = [
@@ -95,8 +101,8 @@ def biggest_drops_of_all(limit: int) -> list[str]:
 
 def biggest_drops(wine_ids: Iterable[str], *, earlier: datetime, limit: int) -> list[WinePriceDrop]:
     """Returns the wines whose best price for the reader fell most since `earlier`, in percent: 1 or 2 queries."""
-    query = CANDIDATES.format(condition="AND offer.wine_id = ANY(%(wines)s)")
-    rows = database.fetch_tuples(query, {"earlier": earlier, "share": 1, "wines": list(wine_ids)})
+    values = {"earlier": earlier, "share": 1 - Decimal(NOTABLE_PERCENT) / 100, "wines": list(wine_ids)}
+    rows = database.fetch_tuples(CANDIDATES_AMONG, values)
     return _find_drops([wine_id for (wine_id,) in rows], current_reader(), earlier=earlier, limit=limit)
 
 

@@ -14,6 +14,7 @@ from tests.cast import NOW, alert, merchant, person, wine
 from tests.cellars.cast import bottle
 from tests.flows.test_plans import nodes
 from tests.pages.cellar import fill_cellar, left, project
+from winecellar.cellars.facts import describe_bottles
 from winecellar.cellars.models import Cellar, Consumption, Valuation, ValuationLines
 from winecellar.purchases.models import Entry, Purchase, StockItem
 
@@ -38,6 +39,7 @@ COPIES = {
     "alerts_digest": {"user_id": "1000000 + n"},
     "cellars_cellar": {"id": "1000000 + n", "owner_id": "1000000 + n"},
     "cellars_bottle": {"cellar_id": "1000000 + n % 100", "wine_id": "'wn_o' || n % 100"},
+    "cellars_bottlefacts": {"bottle_id": "1000000 + n"},
     "cellars_consumption": {"bottle_id": "1000000 + n"},
     "cellars_valuation": {"cellar_id": "1000000 + n"},
     "cellars_valuationlines": {"cellar_id": "1000000 + n"},
@@ -81,6 +83,7 @@ def fill() -> dict[str, Any]:
     )
     digest = Digest.objects.create(user=alice, monday=NOW.date(), facts={}, created_at=NOW)
     Consumption.objects.create(bottle=mine, quantity=1, on=NOW.date(), note="Superb")
+    describe_bottles([mine.pk])
     night = {"cellar": Cellar.objects.get(), "day": timezone.now().date()}
     Valuation.objects.create(**night, currency="USD", usd_rate=1, value=160, bottles=1, without_value=0)
     ValuationLines.objects.create(
@@ -120,6 +123,7 @@ def test_pages_read_growing_tables_by_index() -> None:
     scanned, used = set(), set()
     for address in (
         "/",
+        "/wines",
         "/wines?q=montrose",
         "/wines/suggestions?q=montr",
         "/wines?shop=merchant",

@@ -254,6 +254,14 @@ def test_the_cellar_shows_its_value_what_it_rests_on_and_the_weeks_price_changes
 
 
 @pytest.mark.usefixtures("cellar")
+def test_the_catalogue_fills_the_page_until_there_are_bottles(as_alice: Client) -> None:
+    project()
+    assert "Montrose" in words(as_alice)
+    bottle(None, inside=cellar_of("alice"))
+    assert "Montrose" not in words(as_alice)
+
+
+@pytest.mark.usefixtures("cellar")
 def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_assert_num_queries: CountQueries) -> None:
     for number in range(30):
         alert(str(100 + number), state="fired" if number % 2 else "armed")

@@ -45,7 +45,7 @@ from winecellar.cellars.worth import Worth
 
 LIST_LENGTH = 5  # of each list; the others are on pages of their own
 DROPS_SHOWN = 8
-WINES_SHOWN = 8  # while there are fewer than DROPS_SHOWN drops
+WINES_SHOWN = 8  # to fill a page without bottles that has fewer than DROPS_SHOWN drops
 MAX_WINES = 2_000  # of one user, checked for price drops
 WEEK, LONGEST_ABSENCE = timedelta(days=7), timedelta(days=30)
 VISIT = timedelta(hours=1)  # pages opened within this time belong to one visit
@@ -88,7 +88,9 @@ def home(request: HttpRequest) -> HttpResponse:
         my_wine_ids = _list_my_wine_ids(request.user.pk)
     drops = list_drops(my_wine_ids, since=since or now - WEEK, now=now)
     dropped = [row.wine for row in drops]
-    wines = _list_first_wines(besides=dropped, now=now) if len(drops) < DROPS_SHOWN else []
+    has_bottles = bool(own and own.worth and own.worth.bottles)
+    is_full = has_bottles or len(drops) == DROPS_SHOWN
+    wines = [] if is_full else _list_first_wines(besides=dropped, now=now)
     met_ids = [view.alert.wine_id for view in own.met_alerts] if own else []
     context = {
         "home": own,

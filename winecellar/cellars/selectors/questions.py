@@ -20,7 +20,8 @@ class GuessQuestion(NamedTuple):
 
 def select_asked(cellar: Cellar) -> QuerySet[Bottle]:
     """Returns the rows with a guess that is still in the catalogue, also those without bottles left."""
-    return cellar.bottles.filter(guess__retired_at=None, guess__visibility=Wine.Visibility.PUBLIC)
+    with_guess = cellar.bottles.filter(guess__isnull=False)  # lets the planner expect few
+    return with_guess.filter(guess__retired_at=None, guess__visibility=Wine.Visibility.PUBLIC)
 
 
 def is_asked(cellar: Cellar, bottle: Bottle) -> bool:
