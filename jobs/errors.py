@@ -51,6 +51,10 @@ class ThrottledError(TransientError):
     """The other service asks for a short pause. No receive is charged, and no circuit breaker counts it."""
 
 
+class PostponedError(TransientError):
+    """A task may not begin yet. It waits a moment, and neither a receive nor a failure is counted."""
+
+
 class UnknownOutcomeError(TransientError):
     """The other service had the whole request, but its answer was lost, so the effect may have happened.
 

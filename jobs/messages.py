@@ -29,6 +29,11 @@ _PAIRS = [first + second for first in _ALPHABET for second in _ALPHABET]
 _SHIFTS = range(_TIME_BITS + _RANDOM_BITS - 10, -1, -10)
 
 TRACEPARENT = "traceparent"  # the attribute with the trace context
+# The attributes of a task. Each has a priority, and some have limits that replace those of their route.
+PRIORITY = "jobs.priority"
+OWN_MAX_ATTEMPTS = "jobs.max_attempts"
+OWN_RETRY_BACKOFF = "jobs.retry_backoff"  # in seconds
+OWN_TIME_LIMIT = "jobs.time_limit"  # in seconds
 NO_TRACE: Mapping[str, str] = MappingProxyType({})
 # Attributes that messages which follow from this one do not inherit.
 NOT_INHERITED = frozenset({"only_for", "readapted_from", "caused_by"})
@@ -123,6 +128,11 @@ class Message(_Fields):
     def attributes(self) -> dict[str, str]:
         parsed: dict[str, str] = json.loads(self.attributes_text) if self.attributes_text else {}
         return parsed
+
+    @property
+    def own_time_limit(self) -> timedelta | None:
+        seconds = self.attributes.get(OWN_TIME_LIMIT)
+        return None if seconds is None else timedelta(seconds=float(seconds))
 
 
 def _as_json(value: Any) -> Any:

@@ -43,9 +43,10 @@ routed AS (
     FROM message JOIN jobs_subscription s ON s.message_types ? message.type
 ),
 delivery AS (
-    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed)
+    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
+                               priority)
     SELECT subscription_id, abs(hashtextextended(key, 0) %% partitions), id, published_at, event_id, key,
-           clock_timestamp() + %(delay)s * interval '1 second', %(delay)s > 0
+           clock_timestamp() + %(delay)s * interval '1 second', %(delay)s > 0, %(priority)s::smallint
     FROM routed ORDER BY id
     RETURNING subscription_id, part
 )
@@ -68,7 +69,12 @@ def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) 
 
 
 def write_messages(
-    sql: str, parameters: Mapping[str, Any], messages: Sequence[NewMessage], delay: timedelta = timedelta(0)
+    sql: str,
+    parameters: Mapping[str, Any],
+    messages: Sequence[NewMessage],
+    delay: timedelta = timedelta(0),
+    *,
+    priority: int | None = None,
 ) -> int:
     """Runs a statement that contains PUBLISHING and ends with REACHED, and wakes idle workers after the commit.
 
@@ -77,7 +83,7 @@ def write_messages(
     """
     with tracing.send(messages) as trace:
         rows = dumps([message.as_row(trace) for message in messages])
-        cursor = run(sql, {**parameters, "messages": rows, "delay": delay.total_seconds()})
+        cursor = run(sql, {**parameters, "messages": rows, "delay": delay.total_seconds(), "priority": priority})
     types = sorted({message.type for message in messages})  # keep no reference to the messages, which may be many
     transaction.on_commit(lambda: _notify(cursor, types))
     return int(cursor.rowcount)

@@ -22,6 +22,7 @@ from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import CatchUp, Job, Run
 from jobs.task_list.store import fill_in_names
 from jobs.tasks import store as tasks_store
+from jobs.tasks.uniqueness import purge_keys
 
 Result = TypeVar("Result")
 LOCK_ATTEMPTS, LOCK_RETRY_SECONDS = 30, 10.0
@@ -39,10 +40,11 @@ def purge_ledger(run: Run) -> None:
 
 
 def purge_task_results(run: Run) -> None:
-    """Deletes old results, and completes those that were stored without their task's name."""
+    """Deletes old results and keys, and completes the results that were stored without their task's name."""
     before = database.now() - settings.TASK_RESULT_RETENTION
     chunks = Chunks(run)
     chunks.repeat(lambda: tasks_store.purge(before, batch=BATCH), of="results removed")
+    chunks.repeat(lambda: purge_keys(batch=BATCH), of="unique keys removed")
     chunks.repeat(lambda: fill_in_names(batch=BATCH), of="names filled in")
 
 

@@ -12,7 +12,9 @@ from django.utils.module_loading import import_string
 
 from jobs.conf import settings
 from jobs.hooks import load_declaration
-from jobs.messages import Message, is_command
+from jobs.messages import OWN_MAX_ATTEMPTS, OWN_RETRY_BACKOFF, Message, is_command
+
+MOST_RECEIVES = 1_000
 
 # Applies the effects of a batch, in the transaction that also acknowledges its messages.
 Apply = Callable[[Sequence[Message]], None]
@@ -84,6 +86,7 @@ class Route:
     `max_receives`, `retry_backoff`: replace settings.MAX_RECEIVES and settings.RETRY_BACKOFF_BASE for this route.
     `after_failure`: is called with the message, the error and whether it is now a dead letter, in the transaction that
     puts it back or dead-letters it.
+    `has_priorities`: is for the routes of tasks, the only messages that have one.
     """
 
     name: str
@@ -99,6 +102,7 @@ class Route:
     retry_backoff: timedelta | None = None
     long_running: bool = False
     after_failure: Callable[[Message, BaseException, bool], None] | None = None
+    has_priorities: bool = False
 
     def __post_init__(self) -> None:
         types = self.message_types
@@ -113,6 +117,16 @@ class Route:
         return float(
             (settings.RETRY_BACKOFF_BASE if self.retry_backoff is None else self.retry_backoff).total_seconds()
         )
+
+    def receive_limit_of(self, message: Message) -> int:
+        return int(message.attributes.get(OWN_MAX_ATTEMPTS, self.receive_limit))
+
+    def backoff_seconds_of(self, message: Message) -> float:
+        return float(message.attributes.get(OWN_RETRY_BACKOFF, self.backoff_seconds))
+
+    def is_beyond_limit(self, message: Message) -> bool:
+        """Returns whether crashes have used up a message's receives. A failure would have dead-lettered it."""
+        return message.receive_count > 1 and message.receive_count > self.receive_limit_of(message)
 
 
 def declared_routes() -> list[Route]:

@@ -10,11 +10,9 @@ from django.db import DEFAULT_DB_ALIAS, connection
 from jobs.conf import settings
 from jobs.messages import is_command
 from jobs.models import Subscription
-from jobs.subscriptions import External, declared_routes
+from jobs.subscriptions import MOST_RECEIVES, External, declared_routes
 from jobs.worker.handler_calls import only_returns_its_work
 from jobs.worker.retries import longest_backoff
-
-MOST_RECEIVES = 1_000
 
 
 @register()

@@ -5,6 +5,7 @@ leases          claims messages whose effects happen outside it, and acknowledge
 settle          puts failed deliveries back, dead-letters them, and queues dead letters again
 withdrawal      takes a task that is cancelled out of the queue
 delays          keeps deliveries that wait for their time out of the way
+priorities      finds the tasks that go first
 ready           finds the partitions that have work; notifications tells workers of them at once
 starting_marks  finds where a new worker starts to scan them
 rates           keeps the rates at which workers may handle them

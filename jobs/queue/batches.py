@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from typing import Any, NamedTuple
 
 from django.db import IntegrityError
@@ -17,7 +17,7 @@ from django.db import IntegrityError
 from jobs.conf import settings
 from jobs.lib.database import DEFAULT_SETTINGS, INDEX_SETTINGS, execute, run_prepared, sqlstate
 from jobs.messages import Message
-from jobs.queue import SERVER, Partition, delays
+from jobs.queue import SERVER, Partition, delays, priorities
 from jobs.queue.settle import HeldDeliveries
 
 # Names the sequence that remembers a partition's last attempt. The partitions of all subscriptions are numbered
@@ -59,7 +59,8 @@ LOCK_TO_TAKE = _LOCK.format(planner=f", {INDEX_SETTINGS}")  # for the plan of TA
 #
 # Finds the oldest deliveries of the partition (`head`) that are due. With an order, it leaves out those behind a
 # delivery of their key that is delayed (`behind`), or is not due for another reason (`waiting`). `skip_keys` filled the
-# whole head in that way.
+# whole head in that way. For tasks with priorities, the condition of a selection replaces _SELECTION.
+_SELECTION = "/* selection */"
 _HAS_DELAYED = f"({delays.FIRST_DUE.format(number='%(number)s')} IS NOT NULL)"
 _BEHIND = f"CASE WHEN %(ordered)s AND {_HAS_DELAYED} THEN {delays.BEHIND} END"
 READY = f"""
@@ -69,7 +70,7 @@ WITH head AS MATERIALIZED (
     FROM jobs_delivery d
     WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s AND key <> ALL (%(skip_keys)s)
       AND (%(ordered)s OR visible_at <= clock_timestamp())
-      AND (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = %(subscription)s)
+      AND (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = %(subscription)s) {_SELECTION}
     ORDER BY id LIMIT %(window)s
 ),
 waiting AS MATERIALIZED (SELECT key, min(id) AS since FROM head WHERE NOT due GROUP BY key),
@@ -236,7 +237,8 @@ class Batch(HeldDeliveries):
 class Scan:
     """The parameters of a scan. A suspect is taken only if it has at most `suspect_crashes` crashes.
 
-    `server`: where `from_id` was found. On another one, the scan starts at the beginning.
+    `server`: where `from_id` was found. On another one, the scan starts at the beginning. `selection`: if there
+    is one, the scan sees no other deliveries.
     """
 
     partition: Partition
@@ -249,9 +251,14 @@ class Scan:
     only_suspects: bool = False
     worker_number: int = 0
     server: str | None = None
+    selection: priorities.Selection | None = None
 
     def parameters(self, batch: int) -> dict[str, Any]:
-        return {**vars(self), **self.partition._asdict(), "number": self.partition.number, "batch": batch}
+        selection = self.selection._asdict() if self.selection else {}
+        return {**vars(self), **self.partition._asdict(), **selection, "number": self.partition.number, "batch": batch}
+
+    def narrow(self, sql: str) -> str:
+        return sql.replace(_SELECTION, f"AND {priorities.IS_SELECTED}") if self.selection else sql
 
 
 def _lock_parameters(partition: Partition) -> dict[str, Any]:
@@ -291,7 +298,7 @@ def take(scan: Scan, batch: int, *, check_ledger: bool = False) -> Batch:
     if scan.server not in (None, server):
         parameters["from_id"] = 0
     try:
-        (*_, scanned), *rows = run_prepared(TAKE_CHECKED if check_ledger else TAKE, parameters).fetchall()
+        (*_, scanned), *rows = run_prepared(scan.narrow(TAKE_CHECKED if check_ledger else TAKE), parameters).fetchall()
     except IntegrityError as error:
         if not check_ledger and sqlstate(error) == UNIQUE_VIOLATION:
             raise AlreadyAppliedError from error
@@ -311,7 +318,9 @@ def take(scan: Scan, batch: int, *, check_ledger: bool = False) -> Batch:
 
 def charge_crash(scan: Scan, crashed: BatchAttempt) -> int:
     """Counts a receive for each delivery that a dead worker had taken. Call it while the partition is locked."""
-    count = execute(CHARGE, {**scan.parameters(scan.window), "from_id": 0, **crashed._asdict()})
+    if scan.selection:
+        scan = replace(scan, selection=priorities.select_again(scan.partition, crashed.last, scan.window))
+    count = execute(scan.narrow(CHARGE), {**scan.parameters(scan.window), "from_id": 0, **crashed._asdict()})
     clear_attempt(scan.partition)
     return count
 

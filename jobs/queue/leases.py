@@ -11,30 +11,78 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from jobs.conf import settings
-from jobs.lib.database import DEFAULT_SETTINGS, INDEX_SETTINGS, execute, fetch_by_index, fetch_tuples, run_prepared
-from jobs.messages import Message, dumps
-from jobs.queue import Partition, delays
+from jobs.lib.database import (
+    DEFAULT_SETTINGS,
+    INDEX_SETTINGS,
+    execute,
+    fetch_by_index,
+    fetch_in_index_order,
+    fetch_tuples,
+    run_prepared,
+)
+from jobs.messages import OWN_MAX_ATTEMPTS, PRIORITY, Message, dumps
+from jobs.queue import Partition, delays, priorities
 from jobs.queue.batches import ScanResult, read_messages
 from jobs.queue.settle import HeldDeliveries
 
 WORKER_SHIFT = 40  # a token is its worker's number, followed by so many bits of a sequence
-SUSPECT_WINDOW = 500  # how many of the oldest deliveries a claim searches for suspects
+SUSPECT_WINDOW = 500  # how many of the first deliveries a claim searches for suspects
+_DIFFER = "(SELECT differ FROM priorities)"  # see CLAIM_BY_PRIORITY
 
-# Leases the oldest deliveries that are due. These subscriptions have no order, so keys do not matter. A delivery whose
-# worker crashed still has a token and is a suspect. Suspects are claimed separately: those with at most
-# `suspect_crashes` crashes. Beyond `batch`, only first receives are taken. The first row describes the claim as JSON.
-# The others are the messages, with columns in the order of Message's fields.
-CLAIM = f"""
-WITH token AS MATERIALIZED (SELECT %(worker)s + (nextval('jobs_lease_token') & {2**WORKER_SHIFT - 1}) AS value),
-due AS (
-    SELECT ctid, id, receive_count FROM jobs_delivery
-    WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s
-      AND visible_at <= clock_timestamp()
+
+def _first_by_id(columns: str, condition: str, limit: str) -> str:
+    return f"""
+    SELECT {columns} FROM jobs_delivery
+    WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s AND {condition}
+    ORDER BY id {limit}"""  # noqa: S608
+
+
+def _first_by_priority(columns: str, condition: str, limit: str) -> str:
+    """Only one of the two halves of this query runs."""
+    by_id = _first_by_id(columns, f"NOT {_DIFFER} AND {condition}", limit)
+    return f"""
+    SELECT *, 0 AS priority FROM ({by_id}) by_id
+    UNION ALL
+    SELECT * FROM (
+        SELECT {columns}, priority FROM jobs_delivery
+        WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND priority IS NOT NULL
+          AND {_DIFFER} AND {condition}
+        ORDER BY priority DESC, id {limit}
+    ) by_priority"""  # noqa: S608
+
+
+# What a claim can take, and where it looks for suspects.
+_DUE = {
+    "columns": "ctid, id, message_id, published_at, receive_count",
+    "condition": """visible_at <= clock_timestamp()
       AND CASE %(suspect_crashes)s WHEN 0 THEN lease_token IS NULL
                             ELSE lease_token IS NOT NULL AND receive_count <= %(suspect_crashes)s END
-      AND (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = %(subscription)s)
-    ORDER BY id LIMIT %(batch)s::int + %(ahead)s::int FOR UPDATE SKIP LOCKED
-),
+      AND (SELECT paused_at IS NULL FROM jobs_subscription WHERE id = %(subscription)s)""",
+    "limit": "LIMIT %(batch)s::int + %(ahead)s::int FOR UPDATE SKIP LOCKED",
+}
+_HEAD = {
+    "columns": "receive_count, lease_token, visible_at <= clock_timestamp() AS due",
+    "condition": "true",
+    "limit": "LIMIT %(window)s",
+}
+# Beyond `batch`, a claim ends before the first task that has had a receive or would have no other.
+_WITH_SPARE_ATTEMPTS = f"""
+        SELECT ctid FROM (
+            SELECT ctid, bool_and(place <= %(batch)s::int OR receive_count = 0 AND NOT coalesce((
+                SELECT attributes ->> '{OWN_MAX_ATTEMPTS}' = '1' FROM jobs_message m
+                WHERE m.published_at = numbered.published_at AND m.id = numbered.message_id), false)
+            ) OVER (ORDER BY place) AS is_taken
+            FROM (SELECT *, row_number() OVER (ORDER BY priority DESC, id) AS place FROM due) numbered
+        ) judged WHERE is_taken"""  # noqa: S608
+
+# Leases the first deliveries that are due. These subscriptions have no order, so keys do not matter. A delivery whose
+# worker crashed still has a token and is a suspect. Suspects are claimed separately: those with at most
+# `suspect_crashes` crashes. The first row describes the claim as JSON. The others are the messages, with columns in the
+# order of Message's fields.
+_CLAIM = f"""
+WITH token AS MATERIALIZED (SELECT %(worker)s + (nextval('jobs_lease_token') & {2**WORKER_SHIFT - 1}) AS value),
+{{priorities}}
+due AS ({{due}}),
 claimed AS (
     UPDATE jobs_delivery d
     SET visible_at = clock_timestamp() + %(lease)s * interval '1 second', lease_token = token.value,
@@ -45,9 +93,7 @@ claimed AS (
                 'reason', 'its worker stopped responding',
                 'worker', (SELECT max(owner) FROM jobs_process WHERE number = d.lease_token >> {WORKER_SHIFT})))) END
     FROM token
-    WHERE d.ctid = ANY (ARRAY(
-        SELECT ctid FROM (SELECT ctid, receive_count, row_number() OVER (ORDER BY id) AS place FROM due) numbered
-        WHERE place <= %(batch)s::int OR receive_count = 0))
+    WHERE d.ctid = ANY (ARRAY({{taken}}))
     RETURNING d.id, d.message_id, d.published_at, d.receive_count
 )
 SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NULL::int,
@@ -63,24 +109,28 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
        )::text AS claim
 FROM token, (
     SELECT min(receive_count) FILTER (WHERE lease_token IS NOT NULL AND due) AS suspect_crashes
-    FROM (
-        SELECT id, receive_count, lease_token, visible_at <= clock_timestamp() AS due FROM jobs_delivery
-        WHERE {delays.NUMBER} = %(number)s AND NOT delayed AND id >= %(from_id)s ORDER BY id LIMIT %(window)s
-    ) oldest
+    FROM ({{head}}) first
 ) head
 UNION ALL
-SELECT claimed.id, m.id, m.event_id, m.type, m.key, m.body::text, nullif(m.attributes::text, '{{}}'),
+SELECT claimed.id, m.id, m.event_id, m.type, m.key, m.body::text, nullif(m.attributes::text, '{{{{}}}}'),
        m.published_at::text, claimed.receive_count, NULL
 FROM claimed CROSS JOIN LATERAL (
     SELECT * FROM jobs_message WHERE published_at = claimed.published_at AND id = claimed.message_id OFFSET 0
 ) m
 ORDER BY id NULLS FIRST
 """  # noqa: S608
+CLAIM = _CLAIM.format(priorities="", due=_first_by_id(**_DUE), taken="SELECT ctid FROM due", head=_first_by_id(**_HEAD))
+CLAIM_BY_PRIORITY = _CLAIM.format(
+    priorities=f"priorities AS MATERIALIZED (SELECT {priorities.DIFFER} AS differ),",
+    due=_first_by_priority(**_DUE),
+    taken=_WITH_SPARE_ATTEMPTS,
+    head=_first_by_priority(**_HEAD),
+)
 
 
 @dataclass(frozen=True)
 class Claim(HeldDeliveries):
-    """Messages leased to us under one token, by ascending delivery id.
+    """Messages leased to us under one token, in the order in which they should begin.
 
     `suspect_crashes`: the lowest number of crashes among the suspects that wait; None if there are none.
     """
@@ -98,12 +148,13 @@ def claim(
     from_id: int = 0,
     suspect_crashes: int = 0,
     worker_number: int = 0,
+    by_priority: bool = False,
 ) -> Claim:
     """Leases up to `batch` of the partition's oldest deliveries, or only suspects with at most so many crashes.
 
     It counts a receive and hides the deliveries for the visibility timeout, in a transaction of its own, so a later
-    crash is charged. Of the next `ahead` deliveries, it also takes those without a receive. `worker_number` is that of
-    jobs_process, or 0.
+    crash is charged. `worker_number` is that of jobs_process, or 0. `by_priority` is for tasks: higher ones come
+    first, and it also takes up to `ahead` further ones that have an attempt to spare.
     """
     parameters = {
         **partition._asdict(),
@@ -111,15 +162,20 @@ def claim(
         "from_id": from_id,
         "window": SUSPECT_WINDOW,
         "batch": batch,
-        "ahead": ahead,
+        "ahead": ahead if by_priority else 0,
         "suspect_crashes": suspect_crashes,
         "lease": settings.VISIBILITY_TIMEOUT.total_seconds(),
         "worker": worker_number << WORKER_SHIFT,
     }
-    (*_, claimed), *rows = fetch_by_index(CLAIM, parameters)
+    if by_priority:
+        (*_, claimed), *rows = fetch_in_index_order(CLAIM_BY_PRIORITY, parameters)
+        messages = sorted(read_messages(rows), key=lambda message: -int(message.attributes.get(PRIORITY, 0)))
+    else:
+        (*_, claimed), *rows = fetch_by_index(CLAIM, parameters)
+        messages = read_messages(rows)
     found = json.loads(claimed)
     scan = ScanResult(found["count"], found["first_id"], None, found["xmin"], found["xid"])
-    return Claim(partition, found["token"], read_messages(rows), scan, found["suspect_crashes"])
+    return Claim(partition, found["token"], messages, scan, found["suspect_crashes"])
 
 
 # Limits the waits of a handler's code in the open transaction. The leases of other effects are not renewed meanwhile.

@@ -21,6 +21,7 @@ from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.lib.plurals import count_of
 from jobs.models import DeadLetter, Subscription
 from jobs.models.dead_letters import RedriveOutcome
+from jobs.queue import priorities
 from jobs.queue.declared import create_partition_rows
 from jobs.subscriptions import load_routes
 
@@ -59,9 +60,9 @@ LOCK_DELIVERIES = "LOCK TABLE jobs_delivery IN SHARE ROW EXCLUSIVE MODE"
 MOVE_DELIVERIES = """
 WITH moved AS (DELETE FROM jobs_delivery WHERE subscription_id = %(subscription)s RETURNING *)
 INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, visible_at, delayed,
-                           receive_count, lease_token, first_received_at, failures)
+                           receive_count, lease_token, first_received_at, failures, priority)
 SELECT subscription_id, abs(hashtextextended(key, 0) %% %(partitions)s), message_id, published_at, event_id, key,
-       visible_at, delayed, receive_count, lease_token, first_received_at, failures
+       visible_at, delayed, receive_count, lease_token, first_received_at, failures, priority
 FROM moved ORDER BY moved.id
 """
 LEASED = """
@@ -146,8 +147,9 @@ WHERE s.id = %(subscription)s AND m.published_at >= %(since)s AND coalesce(m.att
 """
 OLDER_THAN_LEDGER = f"SELECT count(*) {UNAPPLIED} AND m.published_at < clock_timestamp() - %(retention)s"
 REPLAY = f"""
-INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
-SELECT s.id, abs(hashtextextended(k.key, 0) %% s.partitions), m.id, m.published_at, m.event_id, k.key
+INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, priority)
+SELECT s.id, abs(hashtextextended(k.key, 0) %% s.partitions), m.id, m.published_at, m.event_id, k.key,
+       {priorities.OF_MESSAGE}
 {UNAPPLIED} AND m.id > %(after)s AND m.id <= %(until)s
 ORDER BY m.id LIMIT %(limit)s
 RETURNING message_id

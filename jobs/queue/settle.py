@@ -12,7 +12,7 @@ from typing import Any
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from jobs.messages import UNSTORABLE, Message, NewMessage, dumps, replace_unstorable
-from jobs.queue import Partition
+from jobs.queue import Partition, priorities
 
 
 @dataclass(frozen=True)
@@ -202,7 +202,7 @@ corrected AS (
     RETURNING id, published_at, (attributes ->> 'readapted_from')::bigint AS dead_letter_id
 ),
 routed AS (
-    SELECT chosen.dead_letter_id, chosen.subscription_id, chosen.partitions, chosen.event_id,
+    SELECT chosen.dead_letter_id, chosen.subscription_id, chosen.partitions, chosen.event_id, chosen.attributes,
            coalesce(corrected.id, chosen.message_id) AS message_id,
            coalesce(corrected.published_at, chosen.published_at) AS published_at,
            CASE chosen.salt WHEN 1 THEN chosen.key
@@ -210,14 +210,15 @@ routed AS (
     FROM chosen LEFT JOIN corrected USING (dead_letter_id) WHERE chosen.message_id IS NOT NULL
 ),
 delivery AS (
-    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
-    SELECT subscription_id, abs(hashtextextended(key, 0) %% partitions), message_id, published_at, event_id, key
+    INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key, priority)
+    SELECT subscription_id, abs(hashtextextended(key, 0) %% partitions), message_id, published_at, event_id, key,
+           {priority}
     FROM routed ORDER BY message_id
     RETURNING subscription_id, part
 )
 SELECT (SELECT coalesce(array_agg(dead_letter_id), '{}') FROM routed),
        (SELECT coalesce(jsonb_agg(DISTINCT jsonb_build_array(subscription_id, part)), '[]')::text FROM delivery)
-"""
+""".replace("{priority}", priorities.OF_MESSAGE)
 
 
 def redrive(dead_letters: Mapping[int, Mapping[str, Any] | None]) -> tuple[set[int], list[Partition]]:

@@ -2,6 +2,8 @@
 
 backend         enqueues tasks and finds their results; the setting TASKS names it
 atomicity       lets a task ask to commit with its acknowledgement, and to be ordered
+options         lets a task declare its attempts, backoff and time limit, and that it is unique
+uniqueness      lets a call join the same task that waits; call_keys reads keys from arguments, also for the order
 periodic_tasks  lets a task declare its schedule; discovery finds the modules of tasks
 cancelling      cancels a task that waits or runs
 routes          declares two subscriptions for each queue name
@@ -15,6 +17,7 @@ backport        raises the errors and sends the signals of that backport on Djan
 
 from jobs.tasks.atomicity import atomic
 from jobs.tasks.cancelling import CancelOutcome, cancel
+from jobs.tasks.options import task_options
 from jobs.tasks.periodic_tasks import periodic
 
-__all__ = ["CancelOutcome", "atomic", "cancel", "periodic"]
+__all__ = ["CancelOutcome", "atomic", "cancel", "periodic", "task_options"]

@@ -6,7 +6,7 @@ It is a decorator of its own, because the `@task` of Django 6.0 passes no option
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar, overload
 
@@ -17,19 +17,6 @@ OrderedBy = str | Callable[..., object] | None
 @dataclass(frozen=True)
 class Atomicity:
     ordered_by: OrderedBy
-    signature: inspect.Signature
-
-    def key(self, args: Sequence[Any], kwargs: Mapping[str, Any], *, takes_context: bool) -> str | None:
-        """Returns the key whose order this call keeps, or None."""
-        if self.ordered_by is None:
-            return None
-        if isinstance(self.ordered_by, str):
-            bound = self.signature.bind(*[None] * takes_context, *args, **kwargs)
-            bound.apply_defaults()
-            key = bound.arguments[self.ordered_by]
-        else:
-            key = self.ordered_by(*args, **kwargs)
-        return None if key is None else str(key)
 
 
 @overload
@@ -47,10 +34,9 @@ def atomic(function: Any = None, /, *, ordered_by: OrderedBy = None) -> Any:
     def mark(function: Any) -> Any:
         if not inspect.isfunction(function):
             raise TypeError("Write @atomic or @atomic(ordered_by=…) below @task, directly above the function.")
-        signature = inspect.signature(function)
-        if isinstance(ordered_by, str) and ordered_by not in signature.parameters:
+        if isinstance(ordered_by, str) and ordered_by not in inspect.signature(function).parameters:
             raise TypeError(f"{function.__name__} has no parameter {ordered_by!r} to be ordered by.")
-        vars(function)["task_atomicity"] = Atomicity(ordered_by, signature)
+        vars(function)["task_atomicity"] = Atomicity(ordered_by)
         return function
 
     return mark if function is None else mark(function)

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
+from django.db import transaction
 from django.utils import timezone
 
-from jobs.messages import UNSTORABLE
-from jobs.tasks import backport, store
+from jobs.messages import UNSTORABLE, NewMessage
+from jobs.tasks import backport, store, uniqueness
 from jobs.tasks.api import (
     DEFAULT_TASK_QUEUE_NAME,
     BaseTaskBackend,
@@ -22,6 +24,7 @@ from jobs.tasks.api import (
     task_enqueued,
 )
 from jobs.tasks.messages import TaskCall, read_call, write_call
+from jobs.tasks.options import TaskOptions, find_mistake
 from jobs.tasks.results import build_result
 from jobs.tasks.store import TaskRow
 
@@ -34,12 +37,17 @@ OPTION_TYPES = {
 }
 
 
+@dataclass(frozen=True, kw_only=True)
+class QueueTask(TaskOptions, Task):  # type: ignore[type-arg]
+    """What `@task` makes of a function for this backend, so that it accepts our options."""
+
+
 class QueueBackend(BaseTaskBackend):
+    task_class = QueueTask
     supports_defer = True
     supports_async_task = True
     supports_get_result = True
-    # Claims read deliveries in the order of their ids. Another order would need an index that every message pays for.
-    supports_priority = False
+    supports_priority = True
 
     def __init__(self, alias: str, params: dict[str, Any]) -> None:
         super().__init__(alias, params)
@@ -57,22 +65,24 @@ class QueueBackend(BaseTaskBackend):
             super().validate_task(task)
         except InvalidTask as error:
             raise backport.invalid_task(*error.args) from None
+        if mistake := find_mistake(task):
+            raise backport.invalid_task(f"{task.module_path}: {mistake}")
 
     def enqueue(self, task: Task[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskResult[Any]:
-        """Enqueues a task in the open transaction, or at once if there is none."""
+        """Enqueues a task in the open transaction, or at once if there is none.
+
+        If the task is unique and one with its key waits, it returns the result of that one instead.
+        """
         self.validate_task(task)
         call = TaskCall(task if task.backend == self.alias else task.using(backend=self.alias), [*args], {**kwargs})
         message = write_call(call, task.queue_name if self.queues else DEFAULT_TASK_QUEUE_NAME)
-        now = timezone.now()
-        delay = max(task.run_after.timestamp() - now.timestamp(), 0.0) if task.run_after else 0.0
-        write = partial(store.enqueue, message, delay=timedelta(seconds=delay), now=now)
-        if not write():
-            _create_subscriptions()
-            if not write():
-                raise ImproperlyConfigured(
-                    f"No subscription takes the tasks of the queue {task.queue_name!r}. Run manage.py migrate."
-                )
-        result = build_result(call, TaskRow(message.event_id, TaskResultStatus.READY, now.isoformat()))
+        if key := message.attributes.get(uniqueness.UNIQUE_KEY):
+            with transaction.atomic():
+                if waiting := uniqueness.join_or_take(key, message.event_id):
+                    return self.get_result(waiting)
+                result = _write(call, message)
+        else:
+            result = _write(call, message)
         task_enqueued.send(type(self), task_result=result)
         return result
 
@@ -83,6 +93,19 @@ class QueueBackend(BaseTaskBackend):
             raise backport.result_does_not_exist(result_id)
         body, row = found
         return build_result(read_call(body), row)
+
+
+def _write(call: TaskCall, message: NewMessage) -> TaskResult[Any]:
+    task, now = call.task, timezone.now()
+    delay = max(task.run_after.timestamp() - now.timestamp(), 0.0) if task.run_after else 0.0
+    write = partial(store.enqueue, message, delay=timedelta(seconds=delay), now=now)
+    if not write():
+        _create_subscriptions()
+        if not write():
+            raise ImproperlyConfigured(
+                f"No subscription takes the tasks of the queue {task.queue_name!r}. Run manage.py migrate."
+            )
+    return build_result(call, TaskRow(message.event_id, TaskResultStatus.READY, now.isoformat()))
 
 
 def _create_subscriptions() -> None:

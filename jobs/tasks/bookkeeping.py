@@ -6,11 +6,13 @@ import json
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from django.db import transaction
 from django.utils import timezone
 
+from jobs.errors import PostponedError
 from jobs.messages import Message, replace_unstorable
 from jobs.processes.registry import process_name
-from jobs.tasks import store
+from jobs.tasks import store, uniqueness
 from jobs.tasks.api import TaskResultStatus
 from jobs.tasks.store import TaskRow
 from jobs.worker.error_copies import traceback_of
@@ -29,7 +31,19 @@ class StartedTask(NamedTuple):
 
 
 def note_starts(messages: Sequence[Message]) -> list[StartedTask | None]:
-    """Notes an attempt in the result of each message. Returns None for a task that was cancelled."""
+    """Notes an attempt in the result of each message. Returns None for a task that was cancelled.
+
+    Raises PostponedError if a unique task may not start yet.
+    """
+    unique = uniqueness.only_unique(messages)
+    if not unique:
+        return _note_starts(messages)
+    with transaction.atomic():
+        uniqueness.lock_to_start(unique)
+        return _note_starts(messages)
+
+
+def _note_starts(messages: Sequence[Message]) -> list[StartedTask | None]:
     now, worker = timezone.now(), process_name()
     rows = store.start([message.event_id for message in messages], worker=worker, crash=CRASH, now=now)
     missing = [message.event_id for message in messages if message.event_id not in rows]
@@ -42,7 +56,10 @@ def note_starts(messages: Sequence[Message]) -> list[StartedTask | None]:
 
 
 def note_failure(message: Message, error: BaseException, *, is_final: bool) -> TaskRow | None:
-    """Adds an error to the result of a message, and returns the row unless it was purged."""
+    """Adds an error to the result of a message, and returns the row unless it was purged or has had no attempt."""
+    if isinstance(error, PostponedError):
+        uniqueness.release_key(message)
+        return None
     failure = CRASH if isinstance(error, WorkerCrashError) else _describe_failure(error)
     return store.fail(message.event_id, failure, is_final=is_final, worker=process_name(), now=timezone.now())
 

@@ -8,10 +8,13 @@ from typing import Any, NamedTuple
 
 from django.utils.module_loading import import_string
 
-from jobs.messages import NewMessage, new_event_id, replace_unstorable
+from jobs.messages import PRIORITY, NewMessage, new_event_id, replace_unstorable
 from jobs.tasks.api import Task, normalize_json
 from jobs.tasks.atomicity import atomicity_of
 from jobs.tasks.backport import invalid_task
+from jobs.tasks.call_keys import key_of
+from jobs.tasks.options import as_attributes, options_of
+from jobs.tasks.uniqueness import UNIQUE_KEY, unique_key
 
 
 class TaskCall(NamedTuple):
@@ -42,10 +45,15 @@ def write_call(call: TaskCall, queue: str) -> NewMessage:
     body = {"task": task.module_path, "args": args, "kwargs": kwargs, "backend": task.backend, "queue": task.queue_name}
     if task.run_after:
         body["run_after"] = task.run_after.isoformat()
+    if task.priority:
+        body["priority"] = int(task.priority)
+    attributes = {PRIORITY: str(int(task.priority)), **as_attributes(options_of(task))}
+    if shared_key := unique_key(task, args, kwargs):
+        attributes[UNIQUE_KEY] = shared_key
     atomicity, event_id = atomicity_of(task.func), new_event_id()
-    key = atomicity.key(args, kwargs, takes_context=task.takes_context) if atomicity else None
+    key = key_of(atomicity.ordered_by, task, args, kwargs) if atomicity and atomicity.ordered_by else None
     subscription = subscription_name(task.backend, queue, is_atomic=atomicity is not None)
-    return NewMessage(message_type(subscription), event_id if key is None else key, body, event_id)
+    return NewMessage(message_type(subscription), event_id if key is None else str(key), body, event_id, attributes)
 
 
 def read_call(body_text: str) -> TaskCall:
@@ -53,8 +61,14 @@ def read_call(body_text: str) -> TaskCall:
     body = json.loads(body_text)  # with floats, where `Message.body` has Decimals
     task = import_task(body["task"])
     run_after = datetime.fromisoformat(body["run_after"]) if "run_after" in body else None
-    if (task.backend, task.queue_name, task.run_after) != (body["backend"], body["queue"], run_after):
-        task = task.using(backend=body["backend"], queue_name=body["queue"], run_after=run_after)
+    used = {
+        "backend": body["backend"],
+        "queue_name": body["queue"],
+        "run_after": run_after,
+        "priority": body.get("priority", 0),
+    }
+    if any(getattr(task, name) != value for name, value in used.items()):
+        task = task.using(**used)
     return TaskCall(task, body["args"], body["kwargs"])
 
 

@@ -57,7 +57,7 @@ def perform(started: StartedTask, *, time_limit: timedelta) -> Performed:
     try:
         result = build_result(attempts.load_call(started.message), started.row)
         attempts.send(task_started, result)
-        succeeded = attempts.run(result, time_limit)
+        succeeded = attempts.run(result, started.message.own_time_limit or time_limit)
     except BaseException as error:
         attempts.log_failure(started.message, error)
         raise

@@ -54,11 +54,12 @@ def _route(backend: QueueBackend, queue: str, handler: Apply | External) -> Rout
         (message_type(name),),
         handler,
         ordered=is_atomic,
-        partitions=16 if is_atomic else 1,  # with one, tasks start in the order in which they were enqueued
+        partitions=16 if is_atomic else 1,  # with one, tasks start by priority, and then as they were enqueued
         batch=ATOMIC_BATCH,
         long_running=not is_atomic,
         check=attempts.load_call,
         max_receives=backend.options.get("MAX_ATTEMPTS"),
         retry_backoff=backend.options.get("RETRY_BACKOFF"),
+        has_priorities=True,
         after_failure=atomic_tasks.record_failure if is_atomic else ordinary_tasks.record_failure,
     )

@@ -49,7 +49,7 @@ def enqueue(message: NewMessage, *, delay: timedelta, now: datetime) -> bool:
     parameters = {"event_id": message.event_id, "type": message.type, "now": now}
     body = message.body
     parameters |= {"name": body["task"], "queue": body["queue"], "run_after": body.get("run_after")}
-    return write_messages(ENQUEUE, parameters, [message], delay) != 0
+    return write_messages(ENQUEUE, parameters, [message], delay, priority=body.get("priority", 0)) != 0
 
 
 # A task that is still running was in a worker that died.

@@ -107,13 +107,13 @@ class BatchExecutor:
         return batch.scan, []
 
     def _handle(self, batch: Batch) -> None:
-        messages, limit = batch.messages, self.route.receive_limit
+        messages = batch.messages
         if batch.missing:
             raise LeaseLostError(f"another worker took {batch.missing} of the deliveries")
         if any(message.type not in self.route.message_types for message in messages):
             raise UnknownTypeError
-        if any(message.receive_count > limit for message in messages):
-            raise WorkerCrashError(limit)
+        if used_up := next(filter(self.route.is_beyond_limit, messages), None):
+            raise WorkerCrashError(self.route.receive_limit_of(used_up))
         fresh = messages if batch.fresh is None else first_of_each(messages, batch.fresh)
         if batch.fresh is not None:
             settle.record_suppressed(self.route.name, messages, batch.fresh)

@@ -7,7 +7,7 @@ import time
 from collections import defaultdict
 from typing import Any
 
-from jobs.queue import Partition, batches
+from jobs.queue import Partition, batches, priorities
 from jobs.queue.batches import Batch, Scan
 from jobs.worker.batch_executor import BatchExecutor
 from jobs.worker.batch_sizes import FIRST_BATCH, SMALL_BATCH, BatchSize, SmallBatchPauses
@@ -41,6 +41,7 @@ class DatabaseConsumer:
         self._pauses = SmallBatchPauses(time.monotonic()) if host.mode is Mode.WORKER else None
         first = sys.maxsize if host.mode is Mode.DRAIN else FIRST_BATCH
         self._sizes: dict[int, BatchSize] = defaultdict(lambda: BatchSize(first))
+        self._urgencies: dict[Partition, priorities.Urgency] = {}  # of this round, if priorities differ
         self._executor: BatchExecutor | None = None  # while it runs
 
     def run_once(self) -> float:
@@ -55,8 +56,8 @@ class DatabaseConsumer:
         self._has_more, began = True, time.thread_time()
         try:
             self.poller.poll(busy=True)
-            if crashes := self._handle_batch(partition):
-                self._handle_suspects(partition, crashes)
+            if not self._serve_more_urgent(partition):
+                self._serve(partition)
         finally:
             self.partitions.release(partition, has_more=self._has_more)
         if (
@@ -66,6 +67,34 @@ class DatabaseConsumer:
         ):
             self.partitions.pause(pause)
         return 0.0
+
+    def _serve_more_urgent(self, partition: Partition) -> bool:
+        """Gives this turn to a partition of the same subscription whose tasks go first. Returns whether it did."""
+        has_priorities = self.poller.subscriptions[partition.subscription].has_priorities
+        self._urgencies = priorities.rank_partitions(partition.subscription) if has_priorities else {}
+        own, claimed_before = self._urgencies.get(partition), self.claimed
+        for other, urgency in self._urgencies.items():
+            if own and urgency.priority <= own.priority:
+                break
+            if self.partitions.acquire_this(other):
+                try:
+                    self._serve(other)
+                finally:
+                    self.partitions.release(other, has_more=self._has_more)
+                self._has_more = True  # in the partition that has waited
+                if self.claimed > claimed_before:  # otherwise another worker has it
+                    return True
+        return False
+
+    def _serve(self, partition: Partition) -> None:
+        if crashes := self._handle_batch(partition):
+            self._handle_suspects(partition, crashes)
+
+    def _select(self, partition: Partition, count: int) -> priorities.Selection | None:
+        urgency = self._urgencies.get(partition)
+        if urgency is None or urgency.goes_by_id:
+            return None
+        return priorities.select(partition, urgency.priority, count)
 
     def _handle_suspects(self, partition: Partition, crashes: int) -> None:
         """Handles the suspects at the front of a partition, each in a transaction of its own, or has them isolated."""
@@ -90,14 +119,17 @@ class DatabaseConsumer:
 
         def next_scan() -> Scan:
             self._server = self.partitions.server
+            window = self.partitions.window(partition, max(batch, route.batch))
+            selection = self._select(partition, window)
             return Scan(
                 partition,
                 route.name,
                 server=self.partitions.identity,
                 ordered=route.ordered,
-                window=self.partitions.window(partition, max(batch, route.batch)),
+                window=window,
                 from_id=self.partitions.low_water_mark(partition),
-                skip_keys=self.partitions.blocked_keys(partition),
+                skip_keys=[] if selection else self.partitions.blocked_keys(partition),
+                selection=selection,
                 suspect_crashes=suspect_crashes,
                 only_suspects=self.host.mode is Mode.ISOLATED,
                 worker_number=self.poller.worker_number,
@@ -115,9 +147,11 @@ class DatabaseConsumer:
                 taken.scan,
                 claimed=count,
                 batch=asked,
-                skipped_keys=bool(scan.skip_keys),
+                skipped_keys=bool(scan.skip_keys or scan.selection),
                 server=self._server,
             )
+            if self._urgencies and count:  # however small the batch was, tasks with a lower priority may wait
+                self._has_more, self._was_small = True, False
 
         self._executor = BatchExecutor(route, next_scan, on_scan, self.host.stopping.is_set, self.activity, size)
         try:

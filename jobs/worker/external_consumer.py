@@ -137,6 +137,7 @@ class ExternalConsumer:
             from_id=self.partitions.low_water_mark(partition),
             suspect_crashes=self.host.suspect_crashes if takes_suspect else 0,
             worker_number=self.poller.worker_number,
+            by_priority=self.route.has_priorities,
         )
         self.executor.add(claim, is_probe=is_probe)
         claimed = len(claim.messages)

@@ -111,10 +111,10 @@ class ExternalExecutor:
             failures.postpone_unknown_types(claim, self.route, [effect.message for effect in unknown])
             self._forget(unknown)
         begun = {effect.message.event_id for effect in self._in(Stage.RUNNING, Stage.FINISHED)}
-        runnable, limit = [], self.route.receive_limit
+        runnable = []
         for effect in (each for each in group if each not in unknown):
-            if effect.message.receive_count > limit:  # a failure would have dead-lettered it
-                effect.fail(failures.WorkerCrashError(limit))
+            if self.route.is_beyond_limit(effect.message):
+                effect.fail(failures.WorkerCrashError(self.route.receive_limit_of(effect.message)))
             elif (
                 effect.message.event_id in begun
             ):  # such as a repeated redrive: it waits until the ledger has the first
@@ -248,8 +248,8 @@ class ExternalExecutor:
         effect.failed_records += counts
         decision: Retry | DeadLetter.Cause = Retry(BUSY_SECONDS)
         if counts or time.monotonic() - effect.began_at > settings.OUTAGE_RETRY_PERIOD.total_seconds():
-            tries = effect.failed_records if counts else self.route.receive_limit
-            decision = failures.decide(self.route, error, tries=tries)
+            tries = effect.failed_records if counts else self.route.receive_limit_of(effect.message)
+            decision = failures.decide(self.route, effect.message, error, tries=tries)
         if effect.future is None or not isinstance(decision, Retry):  # without an effect, it is an ordinary failure
             effect.fail(error)
             return

@@ -14,7 +14,7 @@ from django.db import transaction
 
 from jobs.conf import settings
 from jobs.dead_letters.filters import fingerprint
-from jobs.errors import AwayError, LeaseLostError, RejectedError, StoppedError, ThrottledError
+from jobs.errors import AwayError, LeaseLostError, PostponedError, RejectedError, StoppedError, ThrottledError
 from jobs.hooks import origin_of
 from jobs.lib import database, tracing
 from jobs.messages import Message, NewMessage, is_task, task_name
@@ -31,6 +31,7 @@ from jobs.worker.retries import FailureKind, Retry, classify, reason_of, shortes
 
 log = structlog.get_logger(__name__)
 LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
+POSTPONED_SECONDS = 0.1
 
 
 class WorkerCrashError(Exception):
@@ -40,15 +41,15 @@ class WorkerCrashError(Exception):
         super().__init__(f"the worker died or hung on each of {receives} receives")
 
 
-def decide(route: Route, error: BaseException, *, tries: int) -> Retry | DeadLetter.Cause:
+def decide(route: Route, message: Message, error: BaseException, *, tries: int) -> Retry | DeadLetter.Cause:
     """Returns what follows if the try with this number has failed: a retry, or why it is a dead letter."""
     if isinstance(error, WorkerCrashError):
         return DeadLetter.Cause.WORKER_CRASH
     return retries.decide(
         classify(error),
         receive_count=tries,
-        max_receives=retries.receive_limit(error, route.receive_limit),
-        base=route.backoff_seconds,
+        max_receives=retries.receive_limit(error, route.receive_limit_of(message)),
+        base=route.backoff_seconds_of(message),
         retry_after=shortest_wait(error),
         uniform=random.uniform,
     )
@@ -80,7 +81,11 @@ def settle_failure(
     `until_probe`: the seconds for which the route's circuit breaker stays open. Raises LeaseLostError if another worker
     has the delivery.
     """
-    decision = _wait_uncharged(message, error, until_probe) or decide(route, error, tries=message.receive_count)
+    if isinstance(error, PostponedError):
+        give_back(held, route, message, error, delay=POSTPONED_SECONDS)
+        return False
+    uncharged_retry = _wait_uncharged(message, error, until_probe)
+    decision = uncharged_retry or decide(route, message, error, tries=message.receive_count)
     kind = classify(error)
     details = {"subscription": route.name, **_log_fields(message, error)}
     log_if_unexpected(kind.value, message, error, subscription=route.name)
@@ -135,11 +140,13 @@ def task_field(message: Message | NewMessage) -> dict[str, str]:
     return {"task": task_name(message.type, message.body)} if is_task(message.type) else {}
 
 
-def give_back(held: HeldDeliveries, route: Route, message: Message, error: BaseException | None = None) -> None:
-    """Puts the delivery of an interrupted effect back uncharged. Without an error, the reason is the worker's stop."""
+def give_back(
+    held: HeldDeliveries, route: Route, message: Message, error: BaseException | None = None, *, delay: float = 0.0
+) -> None:
+    """Puts the delivery of an unfinished effect back uncharged. Without an error, the reason is the worker's stop."""
     error = error or StoppedError("the worker was stopped before this had ended")
     with suppress(LeaseLostError), _telling_the_route(route, message, error, is_final=False):
-        if not settle.put_back(held, [message], charged=False):
+        if not settle.put_back(held, [message], delay=delay, charged=False):
             raise LeaseLostError
 
 
@@ -185,7 +192,7 @@ def dead_letter(
         error,
         cause=cause,
         traceback=traceback_of(error),
-        receives=min(message.receive_count, route.receive_limit),
+        receives=min(message.receive_count, route.receive_limit_of(message)),
         note=note,
     )
     with _telling_the_route(route, message, error, is_final=True):

@@ -86,6 +86,13 @@ class PartitionTracker:
             self._busy.add(partition)
             return partition
 
+    def acquire_this(self, partition: Partition) -> bool:
+        """Returns whether no other consumer here has this partition. Then give it back with `release`."""
+        with self._lock:
+            is_free = partition not in self._busy
+            self._busy.add(partition)
+            return is_free
+
     def has_work(self) -> bool:
         """Returns whether `acquire` would find a partition."""
         with self._lock:

@@ -126,5 +126,5 @@ def test_only_first_receives_are_claimed_ahead(send: Any) -> None:
     ids = send(*"aaaaaa", type_="do_outside")
     Delivery.objects.filter(event_id__in=[ids[1], ids[3]]).update(receive_count=1)
     subscription, part = Delivery.objects.values_list("subscription_id", "part").distinct().get()
-    claim = leases.claim(Partition(subscription, part), batch=2, ahead=3)
-    assert [message.event_id for message in claim.messages] == [ids[0], ids[1], ids[2], ids[4]]
+    claim = leases.claim(Partition(subscription, part), batch=2, ahead=3, by_priority=True)
+    assert [message.event_id for message in claim.messages] == ids[:3], "nothing overtakes a retry"

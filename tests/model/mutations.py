@@ -50,9 +50,7 @@ class Mutation:
 # --- Bugs that need more than an edit --------------------------------------------------------------------------------
 
 # As many queues write it. The subquery may run again for each row it is compared with, and lock further rows.
-BY_ARRAY = """d.ctid = ANY (ARRAY(
-        SELECT ctid FROM (SELECT ctid, receive_count, row_number() OVER (ORDER BY id) AS place FROM due) numbered
-        WHERE place <= %(batch)s::int OR receive_count = 0))"""
+BY_ARRAY = "d.ctid = ANY (ARRAY(SELECT ctid FROM due))"
 BY_SUBQUERY = """(d.subscription_id, d.part) = (%(subscription)s, %(part)s) AND d.id IN (
         SELECT id FROM jobs_delivery WHERE (subscription_id, part) = (%(subscription)s, %(part)s)
           AND NOT delayed AND lease_token IS NULL AND visible_at <= clock_timestamp()

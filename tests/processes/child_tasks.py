@@ -7,12 +7,14 @@ import signal
 import subprocess
 import sys
 import time
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 from django.db import connection, transaction
 
 from jobs.errors import TransientError
+from jobs.tasks import atomic, task_options
 from jobs.tasks.api import task_finished
 from tests.jobs.tasks.examples import customer, task
 
@@ -149,3 +151,27 @@ def serve_customer(file: str, name: str) -> None:
     customer.set(name)
     if name == "mallory":
         raise ValueError(name)
+
+
+@task
+@task_options(time_limit=timedelta(seconds=1), max_attempts=1)
+def hang_briefly(file: str) -> None:
+    wait.call(file)
+
+
+@task
+@task_options(time_limit=timedelta(seconds=1), max_attempts=1)
+async def hang_briefly_async(file: str) -> None:
+    await hang_async.acall(file)
+
+
+@task
+@task_options(time_limit=timedelta(hours=1))
+def wait_for_long(file: str) -> None:
+    wait.call(file)
+
+
+@task
+@atomic
+def quick_atomic(file: str, number: int) -> None:
+    note(file, number)

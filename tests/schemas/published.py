@@ -5,7 +5,6 @@ Imported by the conftest.py of each folder whose tests publish messages.
 
 import json
 from collections.abc import Sequence
-from datetime import timedelta
 from functools import cache
 from typing import Any
 
@@ -34,9 +33,9 @@ def every_event_is_of_its_schema(request: pytest.FixtureRequest, monkeypatch: py
         return
     write = outbox.write_messages
 
-    def checked(sql: str, parameters: Any, messages: Sequence[NewMessage], delay: timedelta = timedelta(0)) -> int:
+    def checked(sql: str, parameters: Any, messages: Sequence[NewMessage], *args: Any, **kwargs: Any) -> int:
         for message in messages:
             check(message)
-        return write(sql, parameters, messages, delay)
+        return write(sql, parameters, messages, *args, **kwargs)
 
     monkeypatch.setattr(outbox, "write_messages", checked)

@@ -142,6 +142,19 @@ def fetch_by_index(sql: str, params: Mapping[str, Any]) -> list[tuple[Any, ...]]
     return list(cursor.fetchall())
 
 
+def fetch_in_index_order(sql: str, params: Mapping[str, Any]) -> list[tuple[Any, ...]]:
+    """Does what `fetch_by_index` does, and sorts nothing that an index has in order.
+
+    While a table is nearly empty, a smaller index and a sort seem as cheap. That plan would later read a whole backlog.
+    """
+    with pipelined(), prefer_indexes():
+        session = psycopg.Cursor(connections[DEFAULT_DB_ALIAS].connection)
+        session.execute("SELECT set_config('enable_sort', 'off', true)", prepare=may_prepare())
+        cursor = run_prepared(sql, params)
+        session.execute("SELECT set_config('enable_sort', 'on', true)", prepare=may_prepare())
+    return list(cursor.fetchall())
+
+
 @contextmanager
 def prefer_indexes() -> Iterator[None]:
     """Does what `by_index` does, whether statements are prepared or not."""

@@ -20,6 +20,7 @@ from typing import Any, cast
 from django.db import transaction
 
 from jobs.errors import StoppedError
+from jobs.messages import Message
 from jobs.processes.fork_server import ForkServer
 from jobs.queue import leases, settle
 from jobs.queue.notifications import notify_workers
@@ -80,7 +81,7 @@ class ChildExecutor(ExternalExecutor):
                 self.stop_cancelled(event_id)
 
     def _begin(self, tasks: list[tuple[Effect, Any]]) -> None:
-        """Deals the tasks out to the free slots like cards, so that the oldest ones begin first."""
+        """Deals the tasks out to the free slots like cards, so that they begin in the order of the claim."""
         ordinary = []
         self._last_assignments = []
         for effect, task in tasks:
@@ -93,9 +94,12 @@ class ChildExecutor(ExternalExecutor):
 
     def _count_hands(self, effects: list[Effect]) -> int:
         free = max(self._children.free_slots(), 1)
-        if len(effects) <= free or any(effect.message.receive_count > 1 for effect in effects):
+        if len(effects) <= free or not all(self._may_wait(effect.message) for effect in effects):
             return min(len(effects), free)
         return pace.count_children(self._before_claim, tasks=len(effects), free_slots=free, cores=CORES)
+
+    def _may_wait(self, message: Message) -> bool:
+        return message.receive_count == 1 and self.route.receive_limit_of(message) > 1
 
     def _assign(self, tasks: list[tuple[Effect, Any]], *, alone: bool = False) -> Assignment:
         begin_by = time.monotonic() + pace.AHEAD_SECONDS

@@ -40,12 +40,17 @@ class ChildSlot:
             self.close()
         line = self._send(request, alone=alone)
         line.wait_for_bell(request.begin_by)
-        while answer := self._next_answer(line, late_at=request.begin_by, on_late=on_late):
+        for message, _ in request.tasks:
+            limit = message.own_time_limit or self._time_limit
+            answer = self._next_answer(line, limit, late_at=request.begin_by, on_late=on_late)
+            if answer is None:
+                return
             yield answer
+        self._wait_for_end(line)
 
     def conclude(self, request: ConcludeRequest) -> None:
         """Asks the child that has performed the message, even if it is spent. If it has died, a new one."""
-        self._next_answer(self._send(request, alone=False), late_at=0.0, on_late=lambda: None)
+        self._wait_for_end(self._send(request, alone=False))
 
     @property
     def is_spent(self) -> bool:
@@ -81,9 +86,14 @@ class ChildSlot:
         line.send(request)
         return line
 
-    def _next_answer(self, line: ChildLine, *, late_at: float, on_late: Callable[[], None]) -> ChildAnswer | None:
+    def _wait_for_end(self, line: ChildLine) -> None:
+        self._next_answer(line, self._time_limit, late_at=0.0, on_late=lambda: None)
+
+    def _next_answer(
+        self, line: ChildLine, limit: timedelta, *, late_at: float, on_late: Callable[[], None]
+    ) -> ChildAnswer | None:
         """Returns None at the end of the request."""
-        deadline = time.monotonic() + self._time_limit.total_seconds()
+        deadline = time.monotonic() + limit.total_seconds()
         try:
             while True:
                 if not line.has_news_by(late_at):
@@ -94,7 +104,7 @@ class ChildSlot:
                 deadline += received.seconds
         except TimeoutError:
             line.child.kill(with_stacks=True)
-            raise line.with_stacks(past_time_limit(self._time_limit)) from None
+            raise line.with_stacks(past_time_limit(limit)) from None
         except (EOFError, ConnectionError):
             end = line.child.describe_end()
             if self.is_interrupted:

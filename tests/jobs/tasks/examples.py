@@ -3,6 +3,7 @@
 import time
 from contextlib import suppress
 from contextvars import ContextVar
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +14,7 @@ from django.utils import timezone, translation
 
 from jobs.errors import PermanentError
 from jobs.models import Breaker, TaskRecord
-from jobs.tasks import atomic, cancel
+from jobs.tasks import atomic, cancel, task_options
 
 if django.VERSION < (6, 0):
     from django_tasks import task
@@ -160,3 +161,67 @@ def read_state_atomic() -> list[str]:
 @atomic(ordered_by="key")
 def cancel_the_last(key: str) -> None:
     cancel(TaskRecord.objects.latest("enqueued_at").event_id)
+
+
+@task
+@task_options(max_attempts=3, retry_backoff=timedelta(days=10))
+def write_patiently(name: str) -> str:
+    return _write(name)
+
+
+@task
+@task_options(max_attempts=3, retry_backoff=timedelta(days=10))
+@atomic(ordered_by="name")
+def write_patiently_atomic(name: str) -> str:
+    return _write(name)
+
+
+@task
+@task_options(max_attempts=1)
+def write_once(name: str) -> str:
+    return _write(name)
+
+
+@task
+@task_options(max_attempts=1, time_limit=timedelta(milliseconds=50))
+@atomic(ordered_by="key")
+def overstay(how: str, key: str) -> None:
+    _write(how)
+    with connection.cursor() as cursor:
+        if how == "in a statement":
+            cursor.execute("SELECT pg_sleep(600)")
+        while how == "in many statements":
+            cursor.execute("SELECT 1")
+    time.sleep(0.06)
+
+
+@task
+@task_options(unique=True)
+def count_effects(name: str, details: Any = None) -> int:
+    """Returns how many effects it sees."""
+    calls.append(name)
+    if name in broken:
+        raise ValueError(f"{name} is broken")
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT count(*) FROM test_effect")
+        return cursor.fetchone()[0]
+
+
+@task
+@task_options(unique="name")
+@atomic(ordered_by="name")
+def count_effects_atomic(name: str, details: Any = None) -> int:
+    return count_effects.call(name)
+
+
+@task(takes_context=True)
+@task_options(unique=lambda email: email and email.lower())
+def greet(context: Any, email: str | None) -> None: ...
+
+
+@task(takes_context=True)
+@task_options(unique=True)
+def fail_once(context: Any, file: str) -> None:
+    wait_for.call(file)
+    if context.attempt == 1:
+        raise ValueError("not yet")

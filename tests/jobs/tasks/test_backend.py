@@ -97,9 +97,9 @@ def test_a_task_is_refused_if_the_subscription_of_its_queue_takes_other_messages
     assert not LoggedMessage.objects.exists()
 
 
-def test_priorities_unknown_options_and_misplaced_decorators_are_refused() -> None:
+def test_wrong_priorities_unknown_options_and_misplaced_decorators_are_refused() -> None:
     with pytest.raises(InvalidTask, match="priority"):
-        write.using(priority=1)
+        write.using(priority=101)
     for options, problem in [
         ({"THREAD": 2}, "no option"),
         ({"THREADS": 0}, "positive int"),

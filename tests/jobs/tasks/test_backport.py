@@ -36,7 +36,7 @@ def test_a_missing_result_raises_the_error_of_both_packages() -> None:
 
 def test_an_invalid_task_raises_the_error_of_both_packages() -> None:
     with pytest.raises(exceptions.InvalidTaskError, match="priority") as refused:
-        task(priority=10)(undecorated)
+        task(priority=101)(undecorated)
     with pytest.raises(exceptions.InvalidTaskError, match="not decorated") as not_found:
         task(undecorated).enqueue()
     assert isinstance(refused.value, api.InvalidTask)
