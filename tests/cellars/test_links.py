@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from copy import copy
 from datetime import timedelta
 from typing import Any
 
@@ -11,6 +12,7 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
+from jobs.lib.database import fetch_tuples
 from jobs.testing import run_job, run_pending
 from pricing.corrections import families
 from pricing.corrections import services as corrections
@@ -365,15 +367,22 @@ def test_the_job_takes_the_rows_that_a_batch_has_no_room_for(monkeypatch: pytest
     assert BottleFacts.objects.filter(region="Pauillac").count() == 5
 
 
-def test_a_new_wine_is_compared_only_with_bottles_that_share_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
-    row = typed()
-    typed("Château Talbot")
-    typed("Vietti Barolo", owner="bob")
-    compared: list[Bottle] = []
-    chooser = links.LinkChooser
-    monkeypatch.setattr(links, "LinkChooser", lambda bottles: compared.extend(bottles) or chooser(bottles))
-    appears()
-    assert compared == [row]
+def count_bottles_read() -> int:
+    """Returns how many rows of bottles Postgres has read lately, by any kind of scan."""
+    ((rows,),) = fetch_tuples(
+        "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'cellars_bottle'"
+    )
+    return int(rows)
+
+
+def test_a_new_wine_reads_only_the_bottles_that_it_may_be() -> None:
+    row, other = typed(), typed("Château Talbot", owner="bob")
+    other.pk = None
+    others = Bottle.objects.bulk_create([copy(other) for _ in range(500)])
+    before = count_bottles_read()
+    montrose = appears()
+    assert 0 < count_bottles_read() - before < len(others)
+    assert state(row) == (montrose, None)
 
 
 def test_more_questions_take_no_more_queries(alice: Client) -> None:

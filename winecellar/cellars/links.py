@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 
 from django.db.models import Q
 
-from jobs.lib.database import execute, fetch_by_index, fetch_tuples
+from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import Message, dumps
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
@@ -22,6 +22,8 @@ from winecellar.cellars.link_rules import LinkChooser, read_link
 from winecellar.cellars.models import Bottle
 
 CHUNK = 500  # rows that one transaction matches
+# Not `fetch_by_index`: it turns off bitmap scans, without which the index of keys cannot be used.
+USE_KEY_INDEX = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
 FIND_AFFECTED = """
 SELECT bottle.id FROM unnest(%(keys)s::bigint[]) AS given (key)
 JOIN cellars_bottle bottle ON bottle.match_keys @> ARRAY[given.key]
@@ -34,10 +36,12 @@ UPDATE cellars_bottle SET matched_version = 0 WHERE id IN (
     SELECT id FROM cellars_bottle WHERE id = ANY (%s::bigint[]) AND matched_version <> 0 ORDER BY id FOR NO KEY UPDATE
 )
 """
+# The IDs are repeated, since Postgres expects 100 rows of any JSON and might read the whole table for them.
 SAVE_LINKS = """
 UPDATE cellars_bottle SET wine_id = given.wine_id, linked_by = given.linked_by, guess_id = given.guess_id,
                           family_id = given.family_id, match_keys = given.match_keys
-FROM jsonb_populate_recordset(NULL::cellars_bottle, %s::jsonb) given WHERE cellars_bottle.id = given.id
+FROM jsonb_populate_recordset(NULL::cellars_bottle, %s::jsonb) given
+WHERE cellars_bottle.id = given.id AND cellars_bottle.id = ANY (%s::bigint[])
 """
 
 
@@ -77,7 +81,8 @@ def _find_affected(wine_ids: Collection[str]) -> list[int]:
     known = KnownWines()
     known.load(wine_ids)
     wine_keys = {key for wine in known.by_id.values() for key in stored_keys(wine)}
-    rows = fetch_by_index(FIND_AFFECTED, {"keys": list(wine_keys), "wine_ids": list(wine_ids)})
+    execute(USE_KEY_INDEX)
+    rows = fetch_tuples(FIND_AFFECTED, {"keys": list(wine_keys), "wine_ids": list(wine_ids)})
     return sorted(bottle_id for (bottle_id,) in rows)
 
 
@@ -105,4 +110,4 @@ def _match(bottle_ids: Collection[int]) -> None:
     links = {bottle: chooser.choose(bottle) for bottle in bottles}
     changed = [{"id": bottle.pk, **link._asdict()} for bottle, link in links.items() if link != read_link(bottle)]
     if changed:
-        execute(SAVE_LINKS, [dumps(changed)])
+        execute(SAVE_LINKS, [dumps(changed), [row["id"] for row in changed]])
