@@ -25,13 +25,14 @@ from alerts.models import Alert
 from jobs.models import ScheduledJob, Subscription
 from jobs.queue import Partition, batches
 from jobs.scheduler.job import load_schedule
-from jobs.testing import run_job
+from jobs.testing import run_job, run_pending
 from pricing.corrections.services import undo
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import Correction, DailyPrice, Listing, Offer, PriceHistory, SigningSecret, SpecialOffer, Wine
 from pricing.offers.selectors import load_offers
 from security.encryption import unseal
 from tests import databases
+from tests.cast import described
 from tests.feeds.server import database_url
 from tests.released import HERE, RELEASES, dumps
 from winecellar.accounts.models import Session, User
@@ -236,6 +237,20 @@ def bottles(cellar: Cellar) -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
+def test_its_bottles_keep_their_wines_and_get_those_that_are_listed_later(upgraded: Values) -> None:
+    linked = set(Bottle.objects.filter(wine__isnull=False).values_list("pk", "wine"))
+    waiting = Bottle.objects.filter(wine=None, vintage__isnull=False, changed_at=None).earliest("pk")
+    run_job("match-bottles")
+    assert linked <= set(Bottle.objects.values_list("pk", "wine"))
+
+    label = {field: getattr(waiting, field) for field in ("name", "producer", "vintage", "size_ml")}
+    listed = Wine.objects.create(id="wn_later", **label)
+    described(listed)
+    run_pending("bottle-matching")
+    waiting.refresh_from_db()
+    assert waiting.wine == listed
+
+
 def test_its_offers_keep_their_terms_and_currencies(upgraded: Values) -> None:
     wine_ids = list(Wine.objects.values_list("pk", flat=True))
     offers = load_offers(wine_ids).of(*wine_ids)
