@@ -79,7 +79,7 @@ SCHEDULE = [
     # Deletes expired sessions, account emails with expired links, and old counts of sign-in attempts.
     Job("account-leftovers", "55 3 * * *", accounts_scheduled_jobs.purge,
         heartbeat=NIGHTLY, time_limit=30 * MINUTE),
-    # Matches the bottles that were added or edited, and all of them after an upgrade that changes the matcher.
+    # Matches the bottles that are due: new and edited ones, and all after an upgrade that changes the matcher.
     Job("match-bottles", "*/5 * * * *", links.match_due_bottles,
         heartbeat=6 * HOUR, time_limit=4 * HOUR),
     # Deletes cellar files that were uploaded but never confirmed.
