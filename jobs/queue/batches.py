@@ -251,7 +251,7 @@ class Scan:
     only_suspects: bool = False
     worker_number: int = 0
     server: str | None = None
-    selection: priorities.Selection | None = None
+    selection: priorities.PrioritySelection | None = None
 
     def parameters(self, batch: int) -> dict[str, Any]:
         selection = self.selection._asdict() if self.selection else {}

@@ -2,7 +2,7 @@
 
 While all due tasks have the priority 0, they are taken by id, as any message is. Otherwise a claim of ordinary tasks
 reads that index. A batch of atomic tasks still goes by id, which keeps the order of each key, but takes only the keys
-of a `Selection`.
+of a `PrioritySelection`.
 
 Tasks that were enqueued without a priority count as 0, but are not in the index. So a partition goes by id while its
 oldest task is one of them and none is above 0.
@@ -56,7 +56,7 @@ def rank_partitions(subscription: int) -> dict[Partition, Urgency]:
     return dict(sorted(ranked, key=lambda entry: -entry[1].priority))
 
 
-class Selection(NamedTuple):
+class PrioritySelection(NamedTuple):
     """The oldest deliveries with one priority, and the earlier ones of their keys."""
 
     lowest_id: int
@@ -64,7 +64,7 @@ class Selection(NamedTuple):
     last_ids: str  # JSON with the highest id of each key
 
 
-# A condition for deliveries, with the fields of a Selection as parameters.
+# A condition for deliveries, with the fields of a PrioritySelection as parameters.
 IS_SELECTED = "id BETWEEN %(lowest_id)s AND %(highest_id)s AND id <= (%(last_ids)s::jsonb ->> key)::bigint"
 # A task without an order has its event id as its key. The order of the index keeps the planner from another one.
 WITH_PRIORITY = f"""
@@ -73,12 +73,13 @@ ORDER BY priority DESC, id LIMIT %(count)s
 """.format(number="%(number)s")
 
 
-def select(partition: Partition, priority: int, count: int) -> Selection:
+def select(partition: Partition, priority: int, count: int) -> PrioritySelection:
     """Selects up to `count` tasks with this priority that can start."""
     rows = fetch_in_index_order(WITH_PRIORITY, {"number": partition.number, "priority": priority, "count": count})
     ids = [delivery_id for delivery_id, _, _ in rows] or [0]
     has_ordered = any(is_ordered for _, _, is_ordered in rows)
-    return Selection(0 if has_ordered else ids[0], ids[-1], dumps({key: delivery_id for delivery_id, key, _ in rows}))
+    last_ids = {key: delivery_id for delivery_id, key, _ in rows}
+    return PrioritySelection(0 if has_ordered else ids[0], ids[-1], dumps(last_ids))
 
 
 PRIORITY_WITH_FOLLOWERS = """
@@ -87,7 +88,7 @@ WHERE (d.subscription_id, d.part, d.id) = (%s, %s, %s) AND later.id >= d.id AND 
 """
 
 
-def select_again(partition: Partition, delivery_id: int, count: int) -> Selection | None:
+def select_again(partition: Partition, delivery_id: int, count: int) -> PrioritySelection | None:
     """Returns the selection from which a batch has taken this delivery, although more urgent tasks may have come."""
     [(priority,)] = fetch_tuples(PRIORITY_WITH_FOLLOWERS, [*partition, delivery_id])
     return None if priority is None else select(partition, priority, count)

@@ -90,7 +90,7 @@ class DatabaseConsumer:
         if crashes := self._handle_batch(partition):
             self._handle_suspects(partition, crashes)
 
-    def _select(self, partition: Partition, count: int) -> priorities.Selection | None:
+    def _select(self, partition: Partition, count: int) -> priorities.PrioritySelection | None:
         urgency = self._urgencies.get(partition)
         if urgency is None or urgency.goes_by_id:
             return None
