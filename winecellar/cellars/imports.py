@@ -13,6 +13,7 @@ from typing import Any
 from django.conf import settings
 from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import connection, transaction
+from django.db.models import Q, QuerySet
 from django.utils import timezone
 
 from jobs.lib.garbage_collection import gc_disabled
@@ -45,10 +46,18 @@ COPY = f"COPY cellars_bottle ({', '.join(COLUMNS)}) FROM STDIN"
 UNLISTED = "unlisted"  # stands for the suggested differences that the preview has no room for
 
 
+def select_imports(cellar: Cellar) -> QuerySet[Import]:
+    """Selects the confirmed imports of a cellar, and the preview of the user for whom it was loaded."""
+    is_preview = Q(state=Import.State.PREVIEW)
+    confirmed = Q(cellar=cellar) & ~is_preview
+    own_preview = Q(cellar=cellar.preview_cellar_id) & is_preview
+    return Import.objects.filter(confirmed | own_preview)
+
+
 def preview(
     *, cellar: Cellar, file_name: str, content: bytes, options: ImportOptions = DETECT_ALL, now: datetime
 ) -> Import:
-    """Stores a file and its report until the user decides. Replaces the last preview.
+    """Stores a file and its report until the user decides. Replaces their last preview.
 
     Raises UnreadableCellarFileError.
     """
@@ -60,8 +69,8 @@ def preview(
         import_.report = make_report(plan, plan.changes.differences)
     with transaction.atomic():
         # Of two uploads at the same time, the later one stays.
-        Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
-        Import.objects.filter(cellar=cellar, state=Import.State.PREVIEW).delete()
+        import_.cellar = Cellar.objects.select_for_update(no_key=True).get(pk=cellar.preview_cellar_id)
+        select_imports(cellar).filter(state=Import.State.PREVIEW).delete()
         import_.save()
     return import_
 
@@ -86,10 +95,11 @@ def apply(
     with gc_disabled(), transaction.atomic():
         # Of two imports at the same time, the later one sees the bottles of the first.
         Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
-        import_ = Import.objects.select_for_update().get(pk=import_id, cellar=cellar)
+        import_ = select_imports(cellar).select_for_update().get(pk=import_id)
         if import_.state != Import.State.PREVIEW:
             return import_
         import_.cellar = cellar
+        import_.save(update_fields=["cellar"])
         plan = make_plan(import_, *_load_matches(import_, accepted, chosen_wines))
         _copy_bottles(import_, plan, [lot for lot in plan.changes.new if not lot.entries], now)
         _add_history(import_, plan, [lot for lot in plan.changes.new if lot.entries], now)
@@ -100,6 +110,7 @@ def apply(
         _sign_new_rows(import_, cellar.author_id, now)
         match_changed_bottles([*import_.bottles.values_list("pk", flat=True), *list_changed_rows(import_)])
         import_.report, import_.content, import_.links, import_.guesses = make_report(plan, changed), None, [], []
+        import_.report["wished_wines"] = []  # target prices are personal, and only the preview shows them
         import_.state, import_.applied_at = Import.State.APPLIED, now
         import_.save(
             update_fields=["state", "content", "links", "guesses", "applied_at", "report", "replaced", "refreshed"]
@@ -163,7 +174,7 @@ def undo(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
     """Reverts an import, except for bottles changed since. Returns how many rows stay; None if it is not applied."""
     with transaction.atomic():
         Cellar.objects.select_for_update(no_key=True).get(pk=cellar.pk)
-        import_ = Import.objects.select_for_update().get(pk=import_id, cellar=cellar)
+        import_ = select_imports(cellar).select_for_update().get(pk=import_id)
         if import_.state != Import.State.APPLIED:
             return None
         Bottle.objects.filter(imported_by=import_, changed_at__isnull=True).delete()
@@ -178,7 +189,7 @@ def undo(*, cellar: Cellar, import_id: int, now: datetime) -> int | None:
 
 def discard(*, cellar: Cellar, import_id: int) -> None:
     """Deletes a preview and its file."""
-    Import.objects.filter(pk=import_id, cellar=cellar, state=Import.State.PREVIEW).delete()
+    select_imports(cellar).filter(pk=import_id, state=Import.State.PREVIEW).delete()
 
 
 def purge_previews(run: Run) -> None:

@@ -47,7 +47,9 @@ class Cellar(models.Model):
     )
     drink_reminder = models.BooleanField(db_default=False, help_text="Adds “Drink next” to the weekly email.")
     created_at = models.DateTimeField(db_default=Now())
-    author_id: int | None = None  # not a column: the Author of the user for whom selectors loaded a shared cellar
+    # Not columns: they describe the user for whom selectors loaded a shared cellar.
+    author_id: int | None = None
+    own_cellar_id: int | None = None
 
     class Meta:
         constraints = (
@@ -56,6 +58,11 @@ class Cellar(models.Model):
 
     def __str__(self) -> str:
         return f"cellar of {self.owner_id}"
+
+    @property
+    def preview_cellar_id(self) -> int:
+        """Returns where the user's unconfirmed file is kept: in their own cellar, so that it stays private."""
+        return self.own_cellar_id or self.pk
 
 
 def author_field() -> "models.ForeignKey[Author | None, Author | None]":

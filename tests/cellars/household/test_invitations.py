@@ -103,7 +103,7 @@ def test_a_visitor_with_an_account_signs_in_and_comes_back() -> None:
         ({"name": " \u200b\u202e "}, "Enter the name that your household will see."),
         ({"name": "x" * 41}, "at most 40 characters"),
         ({"name": "a\x00"}, "Null characters are not allowed."),
-        ({"name": "ALI"}, "Another member already uses this name."),
+        ({"name": "ALI"}, "This name is already used in this cellar."),
         ({"password1": "short"}, "10 characters"),
         ({"email": "nora"}, "email address"),
     ],
@@ -126,6 +126,14 @@ def test_where_sign_up_is_closed_only_the_link_of_somebody_who_may_add_people_cr
     words = post(Client(), link(), **NORA)
     assert User.objects.count() == accounts
     assert ("Ask the administrator" in words) == (accounts == 1)
+
+
+def test_nobody_takes_the_name_that_is_on_the_notes_of_a_former_member() -> None:
+    bob = member("bob")
+    post(bob, "/cellar/household/leave")
+    path = link()
+    assert "This name is already used in this cellar." in post(browser("charlie"), path, name="Bobby")
+    assert "You have joined the cellar." in post(bob, path, name="Bobby")
 
 
 def test_a_person_is_in_one_household(alice: Client) -> None:

@@ -51,9 +51,10 @@ def test_the_owner_cannot_leave(alice: Client) -> None:
 def test_an_erased_members_notes_stay_without_their_name(alice: Client) -> None:
     bottle(name="Rayas", inside=cellar("bob"))
     bob = member()
-    post(bob, "/cellar/add/other", **DETAILS, note="A present")
+    post(bob, "/cellar/add/other", **DETAILS, note="A present", rating="85")
     opens(bob, cellar().bottles.get(), "Lovely")
     erase_account(user=person("bob"))
+    assert "Rating 85/100" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
     assert list(Bottle.objects.values_list("name", "note", "author")) == [("Pommard", "A present", None)]
     assert list(Consumption.objects.values_list("note", "author")) == [("Lovely", None)]
     assert [author.name for author in Author.objects.all()] == ["Ali"]

@@ -68,7 +68,7 @@ def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
 def test_a_new_name_shows_on_old_notes(alice: Client) -> None:
     bob = member()
     opens(bob, bottle(), "Lovely")
-    assert "Another member already uses this name." in post(bob, "/cellar/household", name="ali")
+    assert "This name is already used in this cellar." in post(bob, "/cellar/household", name="ali")
     post(bob, "/cellar/household", name="  B.\n Jones ")
     assert "· B. Jones Lovely" in get(alice, "/cellar/diary")
 

@@ -3,7 +3,7 @@
 NAME = "Your name"
 NAME_HELP = "Your household sees this name beside your notes. It never sees your email address."
 ENTER_NAME = "Enter the name that your household will see."
-NAME_TAKEN = "Another member already uses this name. Choose a different one."
+NAME_TAKEN = "This name is already used in this cellar. Choose a different one."
 ONLY_MANAGER = "Only the owner of this cellar can invite and remove members."
 OWNER_CANNOT_LEAVE = "You own this cellar, so you can’t leave it. You can remove its members."
 LAST_MEMBER = "You’re now the last member, so leaving would delete the cellar. Nothing was changed."

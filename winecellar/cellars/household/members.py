@@ -9,13 +9,13 @@ from django.db import transaction
 
 from winecellar.cellars.household import labels
 from winecellar.cellars.household.models import Author, Invitation, Membership
-from winecellar.cellars.household.selectors import list_user_ids, load_household
+from winecellar.cellars.household.selectors import list_user_ids
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.cellars.services import CellarRefusedError, get_or_create_cellar
 
 
 class NameTakenError(CellarRefusedError):
-    """Somebody else in the household has chosen this name."""
+    """Another member has this name, or a former one, whose notes still show it."""
 
 
 def lock_cellar(cellar_id: int) -> Cellar:
@@ -33,7 +33,7 @@ def set_name(*, cellar: Cellar, user_id: int, name: str) -> None:
     """Saves the name under which a user appears in a cellar. Raises NameTakenError."""
     with transaction.atomic():
         cellar = lock_cellar(cellar.pk)
-        others = load_household(cellar, user_id=user_id).others
+        others = cellar.authors.exclude(user=user_id)
         if name.casefold() in {person.name.casefold() for person in others}:
             raise NameTakenError(labels.NAME_TAKEN)
         author, is_new = Author.objects.update_or_create(cellar=cellar, user_id=user_id, defaults={"name": name})

@@ -10,7 +10,7 @@ from django.db import transaction
 from winecellar.cellars.household import members
 from winecellar.cellars.household.models import Author, Membership
 from winecellar.cellars.household.selectors import list_user_ids
-from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.models import Bottle, Cellar, Consumption, Import
 from winecellar.cellars.selectors.cellars import select_cellar
 
 
@@ -29,9 +29,11 @@ def _hand_over(cellar: Cellar, heir: Membership) -> None:
     """A user owns one cellar. If the heir's has bottles, it stays private, and the shared one has no owner."""
     own_cellar = Cellar.objects.select_for_update().get(owner=heir.user_id)
     shared = Cellar.objects.filter(pk=cellar.pk)
+    cellar.imports.filter(state=Import.State.PREVIEW).delete()  # the owner's
     if own_cellar.bottles.exists():
         shared.update(owner=None)
         return
+    own_cellar.imports.filter(state=Import.State.PREVIEW).update(cellar=cellar)
     own_cellar.delete()
     heir.delete()
     shared.update(owner=heir.user_id, drink_reminder=own_cellar.drink_reminder)

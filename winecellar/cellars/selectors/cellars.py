@@ -31,10 +31,11 @@ def find_cellar(user_id: int) -> Cellar | None:
 
 
 def select_cellar(user_id: int) -> QuerySet[Cellar]:
-    """Selects the cellar that a user uses, with their `author_id` in it."""
-    author = Author.objects.filter(cellar=OuterRef("pk"), user=user_id)
+    """Selects the cellar that a user uses, with their `author_id` and `own_cellar_id`."""
+    author = Author.objects.filter(cellar=OuterRef("pk"), user=user_id).values("pk")
+    own = Cellar.objects.filter(owner=user_id).values("pk")
     used = Cellar.objects.filter(pk=cellar_id_of(user_id))
-    return used.annotate(author_id=Subquery(author.values("pk")))  # type: ignore[no-redef]
+    return used.annotate(author_id=Subquery(author), own_cellar_id=Subquery(own))  # type: ignore[no-redef]
 
 
 def cellar_id_of(user_id: int) -> Coalesce:

@@ -57,7 +57,7 @@ def upload(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 
 
 def _upload_page(request: HttpRequest, cellar: Cellar, form: FileForm, *, is_missing: bool = False) -> HttpResponse:
-    latest = cellar.imports.defer("content", "report", "replaced", "refreshed", "links")[:SHOWN_IMPORTS]
+    latest = imports.select_imports(cellar).defer("content", "report", "replaced", "refreshed", "links")[:SHOWN_IMPORTS]
     context = {"form": form, "imports": latest, "is_missing": is_missing}
     return render(request, "cellar/import.html", context, status=404 if is_missing else 200)
 
@@ -82,7 +82,7 @@ def upload_again_if_missing(view: View) -> View:
 @require_safe
 @upload_again_if_missing
 def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
-    import_ = Import.objects.defer("content", "replaced", "refreshed").get(pk=pk, cellar=cellar)
+    import_ = imports.select_imports(cellar).defer("content", "replaced", "refreshed").get(pk=pk)
     report, matched = import_.report, selectors.list_matched_wines(import_)
     if report.get("alerts_for", cellar.owner_id) != request.user.pk:  # alerts are personal
         report.pop("alerts", None)
@@ -110,7 +110,7 @@ def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
 @upload_again_if_missing
 def import_columns(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     """Lets the owner say what each sheet and column is, and makes a new preview."""
-    import_ = Import.objects.get(pk=pk, cellar=cellar)
+    import_ = imports.select_imports(cellar).get(pk=pk)
     if import_.state != Import.State.PREVIEW:
         return redirect("import", pk=pk)
     data, file, options = request.POST or None, file_of(import_), ImportOptions.of(import_)
