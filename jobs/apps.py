@@ -2,11 +2,11 @@ from typing import Any
 
 from django.apps import AppConfig
 from django.core.signals import setting_changed
-from django.db import DEFAULT_DB_ALIAS
+from django.db import DEFAULT_DB_ALIAS, connections
 from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, post_save, pre_migrate, pre_save
 
-from jobs.conf import DEFAULTS, project, settings
+from jobs.conf import DEFAULTS, project, settings, uses_plain_names
 from jobs.lib import deprecation
 
 
@@ -19,19 +19,18 @@ class JobsConfig(AppConfig):
         """Completes the project's settings. This runs before any model is imported."""
         super().__init__(*args)
         # A project that names its modules without the prefix may also read our defaults from Django's settings.
-        if any(getattr(settings, name) == getattr(project, name, None) for name in ("QUEUE_ROUTES", "SCHEDULE")):
+        if uses_plain_names():
             for name in DEFAULTS:
                 if not hasattr(project, name):
                     setattr(project, name, getattr(settings, name))
         deprecation.apply_old_settings(project)
-        if len({database.get("ENGINE") for database in project.DATABASES.values()}) > 1:
+        if any(database.get("ENGINE") != "django.db.backends.postgresql" for database in project.DATABASES.values()):
             project.DATABASE_ROUTERS = ["jobs.router.PostgresOnlyRouter", *project.DATABASE_ROUTERS]
 
     def ready(self) -> None:
         from jobs import checks  # noqa: F401  (registers the system checks)
         from jobs.lib import logs, tracing
-        from jobs.lib.database import allow_preparing, set_session_timeouts
-        from jobs.lib.database.standby import watch_for_cancelled_waits
+        from jobs.lib.database.sessions import set_up_session
         from jobs.queue import fixtures
 
         pre_migrate.connect(create_tables_without_migrations, sender=self)
@@ -42,17 +41,19 @@ class JobsConfig(AppConfig):
         post_save.connect(fixtures.advance_sequence, sender="jobs.LoggedMessage")
         post_save.connect(fixtures.advance_sequence, sender="jobs.Delivery")
         setting_changed.connect(forget_routes_of_tasks)
-        connection_created.connect(set_session_timeouts)
-        connection_created.connect(allow_preparing)
-        connection_created.connect(watch_for_cancelled_waits)
+        connection_created.connect(set_up_session)
         logs.use_standard_logging()
         tracing.set_up()
+
+
+def _has_queue(alias: str) -> bool:
+    return alias == DEFAULT_DB_ALIAS and connections[alias].vendor == "postgresql"
 
 
 def create_tables_without_migrations(using: str, **_: Any) -> None:
     from jobs import without_migrations
 
-    if using == DEFAULT_DB_ALIAS:
+    if _has_queue(using):
         without_migrations.create_tables()
 
 
@@ -60,7 +61,7 @@ def empty_after_flush(using: str, plan: object = None, **_: Any) -> None:
     """Completes Django's `flush`, which ends each test that commits. It sends this signal without a plan."""
     from jobs.queue import flush, months
 
-    if plan is None and using == DEFAULT_DB_ALIAS and months.is_current():
+    if plan is None and _has_queue(using) and months.is_current():
         flush.finish_flush()
 
 
@@ -70,7 +71,7 @@ def sync_after_migrate(using: str = DEFAULT_DB_ALIAS, **_: Any) -> None:
     from jobs.scheduler import store
     from jobs.scheduler.job import load_schedule
 
-    if using == DEFAULT_DB_ALIAS and months.is_current():  # not after a backwards migration
+    if _has_queue(using) and months.is_current():  # not after a backwards migration
         declared.ensure_subscriptions()
         declared.update_subscriptions()
         store.sync_jobs(load_schedule().values())

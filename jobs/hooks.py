@@ -25,7 +25,14 @@ log = structlog.get_logger(__name__)
 def load_declaration(setting: str, attribute: str, default: Any) -> Any:
     """Returns an attribute of the module that a setting names, or `default` if there is none."""
     module = getattr(settings, setting)
-    return getattr(import_module(module), attribute, default) if module else default
+    if not module:
+        return default
+    try:
+        return getattr(import_module(module), attribute, default)
+    except ModuleNotFoundError as error:
+        if error.name == module:
+            error.add_note(f"The setting {setting} names it. If that is not meant for the queue, set JOBS_{setting}.")
+        raise
 
 
 @Callback

@@ -6,7 +6,7 @@ from django.db import connections
 
 
 class PostgresOnlyRouter:
-    """The app puts it first in DATABASE_ROUTERS if the project has several databases of different kinds."""
+    """The app puts it first in DATABASE_ROUTERS if the project may have such a database."""
 
     def allow_migrate(self, db: str, app_label: str, **_: Any) -> bool | None:
         return False if app_label == "jobs" and connections[db].vendor != "postgresql" else None

@@ -9,10 +9,12 @@ from django.contrib import admin
 from django.contrib.admin.utils import quote
 from django.core.exceptions import PermissionDenied
 from django.db.models import Model
-from django.http import HttpRequest, HttpResponse
+from django.http import Http404, HttpRequest, HttpResponse
 from django.template.response import TemplateResponse
 from django.urls import URLPattern, reverse
 from django.utils import timezone
+
+from jobs.lib.database import is_postgres
 
 
 class ReadOnlyAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
@@ -43,6 +45,9 @@ class QueueAdmin(ReadOnlyAdmin):
             pattern.callback = _in_utc(pattern.callback)
         return patterns
 
+    def has_module_permission(self, request: HttpRequest) -> bool:
+        return is_postgres() and super().has_module_permission(request)
+
     def check_view_permission(self, request: HttpRequest) -> None:
         if not self.has_view_permission(request):
             raise PermissionDenied
@@ -55,6 +60,8 @@ class QueueAdmin(ReadOnlyAdmin):
 def _in_utc(view: Callable[..., HttpResponse]) -> Callable[..., HttpResponse]:
     @wraps(view)
     def wrapper(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
+        if not is_postgres():
+            raise Http404("The queue's pages need PostgreSQL.")
         with timezone.override(UTC):
             response = view(request, *args, **kwargs)
             return response.render() if isinstance(response, TemplateResponse) else response

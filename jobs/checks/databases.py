@@ -8,26 +8,22 @@ from django.db import DEFAULT_DB_ALIAS, connection, router
 from psycopg import IsolationLevel
 
 from jobs.conf import settings
-from jobs.lib.database import fetch_value
+from jobs.lib.database import fetch_value, is_postgres
 from jobs.models import Subscription
+from jobs.routes import task_queues
 
 
 @register()
 def check_database_options(**_: Any) -> Iterable[CheckMessage]:
-    if connection.vendor != "postgresql":
-        yield Error(
-            f"The default database is {connection.display_name}, but the queue needs PostgreSQL.",
-            hint="Set its ENGINE to django.db.backends.postgresql. Other databases can be of any kind.",
-            id="jobs.E028",
-        )
-    for alias, database in settings.DATABASES.items():
-        if database.get("OPTIONS", {}).get("pool"):
+    if not is_postgres():
+        if task_queues():
             yield Error(
-                f"The database {alias!r} has the option pool, which workers and the scheduler cannot use.",
-                hint="Remove it, and use CONN_MAX_AGE or PgBouncer. To keep it for web servers, give them settings of"
-                " their own, with jobs.E024 in SILENCED_SYSTEM_CHECKS.",
-                id="jobs.E024",
+                "TASKS names the queue's backend, which needs PostgreSQL, but the default database is"
+                f" {connection.display_name}.",
+                hint="Set its ENGINE to django.db.backends.postgresql, or name another backend in these settings.",
+                id="jobs.E028",
             )
+        return
     default = settings.DATABASES[DEFAULT_DB_ALIAS]
     if default.get("OPTIONS", {}).get("isolation_level") not in (None, IsolationLevel.READ_COMMITTED):
         yield Error(
@@ -52,7 +48,7 @@ def check_database_options(**_: Any) -> Iterable[CheckMessage]:
 @register(Tags.database)
 def check_server_isolation(databases: Sequence[str] | None, **_: Any) -> Iterable[CheckMessage]:
     """Runs with `migrate` and `check --database default`."""
-    if DEFAULT_DB_ALIAS in (databases or ()) and connection.vendor == "postgresql":
+    if DEFAULT_DB_ALIAS in (databases or ()) and is_postgres():
         level = fetch_value("SHOW default_transaction_isolation")
         if level != "read committed":
             yield Error(

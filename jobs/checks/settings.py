@@ -6,22 +6,35 @@ from typing import Any
 
 from django.core.checks import CheckMessage, Error, Warning, register
 
-from jobs.conf import DEFAULTS, PREFIX, fits, project
+from jobs.conf import DEFAULTS, MODULES, PREFIX, fits, is_for_the_queue, project
 
 
 @register()
 def check_setting_types(**_: Any) -> Iterable[CheckMessage]:
     for name, default in DEFAULTS.items():
-        kind = type(default).__name__
+        kind = "Path" if default is None else type(default).__name__
         if hasattr(project, PREFIX + name):
             if not fits(name, getattr(project, PREFIX + name)):
                 yield Error(f"{PREFIX}{name} must be of type {kind}.", id="jobs.E029")
-        elif hasattr(project, name) and not fits(name, getattr(project, name)):
-            yield Warning(
-                f"The queue ignores the setting {name}, because it is not of type {kind}.",
-                hint=f"If the setting is not meant for the queue, set {PREFIX}{name} = {default!r}.",
-                id="jobs.W004",
-            )
+        elif hasattr(project, name):
+            yield from _check_plain_setting(name, getattr(project, name), kind)
+
+
+def _check_plain_setting(name: str, value: object, kind: str) -> Iterable[CheckMessage]:
+    hint = f"If the setting is not meant for the queue, set {PREFIX}{name} = {DEFAULTS[name]!r}."
+    if not fits(name, value):
+        yield Warning(
+            f"The queue ignores the setting {name}, because it is not of type {kind}.", hint=hint, id="jobs.W004"
+        )
+    elif _may_be_a_mistyped_module(name, value):
+        yield Warning(
+            f"The queue ignores the setting {name}, because there is no module {value}.", hint=hint, id="jobs.W004"
+        )
+
+
+def _may_be_a_mistyped_module(name: str, value: object) -> bool:
+    """A value without a dot, such as "weekdays", is taken to be the project's own."""
+    return name in MODULES and "." in str(value) and not is_for_the_queue(name, value)
 
 
 @register()

@@ -1,12 +1,34 @@
-"""Provides the base of the commands that run until they are stopped."""
+"""Provides the bases of the queue's commands."""
 
 from typing import Any
 
-from django.core.management.base import BaseCommand
+from django.core.exceptions import ImproperlyConfigured
+from django.core.management.base import BaseCommand, CommandError
+
+from jobs.lib.database import require_postgres
+from jobs.lib.database.pools import without_pools
 
 
-class ProcessCommand(BaseCommand):
-    """A command that waits for its database, or starts it, and so must get past the system checks without it."""
+class QueueCommand(BaseCommand):
+    """A command that uses the queue's tables."""
+
+    def execute(self, *args: Any, **options: Any) -> Any:
+        try:
+            require_postgres()
+        except ImproperlyConfigured as error:
+            raise CommandError(error) from None
+        return super().execute(*args, **options)
+
+
+class ProcessCommand(QueueCommand):
+    """A command that runs handlers or jobs, in threads or forks with connections of their own.
+
+    It may wait for its database, or start it, and so must get past the system checks without it.
+    """
+
+    def execute(self, *args: Any, **options: Any) -> Any:
+        with without_pools():
+            return super().execute(*args, **options)
 
     def get_check_kwargs(self, options: dict[str, Any]) -> dict[Any, Any]:
         # Without this, Django 6.1 checks the models against every database.

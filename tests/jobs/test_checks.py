@@ -143,7 +143,7 @@ def test_a_deployment_may_not_open_its_own_network(settings: Any) -> None:
 @pytest.mark.parametrize(
     ("name", "value", "check"),
     [
-        ("OPTIONS", {"pool": True}, "jobs.E024"),
+        ("OPTIONS", {"pool": True}, None),
         ("OPTIONS", {"isolation_level": IsolationLevel.SERIALIZABLE}, "jobs.E025"),
         ("OPTIONS", {"isolation_level": IsolationLevel.READ_COMMITTED}, None),
         ("AUTOCOMMIT", False, "jobs.E026"),

@@ -18,7 +18,6 @@ from jobs.lib.database.pipeline import (
     DEFAULT_SETTINGS,
     INDEX_SETTINGS,
     USE_INDEXES,
-    allow_preparing,
     by_index,
     fetch_by_index,
     fetch_in_index_order,
@@ -27,7 +26,7 @@ from jobs.lib.database.pipeline import (
     run,
     run_prepared,
 )
-from jobs.lib.database.recovery import Recovery, close_connection, outage, set_session_timeouts
+from jobs.lib.database.recovery import Recovery, close_connection, outage
 from jobs.lib.database.standby import check_no_wait_was_cancelled, wait_for_standby
 from jobs.lib.database.statements import (
     execute,
@@ -38,6 +37,7 @@ from jobs.lib.database.statements import (
     now,
     time_limited,
 )
+from jobs.lib.database.vendor import is_postgres, require_postgres
 
 __all__ = [
     "DEFAULT_SETTINGS",
@@ -45,7 +45,6 @@ __all__ = [
     "USE_INDEXES",
     "Recovery",
     "StaleSessionError",
-    "allow_preparing",
     "by_index",
     "check_no_wait_was_cancelled",
     "close_connection",
@@ -62,6 +61,7 @@ __all__ = [
     "finishes_in_time",
     "in_transaction",
     "is_locked",
+    "is_postgres",
     "is_read_only",
     "is_unavailable",
     "now",
@@ -69,9 +69,9 @@ __all__ = [
     "pipelined",
     "prefer_indexes",
     "ran_out_of_time",
+    "require_postgres",
     "run",
     "run_prepared",
-    "set_session_timeouts",
     "sqlstate",
     "tables_are_missing",
     "time_limited",

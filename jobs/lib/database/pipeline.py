@@ -20,6 +20,7 @@ from psycopg.pq import ExecStatus, PipelineStatus, TransactionStatus
 
 from jobs.conf import settings
 from jobs.lib.database.errors import StaleSessionError, sqlstate
+from jobs.lib.database.vendor import require_postgres
 
 log = structlog.get_logger(__name__)
 
@@ -56,6 +57,7 @@ def _number_placeholders(sql: str) -> tuple[bytes, list[str]]:
 
 def _run(cursor_class: type[psycopg.Cursor[Any]] | None, sql: str, params: Any) -> CursorWrapper:
     """Without a class it uses Django's own cursor, which puts the parameters into the text."""
+    require_postgres()
     database: Any = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
     cursor: CursorWrapper = database.cursor()
     if cursor_class:
@@ -77,6 +79,7 @@ def pipelined() -> Iterator[None]:
     `save`, `update` and `get_or_create` do not work in here. Leave the block before the transaction commits. Without an
     open transaction, the block is one.
     """
+    require_postgres()
     database: Any = connections[DEFAULT_DB_ALIAS]
     database.close_if_health_check_failed()
     database.ensure_connection()
@@ -181,13 +184,13 @@ def may_prepare() -> bool:
     return bool(settings.PREPARED_STATEMENTS) and _PreparedStatements.possible
 
 
-def allow_preparing(connection: Any, **_: Any) -> None:
+def allow_preparing(connection: Any) -> None:
     """Lets a new session prepare our statements, which Django turns off, unless the project has decided that itself.
 
     The ORM's queries stay unprepared. A pooler may not keep prepared statements; it shows by its made-up process id.
     """
     options, session = connection.settings_dict["OPTIONS"], connection.connection
-    if connection.alias != DEFAULT_DB_ALIAS or connection.vendor != "postgresql" or not may_prepare():
+    if connection.alias != DEFAULT_DB_ALIAS or not may_prepare():
         return
     if "prepare_threshold" not in options and not options.get("server_side_binding"):
         with connection.wrap_database_errors:

@@ -32,12 +32,12 @@ def check_no_wait_was_cancelled() -> None:
         raise OperationalError("a commit's wait for the synchronous standby was cancelled")
 
 
-def watch_for_cancelled_waits(connection: Any, **_: Any) -> None:
-    """Notes the warning of a commit whose wait was cancelled, since it reports success. Called by a Django signal."""
+def watch_for_cancelled_waits(session: Any) -> None:
+    """Notes the warning of a commit whose wait was cancelled, since it reports success."""
 
     def note(notice: Diagnostic) -> None:
         if notice.source_function == "SyncRepWaitForLSN":  # it has no code of its own, and its text is translated
-            connection.wait_was_cancelled = True
+            database: Any = connections[DEFAULT_DB_ALIAS]  # a pooled session serves one thread after the other
+            database.wait_was_cancelled = True
 
-    if connection.vendor == "postgresql":
-        connection.connection.add_notice_handler(note)
+    session.add_notice_handler(note)

@@ -14,6 +14,7 @@ from psycopg.sql import Composed
 
 from jobs.conf import settings
 from jobs.lib.database.errors import ran_out_of_time, sqlstate
+from jobs.lib.database.vendor import require_postgres
 
 log = structlog.get_logger(__name__)
 
@@ -24,6 +25,7 @@ Parameters = Sequence[Any] | Mapping[str, Any] | None
 
 def execute(sql: Statement, params: Parameters = None) -> int:
     """Runs a statement and returns how many rows it changed."""
+    require_postgres()
     with connection.cursor() as cursor:
         cursor.execute(sql, params)
         return int(cursor.rowcount)
@@ -31,6 +33,7 @@ def execute(sql: Statement, params: Parameters = None) -> int:
 
 def fetch_tuples(sql: Statement, params: Parameters = None, *, using: str = DEFAULT_DB_ALIAS) -> list[tuple[Any, ...]]:
     """Runs a query and returns its rows. `using` is a replica's alias, as `router.db_for_read(model)` returns it."""
+    require_postgres()
     with connections[using].cursor() as cursor:
         cursor.execute(sql, params)
         return list(cursor.fetchall())
@@ -50,6 +53,7 @@ def now() -> datetime:
 
 def fetch_all(sql: Statement, params: Parameters = None, *, using: str = DEFAULT_DB_ALIAS) -> list[Any]:
     """Runs a query and returns its rows as named tuples, so that callers read columns by name."""
+    require_postgres()
     with connections[using].cursor() as cursor:
         cursor.cursor.row_factory = namedtuple_row
         cursor.execute(sql, params)

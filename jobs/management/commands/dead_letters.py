@@ -7,7 +7,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any, NoReturn
 
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 
 from jobs import labels
 from jobs.conf import settings
@@ -20,6 +20,7 @@ from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span, utc
 from jobs.messages import dumps
 from jobs.models.dead_letters import DeadLetter, Redrive
+from jobs.processes.command import QueueCommand
 
 
 def _time_argument(text: str) -> datetime:
@@ -61,7 +62,7 @@ REQUIRED = ("wake_at", "to")
 MAX_CHECKED = 2_000  # the most dead letters checked to report how many would pass and why others would not
 
 
-class Command(BaseCommand):
+class Command(QueueCommand):
     help = (
         "Show dead letters (messages that could not be processed) and decide about them. The runbook"
         " dead-letters explains which action to choose."

@@ -2,7 +2,7 @@ from argparse import ArgumentParser
 from functools import partial
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from jobs.incidents import store as incidents_store
 from jobs.incidents.runbooks import runbook_path
@@ -10,9 +10,10 @@ from jobs.incidents.selectors import current_state, last_checked_at, list_sympto
 from jobs.lib import database
 from jobs.lib.time_format import utc
 from jobs.models import Incident
+from jobs.processes.command import QueueCommand
 
 
-class Command(BaseCommand):
+class Command(QueueCommand):
     help = "Show the open incidents with their runbooks, or acknowledge or resolve one."
 
     def add_arguments(self, parser: ArgumentParser) -> None:

@@ -5,12 +5,13 @@ from datetime import UTC, datetime
 from typing import Any
 
 import simplejson
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from jobs.event_history import selectors
 from jobs.event_history.selectors import EventHistory
 from jobs.event_history.timeline import SubscriptionTimeline
 from jobs.hooks import load_event_history_hooks
+from jobs.processes.command import QueueCommand
 
 # The names that fields have in the released JSON output.
 JSON_NAMES = {
@@ -22,7 +23,7 @@ JSON_NAMES = {
 }
 
 
-class Command(BaseCommand):
+class Command(QueueCommand):
     help = "Show the history of an event: what each subscription did with it, and which messages followed from it."
 
     def add_arguments(self, parser: ArgumentParser) -> None:

@@ -2,17 +2,18 @@ from argparse import ArgumentParser
 from datetime import datetime
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from jobs.lib import database
 from jobs.lib.time_format import utc
 from jobs.processes import loops, registry
+from jobs.processes.command import ProcessCommand
 from jobs.scheduler import control
 from jobs.scheduler.job import Job, load_schedule
 from jobs.scheduler.runner import RunResult
 
 
-class Command(BaseCommand):
+class Command(ProcessCommand):
     help = "Run a scheduled job now, or repeat its runs of past days. It never runs twice at the same time."
 
     def add_arguments(self, parser: ArgumentParser) -> None:

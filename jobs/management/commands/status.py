@@ -7,8 +7,6 @@ from dataclasses import asdict
 from datetime import timedelta
 from typing import Any
 
-from django.core.management.base import BaseCommand
-
 from jobs import labels
 from jobs.conf import settings
 from jobs.incidents import monitor
@@ -20,6 +18,7 @@ from jobs.lib import database
 from jobs.lib.time_format import span
 from jobs.metrics.calculations import GROWING, PartitionMetrics, SubscriptionMetrics
 from jobs.metrics.snapshot import MetricsSnapshot, read_metrics
+from jobs.processes.command import QueueCommand
 
 CLEAR = "\x1b[2J\x1b[H"
 HEAD = (
@@ -29,7 +28,7 @@ HEAD = (
 TEXT_COLUMNS = 2  # these are aligned to the left, numbers to the right
 
 
-class Command(BaseCommand):
+class Command(QueueCommand):
     help = (
         "Show the state of queue, workers and database, and every problem found. Exit code: 0 without problems, 1 for a"
         " warning, 2 for an urgent problem. `doctor` swaps the meanings of 1 and 2."

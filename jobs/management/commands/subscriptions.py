@@ -2,7 +2,7 @@ from argparse import ArgumentParser, ArgumentTypeError
 from datetime import datetime, timedelta
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 from django.utils import timezone
 
 from jobs.conf import settings
@@ -12,13 +12,14 @@ from jobs.lib.plurals import count_of
 from jobs.lib.time_format import span
 from jobs.metrics.snapshot import read_subscriptions
 from jobs.models import Breaker, Subscription
+from jobs.processes.command import QueueCommand
 from jobs.queue import maintenance, message_log
 from jobs.worker import circuit_breaker
 
 LIMITS = ("batch", "concurrency", "rate_per_second")
 
 
-class Command(BaseCommand):
+class Command(QueueCommand):
     help = "Show the subscriptions, or change one. Changes take effect at once, without a restart."
 
     def add_arguments(self, parser: ArgumentParser) -> None:

@@ -88,7 +88,7 @@ def _leave_stopping_to_the_worker() -> None:
 def _keep_connections() -> None:
     """Replaces Django's default of a connection for each request. A child ends when it is idle, and closes its own."""
     for database in connections.settings.values():
-        if database["CONN_MAX_AGE"] == 0 and not database["OPTIONS"].get("pool"):
+        if database["CONN_MAX_AGE"] == 0:
             database["CONN_MAX_AGE"] = None
 
 
