@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import os
+import signal
 import time
 from dataclasses import dataclass, field
 from datetime import timedelta
-from signal import SIGKILL, SIGTERM
 
 import psycopg
 import structlog
@@ -68,25 +68,25 @@ class RunProcesses:
                 self._running.remove(run)
             elif time.monotonic() - run.started > _max_lifetime(run.job).total_seconds():
                 log.error("run_process.hung", job=run.job.name, pid=run.process.pid)
-                run.process.send(SIGKILL)
+                run.process.send(signal.SIGKILL)
 
     def kill(self, token: int) -> None:
         """Kills the process whose lock expired, since it is suspended or hangs."""
         for run in self._running:
             if run.claimed.token == token:
-                run.process.send(SIGKILL)
+                run.process.send(signal.SIGKILL)
 
     def stop(self) -> None:
         """Stops all processes within settings.WORKER_GRACE, kills the rest, and requeues the slots of those killed."""
         for run in self._running:
-            run.process.send(SIGTERM)
+            run.process.send(signal.SIGTERM)
         deadline = time.monotonic() + settings.WORKER_GRACE.total_seconds()
         for run in self._running:
             if not run.process.ends_within(deadline - time.monotonic()):
-                run.process.send(SIGKILL)
+                run.process.send(signal.SIGKILL)
                 run.process.wait()  # end them all before the database may fail
         for run in self._running:
-            if run.process.code == -SIGKILL:
+            if run.process.code == -signal.SIGKILL:
                 store.requeue(run.claimed, SlotOutcome.WAITING, counts_as_attempt=False)
                 log.warning("run_process.killed", job=run.job.name, pid=run.process.pid)
         self.check()

@@ -9,11 +9,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
+from tempfile import NamedTemporaryFile
 
 import psycopg
 from packaging.requirements import Requirement
 
 from tests import databases
+from tests.processes.conftest import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -39,11 +41,25 @@ def install(wheel: Path, folder: Path, extras: Iterable[str] = ()) -> None:
 def _link_requirements(distribution: metadata.Distribution, extras: Iterable[str], folder: Path) -> None:
     for requirement in map(Requirement, distribution.requires or ()):
         if not requirement.marker or any(requirement.marker.evaluate({"extra": each}) for each in ("", *extras)):
-            required = metadata.distribution(requirement.name)
-            assert required.version in requirement.specifier
-            for name in {file.parts[0] for file in required.files} - {"..", "__pycache__", *os.listdir(folder)}:  # noqa: PTH208
-                (folder / name).symlink_to(required.locate_file(name))
-            _link_requirements(required, requirement.extras, folder)
+            link(requirement, folder)
+
+
+def link(requirement: Requirement, folder: Path) -> None:
+    """Links a library of this environment, with those that it requires."""
+    required = metadata.distribution(requirement.name)
+    assert required.version in requirement.specifier
+    for name in {file.parts[0] for file in required.files} - {"..", "__pycache__", *os.listdir(folder)}:  # noqa: PTH208
+        (folder / name).symlink_to(required.locate_file(name))
+    _link_requirements(required, requirement.extras, folder)
+
+
+@dataclass(frozen=True)
+class RunningCommand:
+    process: subprocess.Popen
+    log: Path
+
+    def wait_for(self, text: str) -> None:
+        wait_until(lambda: text in self.log.read_text(), what=f"{text!r} is printed")
 
 
 @dataclass(frozen=True)
@@ -77,6 +93,19 @@ class Project:
 
     def manage(self, *arguments: str, **options) -> str:
         return self.python("manage.py", *arguments, **options)
+
+    @contextmanager
+    def running(self, *arguments: str) -> Iterator[RunningCommand]:
+        """Starts a command of manage.py, and stops it at the end."""
+        with NamedTemporaryFile(dir=self.folder, suffix=".log") as log:
+            command = [sys.executable, "-S", "-u", "manage.py", *arguments]
+            process = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=log, stderr=log)
+            try:
+                yield RunningCommand(process, Path(log.name))
+            finally:
+                process.terminate()
+                process.wait(timeout=120)
+                print(Path(log.name).read_text())
 
 
 @contextmanager

@@ -18,7 +18,7 @@ log = structlog.get_logger(__name__)
 class Command(ProcessCommand):
     help = "Run the scheduled jobs until stopped. Several schedulers can run at the same time."
 
-    stealth_options = ("heartbeat",)  # from the supervisor of `serve`
+    stealth_options = ("heartbeat",)  # from the supervisor of `serve` or `run_worker`
 
     def handle(self, *, heartbeat: supervisor.Heartbeat | None = None, **_: Any) -> None:
         forks.require_fork()

@@ -16,7 +16,7 @@ class Command(ProcessCommand):
         " it on a different host from the scheduler."
     )
 
-    stealth_options = ("heartbeat",)  # from the supervisor of `serve`
+    stealth_options = ("heartbeat",)  # from the supervisor of `serve` or `run_worker`
 
     def handle(self, *, heartbeat: supervisor.Heartbeat | None = None, **_: Any) -> None:
         forks.require_fork()

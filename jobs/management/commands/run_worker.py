@@ -3,11 +3,13 @@ from argparse import ArgumentParser
 from functools import partial
 from typing import Any
 
-from django.core.management.base import CommandError
+from django.core.management import BaseCommand, CommandError, call_command
 
 from jobs.lib import logs
 from jobs.lib.plurals import count_of
+from jobs.management.commands import run_scheduler, run_watchman
 from jobs.metrics.reporter import report_counts
+from jobs.processes import reloader
 from jobs.processes.command import ProcessCommand
 from jobs.processes.forks import exit_now, require_fork
 from jobs.processes.loops import retry_until_database_answers
@@ -27,6 +29,10 @@ class Command(ProcessCommand):
             nargs="*",
             help="process only these subscriptions or queues of tasks, and redrives (default: all)",
         )
+        parser.add_argument(
+            "--with-scheduler", action="store_true", help="run the scheduler and the monitor too, for a small project"
+        )
+        parser.add_argument("--reload", action="store_true", help="restart when the code changes, for development")
         parser.add_argument("--until-empty", action="store_true", help="stop when the queue is empty")
         parser.add_argument(
             "--unsupervised", action="store_true", help="run one process, without a supervisor that restarts it"
@@ -42,10 +48,17 @@ class Command(ProcessCommand):
             help="replace a process for tasks when it has grown by so much (default: %(default)s)",
         )
 
+    def execute(self, *args: Any, **options: Any) -> Any:
+        if options["reload"] and not reloader.is_reloaded():
+            options["skip_checks"] = True  # each reloaded process checks, and the next change may repair the code
+        return super().execute(*args, **options)
+
     def handle(
         self,
         *,
         subscriptions: list[str],
+        with_scheduler: bool,
+        reload: bool,
         until_empty: bool,
         unsupervised: bool,
         max_tasks: int | None,
@@ -53,12 +66,18 @@ class Command(ProcessCommand):
         heartbeat: Heartbeat | None = None,
         **_: Any,
     ) -> None:
+        if (with_scheduler or reload) and (until_empty or unsupervised):
+            raise CommandError("--with-scheduler and --reload cannot be combined with --until-empty or --unsupervised.")
+        if max_memory < 1 or (max_tasks is not None and max_tasks < 1):
+            raise CommandError("--max-tasks and --max-memory must be 1 or more.")
+        if reload and not reloader.is_reloaded():
+            require_fork()
+            logs.show_progress()
+            sys.exit(reloader.Reloader().run())
         try:
             subscriptions = select_subscriptions(subscriptions)
         except UnknownNameError as error:
             raise CommandError(str(error)) from error
-        if max_memory < 1 or (max_tasks is not None and max_tasks < 1):
-            raise CommandError("--max-tasks and --max-memory must be 1 or more.")
         limits = ChildLimits(max_tasks, max_memory)
 
         def work(heartbeat: Heartbeat) -> int:
@@ -73,5 +92,17 @@ class Command(ProcessCommand):
         logs.show_progress()
         if unsupervised or heartbeat:
             exit_now(work(heartbeat or Heartbeat(None)))  # effects that were given back must not run on
-        else:
-            sys.exit(Supervisor(Program("worker", work)).run())
+        programs = [Program("worker", work)]
+        if with_scheduler:
+            programs.append(_program("scheduler", run_scheduler.Command()))
+            programs.append(_program("monitor", run_watchman.Command()))
+        lifeline = reloader.join_reloader() if reload else None
+        sys.exit(Supervisor(*programs, lifeline=lifeline).run())
+
+
+def _program(name: str, command: BaseCommand) -> Program:
+    def run(heartbeat: Heartbeat) -> int:
+        call_command(command, heartbeat=heartbeat)
+        return 0
+
+    return Program(name, run)
