@@ -39,6 +39,8 @@ def names(parsed):
         "Total,12,, |  | Average price,45,, | Cellar value,2016,, | Last updated,1 May 2024,,",
         " | ,4,2019, | ,2,2020, | ,6,2012,",
         " | 5,,, | 3,,,",
+        "Total,12,6051,",
+        ",,,checked | Red,10,,checked | White,2,,checked",
         " | Red,10,Piedmont,4 | White,2,Loire,2",
     ],
 )

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from pricing.names.bottle_sizes import Packing
 from pricing.tables.headers import PER_BOTTLE, PER_CASE, find_pack, normalize_name
+from pricing.tables.kinds import is_vintage
 from pricing.text import fold
 from winecellar.cellars import labels
 from winecellar.cellars.files import cells, namesakes, own_format, wine_names, words
@@ -99,7 +100,7 @@ class SheetReader:
         if kept.error:
             raise RowError(kept.error)
         name, vintage = self.fields.name(row, self.additions.get(index, ()))
-        has_vintage = words.is_plain_vintage(vintage) or bool(vintage and row.quantity)
+        has_vintage = words.is_plain_vintage(vintage) or bool(vintage and row.quantity and is_vintage(vintage))
         if not (has_vintage or row.keys) and (words.is_total(kept.first) or words.is_total(name)):
             return labels.SKIPPED_TOTAL.format(cell=cells.quote(kept.first))
         if kept.heading and self._read_heading(kept.heading, name, vintage):

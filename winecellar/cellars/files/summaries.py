@@ -133,7 +133,10 @@ class _Table:
         yield range(start, len(self.rows))
 
     def _is_set_apart(self, index: int) -> bool:
-        return self.rows[index].follows_gap or self.roles[index - 1] is _Role.TOTAL
+        before = self.roles[index - 1]
+        # People fill a column down through the empty lines.
+        follows_filler = before is _Role.HEADING and not self.names[index - 1]
+        return self.rows[index].follows_gap or before is _Role.TOTAL or follows_filler
 
     def count_bottles(self, index: int) -> int:
         cell = self.quantities[index].removesuffix(".0")
