@@ -10,7 +10,7 @@ from django.db import transaction
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.cast import wine
+from tests.cast import described, wine
 from tests.cellars.cast import SLOT, bottle, cellar
 from tests.cellars.exports import BOTTLES, INVENTORY, LIST, inventory, tabs
 from winecellar.cellars import imports, selectors, services
@@ -426,3 +426,10 @@ def test_bottles_that_were_imported_without_the_producer_above_them_are_not_doub
     bring(content, sheets={"0": {"use": "cellar", "columns": ["producer", "name", "quantity", "paid"]}})
     assert held()[0] == ("Bourgogne Blanc", 2)
     assert is_settled(content)
+
+
+def test_a_second_wine_is_not_linked_to_the_first_wine_of_its_producer():
+    described(wine(name="Ch. Rauzan-Ségla", producer="Château Rauzan-Ségla", region="Margaux, Bordeaux"))
+    rows = "Château Rauzan-Ségla,Ségla Margaux,2016,1\nChâteau Rauzan-Ségla,Château Rauzan-Ségla,2016,2\n"
+    bring(f"Winery,Wine name,Vintage,Qty\n{rows}".encode())
+    assert dict(Bottle.objects.values_list("quantity", "wine_id")) == {1: None, 2: "wn_4417"}

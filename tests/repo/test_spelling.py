@@ -19,7 +19,11 @@ AMERICAN = re.compile(
 # Names in HTTP, SQL and CSS.
 TECHNICAL = re.compile(r"Authorization|\b[A-Z]{2,}\b|color:")
 # Headers that we look for in other people's tables.
-FOREIGN = {ROOT / "pricing/tables/kinds.py", ROOT / "winecellar/cellars/files/column_kinds.py"}
+FOREIGN = {
+    ROOT / "pricing/tables/kinds.py",
+    ROOT / "winecellar/cellars/files/column_kinds.py",
+    ROOT / "winecellar/cellars/files/programs.py",
+}
 MARKUP = re.compile(r"{%.*?%}|{{.*?}}|{#.*?#}|<(style|pre|code)\b.*?</\1>", re.DOTALL)
 TAG = re.compile(r"<[^>]*>")
 SHOWN_ATTRIBUTE = re.compile(r'(?:alt|title|label|placeholder)="([^"]*)"')
