@@ -12,7 +12,7 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database import execute, fetch_tuples
 from jobs.testing import run_job, run_pending
 from pricing.corrections import families
 from pricing.corrections import services as corrections
@@ -379,6 +379,7 @@ def test_a_new_wine_reads_only_the_bottles_that_it_may_be() -> None:
     row, other = typed(), typed("Château Talbot", owner="bob")
     other.pk = None
     others = Bottle.objects.bulk_create([copy(other) for _ in range(500)])
+    execute("ANALYZE cellars_bottle")  # or Postgres may plan for the empty table of an earlier test
     before = count_bottles_read()
     montrose = appears()
     assert 0 < count_bottles_read() - before < len(others)
