@@ -461,13 +461,9 @@ MUTATIONS = [
         redrives.a_redriven_dead_letter_has_all_its_receives_again,
         _all(
             edit_sql(settle, "l.attributes, s.id", "l.attributes, l.receive_count, s.id", "REDRIVE"),
-            edit_sql(settle, "chosen.event_id,\n", "chosen.event_id, chosen.receive_count,\n", "REDRIVE"),
-            edit_sql(
-                settle, "event_id, key)\n    SELECT sub", "event_id, key, receive_count)\n    SELECT sub", "REDRIVE"
-            ),
-            edit_sql(
-                settle, "event_id, key\n    FROM routed", "event_id, key, receive_count\n    FROM routed", "REDRIVE"
-            ),
+            edit_sql(settle, "chosen.attributes,\n", "chosen.attributes, chosen.receive_count,\n", "REDRIVE"),
+            edit_sql(settle, "key, priority)", "key, priority, receive_count)", "REDRIVE"),
+            edit_sql(settle, "\n    FROM routed ORDER BY", ", receive_count\n    FROM routed ORDER BY", "REDRIVE"),
         ),
     ),
     Mutation(
