@@ -7,6 +7,7 @@ from alerts.currencies import list_alert_currencies
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
 from pricing import missing_prices
+from pricing.catalogues import open_questions
 from pricing.currencies import old_rates
 from pricing.feeds import raw_requests
 from winecellar.deployment.disk import alarms as disk_alarms
@@ -42,5 +43,6 @@ HEALTH_CHECKS = [
     disk_alarms.HEALTH_CHECK,
     incident_checks.HEALTH_CHECK,
     missing_prices.HEALTH_CHECK,
+    open_questions.HEALTH_CHECK,
     old_rates.health_check(alert_currencies=list_alert_currencies),
 ]

@@ -270,6 +270,12 @@ groups:
         annotations:
           summary: '{{ $labels.title }}'
           runbook: docs/runbooks/missing-prices.md
+      - alert: ColumnsUnclear
+        expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="columns-unclear"})'
+        labels: {severity: warn}
+        annotations:
+          summary: '{{ $labels.title }}'
+          runbook: docs/runbooks/unclear-columns.md
       - alert: RatesOld
         expr: 'max without (instance, job) (jobs_incident_open_seconds{alarm="rates-old"})'
         labels: {severity: warn}

@@ -1,13 +1,18 @@
-"""Lets operators choose the columns and sheets of a merchant's files, beside the first values of one."""
+"""Lets operators choose the columns and sheets of a merchant's files, beside the first values of one.
+
+A small workbook is on one page. Of a large one, a page has one sheet, or a part of its columns.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from itertools import zip_longest
 from typing import Any
 
 from django import forms
 from django.contrib import admin
+from django.core.paginator import Paginator
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.template.response import TemplateResponse
@@ -15,7 +20,7 @@ from django.utils import timezone
 
 from pricing import labels
 from pricing.catalogues import column_choices
-from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS
+from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS, PRODUCER_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.open_catalogue import TABLES
 from pricing.catalogues.readers.options import ColumnKind, Format
 from pricing.column_choice import ColumnChoiceForm
@@ -24,22 +29,37 @@ from pricing.models import CatalogueFile, PriceSource
 from pricing.tables.columns import Column
 from pricing.tables.sheets import Row
 
+MAX_COLUMNS_ON_PAGE = 80
+MAX_SHEETS_ON_PAGE = 20
+COLUMNS_IN_PART = MAX_COLUMNS_ON_PAGE // 2  # of a wide sheet, beside those that each part shows
+StoredSheet = Mapping[str, Any]  # see catalogues/readers/sheet_reports.py
+
 
 class SheetForm(ColumnChoiceForm):
     """Chooses the columns of one of `CatalogueFile.sheets`, and whether it is imported if there are others."""
 
-    def __init__(self, data: Any, *, sheet: Mapping[str, Any], is_only: bool, prefix: str) -> None:
+    def __init__(self, data: Any, *, sheet: StoredSheet, is_only: bool, prefix: str, part: str | None = None) -> None:
         self.sheet = sheet
-        columns = [Column(place, each["name"], each["used_as"]) for place, each in enumerate(sheet["columns"])]
-        examples = zip_longest(*(each["examples"] for each in sheet["columns"]), fillvalue="")
+        self.questions = sheet["questions"][:MAX_COLUMNS_ON_PAGE]
+        self.all_columns = [
+            Column(place, column["name"], column["used_as"]) for place, column in enumerate(sheet["columns"])
+        ]
+        always, others = _split_columns(self.all_columns, sheet)
+        self.part = Paginator(others, COLUMNS_IN_PART).get_page(part)
+        columns = sorted((*always, *self.part), key=lambda column: column.place)
+        examples = zip_longest(*(column["examples"] for column in sheet["columns"]), fillvalue="")
         rows = [Row(0, list(cells)) for cells in examples]
-        super().__init__(data, columns=columns, rows=rows, kinds=TABLES[Format(sheet["format"])].kinds, prefix=prefix)
+        kinds = [replace(kind, several=kind.key in SEVERAL_KINDS) for kind in TABLES[Format(sheet["format"])].kinds]
+        super().__init__(data, columns=columns, rows=rows, kinds=kinds, prefix=prefix)
         if not is_only:
             is_offered = bool(sheet["questions"]) or not sheet["skipped"]
             self.fields["is_read"] = forms.BooleanField(label="Import this sheet", required=False, initial=is_offered)
 
     def choice(self) -> list[Column] | None:
-        return self.chosen() if self.cleaned_data.get("is_read", True) else None
+        if not self.cleaned_data.get("is_read", True):
+            return None
+        chosen = {column.place: column for column in self.chosen()}
+        return [chosen.get(column.place, column) for column in self.all_columns]
 
     def clean(self) -> None:
         if (columns := self.choice()) is None:
@@ -52,21 +72,50 @@ class SheetForm(ColumnChoiceForm):
             self.add_error(None, "Choose the column with the price.")
         if {ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE} <= kinds:
             self.add_error(None, "Choose only one price. You can add a price per case beside it.")
+        if set(PRODUCER_KINDS) <= kinds:
+            self.add_error(None, "Choose only one column with the producer.")
+
+
+def _split_columns(columns: Sequence[Column], sheet: StoredSheet) -> tuple[list[Column], list[Column]]:
+    """Returns the columns that each part of a sheet shows, such as those with a question, and the others."""
+    if len(columns) <= MAX_COLUMNS_ON_PAGE:
+        return list(columns), []
+
+    def rank(column: Column) -> tuple[bool, ...]:
+        is_essential = column.kind in (*IDENTIFYING, *PRICE_KINDS)
+        return not is_essential, sheet["columns"][column.place].get("is_clear", True), not column.kind
+
+    ranked = sorted(columns, key=rank)
+    return ranked[:COLUMNS_IN_PART], ranked[COLUMNS_IN_PART:]
+
+
+def _select_sheets(sheets: Sequence[StoredSheet], wanted: str) -> list[int]:
+    """Returns the numbers of the sheets on the page: all, the wanted one, or the first that needs an answer."""
+    numbers = range(len(sheets))
+    width = sum(len(sheet["columns"]) for sheet in sheets)
+    if len(sheets) <= MAX_SHEETS_ON_PAGE and width <= MAX_COLUMNS_ON_PAGE:
+        return list(numbers)
+    if wanted in map(str, numbers):
+        return [int(wanted)]
+    return [min(numbers, key=lambda number: (not sheets[number]["questions"], bool(sheets[number]["skipped"])))]
 
 
 def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, file: CatalogueFile) -> HttpResponse:
     sheets = file.sheets or []
     data = request.POST if request.method == "POST" else None
+    shown = _select_sheets(sheets, request.GET.get("sheet", ""))
+    part = request.GET.get("part")
     sheet_forms = [
-        SheetForm(data, sheet=sheet, is_only=len(sheets) == 1, prefix=f"sheet{number}")
-        for number, sheet in enumerate(sheets)
+        SheetForm(data, sheet=sheets[number], is_only=len(sheets) == 1, prefix=f"sheet{number}", part=part)
+        for number in shown
     ]
+    has_other_sheets = len(shown) < len(sheets)
     error = ""
     if data is not None:
         if not all([form.is_valid() for form in sheet_forms]):  # noqa: C419  (every form shows its errors)
             error = labels.COLUMNS_NOT_SAVED
-        elif any((choices := {form.sheet["name"]: form.choice() for form in sheet_forms}).values()):
-            return _save(model_admin, request, file, choices)
+        elif has_other_sheets or any(form.choice() for form in sheet_forms):
+            return _save(model_admin, request, file, {form.sheet["name"]: form.choice() for form in sheet_forms})
         else:
             error = labels.NO_SHEET_CHOSEN
     context = {
@@ -74,6 +123,8 @@ def choose_columns(model_admin: admin.ModelAdmin[Any], request: HttpRequest, fil
         "title": "Choose columns",
         "file": file,
         "forms": sheet_forms,
+        "all_sheets": sheets if has_other_sheets else (),
+        "sheet_number": shown[0],
         "error": error,
     }
     return TemplateResponse(request, "admin/pricing/cataloguefile/columns.html", context)

@@ -8,13 +8,14 @@ from datetime import datetime
 from django.db import transaction
 
 from pricing.catalogues import files
-from pricing.catalogues.readers.columns import PRICE_KINDS
+from pricing.catalogues.readers.columns import PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.layout import column_keys
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueSettings
-from pricing.tables.columns import Column, normalize_name
+from pricing.tables.columns import Column, Evidence, normalize_name
 
-Choices = Mapping[str, Sequence[Column] | None]  # by the sheet's name; None leaves a sheet out
+# All columns by the sheet's name; only those with Evidence.CHOICE were chosen. None leaves a sheet out.
+Choices = Mapping[str, Sequence[Column] | None]
 
 
 def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> CatalogueFile | None:
@@ -26,8 +27,7 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
     with transaction.atomic():
         stored = CatalogueSettings.objects.select_for_update().get(merchant=file.merchant_id)
         for name, columns in choices.items():
-            keys = column_keys([each.name for each in columns or ()])
-            stored.chosen_columns[name] = columns and {key: each.kind for key, each in zip(keys, columns, strict=True)}
+            stored.chosen_columns[name] = columns and _add_choices(stored.chosen_columns.get(name) or {}, columns)
         stored.columns = {kind: name for kind, name in stored.columns.items() if _agrees(kind, name, choices)}
         stored.save(update_fields=["chosen_columns", "columns"])
         if file.settings and "source" in file.settings:
@@ -41,6 +41,14 @@ def choose(file: CatalogueFile, choices: Choices, *, now: datetime) -> Catalogue
         # Just after its own rows, whose prices would otherwise stay as the first of their time.
         as_of = row_time(file.as_of, file.rows + 2) if file.status == CatalogueFile.Status.DONE else file.as_of
         return files.import_again(file, as_of=as_of, now=now)
+
+
+def _add_choices(earlier: Mapping[str, str], columns: Sequence[Column]) -> dict[str, str]:
+    """A column that the form did not show keeps its earlier choice, unless another one now has that kind."""
+    by_key = dict(zip(column_keys([column.name for column in columns]), columns, strict=True))
+    chosen = {key: column.kind for key, column in by_key.items() if column.evidence is Evidence.CHOICE}
+    taken = set(chosen.values()) - {"", *SEVERAL_KINDS}
+    return {key: kind for key, kind in earlier.items() if key in by_key and kind not in taken} | chosen
 
 
 def _agrees(kind: str, name: str, choices: Choices) -> bool:

@@ -23,7 +23,7 @@ from django.db import transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib.garbage_collection import gc_disabled
-from pricing.catalogues import diff, leases, report, row_source, staging
+from pricing.catalogues import corrected_columns, diff, leases, report, row_source, staging
 from pricing.catalogues.diff import ChangedRow, RowState
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.problems import Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
@@ -51,6 +51,7 @@ COUNT_OF_VERDICT = {
 }
 MAX_WINDOWS = 20  # compared before their differences are recorded, however few these are
 ABSENT_REASON = "no longer in the catalogue"
+CORRECTED_REASON = "read from the wrong columns"
 
 
 def run(*, file_id: int, now: datetime, seconds: float | None = None, progress: Progress = lambda _: None) -> bool:
@@ -94,6 +95,7 @@ def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress
             _apply_next(file, prefetcher, now)
     elif file.absent is None:
         _end_gone_lots(file, now)
+        _end_unconfirmed(file, now)
         _find_absent(file)
     elif file.absent_done < file.absent:
         _process_absent(file, now)
@@ -138,19 +140,33 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     file.rows, file.unread, file.nameless = reader.rows, reader.unread, reader.nameless
     file.style, file.reading, file.open_end = asdict(interpreter.style), interpreter.fingerprint(), reader.open_end
     file.broken, file.error = bool(reader.broken), reader.broken
+    _note_reading(file, reader)
     last_rows = merchant_settings.rows
     is_small = last_rows is not None and file.rows * 100 < last_rows * file.settings["smallest_share"]
-    file.shrunken = is_small and not file.is_partial
+    file.shrunken = is_small and not file.is_partial and not _is_corrected_copy(file, reader.last_file)
     file.absent, file.status = None, Status.APPLYING
     with transaction.atomic():
         _save_unread(file, reader)
         file.save()
 
 
+def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> None:
+    """Notes in the file's settings whether it corrects the last one, and the first question that is still open."""
+    assert file.settings is not None
+    file.sheets = reader.sheets()
+    file.settings["correction"] = corrected_columns.is_correction(file, reader.last_file)
+    file.settings["question"] = next((question for sheet in file.sheets for question in sheet["questions"]), "")
+
+
+def _is_corrected_copy(file: CatalogueFile, last: CatalogueFile | None) -> bool:
+    """Such a file is as complete as the last one, even if it has fewer rows because a sheet is now left out."""
+    return file.is_correction and last is not None and last.sha256 == file.sha256 and not last.shrunken
+
+
 def _copy_rows(
     file: CatalogueFile, reader: row_source.CatalogueReader, prefetcher: Prefetcher, progress: Progress
 ) -> None:
-    for batch in reader.batches(settings.CATALOGUE_WINDOW):
+    for batch in reader.batches(settings.CATALOGUE_WINDOW, keep_alive=leases.KeepAlive(file)):
         prefetcher.begin(batch, partial(staging.copy_rows, file.stage, batch))
         file.seen = reader.rows + reader.unread
         with transaction.atomic():
@@ -274,6 +290,7 @@ def _record(
         digests=digests,
         remaining=[each.source_id for each in rejected],
         in_file=partial(staging.find_listed, file.stage),
+        is_correction=file.is_correction,
         now=now,
     )
     report.save_remarks(file, Kind.REJECTED, rejected, already=file.rejected)
@@ -309,10 +326,23 @@ def _is_complete(file: CatalogueFile) -> bool:
 def _end_gone_lots(file: CatalogueFile, now: datetime) -> None:
     """Ends the missing lots of wines that the file still has, whatever the settings say about missing wines."""
     gone = [] if file.late or file.is_partial else staging.find_gone_lots(file.stage, file.merchant_id)
-    for start in range(0, len(gone), settings.CATALOGUE_CHUNK):
+    _withdraw(file, gone, ABSENT_REASON, now)
+
+
+def _end_unconfirmed(file: CatalogueFile, now: datetime) -> None:
+    """Ends the offers that were published with the wrong columns, and that their correction has not replaced."""
+    if file.is_correction and _is_complete(file):
+        _withdraw(file, corrected_columns.find_unconfirmed(file), CORRECTED_REASON, now)
+
+
+def _withdraw(file: CatalogueFile, source_ids: Sequence[str], reason: str, now: datetime) -> None:
+    for start in range(0, len(source_ids), settings.CATALOGUE_CHUNK):
         with transaction.atomic():
             leases.renew(file)
-            _remove(file, gone[start : start + settings.CATALOGUE_CHUNK], ABSENT_REASON, now)
+            withdrawn = _remove(file, source_ids[start : start + settings.CATALOGUE_CHUNK], reason, now)
+            if withdrawn:
+                file.withdrawn += withdrawn
+                file.save(update_fields=["withdrawn"])
 
 
 def _remove(file: CatalogueFile, source_ids: Sequence[str], withdrawal_reason: str | None, now: datetime) -> int:
@@ -355,9 +385,10 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
         leases.renew(file)
         if not file.nameless:
             gone = source_ids
-            if "source" in file.settings:
+            if "source" in file.settings and not file.is_correction:
                 gone = listings_services.mark_missing(merchant=file.merchant, source_ids=source_ids, at=file.as_of)
-            reason = ABSENT_REASON if policy == CatalogueSettings.Absent.WITHDRAW else None
+            withdraws = policy == CatalogueSettings.Absent.WITHDRAW or file.is_correction
+            reason = ABSENT_REASON if withdraws else None
             file.withdrawn += _remove(file, gone, reason, now)
         if policy != CatalogueSettings.Absent.KEEP:
             remarks = [RejectedRow(0, "", "", source_id) for source_id in source_ids]
@@ -367,6 +398,8 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
 
 
 def _finish(file: CatalogueFile, now: datetime) -> None:
+    if file.is_correction and _is_complete(file):
+        corrected_columns.unlist_wrong_wines(file, now=now)
     with transaction.atomic():
         leases.renew(file)
         if _is_complete(file):

@@ -7,6 +7,7 @@ interrupted one after its lease has expired.
 
 from __future__ import annotations
 
+import time
 from datetime import datetime
 from uuid import uuid4
 
@@ -77,6 +78,20 @@ def _start_lease(file: CatalogueFile) -> None:
         file.status = Status.READING
     file.leased_until = Now() + settings.CATALOGUE_LEASE
     file.save(update_fields=["lease_token", "leased_until", "stage", "status"])
+
+
+class KeepAlive:
+    """Call it as often as you like during a long step: it renews the lease in time. Raises LeaseLostError."""
+
+    def __init__(self, file: CatalogueFile) -> None:
+        self._file = file
+        self._renewed_at = time.monotonic()
+
+    def __call__(self) -> None:
+        if time.monotonic() - self._renewed_at >= settings.CATALOGUE_LEASE.total_seconds() / 4:
+            with transaction.atomic():
+                renew(self._file)
+            self._renewed_at = time.monotonic()
 
 
 def renew(file: CatalogueFile) -> None:

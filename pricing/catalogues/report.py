@@ -78,6 +78,10 @@ def notes(file: CatalogueFile) -> list[str]:
         found.append(labels.FILE_LATE)
     if file.broken:
         found.append(labels.FILE_BROKEN)
+    if file.is_correction and file.status == CatalogueFile.Status.DONE:
+        found.append(labels.FILE_CORRECTED)
+    if file.has_open_questions:
+        found.append(labels.FILE_READ_AS_BEFORE)
     if file.bare:
         currency = (file.settings or {}).get("file", {}).get("currency")
         text = labels.CURRENCY_ASSUMED if currency else labels.CURRENCY_MISSING
@@ -85,7 +89,7 @@ def notes(file: CatalogueFile) -> list[str]:
     if file.absent:
         if file.nameless:
             found.append(labels.ABSENT_UNCERTAIN.format(absent=file.absent, nameless=file.nameless))
-        elif policy == "withdraw":
+        elif policy == "withdraw" or file.is_correction:
             found.append(labels.ABSENT_WITHDRAWN.format(absent=file.absent, withdrawn=file.withdrawn))
         else:
             found.append(labels.ABSENT_KEPT.format(absent=file.absent))

@@ -13,6 +13,7 @@ from dataclasses import asdict, fields, replace
 from typing import Any
 
 from django.conf import settings
+from django.db.models import QuerySet
 
 from pricing import labels
 from pricing.catalogues.files import open_file
@@ -20,6 +21,7 @@ from pricing.catalogues.problems import Problem, Problems
 from pricing.catalogues.readers.open_catalogue import open_catalogue
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow
+from pricing.catalogues.readers.scanned_sheet import KeepAlive, do_nothing
 from pricing.catalogues.readers.sheet_reports import SheetReport
 from pricing.catalogues.row_interpreter import RowInterpreter
 from pricing.catalogues.staging import NumberedRow
@@ -73,13 +75,18 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
     }
 
 
+def imported_files(merchant_id: str) -> QuerySet[CatalogueFile]:
+    """Returns the merchant's imported files, the last one first."""
+    return CatalogueFile.objects.filter(merchant=merchant_id, status=CatalogueFile.Status.DONE).order_by("-pk")
+
+
 def _has_open_end(merchant_id: str) -> bool:
     """Returns whether the merchant's files normally end without a line break, which otherwise suggests truncation.
 
     The first file may end either way, since there is none to compare it with.
     """
-    done = CatalogueFile.objects.filter(merchant=merchant_id, status=CatalogueFile.Status.DONE, broken=False)
-    last = done.order_by("-pk").values_list("open_end", flat=True).first()
+    done = imported_files(merchant_id).filter(broken=False)
+    last = done.values_list("open_end", flat=True).first()
     return bool(last) or not done.exists()
 
 
@@ -96,10 +103,11 @@ class CatalogueReader:
         self.broken = ""
         self._sheets: list[SheetReport] = []
         self._file = file
+        self.last_file = imported_files(file.merchant_id).first()
         self._take_broken: bool = file.settings["take_broken"]
         self._prices = NumberColumn()
 
-    def batches(self, size: int) -> Iterator[list[NumberedRow]]:
+    def batches(self, size: int, *, keep_alive: KeepAlive = do_nothing) -> Iterator[list[NumberedRow]]:
         """Yields the rows with their numbers, in batches of about `size`. Raises FileRefusedError."""
         limits = file_limits()
         batch: list[NumberedRow] = []
@@ -107,7 +115,13 @@ class CatalogueReader:
             if not self._take_broken:
                 check_row_count(open_file(self._file), limits)
             catalogue = open_catalogue(
-                open_file(self._file), name=self._file.name, settings=self.settings, limits=limits, now=self._file.as_of
+                open_file(self._file),
+                name=self._file.name,
+                settings=self.settings,
+                limits=limits,
+                now=self._file.as_of,
+                last_sheets=(self.last_file and self.last_file.sheets) or (),
+                keep_alive=keep_alive,
             )
             self._sheets = catalogue.sheets
             for row in catalogue.rows:
@@ -136,6 +150,7 @@ class CatalogueReader:
         questions = [
             f"Sheet “{sheet.name}”: {question}" if len(self._sheets) > 1 else question
             for sheet in self._sheets
+            if sheet.waits
             for question in sheet.questions
         ]
         if questions:

@@ -46,6 +46,7 @@ def as_lines(sheets: Sheets) -> Iterator[str]:
         if sheet.unused:
             yield f"    Not used: {', '.join(sheet.unused)}"
         yield from (f"    {note}" for note in sheet.notes)
+        yield from (f"    {question}" for question in sheet.questions)
 
 
 def locate(sheets: Sheets, line: int | None) -> dict[str, Any]:

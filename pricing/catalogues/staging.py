@@ -35,14 +35,24 @@ FROM pricing_listing l
 WHERE l.merchant_id = %(merchant)s AND l.in_file
   AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id)
 """
-# Further lots in a file without IDs (see readers/duplicates.py) that are missing, although their first lot is there.
+# Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
+# readers/duplicates.py), a row whose ID was damaged or repaired, or one that 0.2.0 read without its case or its ditto
+# mark.
 GONE_LOTS = """
 SELECT l.source_id FROM pricing_listing l
-WHERE l.merchant_id = %(merchant)s AND l.in_file AND l.source_id LIKE %(pattern)s
-  AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id AND s.n > 0)
-  AND EXISTS (SELECT FROM {table} s WHERE s.source_id = regexp_replace(l.source_id, '/[0-9]+$', '') AND s.n > 0)
+WHERE l.merchant_id = %(merchant)s AND l.in_file
+  AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id)
+  AND (l.source_id LIKE %(lot)s AND EXISTS (
+           SELECT FROM {table} s WHERE s.source_id = regexp_replace(l.source_id, '/[0-9]+$', '') AND s.n > 0)
+       OR l.source_id LIKE %(derived)s AND (l.title ~ %(ditto)s OR l.producer ~ %(ditto)s)
+       OR EXISTS (
+           SELECT FROM pricing_listing other JOIN {table} s ON s.source_id = other.source_id AND s.n > 0
+           WHERE other.wine_id = l.wine_id AND other.merchant_id || '' = l.merchant_id
+             AND (other.terms = l.terms OR other.price = l.price)
+             AND (l.source_id LIKE %(derived)s OR other.source_id LIKE %(derived)s)))
 ORDER BY l.source_id
 """
+DITTO_MARK = """^["“”„″〃»«'’]+$"""
 # Only where exactly one listing can be meant.
 RESTORE_LEADING_ZEROS = """
 UPDATE {table} s SET source_id = l.source_id
@@ -103,7 +113,8 @@ def add_absent(table: str, merchant_id: str, *, after: int) -> int:
 
 
 def find_gone_lots(table: str, merchant_id: str) -> list[str]:
-    parameters = {"merchant": merchant_id, "pattern": f"{DERIVED_ID_PREFIX}%/%"}
+    derived = f"{DERIVED_ID_PREFIX}%"
+    parameters = {"merchant": merchant_id, "derived": derived, "lot": f"{derived}/%", "ditto": DITTO_MARK}
     return [source_id for (source_id,) in fetch_tuples(_sql(GONE_LOTS, table), parameters)]
 
 

@@ -3,25 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import BinaryIO
 
 from pricing.catalogues.readers import sections
-from pricing.catalogues.readers.columns import KINDS
+from pricing.catalogues.readers.columns import KINDS, NAME_DETAILS, PRODUCER_KINDS, SEVERAL_KINDS, SIDE_FIELDS
+from pricing.catalogues.readers.drink_columns import find_drink_columns, order_categories
+from pricing.catalogues.readers.full_names import FullNames
+from pricing.catalogues.readers.lookalikes import Lookalikes
+from pricing.catalogues.readers.name_columns import find_name_columns
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import try_find_packing
+from pricing.catalogues.readers.questions import ask_if_in_name
+from pricing.catalogues.readers.rows import RawRow
+from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.names.details import find_years
-from pricing.tables.columns import Column, Kind, normalize_name, recognize
+from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet, read_sheets
 from pricing.text import fold
 
 LIMITS = FileLimits(text_bytes=50_000_000, inflation=200, rows=100_000)
-_FIELDS = ("title", "producer", "vintage", "size", "colour", "category", "region", "country", "gtin", "lwin")
+_NAME_FIELDS = (ColumnKind.TITLE, ColumnKind.TITLE_REST, *PRODUCER_KINDS, *NAME_DETAILS)
+_FIELDS = (*_NAME_FIELDS, *SIDE_FIELDS, ColumnKind.VINTAGE, ColumnKind.SIZE, ColumnKind.GTIN, ColumnKind.LWIN)
 WINE_KINDS = {str(kind.key): kind for kind in KINDS if kind.key in _FIELDS}
 UNUSED = "unused"
 MUST_BE_CLEAR = (ColumnKind.VINTAGE, ColumnKind.SIZE, ColumnKind.COLOUR)  # they tell wines apart
-TableRow = Mapping[str, str]  # by ColumnKind
+TableRow = Mapping[str, str]  # by ColumnKind. The title is the full name, and the category has all SIDE_FIELDS
 
 
 @dataclass
@@ -37,36 +45,70 @@ def read_table(stream: BinaryIO, chosen: Mapping[str, str] | None = None) -> Win
     """`chosen` has keys of WINE_KINDS, or UNUSED, by column name. Raises UnreadableFileError."""
     table, is_found = WineTable(), False
     chosen = {normalize_name(name): kind for name, kind in (chosen or {}).items()}
-    for sheet in read_sheets(stream, kinds=(*KINDS, Kind("", "", tuple(chosen))), limits=LIMITS):
+    for sheet in map(ScannedSheet, read_sheets(stream, kinds=(*KINDS, Kind("", "", tuple(chosen))), limits=LIMITS)):
         columns = _find_columns(sheet, chosen)
+        kinds = {column.kind for column in columns}
         prefix = f"Sheet “{sheet.name}”: " if sheet.name else ""
-        if sheet.hidden or not {ColumnKind.TITLE, ColumnKind.PRODUCER} <= {each.kind for each in columns}:
+        if sheet.hidden or ColumnKind.TITLE not in kinds or kinds.isdisjoint(PRODUCER_KINDS):
             reason = "it is hidden" if sheet.hidden else "it has no columns for name and producer"
             table.notes.append(f"{prefix}Not read, since {reason}.")
             continue
         is_found = True
-        if unclear := next((each for each in columns if _is_unclear(each, columns, sheet)), None):
-            raise UnreadableFileError(
-                f"{prefix}Is the column “{unclear.title}” the {unclear.resembles}? Nothing was"
-                f" added. Add --column '{unclear.title}={unclear.resembles}' or --column '{unclear.title}={UNUSED}'."
-            )
+        lookalikes = Lookalikes(columns, sheet)
+        _read_rows(sheet, columns, table, lookalikes)
+        if question := next(_find_questions(columns, sheet, lookalikes), ""):
+            raise UnreadableFileError(prefix + question)
         table.notes += [prefix + note for note in _describe(columns)]
-        _read_rows(sheet, columns, table)
     if not is_found:
         raise UnreadableFileError("The first line must have the names of the columns, such as name and producer.")
     return table
 
 
-def _find_columns(sheet: Sheet, chosen: Mapping[str, str]) -> list[Column]:
-    columns = []
-    for column in recognize(sheet, KINDS):  # with prices and stock, so that they are taken for nothing else
-        kind = chosen.get(normalize_name(column.title))
-        is_taken = column.kind in chosen.values() or column.resembles in chosen.values()
-        if kind or is_taken or (column.kind or column.resembles) not in WINE_KINDS:
-            columns.append(Column(column.place, column.name, kind if kind in WINE_KINDS else ""))
+def _find_columns(sheet: ScannedSheet, chosen: Mapping[str, str]) -> list[Column]:
+    """Prices and stock get their kinds too, so that they are taken for nothing else."""
+    columns = _name_by_parts(_apply_choices(recognize(sheet, KINDS), chosen))
+    if any(column.kind == ColumnKind.TITLE for column in columns):
+        columns = find_drink_columns(find_name_columns(columns, sheet), sheet)
+    return _apply_choices(columns, chosen)
+
+
+def _apply_choices(columns: Sequence[Column], chosen: Mapping[str, str]) -> list[Column]:
+    """Gives columns their chosen kinds, which the others lose."""
+    taken = set(chosen.values()) - SEVERAL_KINDS
+    with_choices = []
+    for column in columns:
+        if kind := chosen.get(normalize_name(column.title)):
+            with_choices.append(
+                Column(column.place, column.name, "" if kind == UNUSED else kind, evidence=Evidence.CHOICE)
+            )
+        elif column.kind in taken or column.resembles in taken:
+            with_choices.append(Column(column.place, column.name))
         else:
-            columns.append(column)
+            with_choices.append(column)
+    return with_choices
+
+
+def _name_by_parts(columns: list[Column]) -> list[Column]:
+    """In a table without a column of names, they begin with the appellation, the cuvée or the grape."""
+    for kind in (ColumnKind.TITLE, ColumnKind.APPELLATION, ColumnKind.TITLE_REST, ColumnKind.GRAPES):
+        if first := next((column for column in columns if column.kind == kind), None):
+            return [replace(column, kind=ColumnKind.TITLE) if column == first else column for column in columns]
     return columns
+
+
+def _find_questions(columns: Sequence[Column], sheet: Sheet, lookalikes: Lookalikes) -> Iterator[str]:
+    for column in columns:
+        if _is_unclear(column, columns, sheet):
+            yield _ask(f"Is the column “{column.title}” the {column.resembles}?", column, column.resembles, UNUSED)
+        elif column.tied and column.resembles == ColumnKind.PRODUCER_ABOVE:
+            question = f"Does an empty cell in “{column.title}” mean the producer above it?"
+            yield _ask(question, column, ColumnKind.PRODUCER_ABOVE, ColumnKind.PRODUCER)
+        elif row := lookalikes.by_place.get(column.place):
+            yield _ask(ask_if_in_name(column, row), column, ColumnKind.TITLE_REST, UNUSED)
+
+
+def _ask(question: str, column: Column, yes: str, no: str) -> str:
+    return f"{question} Nothing was added. Add --column '{column.title}={yes}' or --column '{column.title}={no}'."
 
 
 def _is_unclear(column: Column, columns: Sequence[Column], sheet: Sheet) -> bool:
@@ -77,14 +119,16 @@ def _is_unclear(column: Column, columns: Sequence[Column], sheet: Sheet) -> bool
 
 
 def _describe(columns: Sequence[Column]) -> Iterator[str]:
-    used = [f"{each.title} ({WINE_KINDS[each.kind].label})" for each in columns if each.kind]
+    used = [f"{each.title} ({WINE_KINDS[each.kind].label})" for each in columns if each.kind in WINE_KINDS]
     yield f"Columns used: {', '.join(used)}."
-    if unused := [each.title for each in columns if each.name and not each.kind]:
+    if unused := [each.title for each in columns if each.name and each.kind not in WINE_KINDS]:
         yield f"Columns not used: {', '.join(unused)}."
 
 
-def _read_rows(sheet: Sheet, columns: Sequence[Column], table: WineTable) -> None:
-    used = {each.kind: each for each in columns if each.kind}
+def _read_rows(sheet: Sheet, columns: Sequence[Column], table: WineTable, lookalikes: Lookalikes) -> None:
+    used = {column.kind: column for column in columns if column.kind in WINE_KINDS}
+    names = FullNames(columns, sheet, title_place=used[ColumnKind.TITLE].place)
+    category_places = order_categories(columns, sheet)
     context = sections.read_heading(sheet.name)
     headings = sections.Sections(context)
     for row in sheet.rows:
@@ -93,16 +137,37 @@ def _read_rows(sheet: Sheet, columns: Sequence[Column], table: WineTable) -> Non
         title = values[ColumnKind.TITLE]
         if row.heading and not (title and find_years(fold(title)) and not title.isdigit()):
             headings.add(row.heading)
+            names.add_heading(row)
             table.problems.append(f"{where}: “{row.heading[:60]}” was read as a heading, not as a wine.")
-        elif row.error or not title:
+            continue
+        producer, name = names.read(row.cells)
+        if row.error or not name:
             table.problems.append(f"{where}: {row.error or 'The name is missing.'}")
-        else:
-            context = headings.enter() if headings.new else context
-            if ColumnKind.SIZE in used:
-                values[ColumnKind.SIZE] = used[ColumnKind.SIZE].size(values[ColumnKind.SIZE])
-            stated = {
-                "colour": context.colour,
-                "size": context.size and ("" if try_find_packing(title) else context.size),
-                "vintage": context.vintage and ("" if find_years(fold(title)) else context.vintage),
-            }
-            table.rows.append((where, {kind: text for each in (stated, values) for kind, text in each.items() if text}))
+            continue
+        context = headings.enter() if headings.new else context
+        values[ColumnKind.PRODUCER] = producer
+        values[ColumnKind.TITLE] = names.add_details(producer, name, row.cells)
+        colour = "" if values.get(ColumnKind.COLOUR) else context.colour
+        values[ColumnKind.CATEGORY] = ", ".join(filter(None, (colour, *(row.cells[p] for p in category_places))))
+        if ColumnKind.SIZE in used:
+            values[ColumnKind.SIZE] = used[ColumnKind.SIZE].size(values[ColumnKind.SIZE])
+        wine = _add_section({kind: text for kind, text in values.items() if text}, context)
+        table.rows.append((where, wine))
+        if lookalikes.places:
+            lookalikes.add(_as_listing(row.line, wine), row.cells)
+
+
+def _add_section(wine: dict[str, str], context: sections.Context) -> TableRow:
+    """Adds the size and the vintage of the section where the row has none."""
+    title = wine[ColumnKind.TITLE]
+    if context.size and not try_find_packing(title):
+        wine.setdefault(ColumnKind.SIZE, context.size)
+    if context.vintage and not find_years(fold(title)):
+        wine.setdefault(ColumnKind.VINTAGE, context.vintage)
+    return wine
+
+
+def _as_listing(line: int, wine: TableRow) -> RawRow:
+    """Each row gets a price of its own, since a table of wines has no reason to repeat one."""
+    details = {name: wine.get(name, "") for name in ("title", "producer", "vintage", "size", "category", "lwin")}
+    return RawRow(line, source_id="", price=str(line), **details)

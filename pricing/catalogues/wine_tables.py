@@ -16,7 +16,6 @@ from typing import BinaryIO
 from django.db import transaction
 
 from pricing import labels
-from pricing.catalogues.readers.columns import SIDE_FIELDS
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.wine_table_rows import TableRow, read_table
 from pricing.listings import identify, wine_store
@@ -122,7 +121,7 @@ def _add_wine(identifier: identify.Identifier, row: TableRow, product: SoughtWin
     family = identifier.find_family(product)
     facts = identify.name_new_wine(product.description, family)
     country = row.get(ColumnKind.COUNTRY, "")[:MAX_COUNTRY] or facts.country
-    region = row.get(ColumnKind.REGION, "")[:MAX_REGION] or facts.region
+    region = (row.get(ColumnKind.APPELLATION) or row.get(ColumnKind.REGION, ""))[:MAX_REGION] or facts.region
     return identifier.add_wine(product, finding, family, replace(facts, country=country, region=region))
 
 
@@ -134,7 +133,6 @@ def _split_years(row: TableRow) -> list[str]:
 
 
 def _read(row: TableRow, year: str) -> ListingDetails:
-    kind = (row.get(each, "") for each in SIDE_FIELDS)
     return read_listing(
         row[ColumnKind.TITLE],
         size=row.get(ColumnKind.SIZE, ""),
@@ -142,5 +140,5 @@ def _read(row: TableRow, year: str) -> ListingDetails:
         gtin=row.get(ColumnKind.GTIN, ""),
         lwin=row.get(ColumnKind.LWIN, ""),
         producer=row.get(ColumnKind.PRODUCER, ""),
-        category=", ".join(filter(None, kind)),
+        category=row.get(ColumnKind.CATEGORY, ""),
     )

@@ -94,6 +94,7 @@ def record_prices(
     digests: Mapping[str, RowDigests] | None = None,
     remaining: Collection[str] = (),
     in_file: identify.FindInFile | None = None,
+    is_correction: bool = False,
 ) -> list[ListingResult]:
     """Updates a merchant's listings and records their prices. Returns the results in the same order.
 
@@ -103,6 +104,7 @@ def record_prices(
     `digests` has those of a catalogue file's rows, by source ID.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
     `in_file` tells which other listings the same catalogue file has.
+    `is_correction`: a person says that the earlier data was misread, so neither its wines nor its prices count.
     """
     with transaction.atomic():
         listings = _lock_listings(merchant, prices, removed, remaining)
@@ -114,7 +116,8 @@ def record_prices(
             listings[source_id].price_digest = None
         missing = sorted(listings.keys() - {new.source_id for new in prices} - set(remaining))
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
-        found = _identify(merchant, listings.values(), prices, before, in_file, now)
+        matched_before = _matched_by_person(before) if is_correction else before
+        found = _identify(merchant, listings.values(), prices, matched_before, in_file, now)
         wine_offers.separate_untaxed(merchant, listings.values())
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
@@ -140,6 +143,7 @@ def record_prices(
             observations=wine_offers.order_observations(merchant, observations, row_numbers),
             attributes=attributes,
             own_attributes=[{"listing": new.source_id} for new in to_record],
+            trusted=is_correction,
             now=now,
         )
     recorded = {new.source_id: outcome for new, outcome in zip(to_record, outcomes, strict=True)}
@@ -307,6 +311,10 @@ def _lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
     return {wine.pk: wine for wine in rows.order_by("id").defer("names")}
 
 
+def _matched_by_person(listings: Mapping[str, ColumnValues]) -> dict[str, ColumnValues]:
+    return {source_id: values for source_id, values in listings.items() if values["matched_by"] == MatchedBy.PERSON}
+
+
 def _identify(
     merchant: Merchant,
     listings: Iterable[Listing],
@@ -325,9 +333,9 @@ def _identify(
     sent = {new.source_id: new.price for new in prices}  # also of sold-out listings, which store none
     items = []
     for listing in unmatched:
-        item, old = identify.item_of(listing), before[listing.source_id]
+        item, old = identify.item_of(listing), before.get(listing.source_id)
         item = item._replace(price=item.price or sent.get(item.source_id))
-        if old["wine_id"]:
+        if old and old["wine_id"]:
             old_item = identify.Item(
                 item.source_id, listing_details(SimpleNamespace(**old)), old["price"], old["currency"]
             )

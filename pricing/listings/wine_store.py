@@ -35,6 +35,7 @@ SELECT * FROM unnest(%s::text[], %s::text[], %s::boolean[]) ON CONFLICT DO NOTHI
 """
 MISSING_FACTS = ("colour", "country", "region")  # that a later listing may add
 MAX_NEAR_NAMES = 2  # doubtful ones that are noted for one wine, and as many remote ones
+MAX_NAMESAKES = 100  # wines that one merchant describes in the same way
 
 
 class NearName(NamedTuple):
@@ -59,6 +60,17 @@ def make_id(described: Description, *more: str) -> str:
     """Returns the same ID whenever a wine is described in the same way."""
     words = (described.producer, described.clean_title, str(described.vintage), str(described.size_ml), *more)
     return "wn_" + blake2b("\x1f".join(words).encode(), digest_size=6).hexdigest()
+
+
+def was_added_by(wine: KnownWine, merchant_id: str) -> bool:
+    """Returns whether a wine has an ID that a listing of this merchant would have given it, see `save_wines`."""
+    for described in wine.descriptions:
+        wine_id = merchant_id
+        for _ in range(MAX_NAMESAKES):
+            wine_id = make_id(described, wine_id)
+            if wine_id == wine.id:
+                return True
+    return False
 
 
 def list_near_names(wine: KnownWine, finding: FoundWine) -> list[NearName]:

@@ -194,6 +194,16 @@ class CatalogueFile(models.Model):
         """Returns whether it has only what a followed shop had sent before it stopped answering."""
         return bool((self.settings or {}).get("partial"))
 
+    @property
+    def is_correction(self) -> bool:
+        """Returns whether it is the first file since a person changed how the merchant's columns are read."""
+        return bool((self.settings or {}).get("correction"))
+
+    @property
+    def has_open_questions(self) -> bool:
+        """Returns whether it was imported like the file before it, although we have a question about that."""
+        return self.status == CatalogueFile.Status.DONE and bool((self.settings or {}).get("question"))
+
 
 class CataloguePiece(models.Model):
     """One part of a file's bytes. Deleted after CATALOGUE_RETENTION."""

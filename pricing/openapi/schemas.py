@@ -384,7 +384,7 @@ _SHEET = _object(
         "skipped": _text_or_null("Why the sheet was not read."),
         "columns": _list(_COLUMN),
         "notes": _list(_text(), "Human-readable notes, such as what a title says about the prices."),
-        "questions": _list(_text(), "What is unclear. The file is refused if there are any."),
+        "questions": _list(_text(), "What is unclear. The file is refused, unless we can read it like your last one."),
     },
 )
 _CATALOGUES: dict[str, Schema] = {

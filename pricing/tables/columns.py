@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum
@@ -123,7 +124,8 @@ def is_known_name(text: str, kinds: Iterable[Kind]) -> bool:
 
 def most(cells: Sequence[str], test: Callable[[str], object]) -> bool:
     """Returns whether there are cells, and nearly all of them pass the test."""
-    return bool(cells) and sum(bool(test(cell)) for cell in cells) >= FITTING_SHARE * len(cells)
+    passing = sum(count for cell, count in Counter(cells).items() if test(cell))
+    return bool(cells) and passing >= FITTING_SHARE * len(cells)
 
 
 def _guess(column: Column, cells: Sequence[str], kinds: Sequence[Kind]) -> tuple[Column, int]:

@@ -237,13 +237,15 @@ GRAPES = Kind(
         uvas, variedad, druif, druiven, druva, druvor, drue, druer, rypaleet, varietals, varieties, master varietal"""
     ),
 )
+# Words that make a column the stock as a volume or as money.
+NOT_BOTTLES = split_names("ml, cl, hl, litre, liter, litri, litros, cents, eur, usd, gbp, chf, valeur, wert, valor")
 STOCK = Kind(
     "stock",
     "Bottles in stock",
     split_names(
         """stock, stock level, stock quantity, inventory, quantity, qty, lagerbestand, bestand, quantite, existencias,
         giacenza, voorraad, on hand, qoh, soh, lager, vorrat, scorte, inventario, lagersaldo, saldo, beholdning,
-        varasto"""
+        varasto, inventaire"""
     ),
     split_names(
         """stock, inventory, quantity, qty, on hand, remaining, left, bestand, lager, anzahl, menge, quantit, qte, qta,

@@ -69,6 +69,10 @@ class Sheet:
         rows = [row for row in self.sample if not (row.heading or row.error)] or self.sample
         return [row.cells[place] for row in rows if row.cells[place]]
 
+    def lacks_line_break(self, row: Row) -> bool:
+        """Returns whether the file ends without a line break after the row that `rows` has just returned."""
+        return self.text.open_end
+
 
 def read_sheets(
     stream: BinaryIO, *, kinds: Sequence[Kind], limits: FileLimits, encoding: str = "", has_summaries: bool = False

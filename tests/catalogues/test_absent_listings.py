@@ -152,8 +152,8 @@ def test_the_listing_of_an_unreadable_row_with_an_id_is_not_absent(merchant, bef
     assert "wn_10" not in prices()
 
 
-def test_a_row_without_an_id_may_be_any_absent_listing_so_none_is_withdrawn(merchant, before):
-    file = taken(merchant, csv(*map(row, range(1, 9)), row(9, id="")), hours=24, absent="withdraw")
+def test_a_row_without_id_and_name_may_be_any_absent_listing_so_none_is_withdrawn(merchant, before):
+    file = taken(merchant, csv(*map(row, range(1, 9)), row(9, id="", title="")), hours=24, absent="withdraw")
     assert (file.nameless, counts(file)) == (1, {"unchanged": 8, "unread": 1, "absent": 2})
     assert named(file) == ["sku-10", "sku-9"]
     assert len(prices()) == 10

@@ -126,7 +126,7 @@ def test_a_name_is_made_of_producer_appellation_and_cuvee():
     [
         ("Format code", ("B", "M"), "“Format code” about the bottle size"),
         ("Size;Formato", ("75cl;75cl", "75cl;Magnum"), "“Formato” about the bottle size"),
-        ("Sold as", ("Each", "Case"), "“Sold as” about cases"),
+        ("Supplied", ("Each", "Case"), "“Supplied” about cases"),
         ("Bottles per case", ("6", "12"), "price of one bottle, or of all bottles in “Bottles per case”"),
         ("Stock flag", ("green", "amber"), "“Stock flag” about stock"),
         ("Stock Paris;Stock Lyon", ("0;4", "2;2"), "“Stock Lyon” about stock"),
@@ -141,7 +141,8 @@ def test_a_name_is_made_of_producer_appellation_and_cuvee():
         ("Sold by case", ("yes", "no"), "“Sold by case” about cases"),
         ("Case config", ("6/750", "6/750"), "“Case config” about cases"),
         ("Packaging", ("Wooden case", "Glass"), "“Packaging” about cases"),
-        ("Price basis", ("per case", "per bottle"), "“Price basis” about cases"),
+        ("Price note", ("per case", "per bottle"), "“Price note” about cases"),
+        ("Pack", ("1", "6"), "of all bottles in “Pack”"),
         ("Shelf stock;Free stock", ("4;0", "2;2"), "“Free stock” about stock"),
         ("Year;Year", ("2008;2020", "2012;2021"), "Which column is the vintage"),
     ],
@@ -163,7 +164,7 @@ def test_we_ask_about_a_column_that_could_change_an_offer(names, cells, question
         ("Size;Volume", ("75cl;0.75", "Magnum;1.5")),
         ("Alcohol vol", ("12.5", "13")),
         ("Weight;Shipping class", ("1.5;standard", "3;bulky")),
-        ("Pack", ("1", "6")),
+        ("Pack", ("1", "1")),
         ("Stock;Low stock amount;Delivery", ("4;2;2-3 days", "0;2;on request")),
         ("Description", ("A case for the cellar", "Red fruit")),
         ("tax_class_name", ("Taxable Goods", "None")),
@@ -211,7 +212,7 @@ def test_a_choice_holds_for_another_order_and_sheet_name_but_not_for_new_columns
     chosen = {"May": {"bor": "title", "ár": "bottle_price", "méret": "size", "price": ""}, "Old": None}
     sheet = [["Price", "Méret", "Ár", "Bor"], [1, "M", 90, "Aszú"]]
     assert fields(workbook(sheet), "title", "size", "price", chosen_columns=chosen) == [("Aszú", "M", "90")]
-    more = [[*sheet[0], "Sold as"], [*sheet[1], "Case"]]
+    more = [[*sheet[0], "Supplied"], [*sheet[1], "Case"]]
     assert len(take(workbook(more), chosen_columns={"May": chosen["May"] | {"ár": "price"}}).questions) == 1
 
 

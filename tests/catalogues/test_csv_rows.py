@@ -3,12 +3,13 @@
 import gzip
 
 import pytest
-from hypothesis import given
+from hypothesis import assume, given
 from hypothesis import strategies as st
 
 from pricing.catalogues.readers.columns import KINDS
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import DERIVED_ID_PREFIX, MAX_ID_LENGTH, MAX_TITLE_LENGTH, RawRow, RejectedRow
+from pricing.tables.as_above import is_ditto
 from pricing.tables.limits import FileLimits
 from tests.catalogues.reading import take, whole
 
@@ -80,22 +81,29 @@ def test_rows_of_another_width_are_rejected_with_their_line():
 
 
 def test_a_rejected_row_keeps_its_id_and_a_later_row_may_use_it():
-    taken = take("name,id,price\na,1,10,extra\na,1,10\nb,,10\n")
+    taken = take("name,id,price\na,1,10,extra\na,1,10\n,,10\n")
     assert [row.source_id for row in taken.rejected] == ["1", ""]
     assert [row.source_id for row in taken.raw] == ["1"]
 
 
-def test_a_duplicate_id_is_rejected():
-    taken = take("id,name,price\n1,a,10\n2,b,10\n1,c,11\n")
-    assert [row.title for row in taken.raw] == ["a", "b"]
-    [twin] = taken.rejected
-    assert (twin.line, twin.field, twin.source_id) == (4, "source_id", "1")
+def test_an_exact_copy_of_a_row_is_left_out():
+    taken = take("id,name,price\n1,a,10\n1,a,10\n1,a,9\n")
+    assert [(row.line, row.price) for row in taken.rows] == [(2, "10"), (4, "9")]
+
+
+@pytest.mark.parametrize("damaged", ["1", "", "-", "n/a", "TBC", "#REF!", "4.00638E+12", "4,01E+12"])
+def test_a_row_with_a_repeated_or_damaged_id_gets_one_from_its_name(damaged):
+    taken = take(f"id;name;price\n1;a;10\n{damaged};b;10\n{damaged};c;11\n")
+    ids = {row.title: row.source_id for row in taken.raw}
+    assert (taken.rejected, ids["a"], len(set(ids.values()))) == ([], "1", 3)
+    moved = take(f"id;name;price\n1;a;10\n{damaged};c;12\n{damaged};b;9\n")
+    assert {row.title: row.source_id for row in moved.raw} == ids
 
 
 @pytest.mark.parametrize(
     ("row", "field"),
     [
-        (",a,10", "source_id"),
+        (",,10", "title"),
         (f"{'x' * (MAX_ID_LENGTH + 1)},a,10", "source_id"),
         ("1,,10", "title"),
         (f"1,{'x' * (MAX_TITLE_LENGTH + 1)},10", "title"),
@@ -314,6 +322,7 @@ def test_written_csv_is_read_back_unchanged(pairs):
     import csv
     import io
 
+    assume(not any(is_ditto(cell.strip()) for pair in pairs for cell in pair))
     out = io.StringIO()
     writer = csv.writer(out, delimiter=";")
     writer.writerow(["id", "name", "currency", "price"])

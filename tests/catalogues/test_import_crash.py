@@ -27,7 +27,7 @@ pytestmark = [
     pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning"),
 ]
 BEFORE = [row(n) for n in range(1, 5)]
-AFTER = [row(1, 18), row(2), row(3, "a lot"), row(2, 30), row(5)]
+AFTER = [row(1, 18), row(2), row(3, "a lot"), "sku-2,too short", row(5)]
 EXPECTED = {"changed": 2, "unchanged": 1, "rejected": 1, "unread": 1, "absent": 1, "withdrawn": 1}
 
 

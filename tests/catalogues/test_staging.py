@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from pricing.catalogues import staging
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.readers import duplicates
-from pricing.catalogues.readers.duplicates import IdSet
+from pricing.catalogues.readers.duplicates import DigestMap
 from pricing.catalogues.readers.rows import RawRow
 
 # What CSV quotes, what COPY's other form escapes, what ends COPY's input, what would be NULL in either.
@@ -36,18 +36,18 @@ TRAPS = (
 
 @pytest.mark.soak
 @given(st.lists(st.text(max_size=3)))
-def test_an_id_set_knows_the_added_ids(ids: list[str]) -> None:
-    known, ours = set[str](), IdSet()
+def test_a_digest_map_knows_the_added_ids(ids: list[str]) -> None:
+    known, ours = set[str](), DigestMap()
     for each in ids:
-        assert ours.add(each) == (each not in known)
+        assert (ours.add(each) is None) == (each not in known)
         known.add(each)
 
 
 def test_a_match_across_two_digests_does_not_count(monkeypatch: pytest.MonkeyPatch) -> None:
     digests = {b"a": b"..1abcdefghi", b"b": b"..j123456789", b"c": b"..abcdefghij"}
     monkeypatch.setattr(duplicates, "blake2b", lambda text, digest_size: SimpleNamespace(digest=lambda: digests[text]))
-    ours = IdSet()
-    assert [ours.add(each) for each in "abcabc"] == [True, True, True, False, False, False]
+    ours = DigestMap()
+    assert [ours.add(each) is None for each in "abcabc"] == [True, True, True, False, False, False]
 
 
 @pytest.mark.django_db(transaction=True)

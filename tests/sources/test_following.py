@@ -102,6 +102,16 @@ def test_a_feed_in_any_format_of_price_lists_is_followed(open_shop: OpenShop, se
     feed.close()
 
 
+def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: OpenShop, settings: Any) -> None:
+    feed = Shop()
+    settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
+    url = feed.shows("/feed", workbook([["Wine", "Bottles", "Price USD"], ["Hollin Barolo 2019", 4, 70]]))
+    with pytest.raises(CommandError, match=r"Is “Bottles” the stock.*/columns/"):
+        call_command("follow_shop", url, "--yes", stdout=StringIO())
+    assert PriceSource.objects.get().followed_at is None
+    feed.close()
+
+
 def test_an_address_without_a_price_list_says_what_we_can_read(open_shop: OpenShop) -> None:
     shop = open_shop("pages")
     source = preview(shop)

@@ -124,6 +124,13 @@ def add_quantity(availability: str, quantity: str) -> str:
     return quantity if read_quantity(quantity) and _read(availability)[0] else availability
 
 
+def add_cases(bottles: str, cases: str) -> str:
+    """Returns the stock of a row that counts loose bottles and whole cases. A case says no number of bottles."""
+    if read_quantity(cases) and not read_quantity(bottles):
+        return f"{read_quantity(cases)} cases"
+    return bottles or cases
+
+
 @lru_cache(maxsize=500)
 def is_hidden(text: str) -> bool:
     """Returns whether a “published” or “status” cell hides the product. An empty cell does not."""

@@ -20,7 +20,11 @@ from pricing.tables.columns import Kind, most, normalize_name
 from pricing.tables.kinds import split_names
 
 ColumnNames = Mapping[ColumnKind, tuple[str, ...]]
-SIDE_FIELDS = (ColumnKind.COLOUR, ColumnKind.CATEGORY, ColumnKind.REGION, ColumnKind.COUNTRY)  # make up the category
+# These make up the category, in this order.
+SIDE_FIELDS = (ColumnKind.COLOUR, ColumnKind.CATEGORY, ColumnKind.APPELLATION, ColumnKind.REGION, ColumnKind.COUNTRY)
+NAME_DETAILS = (ColumnKind.BRAND, ColumnKind.APPELLATION, ColumnKind.GRAPES, ColumnKind.STYLE)  # see full_names.py
+PRODUCER_KINDS = (ColumnKind.PRODUCER, ColumnKind.PRODUCER_ABOVE)
+STOCK_KINDS = (ColumnKind.AVAILABILITY, ColumnKind.QUANTITY, ColumnKind.CASES)
 IDENTIFYING = (ColumnKind.TITLE, ColumnKind.WINE_ID, ColumnKind.LWIN, ColumnKind.GTIN)
 PRICE_KINDS = (ColumnKind.PRICE, ColumnKind.BOTTLE_PRICE, ColumnKind.CASE_PRICE)
 NOT_STOCK = split_names(
@@ -33,6 +37,8 @@ ABOUT_STOCK = split_names(
     """track inventory, track stock, stock track, tracking, tracker, stockable, laststock, enabled, config, alert,
     notify, threshold, increment, decimal, depends, only, type, note, notes, since, updated"""
 )
+RANKS = ("cru", "bottling")  # may as well hold “Grand Cru Classé”, which belongs to no name
+VINEYARDS = tuple(name for name in kinds.VINEYARD.names if name not in RANKS)
 
 
 def _is_terms(cell: str) -> bool:
@@ -65,8 +71,12 @@ KINDS: tuple[Kind, ...] = (
         unless=split_names("name, description, parent, type, status, count"),
     ),
     replace(kinds.NAME, key=ColumnKind.TITLE),
-    replace(kinds.CUVEE, key=ColumnKind.TITLE_REST),
+    replace(kinds.CUVEE.plus(*VINEYARDS), key=ColumnKind.TITLE_REST),
     kinds.PRODUCER,
+    Kind(ColumnKind.PRODUCER_ABOVE, "Producer, also of the rows below"),
+    kinds.BRAND,
+    replace(kinds.GRAPES, several=True),
+    replace(kinds.PRADIKAT.plus(*kinds.SWEETNESS.names, *RANKS), key=ColumnKind.STYLE, label="Prädikat or style"),
     kinds.VINTAGE,
     replace(
         kinds.PACK.plus(
@@ -83,7 +93,7 @@ KINDS: tuple[Kind, ...] = (
             dimension, location"""
         ),
     ),
-    kinds.SIZE,
+    replace(kinds.SIZE, unless=kinds.SIZE.unless + split_names("stock, inventory, inventaire, inventario, bestand")),
     Kind(
         ColumnKind.SALE_PRICE,
         "Sale price",
@@ -118,6 +128,7 @@ KINDS: tuple[Kind, ...] = (
     ),
     Kind(ColumnKind.BOTTLE_PRICE, "Price per bottle"),
     Kind(ColumnKind.CASE_PRICE, "Price per case"),
+    Kind(ColumnKind.PRICE_PER, "What the price is for"),
     kinds.CURRENCY,
     TAX,
     Kind(
@@ -140,8 +151,10 @@ KINDS: tuple[Kind, ...] = (
         fits=is_stock,
         unless=NOT_STOCK
         + ABOUT_STOCK
+        + kinds.NOT_BOTTLES
         + split_names("fullmenge, lagerung, lagerfahig, lagerort, lagerplatz, lagerpoten"),
     ),
+    Kind(ColumnKind.CASES, "Cases in stock"),
     Kind(
         ColumnKind.PUBLISHED,
         "Published or status",
@@ -153,7 +166,8 @@ KINDS: tuple[Kind, ...] = (
     ),
     kinds.COLOUR,
     kinds.CATEGORY,
-    replace(kinds.REGION, names=kinds.APPELLATION.names[:1] + kinds.REGION.names + kinds.APPELLATION.names[1:]),
+    kinds.APPELLATION,
+    kinds.REGION,
     kinds.COUNTRY,
     kinds.GTIN,
     kinds.LWIN,
@@ -179,6 +193,8 @@ KINDS: tuple[Kind, ...] = (
     Kind(ColumnKind.BUNDLE, "Bundle", ("is bundle", "bundle")),
 )
 LABELS = {kind.key: kind.label for kind in KINDS}
+# A person may choose these for several columns.
+SEVERAL_KINDS = frozenset({ColumnKind.PUBLISHED, ColumnKind.TITLE_REST, ColumnKind.CATEGORY, *NAME_DETAILS})
 
 
 def kinds_named(names: ColumnNames) -> Sequence[Kind]:

@@ -12,12 +12,16 @@ from datetime import datetime
 from operator import itemgetter
 
 from pricing.catalogues.readers import sections
-from pricing.catalogues.readers.availability import NOT_PUBLISHED, add_quantity, is_hidden, is_other_sale
-from pricing.catalogues.readers.columns import IDENTIFYING, KINDS, SIDE_FIELDS, ColumnNames, kinds_named
+from pricing.catalogues.readers.availability import NOT_PUBLISHED, add_cases, add_quantity, is_hidden, is_other_sale
+from pricing.catalogues.readers.columns import IDENTIFYING, KINDS, ColumnNames, kinds_named
+from pricing.catalogues.readers.drink_columns import order_categories
+from pricing.catalogues.readers.full_names import FullNames
 from pricing.catalogues.readers.guesses import guess_columns
 from pricing.catalogues.readers.layout import Layout, read_layout
+from pricing.catalogues.readers.lookalikes import Lookalikes
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import add_measure, is_pack, single_bottle, try_find_packing, try_read_packing
+from pricing.catalogues.readers.price_units import PER_ITEM, PriceUnit, read_unit_cell
 from pricing.catalogues.readers.prices import is_no_price
 from pricing.catalogues.readers.rows import (
     MAX_ID_LENGTH,
@@ -26,9 +30,11 @@ from pricing.catalogues.readers.rows import (
     RejectedRow,
     Rows,
     derive_id,
+    is_no_id,
     validate,
 )
 from pricing.catalogues.readers.sales import UnclearDatesError, current_price, join_dates
+from pricing.catalogues.readers.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.tax_cells import override, read_tax_cell, to_fields
 from pricing.names.details import find_years
 from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
@@ -41,8 +47,9 @@ from pricing.text import fold
 # Fields whose beginning looks complete, but means another product or price.
 AMBIGUOUS_IF_CUT = ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price")
 # A field of RawRow gets the cell of the ColumnKind with its name, except for these, which are derived.
-DERIVED = ("price", "category", "tax")
+DERIVED = ("title", "producer", "price", "price_per", "category", "tax")
 PER_OF_KIND: dict[str, str] = {ColumnKind.BOTTLE_PRICE: PER_BOTTLE, ColumnKind.CASE_PRICE: PER_CASE}
+UNCLEAR = "unclear"  # what a price is for, if its cell does not say
 EMPTY = -1  # the place of the cell that each row gets at its end, for the fields that the file does not have
 Fields = dict[str, str]  # the texts of a RawRow by their names, in its order
 
@@ -56,16 +63,18 @@ class RowBuilder:
         self.places = places = layout.places
         self.price = layout.price
         self.copied = [(name, places[name]) for name in RawRow._fields if name in places and name not in DERIVED]
+        self.names = FullNames(layout.columns, sheet, title_place=places.get(ColumnKind.TITLE))
+        self.lookalikes = Lookalikes(layout.columns if isinstance(sheet, ScannedSheet) else (), sheet)
         self.pack_place = self.place(ColumnKind.PACK)
+        self.unit_place = self.place(ColumnKind.PRICE_PER)
         self.measure_place = self.place(ColumnKind.MEASURE)
         self.quantity_place = self.place(ColumnKind.QUANTITY)
+        self.cases_place = self.place(ColumnKind.CASES)
         self.tax_place = self.place(ColumnKind.TAX)
         self.sale_place = self.place(ColumnKind.SALE_PRICE)
         self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
         self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
-        self.name_places = [column.place for column in layout.columns if column.kind == ColumnKind.TITLE_REST]
-        self.pick_sides = self.picker(*SIDE_FIELDS)
-        self.has_sides = any(kind in places for kind in SIDE_FIELDS)
+        self.category_places = order_categories(layout.columns, sheet)
         self.may_hide = bool(self.status_places) or ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
         self.size_column = self.column(ColumnKind.SIZE)
         self.has_size_unit = bool(self.size_column.unit)
@@ -92,21 +101,25 @@ class RowBuilder:
         return self.layout.columns[self.places[kind]] if kind in self.places else Column(EMPTY, "")
 
     def rows(self) -> Rows:
-        text, above = self.sheet.text, ""
+        above, lacks_line_break = "", self.sheet.lacks_line_break
         for row in self.sheet.rows:
             line, cells, heading, missing, error = row
             if heading and not self._is_product(row):
                 self.sections.add(heading)
+                self.names.add_heading(row)
                 self.headings += 1
                 continue
             if self.sections.new:
                 self._enter(self.sections.enter())
-            if (error or missing or text.open_end) and (rejected := self._check(row, above)):
+            if (error or missing or lacks_line_break(row)) and (rejected := self._check(row, above)):
                 yield rejected
                 continue
             above = cells[-1]
             cells.append("")
-            if built := self.convert(cells, line):
+            built = self.convert(cells, line)
+            if self.lookalikes.places and isinstance(built, RawRow):
+                self.lookalikes.add(built, cells)
+            if built:
                 yield built
 
     def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
@@ -119,28 +132,33 @@ class RowBuilder:
             fields[name] = cells[place]
         fields["price"] = cells[self.price.place]
         fields["currency"] = fields["currency"] or self.context.currency
-        per = self.per
+        unit = self.unit if self.unit_place == EMPTY else self._read_unit(cells)
         if cells[self.case_place] and is_no_price(fields["price"]) and not cells[self.sale_place]:
-            fields["price"], fields["price_per"], per = cells[self.case_place], "", PER_CASE  # sold only by the case
-        self._identify_product(fields, cells, per)
+            fields["price"] = cells[self.case_place]  # sold only by the case
+            unit = PriceUnit(PER_CASE, unit.pack)
+        if unit.per == PER_BOTTLE:
+            fields["price_per"] = PER_BOTTLE
+        self._identify_product(fields, cells, unit)
         if cells[self.sale_place]:
             try:
                 fields["price"] = self._current_price(fields["price"], cells)
             except UnclearDatesError as error:
                 return RejectedRow(line, ColumnKind.SALE_DATES, str(error), fields["source_id"])
-        if quantity := cells[self.quantity_place]:
+        if cells[self.quantity_place] or cells[self.cases_place]:
+            quantity = add_cases(cells[self.quantity_place], cells[self.cases_place])
             fields["availability"] = add_quantity(fields["availability"], quantity)
         if self.may_hide and not self._is_for_sale(cells):
             fields["availability"] = NOT_PUBLISHED
-        if self.has_sides:
-            fields["category"] = ", ".join(filter(None, (fields["category"], *self.pick_sides(cells))))
+        if self.category_places:
+            parts = [fields["category"], *(cells[place] for place in self.category_places)]
+            fields["category"] = ", ".join(filter(None, parts))
         if tax := cells[self.tax_place]:
             terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
             fields["tax"], fields["terms"] = to_fields(terms)
         raw = RawRow._make((line, *fields.values()))
         # A fast check for almost all rows.
         is_short = len("".join(fields.values())) <= MAX_ID_LENGTH or max(map(len, fields.values())) <= MAX_ID_LENGTH
-        if is_short and raw.source_id and raw.title and "E+" not in raw.source_id:
+        if is_short and raw.title and not is_no_id(raw.source_id):
             return raw
         return validate(raw)
 
@@ -155,33 +173,40 @@ class RowBuilder:
         """Begins a section, and prepares the fields that all its rows start with."""
         self.context = context
         self.has_section = bool(context.size or context.vintage or context.producer)
-        self.per = PER_OF_KIND.get(self.price.kind, "")
+        per = PER_OF_KIND.get(self.price.kind, "")
         if context.per != self.layout.context.per and not self.price.per:  # a heading says otherwise
-            self.per = context.per
+            per = context.per
+        self.unit = PriceUnit(per, context.pack)
         self.defaults: Fields = {name: "" for name in RawRow._fields if name != "line"}
         self.defaults["tax"], self.defaults["terms"] = to_fields(context.terms)
-        if self.per == PER_BOTTLE:
-            self.defaults["price_per"] = PER_BOTTLE
         if ColumnKind.COLOUR not in self.places:
             self.defaults["category"] = context.colour
 
-    def _identify_product(self, fields: Fields, cells: list[str], per: str) -> None:
+    def _read_unit(self, cells: list[str]) -> PriceUnit:
+        """Returns what a row's price is for. Its cell overrides a title, but not the name of the price's column."""
+        cell = cells[self.unit_place]
+        stated = read_unit_cell(cell)
+        if self.price.per:
+            return PriceUnit(self.unit.per, stated.pack or self.unit.pack)
+        if stated.per:
+            return PriceUnit(stated.per, stated.pack or self.unit.pack)
+        is_in_case = cells[self.pack_place] not in ("", "1")
+        return PriceUnit(UNCLEAR) if cell or (is_in_case and not self.unit.per) else self.unit
+
+    def _identify_product(self, fields: Fields, cells: list[str], unit: PriceUnit) -> None:
         """Completes the fields that say which product it is: title, size, vintage, producer and ID."""
-        if self.name_places:
-            self._complete_title(fields, cells)
+        producer, name = self.names.read(cells)
+        fields["producer"], fields["title"] = producer, name
         if self.has_size_unit:
             fields["size"] = self.size_column.size(fields["size"])
         if self.has_section:
             self._add_section(fields)
-        if cells[self.pack_place] or cells[self.measure_place] or per == PER_CASE:
-            fields["size"] = self._size_with_pack(fields, cells, per)
-        if self.derives_ids:
-            fields["source_id"] = _derive_id(fields)
-
-    def _complete_title(self, fields: Fields, cells: list[str]) -> None:
-        for place in self.name_places:
-            if fold(cells[place]) not in fold(fields["title"]):
-                fields["title"] = f"{fields['title']} {cells[place]}".lstrip()
+        if cells[self.pack_place] or cells[self.measure_place] or unit.per in (PER_CASE, UNCLEAR):
+            fields["size"] = self._size_with_pack(fields, cells, unit)
+        if self.derives_ids:  # with all details, since the name only has those that today's other rows make it need
+            fields["source_id"] = _derive_id(fields, [cells[column.place] for column in self.names.details])
+        if self.names.details:
+            fields["title"] = self.names.add_details(producer, name, cells)
 
     def _add_section(self, fields: Fields) -> None:
         """Adds the size, vintage and producer of the section where the row has none."""
@@ -193,11 +218,13 @@ class RowBuilder:
         if not fields["producer"]:
             fields["producer"] = context.producer
 
-    def _size_with_pack(self, fields: Fields, cells: list[str], per: str) -> str:
+    def _size_with_pack(self, fields: Fields, cells: list[str], unit: PriceUnit) -> str:
+        if unit.per == UNCLEAR:
+            return f"case, {fields['size']}"  # without the number of bottles, which makes the size unclear
         pack = cells[self.pack_place]
-        if not pack and per == PER_CASE:
-            pack = self.context.pack
-        return _add_pack(fields["size"], fields["title"], pack, cells[self.measure_place], per)
+        if unit.per == PER_CASE and (not pack or read_unit_cell(cells[self.unit_place]).pack):
+            pack = unit.pack
+        return _add_pack(fields["size"], fields["title"], pack, cells[self.measure_place], unit.per)
 
     def _current_price(self, regular: str, cells: list[str]) -> str:
         """Returns the sale price within its dates, or else the regular one. Raises UnclearDatesError."""
@@ -231,7 +258,8 @@ class RowBuilder:
             return RejectedRow(row.line, "", row.error or describe_width(width - row.missing, width), source_id)
         # A last price with two decimals, like the one above it, is complete.
         has_cents = all(re.search(r"[.,][0-9]{2}\D*$", cell) for cell in (row.cells[-1], cell_above))
-        if self.sheet.text.open_end and self.last_field and not (self.last_field.endswith("price") and has_cents):
+        is_whole_price = self.last_field.endswith("price") and has_cents
+        if self.sheet.lacks_line_break(row) and self.last_field and not is_whole_price:
             reason = (
                 "The file ends here without a line break, so this row may be cut off. End the file with a line break,"
                 " or contact us if your files never have one."
@@ -240,21 +268,21 @@ class RowBuilder:
         return None
 
 
-def _derive_id(fields: Fields) -> str:
+def _derive_id(fields: Fields, details: Sequence[str]) -> str:
     """Returns the ID of a row in a file without IDs."""
     name, size = fields["title"], fields["size"]
     if name and fields["producer"].casefold() not in name.casefold():
         name = f"{fields['producer']} {name}"
     if fields["price_per"] == PER_BOTTLE:
         size = single_bottle(size)
-    return derive_id(name, size, fields["vintage"], fields["gtin"], fields["lwin"], fields["wine_id"])
+    return derive_id(name, size, fields["vintage"], fields["gtin"], fields["lwin"], fields["wine_id"], *details)
 
 
 def _add_pack(size: str, title: str, pack: str, measure: str, per: str) -> str:
     """Returns the size with the number of bottles that the price is for."""
     if not size and re.search(r"[0-9]\s*[cm]?l\b|magnum", pack, re.IGNORECASE) and try_read_packing(pack):
         size, pack = pack, ""  # “6 x 150cl”
-    if per == PER_BOTTLE:
+    if per in (PER_BOTTLE, PER_ITEM):
         return size
     size = add_measure(size, title, pack=pack, total=measure)
     if per == PER_CASE and not (pack or is_pack(size) or re.match(r"1\s*x", size) or _names_pack(title)):
@@ -282,17 +310,25 @@ class TableFormat:
 
     def open(self, text: Text, settings: FileSettings) -> tuple[Sheet, Layout]:
         """Raises UnreadableFileError."""
-        chosen = (key for each in settings.chosen_columns.values() for key in each or ())
+        sheet = self.open_sheet(text, settings)
+        return sheet, read_layout(sheet, self.recognize(sheet, self.kinds), settings)
+
+    def open_sheet(self, text: Text, settings: FileSettings, keep_alive: KeepAlive = do_nothing) -> Sheet:
+        """Raises UnreadableFileError."""
+        chosen = (key for choice in settings.chosen_columns.values() for key in choice or ())
         own = Kind("", "", tuple(filter(None, map(normalize_name, (*settings.columns.values(), *chosen)))))
         sheet = Sheet(text, (*self.kinds, own), delimiter=settings.delimiter, fixed=self.fixed)
-        return sheet, read_layout(sheet, self.recognize(sheet, self.kinds), settings)
+        return sheet if self.is_documented else ScannedSheet(sheet, keep_alive)
 
 
 def read(
     text: Text, settings: FileSettings, now: datetime, names: ColumnNames | None = None, *, fixed: Sequence[str] = ()
 ) -> Iterator[RawRow | RejectedRow]:
     """Reads a table in a format of your own, with these column names. Raises UnreadableFileError."""
-    table = TableFormat(kinds_named(names), fixed=fixed) if names else TableFormat(fixed=fixed, recognize=guess_columns)
+    if names:
+        table = TableFormat(kinds_named(names), fixed=fixed)
+    else:
+        table = TableFormat(fixed=fixed, is_documented=False, recognize=guess_columns)
     sheet, layout = table.open(text, settings)
     if layout.problem:
         raise UnreadableFileError(layout.problem, line=sheet.header_line)

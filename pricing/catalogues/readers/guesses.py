@@ -7,15 +7,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from pricing.catalogues.readers.availability import is_hidden, is_sold_out, is_stock
-from pricing.catalogues.readers.columns import IDENTIFYING, NOT_STOCK
+from pricing.catalogues.readers.columns import NOT_STOCK
+from pricing.catalogues.readers.count_columns import drop_counted_size, find_price_unit, sort_counts
+from pricing.catalogues.readers.drink_columns import find_drink_columns
+from pricing.catalogues.readers.name_columns import find_name_columns, use_brand_as_producer
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import is_pack, is_pack_cell, try_read_packing
+from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.tax_cells import read_tax_cell
 from pricing.names.details import find_years
 from pricing.names.stated_terms import NO_TERMS
 from pricing.tables.columns import Column, Evidence, Kind, most, recognize
-from pricing.tables.headers import PER_LITRE, read_name
-from pricing.tables.kinds import APPELLATION, is_amount, is_text
+from pricing.tables.headers import PER_CASE, PER_LITRE, read_name
+from pricing.tables.kinds import is_amount, is_count
 from pricing.tables.sheets import Sheet
 from pricing.text import fold
 
@@ -25,12 +29,20 @@ _MONEY = re.compile(r"[.,][0-9]{2}\b|[^0-9.,' ]")
 
 
 def guess_columns(sheet: Sheet, kinds: Sequence[Kind]) -> list[Column]:
-    columns = _prefer_readable_size(recognize(sheet, kinds), sheet)
-    places = {each.kind: each.place for each in columns}
-    columns = [replace(each, kind=_reconsider(each, sheet, places)) for each in columns]
-    if places.keys().isdisjoint(IDENTIFYING):
-        columns = _find_name(columns, sheet)
+    assert isinstance(sheet, ScannedSheet)  # TableFormat reads an undocumented table to its end
+    columns = [drop_counted_size(column, sheet) for column in recognize(sheet, kinds)]
+    columns = _prefer_readable_size(find_price_unit(columns, sheet), sheet)
+    places = {column.kind: column.place for column in columns}
+    columns = [replace(column, kind=_reconsider(column, sheet, places)) for column in columns]
+    columns = sort_counts(columns, sheet)
+    columns = find_name_columns(columns, sheet)
+    columns = find_drink_columns(columns, sheet)
     return columns if ColumnKind.PRICE in places or ColumnKind.SALE_PRICE in places else _find_price(columns, sheet)
+
+
+def recognize_with_brand(sheet: Sheet, kinds: Sequence[Kind]) -> list[Column]:
+    """Recognizes the columns of a documented format, whose brand is the producer."""
+    return use_brand_as_producer(recognize(sheet, kinds))
 
 
 def _prefer_readable_size(columns: list[Column], sheet: Sheet) -> list[Column]:
@@ -50,8 +62,12 @@ def _reconsider(column: Column, sheet: Sheet, places: Mapping[str, int]) -> str:
     cells = sheet.values(column.place)
     titles = sheet.values(places[ColumnKind.TITLE]) if ColumnKind.TITLE in places else []
     match column.kind:
-        case ColumnKind.SOURCE_ID if column.evidence is Evidence.WORD and len(set(cells)) < len(titles):
+        case ColumnKind.SOURCE_ID if column.evidence is Evidence.WORD and len(set(cells)) < len(set(titles)):
             return ""
+        case ColumnKind.QUANTITY if column.currency or column.unit:  # “Stock (€)”
+            return ""
+        case ColumnKind.QUANTITY | ColumnKind.AVAILABILITY if column.per == PER_CASE and most(cells, is_count):
+            return ColumnKind.CASES
         case ColumnKind.VINTAGE if column.evidence is Evidence.CELLS:
             return "" if sum(bool(find_years(fold(title))) for title in titles) * 2 > len(titles) else column.kind
         case ColumnKind.WINE_ID if cells and not any(cell.startswith("wn_") for cell in cells):
@@ -83,27 +99,16 @@ def _has_terms(column: Column, cells: list[str]) -> bool:
     return any(read_tax_cell(cell, read_name(column.name).terms) != NO_TERMS for cell in cells)
 
 
-def _find_name(columns: list[Column], sheet: Sheet) -> list[Column]:
-    """Makes the name from producer, appellation and cuvée. Else guesses the column with the most different texts."""
-    parts = [each for each in columns if each.kind == ColumnKind.PRODUCER]
-    if parts:
-        parts += [each for each in columns if APPELLATION.rank(read_name(each.name).whole) is not None]
-    parts += [each for each in columns if each.kind == ColumnKind.TITLE_REST]
-    for number, part in enumerate(parts):
-        columns[part.place] = replace(part, kind=ColumnKind.TITLE_REST if number else ColumnKind.TITLE)
-    texts = {each.place: set(sheet.values(each.place)) for each in columns if not each.kind}
-    names = [place for place, cells in texts.items() if most(list(cells), lambda c: is_text(c) and " " in c[:40])]
-    if names and not parts:
-        place = max(names, key=lambda place: (len(texts[place]), -place))
-        columns[place] = Column(place, columns[place].name, ColumnKind.TITLE, evidence=Evidence.CELLS)
-    return columns
-
-
 def _find_price(columns: list[Column], sheet: Sheet) -> list[Column]:
-    """Guesses the last unused column with money."""
-    for column in reversed(columns):
-        cells = sheet.values(column.place)
-        if not column.kind and column.per != PER_LITRE and most(cells, is_amount) and any(map(_MONEY.search, cells)):
+    """Guesses the only unused column with money. Of several, any may be a cost or a margin, so they are `tied`."""
+    amounts = [column for column in columns if not column.kind and _has_money(column, sheet.values(column.place))]
+    for column in amounts:
+        if len(amounts) == 1:
             columns[column.place] = Column(column.place, column.name, ColumnKind.PRICE, evidence=Evidence.CELLS)
-            break
+        else:
+            columns[column.place] = replace(column, resembles=ColumnKind.PRICE, tied=True)
     return columns
+
+
+def _has_money(column: Column, cells: list[str]) -> bool:
+    return column.per != PER_LITRE and most(cells, is_amount) and any(map(_MONEY.search, cells))

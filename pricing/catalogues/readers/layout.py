@@ -7,13 +7,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from pricing.catalogues.readers import sections
-from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS
+from pricing.catalogues.readers.columns import IDENTIFYING, PRICE_KINDS, SEVERAL_KINDS
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.price_columns import choose_prices
 from pricing.catalogues.readers.sections import Context
 from pricing.tables.columns import Column, Evidence, normalize_name
 from pricing.tables.headers import PER_CASE, find_pack, read_name
 from pricing.tables.sheets import SAMPLE_ROWS, Sheet
+
+MAX_LISTED = 10  # columns in a message
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,8 +39,10 @@ class Layout:
         return next((self.columns[self.places[kind]] for kind in PRICE_KINDS if kind in self.places), None)
 
 
-def read_layout(sheet: Sheet, guesses: Sequence[Column], settings: FileSettings) -> Layout:
-    """`guesses` are the columns as they were recognized."""
+def read_layout(
+    sheet: Sheet, guesses: Sequence[Column], settings: FileSettings, kept: Mapping[int, str] | None = None
+) -> Layout:
+    """`guesses` are the columns as they were recognized. `kept` has the kinds that some have from earlier files."""
     stated = sections.combine(map(sections.read_title, [*sheet.titles, *_footers(sheet)]))
     if sheet.name:
         stated = sections.combine((sections.read_heading(sheet.name)._replace(vintage="", producer=""), stated))
@@ -52,6 +56,8 @@ def read_layout(sheet: Sheet, guesses: Sequence[Column], settings: FileSettings)
     columns = _override(
         columns, {p: kind for p, kind in chosen.items() if p not in named.values() and kind not in named}
     )
+    if kept:
+        columns = _keep(columns, kept)
     places = {each.kind: each.place for each in reversed(columns) if each.kind}
     places |= {kind: place for kind, place in named.items() if kind not in PRICE_KINDS}
     if ColumnKind.SOURCE_ID in named and (also := guesses[named[ColumnKind.SOURCE_ID]].kind) in IDENTIFYING:
@@ -108,7 +114,7 @@ def _find_chosen(sheet: Sheet, settings: FileSettings) -> dict[int, str]:
 
 def _override(columns: Sequence[Column], kinds: Mapping[int, str]) -> list[Column]:
     """Gives some columns their kinds, which the others lose."""
-    taken = set(kinds.values()) - {"", ColumnKind.PUBLISHED, ColumnKind.TITLE_REST}
+    taken = set(kinds.values()) - {"", *SEVERAL_KINDS}
     has_price = not taken.isdisjoint(PRICE_KINDS)
     overridden = []
     for column in columns:
@@ -122,22 +128,36 @@ def _override(columns: Sequence[Column], kinds: Mapping[int, str]) -> list[Colum
     return overridden
 
 
+def _keep(columns: Sequence[Column], kept: Mapping[int, str]) -> list[Column]:
+    taken = set(kept.values()) - SEVERAL_KINDS
+    with_kept = []
+    for column in columns:
+        if column.place in kept:
+            with_kept.append(replace(column, kind=kept[column.place], tied=False))
+        else:
+            with_kept.append(replace(column, kind="") if column.kind in taken else column)
+    return with_kept
+
+
 def _is_beside(column: Column, taken: set[str]) -> bool:
     """A case price stays, since it shows that the chosen price is for one bottle."""
     return column.per == PER_CASE and ColumnKind.CASE_PRICE not in taken
 
 
 def _find_problem(layout: Layout) -> str:
-    price = layout.price
-    missing = [*(() if price else ("price",)), *(("title",) if layout.places.keys().isdisjoint(IDENTIFYING) else ())]
-    if missing or not price:
+    prices = [column for column in layout.columns if column.tied and column.resembles == ColumnKind.PRICE]
+    if layout.price:
+        prices.insert(0, layout.price)
+    missing = [] if prices else ["price"]
+    if layout.places.keys().isdisjoint(IDENTIFYING):
+        missing.append("title")
+    if missing:
         return f"Missing columns: {', '.join(missing)}. Add them to the first line, or specify their names."
-    rivals = [price, *(each for each in layout.columns if each.tied and each.resembles == ColumnKind.PRICE)]
-    if len(rivals) == 1:
+    if prices == [layout.price]:
         return ""
-    if len({each.title.lower() for each in rivals}) == 1:
-        return _two_columns(price.title.lower())
-    listed = ", ".join(f"“{each.title}”" for each in rivals)
+    if len({column.title.lower() for column in prices}) == 1 < len(prices):
+        return _two_columns(prices[0].title.lower())
+    listed = ", ".join(f"“{column.title}”" for column in prices[:MAX_LISTED])
     return f"Several columns could be the price: {listed}. Rename the others, or specify which one to use."
 
 

@@ -1,7 +1,7 @@
 """Opens a catalogue file and returns its rows. Pure.
 
 Rows come in the file's order, each ID once. If the file cannot be read to its end, UnreadableFileError follows the
-rows before that point. Memory grows only with the IDs, by about twenty bytes each.
+rows before that point. Memory grows only with the IDs, by about thirty bytes each.
 """
 
 from __future__ import annotations
@@ -14,11 +14,14 @@ from typing import BinaryIO
 from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.detect_format import detect_format, reject_unsupported
 from pricing.catalogues.readers.duplicates import Duplicates
-from pricing.catalogues.readers.guesses import guess_columns
+from pricing.catalogues.readers.guesses import guess_columns, recognize_with_brand
+from pricing.catalogues.readers.last_reading import LastReading, StoredSheets
+from pricing.catalogues.readers.layout import read_layout
 from pricing.catalogues.readers.options import JSON_FORMATS, FileSettings, Format
 from pricing.catalogues.readers.product_lists import google, vivino, wine_searcher
-from pricing.catalogues.readers.questions import find_questions
+from pricing.catalogues.readers.questions import Question, ask_about_kept, ask_about_lookalikes, find_questions
 from pricing.catalogues.readers.rows import Rows
+from pricing.catalogues.readers.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
 from pricing.catalogues.readers.sheet_reports import SheetReport, describe_sheet
 from pricing.tables.limits import FileLimits, UnreadableFileError
 from pricing.tables.sheets import Sheet
@@ -27,7 +30,7 @@ from pricing.tables.text_stream import Text, open_texts
 # Shop systems add their formats to both tables, in following/shops/registry.py.
 TABLES = {
     Format.DELIMITED: TableFormat(is_documented=False, recognize=guess_columns),
-    Format.GOOGLE_TEXT: TableFormat(),  # Google's columns have the usual names
+    Format.GOOGLE_TEXT: TableFormat(recognize=recognize_with_brand),  # Google's columns have the usual names
     Format.WINE_SEARCHER_TEXT: wine_searcher.TABLE,
 }
 READERS: dict[Format, Callable[[Text, FileSettings, datetime], Rows]] = {
@@ -41,12 +44,20 @@ class Catalogue:
     """An open file. Its `rows` can be read once, and `sheets` describes the tables that were read so far."""
 
     def __init__(
-        self, texts: Iterator[Text], name: str, settings: FileSettings, limits: FileLimits, now: datetime
+        self,
+        texts: Iterator[Text],
+        name: str,
+        settings: FileSettings,
+        limits: FileLimits,
+        now: datetime,
+        last_sheets: StoredSheets = (),
+        keep_alive: KeepAlive = do_nothing,
     ) -> None:
         self.text = next(texts)
         self.sheets: list[SheetReport] = []
         self._name, self._settings, self._now = name, settings, now
-        self._duplicates = Duplicates(limits)
+        self._last_sheets, self._keep_alive = last_sheets, keep_alive
+        self._duplicates = Duplicates(limits, has_unique_ids=settings.format in JSON_FORMATS)
         self._last_line = 0
         if settings.format not in JSON_FORMATS and not self.text.name:
             reject_unsupported(self.text.head)
@@ -58,48 +69,68 @@ class Catalogue:
 
     def _read_sheets(self, texts: Iterator[Text]) -> Rows:
         for text in texts:
-            found = detect_format(self._name, text, self._settings)
-            table = TABLES[found]
-            sheet, layout = table.open(text, self._settings)
-            report = describe_sheet(sheet, layout, found)
-            report.skipped = self._reason_to_skip(sheet) or layout.problem
-            self.sheets.append(report)
-            if not report.skipped:
-                if not table.is_documented:
-                    report.questions += find_questions(sheet, layout, self._settings)
-                yield from self._read_sheet(table.builder(sheet, layout, self._settings, self._now), report)
-            elif report.skipped == layout.problem and layout.is_price_list:
-                report.questions.append(layout.problem)
+            yield from self._read_table(text)
         if all(each.skipped for each in self.sheets):
             likeliest = max(self.sheets, key=lambda each: sum(bool(column.used_as) for column in each.columns))
             where = f"Sheet “{likeliest.name}”: " if len(self.sheets) > 1 else ""
             raise UnreadableFileError(where + likeliest.skipped, line=None if where else likeliest.header_line)
 
+    def _read_table(self, text: Text) -> Rows:
+        file_format = detect_format(self._name, text, self._settings)
+        table = TABLES[file_format]
+        sheet = table.open_sheet(text, self._settings, self._keep_alive)
+        guesses = table.recognize(sheet, table.kinds)
+        guessed = read_layout(sheet, guesses, self._settings)
+        questions = list(find_questions(sheet, guessed, self._settings)) if isinstance(sheet, ScannedSheet) else []
+        last_reading = LastReading(sheet, file_format, self._last_sheets)
+        kept = last_reading.find_kept(guessed, questions)
+        layout = read_layout(sheet, guesses, self._settings, kept) if kept else guessed
+
+        report = describe_sheet(sheet, layout, file_format)
+        report.skipped = self._reason_to_skip(sheet) or layout.problem
+        self.sheets.append(report)
+        if report.skipped:
+            if report.skipped == layout.problem and layout.is_price_list:
+                report.ask(layout.problem)
+            return
+        builder = table.builder(sheet, layout, self._settings, self._now)
+        rows_before, repeated_before = self._duplicates.rows, self._duplicates.repeated
+        try:
+            yield from self._read_sheet(builder, report)
+            questions += self._ask_about_sheet(builder, report, rows_before, repeated_before)
+        finally:  # the rows before an error may be imported
+            questions += ask_about_kept(guessed, kept)
+            questions += ask_about_lookalikes(layout, builder.lookalikes.by_place)
+            for question in questions:
+                report.ask(question.text, place=question.place, waits=last_reading.stops_file(question))
+            for place in kept:
+                report.columns[place].is_clear = False
+
     def _reason_to_skip(self, sheet: Sheet) -> str:
         choice = self._settings.chosen_columns.get(sheet.name, {})
-        return (
-            "It is left out by your choice."
-            if choice is None
-            else "It is hidden."
-            if sheet.hidden and not choice
-            else ""
-        )
+        if choice is None:
+            return "It is left out by your choice."
+        return "It is hidden." if sheet.hidden and not choice else ""
 
     def _read_sheet(self, builder: RowBuilder, report: SheetReport) -> Rows:
         duplicates = self._duplicates
-        rows_before, repeated_before = duplicates.rows, duplicates.repeated
+        rows_before = duplicates.rows
         rows = duplicates.resolve(builder.rows())
         report.lines_before = self._last_line
         try:
             yield from self._number_on(rows, report) if report.name else rows
         finally:
             report.rows, report.headings = duplicates.rows - rows_before, builder.headings
+
+    def _ask_about_sheet(
+        self, builder: RowBuilder, report: SheetReport, rows_before: int, repeated_before: int
+    ) -> Iterator[Question]:
         if report.name in self._settings.chosen_columns:
             return
-        if rows_before and (duplicates.repeated - repeated_before) * 2 > report.rows:
-            report.questions.append("Should this sheet be imported? Most of its products are on an earlier sheet too.")
+        if rows_before and (self._duplicates.repeated - repeated_before) * 2 > report.rows:
+            yield Question(None, "Should this sheet be imported? Most of its products are on an earlier sheet too.")
         if footer := builder.unapplied_footer():
-            report.questions.append(f"Does “{footer}” apply to all rows? If so, move it above the table.")
+            yield Question(None, f"Does “{footer}” apply to all rows? If so, move it above the table.")
 
     def _number_on(self, rows: Rows, report: SheetReport) -> Rows:
         """Numbers the rows of a sheet after those of the sheets before it."""
@@ -114,11 +145,20 @@ class Catalogue:
 
 
 def open_catalogue(
-    stream: BinaryIO, *, name: str, settings: FileSettings, limits: FileLimits, now: datetime
+    stream: BinaryIO,
+    *,
+    name: str,
+    settings: FileSettings,
+    limits: FileLimits,
+    now: datetime,
+    last_sheets: StoredSheets = (),
+    keep_alive: KeepAlive = do_nothing,
 ) -> Catalogue:
     """Opens a file. Raises UnreadableFileError, as may its rows.
 
     `name` is the file name, or "". `now` is the time of its prices, which decides whether a sale price counts.
+    `last_sheets` say how the merchant's last imported file was read. `keep_alive` is called often while a table is
+    examined before its first row.
     """
     texts = open_texts(stream, encoding=settings.encoding, limits=limits, decimal_sign=settings.decimal_sign)
-    return Catalogue(texts, name, settings, limits, now)
+    return Catalogue(texts, name, settings, limits, now, last_sheets, keep_alive)

@@ -65,6 +65,13 @@ class ColumnKind(StrEnum):
     TAX = "tax"
     OFFER_TYPE = "offer_type"
     BUNDLE = "bundle"
+    PRODUCER_ABOVE = "producer_above"
+    BRAND = "brand"
+    GRAPES = "grapes"
+    APPELLATION = "appellation"
+    STYLE = "style"
+    PRICE_PER = "price_per"
+    CASES = "cases"
 
 
 NO_COLUMNS: Mapping[str, str] = MappingProxyType({})

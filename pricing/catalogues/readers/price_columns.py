@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from pricing.catalogues.readers.columns import PRICE_KINDS
+from pricing.catalogues.readers.columns import PRICE_KINDS, STOCK_KINDS
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import is_pack_cell
 from pricing.money.currency_marks import currencies_of
@@ -59,7 +59,7 @@ def _is_unnamed_price(column: Column, sheet: Sheet) -> bool:
     name, cells = read_name(column.name), sheet.values(column.place)
     if name.bare or column.evidence is Evidence.CHOICE or name.per == PER_LITRE or not most(cells, is_amount):
         return False
-    if column.kind in PRICE_KINDS and column.evidence is not Evidence.CELLS:
+    if column.kind in (*PRICE_KINDS, *STOCK_KINDS, ColumnKind.PRICE_PER) and column.evidence is not Evidence.CELLS:
         return False
     if name.is_price_without_word:
         return True

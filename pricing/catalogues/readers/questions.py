@@ -1,54 +1,139 @@
-"""Finds what a person must decide before the prices of a sheet are published. Pure.
+"""Finds what a person must decide about the columns of a sheet. Pure.
 
 We ask only if the answer would change an offer, and never about a column that a person has chosen.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
-from pricing.catalogues.readers.columns import LABELS, PRICE_KINDS
+from pricing.catalogues.readers.availability import read_quantity
+from pricing.catalogues.readers.columns import LABELS, NAME_DETAILS, PRICE_KINDS
 from pricing.catalogues.readers.layout import Layout
+from pricing.catalogues.readers.lookalikes import Lookalike
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.packs import is_pack
+from pricing.catalogues.readers.rivals import find_contradicting
+from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.catalogues.readers.unused_columns import find_topic
-from pricing.tables.columns import Evidence
+from pricing.tables import kinds
+from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import read_name
-from pricing.tables.kinds import is_amount
-from pricing.tables.sheets import Sheet
 
 SOLD_TOGETHER = ("multipack", "bottle quantity", "sell unit")  # names of packs that the price is for
-MUST_BE_CLEAR = (ColumnKind.SOURCE_ID, ColumnKind.TITLE, ColumnKind.VINTAGE, ColumnKind.CURRENCY)
+TOPICS = {ColumnKind.SIZE: "the bottle size", ColumnKind.AVAILABILITY: "stock", ColumnKind.QUANTITY: "stock"}
+# A kind that is kept, and our guess for a file in which that kind happens to complete no name.
+IDLE_TODAY = (
+    (ColumnKind.PRODUCER_ABOVE, ColumnKind.PRODUCER),
+    (ColumnKind.APPELLATION, ColumnKind.REGION),
+    ("", ColumnKind.REGION),
+    (ColumnKind.REGION, ""),
+    *((detail, "") for detail in NAME_DETAILS),
+)
 
 
-def find_questions(sheet: Sheet, layout: Layout, settings: FileSettings) -> Iterator[str]:
+class Question(NamedTuple):
+    """A question about the column at `place`, or about the whole sheet.
+
+    `is_about_change`: if the last file did not raise it, the cells now say something that the offers would lack.
+    """
+
+    place: int | None
+    text: str
+    is_about_change: bool = False
+
+
+def find_questions(sheet: ScannedSheet, layout: Layout, settings: FileSettings) -> Iterator[Question]:
+    contradicting = find_contradicting(sheet, layout)
     for column in layout.columns:
         cells = sheet.values(column.place)
-        if column.evidence is Evidence.CELLS and column.kind in (ColumnKind.TITLE, *PRICE_KINDS):
-            yield f"Is “{column.title}” the {'wine name' if column.kind == ColumnKind.TITLE else 'price'}?"
-        if column.kind or column.evidence is Evidence.CHOICE or not cells:
+        if column.evidence is Evidence.CHOICE or not cells:
             continue
-        if column.tied and column.resembles in MUST_BE_CLEAR and column.resembles in layout.places:
-            other = layout.columns[layout.places[column.resembles]]
-            if cells != sheet.values(other.place):
-                yield f"Which column is the {LABELS[column.resembles].lower()}: “{other.title}” or “{column.title}”?"
-        elif topic := find_topic(column, sheet, layout, settings):
-            example = ", ".join(f"“{cell[:30]}”" for cell in list(dict.fromkeys(cells))[:3])
-            yield f"Is the column “{column.title}” about {topic}? It has values such as {example}."
-    if _is_unit_unclear(sheet, layout):
-        assert layout.price is not None
-        pack = layout.columns[layout.places[ColumnKind.PACK]]
-        yield f"Is “{layout.price.title}” the price of one bottle, or of all bottles in “{pack.title}”?"
+        if column.tied and column.resembles == ColumnKind.PRICE:
+            yield Question(column.place, f"Is “{column.title}” the price?", is_about_change=True)
+        elif text := _ask_for_meaning(column, cells, layout):
+            yield Question(column.place, text)
+        elif column.place in contradicting:
+            yield Question(column.place, _ask_about_rival(column, cells, layout), is_about_change=True)
+        elif not column.kind and (topic := find_topic(column, cells, layout, settings)):
+            yield Question(column.place, _ask_about_topic(column, cells, topic), is_about_change=True)
 
 
-def _is_unit_unclear(sheet: Sheet, layout: Layout) -> bool:
-    """A list may name the case of each wine and still price one bottle, unless many rows are single bottles."""
-    price = layout.price
-    if price is None or price.kind != ColumnKind.PRICE or ColumnKind.PACK not in layout.places:
+def ask_about_lookalikes(layout: Layout, lookalikes: Mapping[int, Lookalike]) -> Iterator[Question]:
+    for place, row in lookalikes.items():
+        question = ask_if_in_name(layout.columns[place], row)
+        yield Question(place, f"{question} If so, choose “{LABELS[ColumnKind.TITLE_REST]}”.")
+
+
+def ask_if_in_name(column: Column, row: Lookalike) -> str:
+    return (
+        f"Is “{column.title}” part of the wine’s name? It tells “{row.title[:60]}” in line {row.line} from an earlier"
+        " row with the same name."
+    )
+
+
+def ask_about_kept(guessed: Layout, kept: Mapping[int, str]) -> Iterator[Question]:
+    """Asks about the columns that are still read as in earlier files, although we now guess otherwise."""
+    for place, kind in kept.items():
+        column = guessed.columns[place]
+        if column.kind == kind or (kind, column.kind) in IDLE_TODAY:
+            continue
+        guess, as_before = _describe_use(column.kind), _describe_use(kind)
+        yield Question(place, f"Should “{column.title}” be {guess}? As in earlier files, it is {as_before}.")
+
+
+def _describe_use(kind: str) -> str:
+    return f"used as “{LABELS.get(kind, kind)}”" if kind else "left unused"
+
+
+def _ask_for_meaning(column: Column, cells: Sequence[str], layout: Layout) -> str:
+    """Asks about a column whose kind is only a guess. Returns "" for any other."""
+    if column.evidence is Evidence.CELLS and column.kind == ColumnKind.TITLE:
+        return f"Is “{column.title}” the wine name?"
+    if column.evidence is Evidence.CELLS and column.kind in PRICE_KINDS:
+        return f"Is “{column.title}” the price?"
+    if column.tied and column.resembles == ColumnKind.PRODUCER_ABOVE:
+        label = LABELS[ColumnKind.PRODUCER_ABOVE]
+        return f"Does an empty cell in “{column.title}” mean the producer above it? If so, choose “{label}”."
+    if _may_be_stock_or_pack(column) and not _is_divisor_known(layout):
+        return f"Is “{column.title}” the stock, or the number of bottles in a case? {_give_examples(cells)}"
+    if column.kind == ColumnKind.PACK and layout.price and _is_unit_unclear(column, cells, layout):
+        return f"Is “{layout.price.title}” the price of one bottle, or of all bottles in “{column.title}”?"
+    return ""
+
+
+def _may_be_stock_or_pack(column: Column) -> bool:
+    return column.tied and column.resembles == ColumnKind.PACK and column.evidence is Evidence.NAME
+
+
+def _is_divisor_known(layout: Layout) -> bool:
+    """Returns whether the sheet says how many bottles all its prices are for."""
+    return bool(layout.context.pack) or layout.places.keys().isdisjoint((ColumnKind.PRICE, ColumnKind.CASE_PRICE))
+
+
+def _is_unit_unclear(pack: Column, cells: Sequence[str], layout: Layout) -> bool:
+    """A list may name the case of each wine and still price one bottle."""
+    name = read_name(pack.name).whole
+    if ColumnKind.PRICE not in layout.places or ColumnKind.PRICE_PER in layout.places:
         return False
-    pack = layout.columns[layout.places[ColumnKind.PACK]]
-    if pack.evidence is Evidence.CHOICE or any(name in read_name(pack.name).whole for name in SOLD_TOGETHER):
+    if any(together in name for together in SOLD_TOGETHER):
         return False
-    rows = [row.cells[pack.place] for row in sheet.sample if not row.heading]
-    cases = sum(is_amount(cell) and not re.fullmatch(r"[01](?:[.,]0+)?", cell) for cell in rows)
-    return cases * 3 > len(rows) * 2
+    is_case_size = kinds.PACK.rank(name) is not None  # unlike “Unit” above “6 x 75cl”, which is what is sold
+    return any((read_quantity(cell) or 0) > 1 or (is_case_size and is_pack(cell)) for cell in set(cells))
+
+
+def _ask_about_rival(column: Column, cells: Sequence[str], layout: Layout) -> str:
+    if topic := TOPICS.get(ColumnKind(column.resembles)):
+        return _ask_about_topic(column, cells, topic)
+    used = layout.columns[layout.places[column.resembles]]
+    return f"Which column is the {LABELS[column.resembles].lower()}: “{used.title}” or “{column.title}”?"
+
+
+def _ask_about_topic(column: Column, cells: Sequence[str], topic: str) -> str:
+    return f"Is the column “{column.title}” about {topic}? {_give_examples(cells)}"
+
+
+def _give_examples(cells: Sequence[str]) -> str:
+    examples = ", ".join(f"“{cell[:30]}”" for cell in list(dict.fromkeys(cells))[:3])
+    return f"It has values such as {examples}."

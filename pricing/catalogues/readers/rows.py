@@ -18,10 +18,10 @@ MAX_ID_LENGTH = 200
 MAX_TITLE_LENGTH = 500
 MAX_PRODUCER_LENGTH, MAX_CATEGORY_LENGTH = 200, 500
 MAX_TEXT_LENGTH = 2_000
-SCIENTIFIC_NOTATION = re.compile(r"[0-9](?:[.,][0-9]+)?E\+[0-9]+", re.ASCII)
-SCIENTIFIC_ID_ERROR = (
-    "A spreadsheet has shortened this ID to something like 4.00638E+12. Format its column as a number without decimals,"
-    " and save the file again."
+# Empty, a placeholder, a spreadsheet's error, or a long number that a spreadsheet has shortened to 4.00638E+12.
+_NO_ID = re.compile(
+    r"[-–—?.*_/ ]*|n\.?/?a\.?|tb[acd]|none|null|nan|x{3,9}|#[a-z/0]+[!?]|#n/a|#+|[0-9](?:[.,][0-9]+)?E\+[0-9]+",
+    re.IGNORECASE,
 )
 DERIVED_ID_PREFIX = "row/"
 PER_BOTTLE = "bottle"
@@ -66,14 +66,13 @@ Rows = Iterator[RawRow | RejectedRow]
 
 
 def validate(raw: RawRow) -> RawRow | RejectedRow:
-    """Rejects a row that does not identify a product, or whose texts are too long to store."""
-    if not raw.source_id:
-        return RejectedRow(raw.line, "source_id", "The product ID is empty.")
-    if SCIENTIFIC_NOTATION.fullmatch(raw.source_id):  # several products may have the same shortened ID
-        return RejectedRow(raw.line, "source_id", SCIENTIFIC_ID_ERROR)
+    """Rejects a row that does not identify a product, or whose texts are too long to store. Replaces a damaged ID."""
+    is_named = raw.title or raw.wine_id or raw.lwin or raw.gtin
+    if is_no_id(raw.source_id):
+        raw = raw._replace(source_id=derive_row_id(raw) if is_named else "")
     if len(raw.source_id) > MAX_ID_LENGTH:
         return RejectedRow(raw.line, "source_id", f"The product ID has more than {MAX_ID_LENGTH} characters.")
-    if not (raw.title or raw.wine_id or raw.lwin or raw.gtin):
+    if not is_named:
         return RejectedRow(raw.line, "title", "The row has neither a name nor a wine ID, LWIN or GTIN.", raw.source_id)
     if len(raw.title) > MAX_TITLE_LENGTH:
         return RejectedRow(raw.line, "title", labels.NAME_TOO_LONG.format(limit=MAX_TITLE_LENGTH), raw.source_id)
@@ -85,6 +84,15 @@ def validate(raw: RawRow) -> RawRow | RejectedRow:
         field = next(name for name in raw._fields[3:] if len(getattr(raw, name)) > MAX_TEXT_LENGTH)
         return RejectedRow(raw.line, field, f"The text has more than {MAX_TEXT_LENGTH:,} characters.", raw.source_id)
     return raw
+
+
+def is_no_id(source_id: str) -> bool:
+    return bool(_NO_ID.fullmatch(source_id))
+
+
+def derive_row_id(raw: RawRow) -> str:
+    """Returns the ID of a row whose own is damaged or taken."""
+    return derive_id(raw.title, raw.producer, raw.size, raw.vintage, raw.gtin, raw.lwin, raw.wine_id)
 
 
 def derive_id(title: str, *details: str) -> str:

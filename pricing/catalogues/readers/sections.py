@@ -7,11 +7,12 @@ from collections.abc import Iterable
 from functools import reduce
 from typing import NamedTuple
 
+from pricing.catalogues.readers.price_units import NOT_STATED, read_unit_line
 from pricing.catalogues.readers.tax_cells import override
 from pricing.money.currency_marks import split_currency
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError, find_packing
 from pricing.names.stated_terms import NO_TERMS, StatedTerms, split_terms, split_title
-from pricing.tables.headers import BOTTLE, CASE, PER_BOTTLE, PER_CASE, find_pack, normalize_name
+from pricing.tables.headers import BOTTLE, normalize_name
 from pricing.tables.kinds import COLOUR_WORD
 
 MAX_LENGTH = 300
@@ -22,9 +23,6 @@ _OTHER_TOPICS = re.compile(
     r"deliver|shipping|carriage|discount|minimum|\borders?\b|storage|versand|liefer|rabatt|mindest|livraison|franco"
     r"|remise|spedizion|sconto|envio|descuento|verzend|korting|frakt|\bfragt"
 )
-_PER = r"\b(?:per|pro|je|par|por|a|al|alla|la|pr|by the|for an?) "
-_PER_BOTTLE, _PER_CASE = re.compile(rf"{_PER}(?:[0-9 ]+[cm]?l )?(?:{BOTTLE})\b"), re.compile(rf"{_PER}(?:{CASE})\b")
-_CASES_OF = re.compile(rf"^(?:{CASE}) (?:of|de|da|a|van) [0-9]+")
 _NEXT_SENTENCE = re.compile(r"(?<![ck]l|nc|ex|gl)\. (?=[A-Z][a-z]+ )|[;|]| [-–] |, (?=[a-z])")
 _AMOUNT = re.compile(r"[€£$]\s*[0-9][0-9.,]*|[0-9][0-9.,]*\s*[€£$]")
 _MIXED_SIZES = re.compile(
@@ -76,12 +74,11 @@ def read_title(text: str) -> Context:
 def _read_sentence(text: str) -> Context:
     words = normalize_name(text)
     may_name_currency = bool(_PRICES.search(words)) or len(words.split()) <= MAX_OTHER_WORDS
-    per_bottle, per_case = _PER_BOTTLE.search(words), _PER_CASE.search(words) or _CASES_OF.search(words)
-    per = "" if bool(per_bottle) == bool(per_case) or _AMOUNT.search(text) else PER_CASE if per_case else PER_BOTTLE
+    unit = NOT_STATED if _AMOUNT.search(text) else read_unit_line(text)
     return Context(
         currency=split_currency(_AMOUNT.sub(" ", text))[0] if may_name_currency else "",
-        per=per,
-        pack=find_pack(words) if per == PER_CASE else "",
+        per=unit.per,
+        pack=unit.pack,
         terms=split_terms(text)[0]
         if len(words.split()) == 1 or (is_about_prices(text) and "www" not in words)
         else split_title(text)[0],

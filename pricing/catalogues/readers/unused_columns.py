@@ -7,27 +7,24 @@ from __future__ import annotations
 
 import re
 
-from pricing.catalogues.readers.availability import NO, YES, is_available, is_stock
-from pricing.catalogues.readers.columns import TAX
+from pricing.catalogues.readers.availability import NO, YES, is_stock
+from pricing.catalogues.readers.columns import STOCK_KINDS, TAX
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.packs import is_pack, try_read_packing
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.stated_terms import NO_TERMS, split_terms
-from pricing.tables.columns import Column, Evidence, most, normalize_name
+from pricing.tables.columns import Column, most, normalize_name
 from pricing.tables.headers import CASE, PER, read_name
-from pricing.tables.kinds import COLOUR, COLOUR_WORD, SIZE, is_amount, is_colour, split_names
-from pricing.tables.sheets import Sheet
+from pricing.tables.kinds import SIZE, is_amount, split_names
 from pricing.text import fold
 
-STOCK_KINDS = (ColumnKind.AVAILABILITY, ColumnKind.QUANTITY)
 YES_FLAGS, NO_FLAGS = YES | {"1"}, NO | {"0"}
 MAX_OTHER_UNITS = 5  # a column with more different texts beside “Case” has notes, not units such as “Each”
 # Words in names.
 TAX_BASIS = split_names("include, inclusive, basis, mode, paid, duty status")
 TAX_CLASS = split_names("tax class, tax code, tax category, vat code")
 CASE_DEAL = split_names("deal, offer, promo, eligible")
-FREE_STOCK = split_names("free, net")
 # Words in cells, or whole cells.
 _ADDED_OR_INCLUDED = re.compile(
     r"^\+|\b(?:in[ck]l|ex[ck]l|zzgl)|\b(?:inc|exc?|extra|plus|on top|added|unpaid|due|suspended)\b"
@@ -41,14 +38,13 @@ _STRENGTH = re.compile(r"(?:[7-9]|1[0-9]|2[0-2])(?:[.,][0-9]+)? ?%?")  # of alco
 _CODE = re.compile(r"[^0-9]{1,30}|[^0-9]{0,4}[0-9]{1,3}")  # “M”, “running low”, “2” or “BT75”
 
 
-def find_topic(column: Column, sheet: Sheet, layout: Layout, settings: FileSettings) -> str:
+def find_topic(column: Column, cells: list[str], layout: Layout, settings: FileSettings) -> str:
     """Returns what an unused column may say about the offers, or ""."""
-    cells = sheet.values(column.place)
-    if _may_give_size(column, cells, sheet, layout):
+    if _may_give_size(column, cells, layout):
         return "the bottle size"
     if _may_give_cases(column, cells, layout):
         return "cases"
-    if _may_give_stock(column, cells, sheet, layout):
+    if _may_give_stock(column, cells, layout):
         return "stock"
     if _may_give_colour(column, cells, layout):
         return "the colour"
@@ -63,9 +59,9 @@ def _are_differing_codes(cells: list[str]) -> bool:
     return len(set(cells)) > 1 and len(codes) * 2 >= len(cells)
 
 
-def _may_give_size(column: Column, cells: list[str], sheet: Sheet, layout: Layout) -> bool:
+def _may_give_size(column: Column, cells: list[str], layout: Layout) -> bool:
     if ColumnKind.SIZE in layout.places:
-        return _contradicts_size(column, cells, sheet, layout)
+        return False
     sizes = [packing.size_ml for cell in cells if not is_amount(cell) and (packing := try_read_packing(cell))]
     if column.resembles == ColumnKind.SIZE and not all(map(_STRENGTH.fullmatch, cells)):
         has_volume = any(_VOLUME.search(cell) for cell in cells)
@@ -77,21 +73,8 @@ def _may_give_size(column: Column, cells: list[str], sheet: Sheet, layout: Layou
     return len(sizes) * 2 >= len(cells) and set(sizes) != {BOTTLE_ML}
 
 
-def _contradicts_size(column: Column, cells: list[str], sheet: Sheet, layout: Layout) -> bool:
-    if column.resembles != ColumnKind.SIZE or column.evidence is Evidence.NONE or len(set(cells)) == 1:
-        return False
-    used = layout.columns[layout.places[ColumnKind.SIZE]]
-    for row in sheet.sample:
-        own = try_read_packing(used.size(row.cells[used.place]))
-        other = try_read_packing(column.size(row.cells[column.place]))
-        is_total = own and other and other.size_ml == own.size_ml * own.pack
-        if other and other.size_ml not in (own and own.size_ml, BOTTLE_ML) and not is_total:
-            return True
-    return False
-
-
 def _may_give_cases(column: Column, cells: list[str], layout: Layout) -> bool:
-    if ColumnKind.BOTTLE_PRICE in layout.places:
+    if ColumnKind.BOTTLE_PRICE in layout.places or ColumnKind.PRICE_PER in layout.places:
         return False
     units = [cell for cell in cells if _CASE_UNIT.fullmatch(normalize_name(cell[:40])) or is_pack(cell[:40])]
     if units and len(set(cells)) <= len(set(units)) + MAX_OTHER_UNITS:
@@ -112,35 +95,18 @@ def _may_mean_case(cell: str) -> bool:
     return cell in YES or bool(_CASE_WORD.search(cell) or _BOTTLE_COUNT.search(cell))
 
 
-def _may_give_stock(column: Column, cells: list[str], sheet: Sheet, layout: Layout) -> bool:
-    """Returns whether it is the only column about stock, or a rival that would sell other wines."""
-    if column.resembles not in STOCK_KINDS:
+def _may_give_stock(column: Column, cells: list[str], layout: Layout) -> bool:
+    """Returns whether it may be the only column about stock."""
+    if column.resembles not in STOCK_KINDS or not layout.places.keys().isdisjoint(STOCK_KINDS):
         return False
-    used_places = [layout.places[kind] for kind in STOCK_KINDS if kind in layout.places]
-    if not used_places:
-        has_stock = len(set(cells)) > 1 and any(map(is_stock, cells))
-        return has_stock or _are_differing_codes(cells)
-    if not column.tied:
-        return False
-    # A wine that a second branch lacks is still for sale, but not one without free stock.
-    can_end_offer = read_name(column.name).has_word(FREE_STOCK)
-    for row in sheet.sample:
-        used, rival = row.cells[used_places[0]], row.cells[column.place]
-        is_contrary = is_stock(used) and is_stock(rival) and is_available(used) != is_available(rival)
-        if is_contrary and (is_available(rival) or can_end_offer):
-            return True
-    return False
+    has_stock = len(set(cells)) > 1 and any(map(is_stock, cells))
+    return has_stock or _are_differing_codes(cells)
 
 
 def _may_give_colour(column: Column, cells: list[str], layout: Layout) -> bool:
-    if ColumnKind.COLOUR in layout.places:
-        return False
-    if column.resembles == ColumnKind.COLOUR and _are_differing_codes(cells):
-        return True
-    if read_name(column.name).has_word(COLOUR.unless):  # “Capsule colour”
-        return False
-    colours = [cell for cell in cells if is_colour(cell) and COLOUR_WORD.search(normalize_name(cell))]
-    return len(set(colours)) > 1 and len(colours) * 2 >= len(cells)
+    """Returns whether it has the merchant's own codes for colours. Words for them are known under any name."""
+    is_missing = ColumnKind.COLOUR not in layout.places
+    return is_missing and column.resembles == ColumnKind.COLOUR and _are_differing_codes(cells)
 
 
 def _may_say_if_tax_is_included(column: Column, cells: list[str], layout: Layout, settings: FileSettings) -> bool:

@@ -7,7 +7,9 @@ from datetime import timedelta
 from time import sleep
 from typing import Any
 
+from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
+from django.urls import reverse
 from django.utils import timezone
 
 from jobs.lib.time_format import span_in_words
@@ -56,6 +58,7 @@ class Command(BaseCommand):
                 raise CommandError("The price list doesn’t name its currency. Add it, for example --currency EUR.")
             for count, text in preview.describe(source.preview, currency=currency or ""):
                 self.stdout.write(f"{count:>9,} {text}")
+            self._stop_at_questions(source)
         if not (yes or _confirm(source)):
             services.discard(source=source)
             self.stdout.write("Nothing was changed.")
@@ -81,6 +84,13 @@ class Command(BaseCommand):
             sleep(wait.total_seconds())
         source.refresh_from_db()
 
+    def _stop_at_questions(self, source: PriceSource) -> None:
+        """Keeps the preview of a list that would be refused, so that its columns can be chosen."""
+        sheets = CatalogueFile.objects.filter(pk=source.file_id or 0).values_list("sheets", flat=True).first() or ()
+        if questions := [question for sheet in sheets if sheet.get("waits") for question in sheet["questions"]]:
+            address = settings.SITE_URL + reverse("admin:pricing_cataloguefile_columns", args=[source.file_id])
+            raise CommandError(f"{' '.join(questions)} Choose the columns, then follow the shop there: {address}")
+
     def _import(self, source: PriceSource) -> None:
         source.refresh_from_db()
         if source.file_id is not None:
@@ -101,6 +111,8 @@ class Command(BaseCommand):
             return
         for line in report.as_lines(file):
             self.stdout.write(line)
+        if file.status == CatalogueFile.Status.REFUSED:
+            raise CommandError("The shop was added, but its price list was refused. The page Shops shows why.")
 
 
 def _confirm(source: PriceSource) -> bool:

@@ -1,0 +1,89 @@
+"""Takes back what a merchant's files published while their columns were read wrongly. The importer calls it.
+
+The first file after a person has changed the columns is a correction. Its changed rows are matched anew, and whatever
+it does not confirm is withdrawn, even if the merchant's missing wines normally stay.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from datetime import datetime
+from typing import Any
+
+from django.db import transaction
+from django.db.models import Exists, OuterRef, Q
+
+from pricing import callbacks
+from pricing.catalogues.readers.layout import column_keys
+from pricing.listings import wine_store
+from pricing.listings.known_wines import KnownWines
+from pricing.listings.wines import describe
+from pricing.models import IN_CATALOGUE, AnyOffer, CatalogueFile, Listing, Wine
+
+WINES_AT_ONCE = 1_000
+
+
+def is_correction(file: CatalogueFile, last: CatalogueFile | None) -> bool:
+    """Returns whether a person's choice changes how a sheet of the last imported file is read."""
+    if last is None or file.late or _choices(file) == _choices(last):
+        return False
+    before = {sheet["name"]: sheet for sheet in last.sheets or () if not sheet["skipped"]}
+    return any(_differs(sheet, before[sheet["name"]]) for sheet in file.sheets or () if sheet["name"] in before)
+
+
+def _choices(file: CatalogueFile) -> tuple[Any, Any]:
+    settings = file.settings or {}
+    return settings.get("chosen_columns", {}), settings.get("file", {}).get("columns", {})
+
+
+def _differs(sheet: Mapping[str, Any], before: Mapping[str, Any]) -> bool:
+    kinds_before = dict(_kinds(before))
+    return bool(sheet["skipped"]) or any(kinds_before.get(key, kind) != kind for key, kind in _kinds(sheet))
+
+
+def _kinds(sheet: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    keys = column_keys([column["name"] for column in sheet["columns"]])
+    return zip(keys, (column["used_as"] for column in sheet["columns"]), strict=True)
+
+
+def find_unconfirmed(file: CatalogueFile) -> list[str]:
+    """Returns the listings whose rows were rejected or unclear, and whose offers are still those of earlier files."""
+    old_offers = AnyOffer.objects.filter(
+        merchant=file.merchant_id,
+        wine=OuterRef("wine"),
+        terms=OuterRef("terms"),
+        withdrawn_at=None,
+        seen_at__lt=file.as_of,
+    )
+    listings = Listing.objects.filter(Exists(old_offers), merchant=file.merchant_id, in_file=True, price__isnull=False)
+    return list(listings.order_by("source_id").values_list("source_id", flat=True))
+
+
+def unlist_wrong_wines(file: CatalogueFile, *, now: datetime) -> None:
+    """Takes the wines out of the catalogue that the merchant's rows added and that nobody needs after the correction.
+
+    They keep their pages, since cellars and emails may link to them.
+    """
+    ended = AnyOffer.objects.filter(merchant=file.merchant_id, withdrawn_at__gte=file.as_of)
+    wine_ids = sorted(set(ended.values_list("wine", flat=True)))
+    for start in range(0, len(wine_ids), WINES_AT_ONCE):
+        added = _find_added_by(file.merchant_id, wine_ids[start : start + WINES_AT_ONCE])
+        with transaction.atomic():
+            list(Wine.objects.filter(pk__in=added).select_for_update(no_key=True).order_by("pk").values_list("pk"))
+            unused = _find_unused(added, file.merchant_id)
+            Wine.objects.filter(pk__in=unused).update(visibility=Wine.Visibility.UNLISTED)
+            describe(wines=Wine.objects.filter(pk__in=unused), now=now)
+
+
+def _find_added_by(merchant_id: str, wine_ids: list[str]) -> list[str]:
+    known = KnownWines()
+    known.load(wine_ids)
+    return [wine.id for wine in known.by_id.values() if wine_store.was_added_by(wine, merchant_id)]
+
+
+def _find_unused(wine_ids: list[str], merchant_id: str) -> list[str]:
+    is_current = Q(in_file=True) | Q(price__isnull=False)
+    listings = Listing.objects.filter(is_current | ~Q(merchant=merchant_id), wine=OuterRef("pk"))
+    offers = AnyOffer.objects.filter(Q(withdrawn_at=None) | ~Q(merchant=merchant_id), wine=OuterRef("pk"))
+    wines = Wine.objects.filter(IN_CATALOGUE, ~Exists(listings), ~Exists(offers), pk__in=wine_ids)
+    return list(wines.exclude(pk__in=callbacks.wines_with_alerts()).values_list("pk", flat=True))

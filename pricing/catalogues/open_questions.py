@@ -1,0 +1,51 @@
+"""Asks operators about the columns of price lists that are imported as before, although we now doubt that reading."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import datetime
+
+from django.conf import settings
+from django.db.models import F, OuterRef, Subquery
+from django.urls import reverse
+
+from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck
+from pricing import labels
+from pricing.catalogues.row_source import imported_files
+from pricing.models import CatalogueFile, CatalogueSettings
+
+ALARM = "columns-unclear"
+
+
+def find_open_questions(now: datetime) -> Iterator[Condition]:
+    """Finds the merchants whose last imported file has a question, unless a person has chosen columns since."""
+    done = CatalogueFile.objects.filter(merchant=OuterRef("merchant"), status=CatalogueFile.Status.DONE)
+    last_ids = CatalogueSettings.objects.values(file_id=Subquery(done.order_by("-pk").values("pk")[:1]))
+    files = CatalogueFile.objects.filter(
+        pk__in=last_ids,
+        received_at__gt=now - settings.SHOP_GONE_AFTER,
+        settings__has_key="question",
+        settings__chosen_columns=F("merchant__catalogue_settings__chosen_columns"),
+    )
+    rows = (
+        files.exclude(settings__question="")
+        .order_by("merchant")
+        .values_list("merchant", "merchant__name", "name", "settings__question")
+    )
+    for merchant_id, shop, name, question in rows:
+        summary = labels.COLUMNS_IN_QUESTION.format(name=name, shop=shop, question=question)
+        yield Condition(ALARM, merchant_id, WARN, summary, labels.CHECK_COLUMNS.format(shop=shop))
+
+
+def find_remedy(merchant_id: str) -> tuple[str, str]:
+    file_id = imported_files(merchant_id).values_list("pk", flat=True).first()
+    if file_id is None:
+        return "Show price lists", reverse("admin:pricing_cataloguefile_changelist")
+    return "Choose columns", reverse("admin:pricing_cataloguefile_columns", args=[file_id])
+
+
+HEALTH_CHECK = HealthCheck(
+    {ALARM: Alarm("A price list may be misread: {subject}", WARN, "unclear-columns")},
+    find_open_questions,
+    remedy=find_remedy,
+)

@@ -1,0 +1,80 @@
+"""Keeps a merchant's files read as its last one was, until a person has answered what we now ask about them. Pure.
+
+So neither a new release nor a new doubt stops prices that arrive today, or gives its listings other IDs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from pricing.catalogues.readers.columns import NAME_DETAILS, PRODUCER_KINDS, SIDE_FIELDS
+from pricing.catalogues.readers.layout import Layout, column_keys
+from pricing.catalogues.readers.options import ColumnKind
+from pricing.catalogues.readers.questions import Question
+from pricing.tables.columns import Column, Evidence
+from pricing.tables.sheets import Sheet
+
+StoredSheets = Sequence[Mapping[str, Any]]  # see sheet_reports.py
+IN_DERIVED_IDS = frozenset({ColumnKind.TITLE, ColumnKind.TITLE_REST, *PRODUCER_KINDS, *NAME_DETAILS})
+
+
+class _LastColumn(NamedTuple):
+    kind: str
+    was_clear: bool  # we had no question about it. False too if an older release read it, which asked others
+
+
+class LastReading:
+    """How a sheet with these columns was read in the merchant's last imported file. It is empty for a new sheet."""
+
+    def __init__(self, sheet: Sheet, file_format: str, last_sheets: StoredSheets) -> None:
+        keys = column_keys(sheet.header)
+        readable = (last for last in last_sheets if last["format"] == file_format and not last["skipped"])
+        same_name_first = sorted(readable, key=lambda last: last["name"] != sheet.name)
+        self._sheet = next((last for last in same_name_first if _fits(last, keys)), None)
+        reading = _read_columns(self._sheet) if self._sheet else {}
+        self._columns = {place: reading[key] for place, key in enumerate(keys) if key in reading}
+
+    def stops_file(self, question: Question) -> bool:
+        """A known sheet only waits if it is new or has changed in a way that could make prices false."""
+        if self._sheet is None:
+            return True
+        if question.place is None:
+            is_from_older_release = "waits" not in self._sheet
+            return not (is_from_older_release or question.text in self._sheet["questions"])
+        last = self._columns.get(question.place)
+        return question.is_about_change and (last is None or last.was_clear)
+
+    def find_kept(self, guessed: Layout, questions: Sequence[Question]) -> dict[int, str]:
+        """Returns the kinds that columns keep in spite of our guess, by place."""
+        questioned = {question.place for question in questions if not self.stops_file(question)}
+        chosen_kinds = {column.kind for column in guessed.columns if column.evidence is Evidence.CHOICE} - {""}
+        has_ids = ColumnKind.SOURCE_ID in guessed.places
+        kept = {}
+        for place, last in self._columns.items():
+            column = guessed.columns[place]
+            if column.evidence is Evidence.CHOICE or last.kind in chosen_kinds or _is_alike(last.kind, column):
+                continue
+            changes_ids = not has_ids and not IN_DERIVED_IDS.isdisjoint({last.kind, column.kind})
+            if place in questioned and last.was_clear and last.kind == ColumnKind.PACK:
+                kept[place] = ""  # it had single bottles until now, so no price was divided
+            elif place in questioned or (last.kind != column.kind and (changes_ids or not last.was_clear)):
+                kept[place] = last.kind
+        return kept
+
+
+def _read_columns(sheet: Mapping[str, Any]) -> dict[str, _LastColumn]:
+    keys = column_keys([column["name"] for column in sheet["columns"]])
+    columns = (_LastColumn(column["used_as"], column.get("is_clear", False)) for column in sheet["columns"])
+    return dict(zip(keys, columns, strict=True))
+
+
+def _fits(sheet: Mapping[str, Any], keys: Sequence[str]) -> bool:
+    """Returns whether all the columns that were used in an earlier sheet are among the keys."""
+    return {key for key, column in _read_columns(sheet).items() if column.kind} <= set(keys)
+
+
+def _is_alike(last_kind: str, column: Column) -> bool:
+    """Colour, category, region and country all describe a wine in the same way."""
+    describing = set(SIDE_FIELDS) - IN_DERIVED_IDS
+    return last_kind in describing and column.kind in describing
