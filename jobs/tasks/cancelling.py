@@ -13,7 +13,7 @@ from django.utils import timezone
 
 from jobs.messages import UNSTORABLE
 from jobs.queue import notifications, withdrawal
-from jobs.tasks.store import lock_state, mark_cancelled, read
+from jobs.tasks.store import lock_state, mark_cancelled, read_name
 
 log = structlog.get_logger(__name__)
 CANCELLED = {"exception_class_path": "jobs.errors.TaskCancelledError", "traceback": "The task was cancelled.\n"}
@@ -35,11 +35,12 @@ def cancel(result_id: str) -> CancelOutcome:
     """
     if not isinstance(result_id, str):
         raise TypeError(f"Pass the id of a result, not a {type(result_id).__name__}.")
-    if UNSTORABLE.search(result_id) or read(result_id) is None:
+    name = None if UNSTORABLE.search(result_id) else read_name(result_id)
+    if name is None:
         return CancelOutcome.NOT_FOUND
     with transaction.atomic():
         outcome = _cancel(result_id)
-    log.info("task.cancel", event_id=result_id, outcome=outcome.value)
+    log.info("task.cancel", event_id=result_id, task=name, outcome=outcome.value)
     return outcome
 
 

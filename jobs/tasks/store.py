@@ -162,6 +162,11 @@ def read(event_id: str) -> TaskRow | None:
     return next((TaskRow(*row) for row in fetch_tuples(READ, [event_id])), None)
 
 
+def read_name(event_id: str) -> str | None:
+    rows = fetch_tuples("SELECT name FROM jobs_task_result WHERE event_id = %s", [event_id])
+    return next((name for (name,) in rows), None)
+
+
 FIND = f"""
 SELECT (SELECT body::text FROM jobs_message WHERE event_id = %(event_id)s ORDER BY id DESC LIMIT 1),
        r.status = 'FAILED' AND EXISTS (

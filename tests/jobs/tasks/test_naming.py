@@ -104,3 +104,10 @@ def test_each_log_line_about_a_failing_task_names_it(writer: Any) -> None:
     named = {(line["event"], line.get("task")) for line in lines if line.get("event_id") == result.id}
     events = ("task.failed", "delivery.retry", "delivery.dead_lettered")
     assert named == {(event, writer.module_path) for event in events}
+
+
+def test_the_log_line_about_a_cancellation_names_the_task() -> None:
+    result = echo.enqueue()
+    with capture_logs() as lines:
+        cancel(result.id)
+    assert [(line["event"], line["task"]) for line in lines] == [("task.cancel", echo.module_path)]
