@@ -12,8 +12,22 @@ from tests.standalone.project import ROOT, Project, new_project
 
 BLOCK = re.compile(r"```(python|sh)\n(.*?)```", re.DOTALL)
 FILE = re.compile(r"# (?P<appends>at the end of )?(?P<name>[\w/.]+)(?P<is_for_older>, before Django 6\.1)?\n")
-# `new_project` stands in for the first three. The scheduler would not end.
-NOT_RUN = ("pip install ", "createdb shop", "django-admin startproject shop .", "python manage.py run_scheduler")
+GUIDE = (ROOT / "docs" / "use-the-queue.md").read_text()
+# `new_project` stands in for the first three. The server and the worker would not end.
+NOT_RUN = (
+    "pip install ",
+    "createdb shop",
+    "django-admin startproject shop .",
+    "python manage.py runserver",
+    "python manage.py run_worker ",
+)
+RETRY_IN_THE_ADMIN = """
+from django.test import Client
+alice = Client(SERVER_NAME="localhost")
+alice.force_login(User.objects.get())
+[row] = alice.get("/admin/jobs/taskrecord/?status=failed").context_data["rows"]
+alice.post(f"/admin/jobs/taskrecord/act/retry/?task={row.task.event_id}", {"note": "Created the folder"})
+"""
 HUNDRED_PAYMENTS = """
 from orders.payments import pay
 from orders.tasks import change_points
@@ -43,11 +57,11 @@ def write_code(project: Project, code: str) -> None:
 
 def run_command(project: Project, line: str) -> str:
     match shlex.split(line, comments=True):
-        case ["mkdir", folder]:
-            (project.folder / folder).mkdir()
-            return ""
-        case ["python", "manage.py", "run_worker"]:
-            return project.manage("run_worker", "--until-empty")
+        case ["python", "manage.py", "createsuperuser"]:
+            return project.manage("createsuperuser", "--no-input", "--username=alice", "--email=alice@example.com")
+        case ["python", "manage.py", "shell" | "run_job" as command, *arguments]:
+            # The reader has left a worker running.
+            return project.manage(command, *arguments) + project.manage("run_worker", "--until-empty")
         case ["python", "manage.py", *arguments]:
             return project.manage(*arguments)
     raise AssertionError(f"unknown command: {line}")
@@ -56,7 +70,7 @@ def run_command(project: Project, line: str) -> str:
 def follow_the_guide(project: Project) -> dict[str, str]:
     """Returns the output of each section."""
     output = {}
-    for section in (ROOT / "docs" / "use-the-queue.md").read_text().split("\n## ")[1:]:
+    for section in GUIDE.split("\n## ")[1:]:
         printed = []
         for kind, text in BLOCK.findall(section):
             if kind == "python":
@@ -67,8 +81,14 @@ def follow_the_guide(project: Project) -> dict[str, str]:
     return output
 
 
+def test_the_first_part_of_the_guide_needs_no_words_of_events() -> None:
+    first_part, _ = GUIDE.split("\n## Events and subscriptions\n")
+    words = r"(?i)\b(?:event|message|subscri|publish|route|handler|dead.letter|redriv|consumer|deliver)\w*"
+    assert re.findall(words, first_part) == []
+
+
 @pytest.mark.soak
-def test_the_guide_leads_from_the_wheel_to_a_redrive(project: Project) -> None:
+def test_the_guide_leads_from_the_wheel_to_tasks_and_events(project: Project) -> None:
     output = follow_the_guide(project)
     result_id = re.search(r"evt_\w+", output["Run a task"])[0]
     show = (
@@ -77,9 +97,14 @@ def test_the_guide_leads_from_the_wheel_to_a_redrive(project: Project) -> None:
     assert "SUCCESSFUL 0\n" in project.manage("shell", "-c", show)
     assert "".join(output.values()).count("Subject: Receipt for $40\n") == 1
     assert "Ran 2 tests" in output["Test"]
-    assert "FileNotFoundError" in output["Redrive what has failed"]
-    for file in ("nightly.txt", "exports/customers.txt"):
-        assert (project.folder / file).read_text() == "alice@example.com"
+    assert "\ncancelled\n" in output["Delay or cancel a task"]
+    assert "Subject: Welcome\n" in output["Use a second queue"]
+    assert (project.folder / "nightly.txt").exists()
+
+    (project.folder / "exports").mkdir()
+    project.manage("shell", "-c", RETRY_IN_THE_ADMIN)
+    project.manage("run_worker", "--until-empty")
+    assert (project.folder / "exports/customers.txt").read_text() == "alice@example.com"
 
     project.manage("shell", "-c", HUNDRED_PAYMENTS)
     sent = re.findall(r"Subject: Receipt for \$(\d+)", project.manage("run_worker", "--until-empty"))
