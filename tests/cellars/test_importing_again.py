@@ -16,7 +16,7 @@ from tests.cellars.exports import BOTTLES, INVENTORY, LIST, inventory, tabs
 from winecellar.cellars import imports, selectors, services
 from winecellar.cellars.files import own_format
 from winecellar.cellars.import_plan import ImportOptions
-from winecellar.cellars.models import Bottle, Consumption
+from winecellar.cellars.models import Bottle, Consumption, Import
 
 pytestmark = pytest.mark.django_db
 D = Decimal
@@ -384,6 +384,8 @@ def test_an_older_value_or_none_changes_nothing(content):
 def test_undoing_imports_in_any_order_leaves_no_value_of_theirs():
     bring(valued(""))
     second, third = bring(valued(50, "2024-01-01")), bring(valued(60, "2024-06-01"))
+    Import.objects.filter(pk=third.pk).update(id=0)  # another member uploaded it first, and confirmed it last
+    third.pk = 0
     drink("Musar")
     undo(second)
     assert held("imported_value") == [("Musar", 5, 60)]

@@ -70,7 +70,8 @@ def undo_refreshes(import_: Import) -> None:
     if not import_.refreshed:
         return
     earlier = {_identify(refresh, "after"): refresh["before"] for refresh in import_.refreshed}
-    later_imports = Import.objects.filter(cellar=import_.cellar_id, pk__gt=import_.pk).exclude(refreshed=[])
+    others = Import.objects.filter(cellar=import_.cellar_id).exclude(pk=import_.pk)
+    later_imports = others.filter(applied_at__gte=import_.applied_at).exclude(refreshed=[])
     for later in later_imports.only("refreshed"):
         for refresh in later.refreshed:
             refresh["before"] = earlier.get(_identify(refresh, "before"), refresh["before"])
