@@ -8,7 +8,7 @@ import psycopg
 import pytest
 
 from tests import databases
-from tests.standalone.project import empty_database, new_project
+from tests.standalone.project import ROOT, empty_database, new_project
 
 SETTINGS = """
 INSTALLED_APPS += ["jobs", "orders"]
@@ -26,12 +26,13 @@ else:
 def greet(name):
     print("Hello,", name)
 """
-BACKFILL = """
+[DEPENDENCY] = re.findall(r'`(\("jobs", "\w+"\))`', (ROOT / "docs" / "tasks.md").read_text())
+BACKFILL = f"""
 from django.db import migrations
 from orders.tasks import greet
 
 class Migration(migrations.Migration):
-    dependencies = [("jobs", "0027_task_names")]
+    dependencies = [{DEPENDENCY}]
     operations = [migrations.RunPython(lambda *_: greet.enqueue("migration"))]
 """
 TESTS = """
@@ -86,6 +87,7 @@ def project(tmp_path_factory):
 
 
 def test_the_first_migrate_can_enqueue_a_task(project):
+    project.manage("migrate", "orders")  # with no later migration of the queue than the one that the docs name
     project.manage("migrate")
     assert project.manage("run_worker", "--until-empty").count("Hello, migration") == 1
     with psycopg.connect(databases.url("commands")) as session:
