@@ -49,7 +49,7 @@ PACKAGES = {"jobs.alarms", "jobs.journey", "jobs.schedule"}  # gone too
 # Names that have changed or are somewhere else. A module that still exists calls `deprecation.keep_old_names`.
 RENAMED = {
     "jobs.alarms.judges.Judge": "jobs.incidents.alarms.HealthCheck",
-    "jobs.database.tell_the_server": "jobs.lib.database.set_session_timeouts",
+    "jobs.database.tell_the_server": "jobs.lib.database.recovery.set_session_timeouts",
     "jobs.dead_letters.case_files.CannotError": "jobs.hooks.ReadaptError",
     "jobs.dead_letters.case_files.Case": "jobs.hooks.DeadLetterMessage",
     "jobs.dead_letters.case_files.CaseFiles": "jobs.hooks.DeadLetterHooks",

@@ -22,7 +22,6 @@ from urllib.parse import urlencode
 import psycopg
 
 from jobs.messages import NewMessage, dumps
-from jobs.outbox import INSERT_MESSAGES
 from pricing.events import PRICE_CHANGED
 from tests.chaos.checks import OUTSIDE_POISON
 from tests.chaos.cluster import ChaosCluster
@@ -30,6 +29,7 @@ from tests.chaos.fill import HIGHEST, KEYS, LOWEST, MERCHANTS, WINES, SiteData, 
 from tests.chaos.history import History
 from tests.chaos.plan import PoisonDose
 from tests.chaos.routes import COUNTED, MISHANDLE, NAPPED, POISONED
+from tests.publishing import insert_messages
 
 PRICES = "/feeds/v1/price-changes"
 NOT_NOW = {429, 503}
@@ -241,7 +241,7 @@ class Publisher(Client):
 
 
 def insert(connection: psycopg.Connection, messages: Sequence[NewMessage]) -> None:
-    connection.execute(INSERT_MESSAGES, {"messages": dumps([message.as_row() for message in messages]), "delay": 0})
+    insert_messages(connection, messages)
 
 
 class Poisoner(Client):

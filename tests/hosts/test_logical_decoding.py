@@ -7,10 +7,10 @@ from pathlib import Path
 import psycopg
 import pytest
 
-from jobs.messages import NewMessage, dumps
-from jobs.outbox import INSERT_MESSAGES
+from jobs.messages import NewMessage
 from tests.hosts.pgoutput import InsertedRow, read
 from tests.processes.cluster import Sandbox
+from tests.publishing import insert_messages
 from winecellar.embedded_postgres import ROOT
 
 pytestmark = pytest.mark.processes
@@ -40,7 +40,7 @@ def changes(database: Sandbox, how: str = "get") -> list[InsertedRow]:
 
 def write(connection: psycopg.Connection, *keys: str) -> list[str]:
     messages = [NewMessage("thing.happened", key, {"seq": n}) for n, key in enumerate(keys)]
-    connection.execute(INSERT_MESSAGES, {"messages": dumps([message.as_row() for message in messages]), "delay": 0})
+    insert_messages(connection, messages)
     return [message.event_id for message in messages]
 
 

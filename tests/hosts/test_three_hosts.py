@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from jobs.messages import NewMessage, dumps
-from jobs.outbox import INSERT_MESSAGES
+from jobs.messages import NewMessage
 from tests.hosts.network import DATABASE_ADDRESS, Network
 from tests.processes.cluster import Sandbox
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
+from tests.publishing import insert_messages
 
 pytestmark = pytest.mark.processes
 EVENTS, KEYS = 400, 24
@@ -22,7 +22,7 @@ def publish(database: Sandbox, first: int, count: int, **body: Any) -> list[str]
         NewMessage("thing.happened", f"wine {number % KEYS}", {"seq": number, **body})
         for number in range(first, first + count)
     ]
-    database.execute(INSERT_MESSAGES, {"messages": dumps([message.as_row() for message in messages]), "delay": 0})
+    insert_messages(database, messages)
     return [message.event_id for message in messages]
 
 

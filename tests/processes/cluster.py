@@ -12,10 +12,10 @@ from typing import Any
 
 import psycopg
 
-from jobs.messages import NewMessage, dumps
-from jobs.outbox import INSERT_MESSAGES
+from jobs.messages import NewMessage
 from tests import databases
 from tests.processes.conftest import wait_until
+from tests.publishing import insert_messages
 from winecellar.embedded_postgres import Cluster
 
 
@@ -49,14 +49,12 @@ class Sandbox:
         """Publishes as a producer does and returns the acknowledged event ids. Raises the database's errors."""
         messages = [NewMessage("thing.happened", f"{key}{n % 7}", {"seq": n}) for n in range(count)]
         with psycopg.connect(url or self.url, autocommit=True, connect_timeout=5) as connection:
-            connection.execute(
-                INSERT_MESSAGES, {"messages": dumps([message.as_row() for message in messages]), "delay": 0}
-            )
+            insert_messages(connection, messages)
         return [message.event_id for message in messages]
 
     def send(self, type_: str, *bodies: dict[str, Any], key: str = "a") -> list[str]:
         messages = [NewMessage(type_, key, body) for body in bodies]
-        self.execute(INSERT_MESSAGES, {"messages": dumps([message.as_row() for message in messages]), "delay": 0})
+        insert_messages(self, messages)
         return [message.event_id for message in messages]
 
     def effects(self) -> list[str]:

@@ -251,6 +251,7 @@ def test_its_bottles_keep_their_wines_and_get_those_that_are_listed_later(upgrad
     assert waiting.wine == listed
 
 
+@pytest.mark.parametrize("upgraded", ["df7fc0de"], indirect=True)
 def test_its_offers_keep_their_terms_and_currencies(upgraded: Values) -> None:
     wine_ids = list(Wine.objects.values_list("pk", flat=True))
     offers = load_offers(wine_ids).of(*wine_ids)

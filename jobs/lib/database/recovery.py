@@ -107,13 +107,13 @@ if hasattr(os, "register_at_fork"):  # not on Windows
     os.register_at_fork(after_in_child=outage.forget)
 
 
-def set_session_timeouts(connection: Any) -> None:
+def set_session_timeouts(connection: Any, **_: Any) -> None:
     """Sets the server's TCP timeouts for a new network session.
 
     They are not sent as options of the connection, because poolers refuse those.
     """
     database = connection.connection
-    if database.info.host.startswith(("/", "@")):
+    if connection.vendor != "postgresql" or database.info.host.startswith(("/", "@")):
         return
     timeouts = settings.DATABASE_SESSION
     calls = ", ".join("set_config(%s, %s, false)" for _ in timeouts)
