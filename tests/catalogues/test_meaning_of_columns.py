@@ -103,6 +103,16 @@ def test_we_ask_about_an_unused_column_that_tells_two_prices_apart():
     assert titles == ["Riesling GG Hasenberg", "Riesling GG Dellchen"]
 
 
+@pytest.mark.parametrize("name", ["Label", "Supplier"])
+def test_a_column_that_may_name_the_maker_matters_only_beside_a_name_without_one(name):
+    def ask(wine):
+        return take(table(f"Wine;{name};Price", f"{wine};Hollin;20", f"{wine};Marten;9")).questions
+
+    [question] = ask("Shiraz 2022")
+    assert question.startswith(f"Is “{name}” part of the wine’s name?")
+    assert ask("Falk Shiraz 2022") == []
+
+
 def test_a_table_of_wines_asks_about_it_too():
     with pytest.raises(UnreadableFileError, match="--column 'Plot=title_rest' or --column 'Plot=unused'"):
         read_wines(table(*PLOTS))

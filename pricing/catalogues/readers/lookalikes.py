@@ -17,7 +17,7 @@ from pricing.catalogues.readers.rows import RawRow
 from pricing.names.listed import read_listing
 from pricing.names.products import is_wine
 from pricing.names.vocabulary import PLACES, WordKind, find_terms, list_terms, spell_words
-from pricing.names.wine_names import GRAPES
+from pricing.names.wine_names import GRAPES, read_wine
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import read_name
 from pricing.tables.kinds import is_text, split_names
@@ -27,10 +27,14 @@ MAX_PART_LENGTH = 60  # a longer text describes a wine
 # Words in the names of columns in which two lots of one wine differ.
 ABOUT_THE_LOT = split_names(
     """id, sku, code, ref, lot, bin, shelf, rack, location, warehouse, store, branch, lager, standort, emplacement,
-    condition, zustand, etat, level, fill, ullage, label, capsule, provenance, supplier, vendor, importer, seller,
-    leverantor, lieferant, fournisseur, fornitore, proveedor, date, eta, delivery, shipping, status, sortiment,
-    valikoima, packag, packing, verpack, verpak, forpackning, emball, pakkaus, closure, verschluss, forslutning,
-    suljenta, score, rating, points, critic, price, discount, offer, promo, stock, tax, vat, image, url, handle, slug"""
+    condition, zustand, etat, level, fill, ullage, capsule, provenance, date, eta, delivery, shipping, status,
+    sortiment, valikoima, packag, packing, verpack, verpak, forpackning, emball, pakkaus, closure, verschluss,
+    forslutning, suljenta, score, rating, points, critic, price, discount, offer, promo, stock, tax, vat, image, url,
+    handle, slug"""
+)
+# These are about the lot too, unless nothing else says who has made a “Shiraz”.
+MAY_NAME_MAKER = split_names(
+    "label, supplier, vendor, importer, seller, leverantor, lieferant, fournisseur, fornitore, proveedor"
 )
 HAS_WORDS_OF_NAMES = 1  # a bit of a cell's digest. Such cells tell wines apart even at the same price
 _WORDS_OF_NAMES = frozenset({*GRAPES, WordKind.TIER, WordKind.SWEETNESS, WordKind.CLASS, WordKind.PLACE})
@@ -48,6 +52,7 @@ class Lookalikes:
 
     def __init__(self, columns: Sequence[Column], sheet: Sheet) -> None:
         self.places = [column.place for column in columns if _may_be_in_name(column, sheet.values(column.place))]
+        self._maker_places = {column.place for column in columns if read_name(column.name).has_word(MAY_NAME_MAKER)}
         self.by_place: dict[int, Lookalike] = {}
         self._first_rows = DigestMap()
 
@@ -63,6 +68,9 @@ class Lookalikes:
             return
         pairs = zip(self.places, own_cells, first_cells, strict=True)
         differing = {place: (own | first) & HAS_WORDS_OF_NAMES for place, own, first in pairs if own != first}
+        for place in self._maker_places & differing.keys():
+            if _names_maker(row):
+                del differing[place]
         telling = [place for place, has_words_of_names in differing.items() if has_words_of_names]
         if not telling and price != first_price:
             telling = list(differing)
@@ -96,6 +104,11 @@ def _has_words_of_names(cell: str) -> bool:
 def _names_country(cell: str) -> bool:
     terms = list_terms(cell[:MAX_PART_LENGTH])
     return any(term.kind is WordKind.PLACE and PLACES[term.value].kind == "country" for term in terms)
+
+
+def _names_maker(row: RawRow) -> bool:
+    wine = read_wine(row.title[: 2 * MAX_PART_LENGTH])
+    return bool(row.producer) or any(word.isalpha() for word in wine.words - wine.common)
 
 
 def _is_wine(row: RawRow) -> bool:
