@@ -15,6 +15,7 @@ DEPLOYED, DJANGO_6 = "requirements.txt", "requirements-django-6.1.txt"
 FILES = {
     DEPLOYED: ["pyproject.toml", "--extra=channels", "--extra=stripe", "--extra=tracing"],
     "requirements-demo.txt": ["pyproject.toml", "--extra=demo"],
+    "requirements-labels.txt": ["pyproject.toml", "--extra=labels"],
     "requirements-dev.txt": ["pyproject.toml", "--all-extras", "--group=dev"],
     "requirements-uv.txt": ["--group=install"],
     DJANGO_6: ["--group=django-6", "--no-deps"],

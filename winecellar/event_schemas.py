@@ -14,6 +14,7 @@ from typing import Any
 from alerts import events
 from pricing import event_schemas as pricing
 from winecellar.accounts import events as accounts_events
+from winecellar.cellars.photos import events as photos_events
 from winecellar.purchases import events as purchases_events
 
 RUN_REDRIVE = "run_redrive"  # from jobs/dead_letters/redrive.py, which needs Django
@@ -29,6 +30,7 @@ MESSAGES: dict[str, dict[str, Any]] = {
     **pricing.SCHEMAS,
     **events.SCHEMAS,
     **accounts_events.SCHEMAS,
+    **photos_events.SCHEMAS,
     **purchases_events.SCHEMAS,
     **JOBS,
 }

@@ -35,6 +35,8 @@ from pricing.search import index as search_index
 from winecellar.accounts import emails as accounts_emails
 from winecellar.accounts.events import ADDRESS_CONFIRMED, SEND_ACCOUNT_EMAIL
 from winecellar.cellars import links
+from winecellar.cellars.photos import handler as photos_handler
+from winecellar.cellars.photos.events import READ_PHOTO
 from winecellar.purchases import emails as purchases_emails
 from winecellar.purchases.events import (
     CALL_OFF_PURCHASE,
@@ -173,6 +175,22 @@ ROUTES = [
         ordered=False,
         partitions=1,
         batch=500,
+    ),
+    # Reads photos of labels. One at a time in each worker, since reading takes a core and much memory.
+    Route(
+        "label-reading",
+        (READ_PHOTO,),
+        External(
+            photos_handler.prepare,
+            photos_handler.perform,
+            photos_handler.record,
+            at_once=1,
+            time_limit=photos_handler.TIME_LIMIT,
+        ),
+        ordered=False,
+        partitions=1,
+        batch=1,
+        check=photos_handler.check,
     ),
     # Sends account emails. Separate, so that a sign-up confirmation never waits behind alert emails.
     Route(

@@ -22,6 +22,7 @@ from pricing.pictures import scheduled_jobs as pictures_scheduled_jobs
 from pricing.search import index as search_index
 from winecellar.accounts import scheduled_jobs as accounts_scheduled_jobs
 from winecellar.cellars import imports, links, valuation
+from winecellar.cellars.photos import services as photos_services
 from winecellar.cellars.selectors import drink_reminders, weekly_cellar_values
 from winecellar.deployment import scheduled_jobs as deployment_scheduled_jobs
 from winecellar.deployment.backups.restoring import BACKUP_JOB
@@ -85,6 +86,9 @@ SCHEDULE = [
     # Deletes cellar files that were uploaded but never confirmed.
     Job("import-previews", "5 4 * * *", imports.purge_previews,
         heartbeat=NIGHTLY, time_limit=30 * MINUTE),
+    # Deletes photos of labels within an hour, unless they were kept as the pictures of bottles.
+    Job("label-photos", "*/15 * * * *", photos_services.delete_old_photos,
+        heartbeat=HOUR, time_limit=4 * MINUTE),
     # Queues downloads of merchants' new and changed pictures.
     Job("due-pictures", "*/5 * * * *", pictures_scheduled_jobs.queue_due_pictures,
         heartbeat=HOUR, time_limit=4 * MINUTE),

@@ -385,6 +385,10 @@ ACTION_RATES = {
     "household-invite": "10/m/user,30/d/user",
     "bottle-add": "60/m/user",
     "bottle-add-other": "60/m/user",
+    "photo-new": "12/m/user,200/h/user,1000/d/user",  # takes a worker some seconds
+    "photo-add": "60/m/user",
+    "photo-add-other": "60/m/user",
+    "photo-keep": "30/m/user,1000/d/user",
 }
 SUGGESTION_RATE = "120/m/ip"  # requests for suggestions while people type a search; beyond it, the form still searches
 
@@ -507,6 +511,7 @@ TEMPLATES = [
                 "django.contrib.auth.context_processors.auth",
                 "django.contrib.messages.context_processors.messages",
                 "winecellar.accounts.context_processors.site_abilities",
+                "winecellar.cellars.photos.context_processors.reads_labels",
                 "alerts.views.inbox.unread_count",
             ],
             "builtins": ["winecellar.templatetags.cellar", "pricing.templatetags.pictures"],

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import hashlib
 import io
-import math
 import threading
 import warnings
 from dataclasses import dataclass
 
-from PIL import ExifTags, Image, ImageChops, ImageOps, UnidentifiedImageError
+from PIL import Image, ImageChops, UnidentifiedImageError
 
+from pricing.pictures.pixels import load_upright, on_white, resize, save
 from security.capped_process import CapExceededError, run_capped
 
 FORMATS = ("JPEG", "PNG", "WEBP", "GIF")
@@ -21,11 +21,9 @@ MAX_PIXELS = 40_000_000  # more than cameras of shops have; decoded they take 16
 MAX_WEBP_PIXELS = 16_000_000  # its decoder keeps four copies
 MAX_SIDE = 65_535  # as in JPEG
 MEMORY_BYTES, CPU_SECONDS = 380_000_000, 15  # of the process that converts one picture
-STRIP_PIXELS = 1_000_000
 MIN_SIDE = 40  # smaller pictures are placeholders and tracking pixels
 SMALL, LARGE = 160, 640  # the height, and the greatest width: 80 and 320 on pages, for sharp screens
 WORKING_SIZE = 4 * LARGE  # for a bottle that is a quarter as high as its picture
-QUALITY = 82
 COLOUR_TOLERANCE = 12  # of 255: how far compression changes a plain background
 MARGIN = 0.02  # of the height that remains around the bottle
 # One picture at a time in each process, so that the limit on memory holds for all its threads together.
@@ -63,14 +61,14 @@ def convert(data: bytes) -> ConvertedPicture:
         warnings.simplefilter("ignore", Image.DecompressionBombWarning)  # our own limit is lower
         try:
             picture = _decode(data)
-            large = _resize(picture, LARGE)
-            small = _resize(large, SMALL)
+            large = resize(picture, LARGE)
+            small = resize(large, SMALL)
             width, height = large.size
             return ConvertedPicture(
                 hash=hashlib.sha256(data).hexdigest()[:32],
-                small=_save(small, "WEBP"),
-                large=_save(large, "WEBP"),
-                email=_save(_on_white(small), "JPEG"),
+                small=save(small, "WEBP"),
+                large=save(large, "WEBP"),
+                email=save(on_white(small), "JPEG"),
                 width=width,
                 height=height,
             )
@@ -91,30 +89,10 @@ def _decode(data: bytes) -> Image.Image:
     width, height = picture.size
     if width * height > (MAX_WEBP_PIXELS if picture.format == "WEBP" else MAX_PIXELS) or max(width, height) > MAX_SIDE:
         raise UnusablePictureError(f"the picture has too many pixels ({width} × {height})")
-    scale = min(WORKING_SIZE / max(width, height), 1)
-    picture.draft(
-        "RGB", (math.ceil(width * scale), math.ceil(height * scale))
-    )  # reads a JPEG at a fraction of its size
-    picture = _shrink(picture)  # what follows copies it several times
-    ImageOps.exif_transpose(picture, in_place=True)
-    picture = _trim(picture)
+    picture = _trim(load_upright(picture, WORKING_SIZE))
     if min(picture.size) < MIN_SIDE:
         raise UnusablePictureError(f"the picture has too few pixels ({picture.width} × {picture.height})")
     return picture
-
-
-def _shrink(picture: Image.Image) -> Image.Image:
-    """Returns it in RGB or RGBA, at most WORKING_SIZE large. Converts strips, so that no full-size copy is made."""
-    picture.load()
-    mode = "RGBA" if picture.has_transparency_data else "RGB"
-    factor = math.ceil(max(picture.size) / WORKING_SIZE)
-    small = Image.new(mode, (math.ceil(picture.width / factor), math.ceil(picture.height / factor)))
-    rows = factor * max(STRIP_PIXELS // picture.width // factor, 1)
-    for top in range(0, picture.height, rows):
-        strip = picture.crop((0, top, picture.width, min(top + rows, picture.height)))
-        small.paste(strip.convert(mode).reduce(factor), (0, top // factor))
-    small.getexif()[ExifTags.Base.Orientation] = picture.getexif().get(ExifTags.Base.Orientation, 1)
-    return small
 
 
 def _trim(picture: Image.Image) -> Image.Image:
@@ -131,25 +109,3 @@ def _trim(picture: Image.Image) -> Image.Image:
     left, top, right, bottom = box
     right, bottom = min(right + margin, picture.width), min(bottom + margin, picture.height)
     return picture.crop((max(left - margin, 0), max(top - margin, 0), right, bottom))
-
-
-def _resize(picture: Image.Image, size: int) -> Image.Image:
-    """Returns a copy that fits a square of this size. Small pictures are not enlarged."""
-    resized = picture.copy()
-    resized.thumbnail((size, size), Image.Resampling.LANCZOS)
-    return resized
-
-
-def _on_white(picture: Image.Image) -> Image.Image:
-    if picture.mode == "RGB":
-        return picture
-    white = Image.new("RGB", picture.size, "white")
-    white.paste(picture, mask=picture.getchannel("A"))
-    return white
-
-
-def _save(picture: Image.Image, file_format: str) -> bytes:
-    """Saves without metadata, such as the place where a photo was taken."""
-    target = io.BytesIO()
-    picture.save(target, file_format, quality=QUALITY)
-    return target.getvalue()

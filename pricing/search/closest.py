@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from decimal import Decimal
 from itertools import combinations
 from typing import Any, NamedTuple
@@ -11,6 +11,7 @@ from uuid import UUID
 
 from jobs.lib.database import fetch_tuples
 from pricing.search.keywords import SearchTerm, TermRole, required
+from pricing.search.spelling import count_matches
 
 MAX_FREQUENCY = 1_000  # words that more wines have count as equally common
 NAMING = {TermRole.OWN, TermRole.ORIGIN, TermRole.CODE}
@@ -21,10 +22,6 @@ MIN_SHARE = 0.5  # of the best result's score
 # A vintage counts as much as a word that about 70 wines have, however many wines are from that year.
 FIXED_WEIGHTS = {TermRole.VINTAGE: 4.0, TermRole.SIZE: 2.0, TermRole.TYPE: 2.0, TermRole.DETAIL: 2.0}
 
-COUNT_WINES = """
-SELECT (SELECT count(*) FROM (SELECT FROM pricing_winedocument WHERE words @@ term::tsquery LIMIT %s) AS found)
-FROM unnest(%s::text[]) WITH ORDINALITY AS terms (term, number) ORDER BY number
-"""
 # Among equal scores, the shorter name has fewer words that nobody asked for.
 SCORE_WINES = """
 WITH candidates AS (
@@ -59,23 +56,40 @@ def find_closest(terms: Sequence[SearchTerm], conditions: Sequence[str], values:
     if not any(term.role in NAMING for term in terms):
         return []
     counted = [term for term in terms if term.role not in FIXED_WEIGHTS]
-    rows = fetch_tuples(COUNT_WINES, [MAX_FREQUENCY, [term.query() for term in counted]])
-    counts = {term: count for term, (count,) in zip(counted, rows, strict=True) if count}
+    by_query = count_matches([term.query() for term in counted], limit=MAX_FREQUENCY)
+    counts = {term: by_query[term.query()] for term in counted if by_query[term.query()]}
     rarest = sorted((term for term in counts if term.role in NAMING), key=counts.__getitem__)[:RAREST_TERMS]
     if not rarest:
         return []
-    weights = {term: round(math.log(4 * MAX_FREQUENCY / count), 2) for term, count in counts.items()}
+    weights = {term: weigh(count) for term, count in counts.items()}
     weights |= {term: FIXED_WEIGHTS[term.role] for term in terms if term.role in FIXED_WEIGHTS}
-    values = values | {
-        "seeds": _seeds(rarest, counts, [term for term in terms if term.role is TermRole.VINTAGE]),
-        "terms": [term.query() for term in weights],
+    seeds = _seeds(rarest, counts, [term for term in terms if term.role is TermRole.VINTAGE])
+    wines = score_wines(seeds, {term.query(): weight for term, weight in weights.items()}, conditions, values)
+    return [wine for wine in wines if wine.score >= MIN_SHARE * float(wines[0].score)]
+
+
+def weigh(count: int) -> float:
+    """Returns what a word counts that so many wines have, up to MAX_FREQUENCY."""
+    return round(math.log(4 * MAX_FREQUENCY / count), 2)
+
+
+def score_wines(
+    seeds: Sequence[str],
+    weights: Mapping[str, float],
+    conditions: Sequence[str] = (),
+    values: Mapping[str, Any] | None = None,
+) -> list[CloseWine]:
+    """Returns the best wines that match one of the tsqueries `seeds`, by the weights of the tsqueries they match."""
+    parameters = {
+        **(values or {}),
+        "seeds": list(seeds),
+        "terms": list(weights),
         "weights": list(weights.values()),
         "candidates": MAX_CANDIDATES,
         "limit": MAX_RESULTS,
     }
     statement = SCORE_WINES.format(conditions="".join(f" AND {condition}" for condition in conditions))
-    found = [CloseWine(*row) for row in fetch_tuples(statement, values)]
-    return [wine for wine in found if wine.score >= MIN_SHARE * float(found[0].score)]
+    return [CloseWine(*row) for row in fetch_tuples(statement, parameters)]
 
 
 def one_per_family(wines: Sequence[CloseWine], *, besides: Collection[str]) -> list[CloseWine]:

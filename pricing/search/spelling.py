@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Sequence
 
 from rapidfuzz import process
 from rapidfuzz.distance import OSA
@@ -26,6 +26,11 @@ SELECT q.word FROM unnest(%s::text[]) AS q (word) WHERE NOT EXISTS (
 FIND_SIMILAR_WORDS = """
 SELECT word FROM pricing_searchword WHERE parts && %(any_of)s AND length(word) BETWEEN %(low)s AND %(high)s
 ORDER BY (SELECT count(*) FROM unnest(parts) AS p (part) WHERE p.part = ANY(%(parts)s)) DESC, word LIMIT %(limit)s
+"""
+# Words that are one of the pieces, or share a deletion. Deletions of three letters would find trigrams too.
+FIND_MISREAD_WORDS = """
+SELECT word FROM pricing_searchword WHERE word = ANY (%(pieces)s::text[])
+UNION SELECT word FROM pricing_searchword WHERE parts && %(deletions)s::text[]
 """
 COUNT_WINES = """
 SELECT query, (SELECT count(*) FROM (SELECT FROM pricing_winedocument WHERE words @@ query::tsquery LIMIT %s) AS wines)
@@ -52,9 +57,33 @@ def find_usual_spelling(word: str) -> str:
     others = [other for other in similar if OSA.distance(word, other) == 1]
     if not others:
         return ""
-    counts: dict[str, int] = dict(fetch_tuples(COUNT_WINES, [MAX_COUNTED, [word, *others]]))
+    counts = count_matches([word, *others], limit=MAX_COUNTED)
     usual = max(others, key=counts.__getitem__)
     return usual if counts[usual] >= USUAL_FACTOR * max(counts[word], 1) else ""
+
+
+def find_misread(words: Collection[str]) -> list[str]:
+    """Returns the words of wines that differ from one of these by a letter, or are inside one: 1 query."""
+    pieces = {
+        word[start:end]
+        for word in words
+        for start in range(len(word))
+        for end in range(start + MIN_CORRECTED_LENGTH, min(start + MAX_CORRECTED_LENGTH, len(word)) + 1)
+    }
+    deletions = {part for word in filter(is_correctable, words) for part in _deletions(word) if len(part) > 3}
+    rows = fetch_tuples(FIND_MISREAD_WORDS, {"pieces": sorted(pieces), "deletions": sorted(deletions)})
+    return [word for (word,) in rows]
+
+
+def count_matches(queries: Sequence[str], *, limit: int) -> dict[str, int]:
+    """Returns how many wines each tsquery finds, up to the limit: 1 query."""
+    return dict(fetch_tuples(COUNT_WINES, [limit, list(queries)]))
+
+
+def count_wines(words: Collection[str], *, limit: int) -> dict[str, int]:
+    """Returns how many wines have each folded word, up to the limit: 1 query."""
+    counts = count_matches([f"'{word}'" for word in words], limit=limit)
+    return {word: counts[f"'{word}'"] for word in words}
 
 
 def _find_similar(word: str, *, typos: int) -> str:
@@ -78,7 +107,7 @@ def _split(word: str) -> str:
     """Returns the two words that some wine has, if they were typed as one: “cloudybay”."""
     pairs = [(word[:at], word[at:]) for at in range(MIN_PART_LENGTH, len(word) - MIN_PART_LENGTH + 1)]
     queries = [f"'{first}' & '{second}'" for first, second in pairs]
-    counts = dict(fetch_tuples(COUNT_WINES, [1, queries]))
+    counts = count_matches(queries, limit=1)
     return next((" ".join(pair) for pair, query in zip(pairs, queries, strict=True) if counts[query]), "")
 
 

@@ -15,7 +15,7 @@ from winecellar.cellars.models import Bottle, BottleFacts, Consumption
 from winecellar.cellars.selectors.browsing import BottleFilter
 
 pytestmark = pytest.mark.django_db
-PLAIN = HeldBottles(1, "Montrose", "", 2016, False, 750, 2, "", "", None, "red", "", "", "", None, None, False)
+PLAIN = HeldBottles(1, "Montrose", "", 2016, False, 750, 2, "", "", None, None, "red", "", "", "", None, None, False)
 
 
 def held(**fields: Any) -> HeldBottles:

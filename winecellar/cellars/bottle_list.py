@@ -41,6 +41,7 @@ class HeldBottles(NamedTuple):
     location: str
     bin: str
     wine_id: str | None
+    photo: int | None  # the ID of the bottles, if they have one
     colour: str
     country: str
     region: str

@@ -21,6 +21,7 @@ from pricing.names.listed import MatchedBy
 from winecellar.cellars.bottle_list import describe_place, name_with_vintage, vintage_label
 from winecellar.cellars.files.parsed_rows import MAX_NOTE_LENGTH
 from winecellar.cellars.household.models import Author
+from winecellar.cellars.photos.models import BottlePhoto, LabelPhoto  # noqa: F401  (so that Django finds them)
 from winecellar.cellars.valuation_rules import Source
 
 VALUE_DIGITS = 16  # enough for a hundred thousand bottles at the highest price

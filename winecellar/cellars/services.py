@@ -24,6 +24,7 @@ from winecellar.cellars.candidates import read_label
 from winecellar.cellars.files.parsed_rows import SITE_KEY, BottleDetails
 from winecellar.cellars.links import match_changed_bottles
 from winecellar.cellars.models import Bottle, Cellar, Consumption
+from winecellar.cellars.photos.models import BottlePhoto
 from winecellar.cellars.selectors.cellars import select_cellar
 from winecellar.cellars.selectors.questions import select_asked
 from winecellar.templatetags.cellar import bottle_count
@@ -202,6 +203,8 @@ def move_bottles(*, cellar: Cellar, bottle_id: int, quantity: int, location: str
             bottle.keys, bottle.quantity, bottle.on_order, bottle.created_at = [new_key()], quantity, 0, now
             bottle.matched_version = 0  # a wine that appears right now finds only the old row
             bottle.save()
+            if picture := BottlePhoto.objects.filter(bottle=bottle_id).first():
+                BottlePhoto.objects.create(bottle_id=bottle.pk, small=picture.small, large=picture.large)
         return _save(bottle, now, location=location, bin=bin)
 
 
@@ -235,6 +238,12 @@ def move_to_wine(*, source_id: str, target_id: str, ids: Collection[int] | None)
     moved = list((bottles if ids is None else bottles.filter(pk__in=ids)).values_list("pk", flat=True))
     Bottle.objects.filter(pk__in=moved).update(wine=target_id)
     return moved
+
+
+def mark_changed(*, cellar: Cellar, bottle_id: int, now: datetime) -> Bottle:
+    """Locks bottles, and notes that their owner has worked on them, so that undoing an import keeps them."""
+    with transaction.atomic():
+        return _save(_lock(cellar, bottle_id), now)
 
 
 def delete_bottles(*, cellar: Cellar, bottle_id: int) -> None:

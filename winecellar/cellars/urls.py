@@ -4,6 +4,7 @@ from django.urls import path
 
 from winecellar.cellars.household import join_views
 from winecellar.cellars.household import views as household
+from winecellar.cellars.photos import views as photos
 from winecellar.cellars.views import adding, bottles, cellar, diary, imports, questions, settings, value
 
 urlpatterns = [
@@ -29,6 +30,15 @@ urlpatterns = [
     path("cellar/bottles/<int:pk>/consume", bottles.bottle_consume, name="bottle-consume"),
     path("cellar/bottles/<int:pk>/move", bottles.bottle_move, name="bottle-move"),
     path("cellar/bottles/<int:pk>/remove", bottles.bottle_remove, name="bottle-remove"),
+    path("cellar/bottles/<int:pk>/small.webp", photos.picture_file, {"size": "small"}, name="bottle-picture-small"),
+    path("cellar/bottles/<int:pk>/large.webp", photos.picture_file, {"size": "large"}, name="bottle-picture"),
+    path("cellar/bottles/<int:pk>/delete-photo", photos.delete_picture, name="bottle-picture-delete"),
+    path("cellar/photos", photos.new_photo, name="photo-new"),
+    path("cellar/photos/<int:pk>", photos.photo_page, name="photo"),
+    path("cellar/photos/<int:pk>/large.webp", photos.photo_file, name="photo-file"),
+    path("cellar/photos/<int:pk>/add", adding.add_from_label, name="photo-add-other"),
+    path("cellar/photos/<int:pk>/add/<str:wine_id>", photos.add_bottle, name="photo-add"),
+    path("cellar/photos/<int:pk>/keep/<int:bottle_id>", photos.keep_photo, name="photo-keep"),
     path("cellar/consumed/<int:pk>/undo", bottles.bottle_undo_consumption, name="bottle-undo-consumption"),
     path("cellar/diary", diary.diary_page, name="diary"),
     path("cellar/diary/<int:pk>", diary.edit_entry, name="diary-entry"),

@@ -24,6 +24,7 @@ SOURCES = (
 )
 ABSENT = object()
 PREPARE_FROM_USE = 5
+PHOTO_MAX_BYTES = 20_000_000  # a JPEG of 50 megapixels
 # Postgres's names for libpq's timeouts.
 SERVER_TIMEOUTS = {
     "keepalives_idle": "tcp_keepalives_idle",
@@ -48,6 +49,7 @@ def derive(settings: Mapping[str, Any]) -> dict[str, Any]:
         "DATA_UPLOAD_MAX_MEMORY_SIZE": 2 * settings["FEED_MAX_BODY_BYTES"],
         "UPLOAD_LIMITS": {
             "cellar-import": settings["CELLAR_MAX_FILE_BYTES"],
+            "photo-new": PHOTO_MAX_BYTES,
             "admin:pricing_cataloguefile_add": settings["CATALOGUE_MAX_BYTES"],
         },
         "EMAIL_TIMEOUT": mail_seconds,

@@ -29,6 +29,7 @@ class DiaryEntry(NamedTuple):
     country: str
     left: int  # bottles in the cellar
     wine_id: str | None
+    photo: int | None  # the ID of the bottles, if they have one
     entry_id: int | None
     on: date | None
     quantity: int | None
@@ -59,7 +60,7 @@ def list_diary(cellar: Cellar, search: str = "") -> list[DiaryEntry]:
     rows = Bottle.objects.filter(is_finished, cellar=cellar).order_by(
         F("consumptions__on").desc(nulls_last=True), "-consumptions__id", "name", "pk"
     )
-    entries = [DiaryEntry(*row) for row in rows.values_list("pk", *DIARY_BOTTLE, "wine_id", *DIARY_ENTRY)]
+    entries = [DiaryEntry(*row) for row in rows.values_list("pk", *DIARY_BOTTLE, "wine_id", "photo", *DIARY_ENTRY)]
     words = fold(search).split()[:MAX_SEARCH_WORDS]
     return [entry for entry in entries if _has_words(entry, words)] if words else entries
 

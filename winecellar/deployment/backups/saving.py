@@ -32,6 +32,7 @@ POLL_SECONDS = 0.1
 RESERVE_SHARE, RESERVE_BYTES = 0.05, 1_000_000_000
 # Imports of catalogues create and drop these all the time, and start again without them.
 STAGING_TABLES = "pricing_stage_*"
+PHOTOS_TABLE = "cellars_labelphoto"  # we promise to delete its rows within an hour
 SERVER_AND_RIGHTS = """
 SELECT current_setting('server_version_num')::int / 10000, current_user, NOT EXISTS (
   SELECT FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p')
@@ -137,6 +138,7 @@ def _dump(
     while (path := unfinished.with_name(f"{datetime.now(UTC):{name}}")).exists():
         time.sleep(POLL_SECONDS)
     options = ["--format=custom", "--no-owner", "--no-acl", "--no-password", f"--exclude-table={STAGING_TABLES}"]
+    options.append(f"--exclude-table-data={PHOTOS_TABLE}")
     _check_room()
     unfinished.touch(mode=0o600)  # it contains people's data
     try:

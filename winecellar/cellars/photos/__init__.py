@@ -1,0 +1,12 @@
+"""Finds the wine in a photo of its label, and keeps photos as the pictures of bottles.
+
+The path of a photo:
+
+1. `views.py` and `services.py` store the file and publish `read_photo`.
+2. In a worker, `handler.py` passes it to `reader.py`, which decodes it in a child process. There `ocr.py` finds the
+   lines of text and the barcode. The child ends after each photo, and so frees the models.
+3. `candidates.py` loads the wines and own bottles that share words with the lines, and `ranking.py` orders them.
+4. `selectors.py` adds prices and vintages for the page. `label_details.py` fills the form for an unknown wine.
+
+Only `ocr.py` and the decoder of HEIC need the extra `labels`, and only the child imports them.
+"""

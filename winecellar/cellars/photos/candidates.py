@@ -1,0 +1,97 @@
+"""Finds the wines of the catalogue, and the user's own bottles, that a label may belong to."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import combinations
+
+from pricing import text
+from pricing.models import IN_CATALOGUE, Wine
+from pricing.search import closest, spelling
+from pricing.search.keywords import code_tag
+from winecellar.cellars.models import Bottle
+from winecellar.cellars.photos import ranking
+from winecellar.cellars.photos.label_words import LabelWords, list_words
+from winecellar.cellars.photos.ranking import LabelCandidate
+from winecellar.cellars.photos.reading import LabelLine
+
+SHOWN = 5
+RAREST_WORDS = 30  # a candidate has one of these, or two of the common words
+COMMON_WORDS = 5
+
+
+@dataclass(frozen=True, slots=True)
+class LabelMatches:
+    """The likeliest first. `is_by_barcode`: the first has the barcode in the photo."""
+
+    candidates: list[LabelCandidate]
+    is_sure: bool
+    is_by_barcode: bool = False
+
+
+def find_matches(lines: Sequence[LabelLine], barcode: str, *, cellar_id: int | None = None) -> LabelMatches:
+    """Returns up to five wines, each family once. Bottles of the cellar count if we do not know their wine."""
+    read = list(list_words(lines))
+    counts = spelling.count_wines({*read, *spelling.find_misread(read)}, limit=closest.MAX_FREQUENCY)
+    label = LabelWords(lines, known={word for word in read if counts[word]})
+    candidates = _load_bottles(label, cellar_id) + _load_wines(_search_wines(label, counts))
+    words = {word for candidate in candidates for word in _list_words_of(candidate)}
+    counts |= spelling.count_wines(words - counts.keys(), limit=closest.MAX_FREQUENCY)
+    ranked = ranking.rank(label, candidates, {word: closest.weigh(counts[word] or 1) for word in words})
+
+    by_name = [result.candidate for result in ranked]
+    if coded := _load_wines(_search_barcode(barcode)):
+        first = _choose_coded(coded, by_name)
+        others = [candidate for candidate in by_name if candidate.group != first.group]
+        return LabelMatches([first, *others][:SHOWN], is_sure=True, is_by_barcode=True)
+    return LabelMatches(by_name[:SHOWN], is_sure=bool(ranked) and ranked[0].is_sure)
+
+
+def _choose_coded(coded: list[LabelCandidate], by_name: list[LabelCandidate]) -> LabelCandidate:
+    """Lets the label decide if shops have given one barcode to several wines."""
+    places = {candidate.group: place for place, candidate in enumerate(by_name)}
+    return min(coded, key=lambda candidate: places.get(candidate.group, len(places)))
+
+
+def _list_words_of(candidate: LabelCandidate) -> list[str]:
+    return [word for word, _, _ in ranking.list_name_words(candidate)] + text.words(candidate.region)
+
+
+def _search_wines(label: LabelWords, counts: dict[str, int]) -> list[str]:
+    """Returns the wines that have most of the label's words, as far as the search index can tell."""
+    weights = {word: closest.weigh(count) * label.find(word).certainty for word, count in counts.items() if count}
+    words = sorted((word for word in weights if weights[word] and len(word) > 1), key=lambda word: -weights[word])
+    common = [word for word in words if counts[word] > closest.MAX_CANDIDATES][:COMMON_WORDS]
+    seeds = [f"'{word}'" for word in words[:RAREST_WORDS]]
+    seeds += [f"'{first}' & '{second}'" for first, second in combinations(common, 2)]
+    wines = closest.score_wines(seeds, {f"'{word}'": round(weights[word], 2) for word in words})
+    return [wine.wine_id for wine in wines]
+
+
+def _search_barcode(barcode: str) -> list[str]:
+    if not barcode:
+        return []
+    query = f"'{code_tag(barcode)}'"
+    return [wine.wine_id for wine in closest.score_wines([query], {query: 1})]
+
+
+def _load_wines(wine_ids: Sequence[str]) -> list[LabelCandidate]:
+    by_id = Wine.objects.filter(IN_CATALOGUE).defer("names").in_bulk(wine_ids)
+    return [
+        LabelCandidate(wine.name, wine.producer, wine.region, str(wine.family_id or wine.pk), wine_id=wine.pk)
+        for wine in filter(None, map(by_id.get, wine_ids))
+    ]
+
+
+def _load_bottles(label: LabelWords, cellar_id: int | None) -> list[LabelCandidate]:
+    """Returns a row for each name in the cellar that has no wine of the catalogue, and a long word of the label."""
+    if cellar_id is None:
+        return []
+    bottles = Bottle.objects.filter(cellar=cellar_id, quantity__gt=0, wine=None, family_id=None)
+    names = bottles.order_by("name", "producer", "pk").distinct("name", "producer")
+    return [
+        LabelCandidate(name, producer, region, f"bottle {pk}", bottle_id=pk)
+        for pk, name, producer, region in names.values_list("pk", "name", "producer", "region")
+        if any(len(word) > 2 and label.find(word).certainty for word in text.words(f"{producer} {name}"))
+    ]

@@ -1,0 +1,100 @@
+"""Orders wines by how well their names fit a label. Pure.
+
+A wine gains for each of its words on the label: more for a rare word and for tall letters. It loses for each that is
+missing, so that “Château Palmer” wins against “Alter Ego de Palmer” on its own label.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import NamedTuple
+
+from pricing import text
+from pricing.names.vocabulary import Term, WordKind, spell
+from pricing.search.keywords import TermRole, read_terms
+from winecellar.cellars.photos.label_words import LabelWords
+
+# What a missing word costs, as a share of what it would have gained. Labels often leave out the colour.
+COST_OF_MISSING = {TermRole.OWN: 0.5, TermRole.ORIGIN: 0.4, TermRole.DETAIL: 0.4, TermRole.TYPE: 0.15}
+MINOR_WEIGHT = 0.5  # of “de” or “château”, however rare it is in a small catalogue
+# Labels have “Grand Cru” or “Estate” much more often than the names in shops.
+USUAL_ON_LABELS, USUAL_SHARE = {WordKind.CLASS, WordKind.OPTIONAL, WordKind.COMMON}, 0.5
+SMALL_PRINT = 0.4  # what the smallest letters gain, as a share of the tallest
+REGION_SHARE = 0.3  # for a region that the name does not have
+MIN_GAIN = 2.0  # a little more than the commonest word gains
+SURE_SHARE = 0.8  # of a name's weight that the label must have
+
+
+@dataclass(frozen=True, slots=True)
+class LabelCandidate:
+    """A wine of the catalogue, or else a row of the user's bottles. Those of one `group` are shown once."""
+
+    name: str
+    producer: str
+    region: str
+    group: str
+    wine_id: str = ""
+    bottle_id: int | None = None
+
+
+class NameWord(NamedTuple):
+    word: str
+    role: TermRole
+    meaning: Term | None
+
+
+class RankedCandidate(NamedTuple):
+    """`is_sure`: the label has nearly all of the name, and more than a place or a grape."""
+
+    candidate: LabelCandidate
+    gained: float
+    score: float
+    is_sure: bool
+
+
+def list_name_words(candidate: LabelCandidate) -> list[NameWord]:
+    by_word = {spell(word.word): word for word in _read(candidate.producer) + _read(candidate.name)}
+    return list(by_word.values())
+
+
+@lru_cache(maxsize=2_000)
+def _read(name: str) -> tuple[NameWord, ...]:
+    terms = [term for term in read_terms(name) if term.role not in {TermRole.SIZE, TermRole.CODE}]
+    return tuple(NameWord(word, term.role, term.meaning) for term in terms for word in term.words)
+
+
+def rank(
+    label: LabelWords, candidates: Iterable[LabelCandidate], weights: Mapping[str, float]
+) -> list[RankedCandidate]:
+    """Returns the best candidate of each group that fits at all, the best first. `weights` has all their words."""
+    scored = [_score(label, candidate, weights) for candidate in candidates]
+    best_of_group: dict[str, RankedCandidate] = {}
+    for ranked in sorted(scored, key=lambda ranked: ranked.score, reverse=True):
+        if ranked.gained >= MIN_GAIN:
+            best_of_group.setdefault(ranked.candidate.group, ranked)
+    return list(best_of_group.values())
+
+
+def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, float]) -> RankedCandidate:
+    words = list_name_words(candidate)
+    gained = missing = possible = 0.0
+    is_named = False
+    for word, role, meaning in words:
+        is_minor = role not in COST_OF_MISSING or len(word) == 1
+        weight = MINOR_WEIGHT if is_minor else weights[word]
+        gain = weight * USUAL_SHARE if meaning and meaning.kind in USUAL_ON_LABELS else weight
+        cost = weight * COST_OF_MISSING.get(role, COST_OF_MISSING[TermRole.TYPE])
+        certainty, size = label.find(word, meaning)
+        gained += gain * certainty * (SMALL_PRINT + (1 - SMALL_PRINT) * size)
+        missing += cost * (1 - certainty)
+        possible += cost
+        is_named |= role in {TermRole.OWN, TermRole.ESTATE} and certainty > 0.5
+    score = gained - missing + _score_region(label, candidate.region, words, weights)
+    return RankedCandidate(candidate, gained, score, is_named and missing <= (1 - SURE_SHARE) * possible)
+
+
+def _score_region(label: LabelWords, region: str, in_name: Sequence[NameWord], weights: Mapping[str, float]) -> float:
+    words = set(text.words(region)) - {word for word, _, _ in in_name}
+    return REGION_SHARE * max((weights[word] * label.find(word).certainty for word in words), default=0)
