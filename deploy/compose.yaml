@@ -9,6 +9,8 @@ services:
     build:
       context: ..
       dockerfile: Containerfile
+      args:
+        LABELS: ${LABELS:-false}
     environment:
       SECRET_KEY: ${SECRET_KEY:?}
       SITE_URL: https://${DOMAIN:?}

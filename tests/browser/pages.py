@@ -84,6 +84,10 @@ PAGES = [
     At("bottle", "/cellar/bottles/{bottle}"),
     At("bottle-edit", "/cellar/bottles/{bottle}/edit"),
     At("bottle-open", "/cellar/bottles/{bottle}/open"),
+    At("photo-new", "/cellar/photos"),
+    At("photo", "/cellar/photos/{photo}"),
+    At("photo", "/cellar/photos/{waiting_photo}"),
+    At("photo-add-other", "/cellar/photos/{photo}/add"),
     At("diary", "/cellar/diary"),
     At("diary", "/cellar/diary?q=nothing+of+the+kind"),
     At("diary-entry", "/cellar/diary/{entry}"),
@@ -111,11 +115,11 @@ ERRORS = {"404", "400"}
 NO_PAGES = {
     "a redirect": {"account_logout", "shop"},
     "a file": {"account-data", "cellar-export", "feeds-openapi", "prices-csv", "mfa_download_recovery_codes"}
-    | {"atom-feed", "picture", "manifest", "wine-suggestions"},
+    | {"atom-feed", "picture", "manifest", "wine-suggestions", "photo-file", "bottle-picture", "bottle-picture-small"},
     "by POST only, and back to a page above": {
         *("alert-pause", "alert-resume", "alert-snooze", "alert-delete", "alert-restore", "alerts-bulk", "alerts-undo"),
         *("bottle-consume", "bottle-move", "bottle-remove", "bottle-wine", "bottle-undo-consumption"),
-        *("bottle-receive", "bottle-guess"),
+        *("bottle-receive", "bottle-guess", "bottle-picture-delete", "photo-add", "photo-keep"),
         *("address-works", "notifications-read", "email-preferences", "feed-open", "feed-on", "feed-close"),
         *("channel-add", "channel-ntfy", "channel-action", "reader-settings", "visitor-alert"),
         *("household-invite", "household-revoke", "household-remove", "household-leave", "household-copy"),

@@ -23,10 +23,12 @@ from tests.browser.conftest import Visit
 from tests.browser.pages import DANA, ERRORS, NO_PAGES, PAGES, STRANGER, At
 from tests.browser.site import Site
 from tests.cellars.exports import inventory
+from tests.cellars.photos.cast import as_file
 from tests.pasted_pages import markup
 from tests.processes.conftest import wait_until
 from winecellar.accounts import mailboxes
 from winecellar.demo.data.catalogue import COLLECTOR
+from winecellar.demo.label import SAMPLE_LABEL, draw_label
 from winecellar.purchases.emails import SIGNER as SHIPPING
 from winecellar.web.visitor_alerts import SIGNER
 
@@ -69,6 +71,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
     stock = site.ask("SELECT min(id) FROM purchases_stockitem WHERE on_hand > 2")
     purchase = buys(page, site, stock)
     invitation = invites(page)
+    photo = photographs(page)
     context.close()
     assert preview.isdigit(), "the file is shown before it is taken"
     dana = site.ask("SELECT id FROM accounts_user WHERE email = 'demo@winecellar.example'")
@@ -83,6 +86,8 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
         "entry": site.ask("SELECT min(id) FROM cellars_consumption"),
         "preview": preview,
         "invitation": invitation,
+        "photo": photo,
+        "waiting_photo": a_waiting_photo(site, dana),
         "stock": stock,
         "sold_wine": site.ask("SELECT wine_id FROM purchases_stockitem WHERE id = %s", stock),
         "purchase": purchase,
@@ -102,6 +107,27 @@ def invites(page: Any) -> str:
     page.get_by_label("Your name").fill("Dana")
     page.get_by_role("button", name="Create invitation link").click()
     return str(page.locator(".secret code").inner_text()).rpartition("/")[2]
+
+
+def photographs(page: Page) -> str:
+    """Returns the ID of a photo that the camera button has sent, and a worker has read."""
+    page.goto("/cellar")
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("link", name="Photograph a label").click()
+    label = as_file(draw_label(SAMPLE_LABEL))
+    chooser.value.set_files({"name": "label.jpg", "mimeType": "image/jpeg", "buffer": label})
+    page.get_by_role("heading", name="Likely wines").wait_for()
+    return page.url.rpartition("/")[2]
+
+
+def a_waiting_photo(site: Site, user_id: int) -> int:
+    """A photo without a command, so that no worker reads it."""
+    return site.ask(
+        "INSERT INTO cellars_labelphoto"
+        " (user_id, state, file, lines, barcode, matches, is_sure, is_by_barcode, error, created_at)"
+        " VALUES (%s, 'waiting', '', '[]', '', '[]', false, false, '', now()) RETURNING id",
+        user_id,
+    )
 
 
 def a_pasted_page(site: Site, user: int, *offers: Any) -> int:

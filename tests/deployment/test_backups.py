@@ -64,6 +64,17 @@ def ages(name: str = folder.BACKUP_NAME) -> list[float]:
 
 
 @pytest.mark.django_db(transaction=True)
+def test_a_backup_has_the_pictures_of_bottles_and_no_other_photos(tmp_path: Path) -> None:
+    run("backup")
+    (backup,) = tmp_path.glob("*.dump")
+    pg_restore = Path(saving.check_access(connection)).with_name("pg_restore")
+    contents = subprocess.run([pg_restore, "--list", backup], capture_output=True, text=True, check=True).stdout
+    assert "TABLE DATA public cellars_bottlephoto" in contents
+    assert "TABLE public cellars_labelphoto" in contents
+    assert "TABLE DATA public cellars_labelphoto" not in contents
+
+
+@pytest.mark.django_db(transaction=True)
 def test_the_job_saves_a_backup_and_the_doctor_of_another_host_knows_it(settings: Any, tmp_path: Path) -> None:
     person("alice")
     call_command("run_job", "backup", stdout=StringIO(), stderr=StringIO())

@@ -94,6 +94,8 @@ from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import ComposedEmail
 from winecellar.accounts.models import AccountMail, User
 from winecellar.cellars.models import Bottle
+from winecellar.cellars.photos import services as photos
+from winecellar.cellars.photos.models import LabelPhoto
 from winecellar.cellars.services import add_bottles
 from winecellar.demo.stubs.shops import LocalShop
 from winecellar.purchases.models import StockItem
@@ -299,6 +301,15 @@ def picture_attempts() -> list[Any]:
     return list(WinePicture.objects.values_list("failures", "error"))
 
 
+def a_damaged_photo() -> None:
+    """Its first bytes show that, so no process has to start."""
+    photos.submit_photo(user_id=person().pk, file=b"no photo", now=timezone.now())
+
+
+def photo_states() -> list[Any]:
+    return list(LabelPhoto.objects.values_list("state", "file", "error"))
+
+
 def a_followed_shop() -> None:
     """Follows a shop, which then has another price."""
     a_shop()
@@ -353,6 +364,7 @@ ROUTES = [
     route("account-mail", queue_account_email, account_mails),
     route("catalogue-refresh", a_list_of_wines, offered, turns=True),
     route("picture-fetching", a_new_picture, picture_attempts),
+    route("label-reading", a_damaged_photo, photo_states),
     route("source-checking", a_followed_shop, shop_prices, others=("catalogue-refresh",), turns=True),
     route("page-reading", a_page, page_alerts, turns=True),
     route("dead-letter-redrive", create_fixed_dead_letters, redriven, others=("price-history",), turns=True),

@@ -42,6 +42,7 @@ ELSEWHERE = {
 EXEMPT = {
     "command run_worker": "writes what its routes write",
     "command status": "only reads",
+    "command read_label": "only reads",
     "command doctor": "only reads",
     "command journey": "only reads",
     "command prometheus_rules": "only reads",

@@ -16,6 +16,7 @@ from tests.flows.test_plans import nodes
 from tests.pages.cellar import fill_cellar, left, project
 from winecellar.cellars.facts import describe_bottles
 from winecellar.cellars.models import Cellar, Consumption, Valuation, ValuationLines
+from winecellar.cellars.photos.models import BottlePhoto, LabelPhoto
 from winecellar.purchases.models import Entry, Purchase, StockItem
 
 pytestmark = pytest.mark.django_db
@@ -40,6 +41,7 @@ COPIES = {
     "cellars_cellar": {"id": "1000000 + n", "owner_id": "1000000 + n"},
     "cellars_bottle": {"cellar_id": "1000000 + n % 100", "wine_id": "'wn_o' || n % 100"},
     "cellars_bottlefacts": {"bottle_id": "1000000 + n"},
+    "cellars_bottlephoto": {"bottle_id": "1000000 + n"},
     "cellars_consumption": {"bottle_id": "1000000 + n"},
     "cellars_valuation": {"cellar_id": "1000000 + n"},
     "cellars_valuationlines": {"cellar_id": "1000000 + n"},
@@ -84,6 +86,10 @@ def fill() -> dict[str, Any]:
     digest = Digest.objects.create(user=alice, monday=NOW.date(), facts={}, created_at=NOW)
     Consumption.objects.create(bottle=mine, quantity=1, on=NOW.date(), note="Superb")
     describe_bottles([mine.pk])
+    BottlePhoto.objects.create(bottle=mine, small=b"small", large=b"large")
+    photo = LabelPhoto.objects.create(
+        user=alice, state="read", small=b"small", large=b"large", matches=[montrose.pk], created_at=timezone.now()
+    )
     night = {"cellar": Cellar.objects.get(), "day": timezone.now().date()}
     Valuation.objects.create(**night, currency="USD", usd_rate=1, value=160, bottles=1, without_value=0)
     ValuationLines.objects.create(
@@ -113,7 +119,7 @@ def fill() -> dict[str, Any]:
         cursor.execute("SET LOCAL jit = off")
         cursor.execute("SET LOCAL enable_seqscan = off")  # so Postgres scans a table only if no index helps
         cursor.execute(f"ANALYZE {', '.join(COPIES)}")
-    return {"alert": price_alert.pk, "bottle": mine.pk, "digest": digest.pk, "purchase": purchase.pk}
+    return {"alert": price_alert.pk, "bottle": mine.pk, "digest": digest.pk, "purchase": purchase.pk, "photo": photo.pk}
 
 
 def test_pages_read_growing_tables_by_index() -> None:
@@ -140,6 +146,7 @@ def test_pages_read_growing_tables_by_index() -> None:
         "/cellar/diary",
         "/cellar/household",
         "/cellar/matches",
+        "/cellar/photos/{photo}?vintage=2016",
         "/purchases",
         "/purchases/{purchase}",
     ):

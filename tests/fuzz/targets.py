@@ -41,6 +41,9 @@ from tests.fuzz.mutate import gzipped, zipped
 from tests.pictures.shop import bottle_photo
 from tests.sources.sitemap_shops import index, urlset
 from winecellar.cellars.files.parsed_rows import UnreadableCellarFileError
+from winecellar.cellars.photos.label_details import read_details
+from winecellar.cellars.photos.label_words import LabelWords
+from winecellar.cellars.photos.reading import LabelLine
 
 NOW = datetime(2026, 3, 14, 9, 12, 4, tzinfo=UTC)
 OBSERVATION = {"wine_id": "wn_4417", "price": "154.00", "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}
@@ -140,6 +143,12 @@ def _catalogue(name: str, file_format: str = "") -> Callable[[bytes], object]:
         return meant
 
     return read
+
+
+def _label(data: bytes) -> None:
+    lines = [LabelLine(text, 1) for text in data.decode(errors="replace").split("|")]
+    read_details(lines, this_year=2026)
+    LabelWords(lines, known=()).find("arbelle")
 
 
 def _words(content: bytes) -> object:
@@ -293,6 +302,7 @@ TARGETS = [
         convert,
         (UnusablePictureError,),
     ),
+    Target("labels", [b"CHATEAU|D'ARBELLE|2 0 1 9|Pauillac|13% vol 150 cl|since 1985"], _label, ()),
     Target(
         "words",
         [b"Ch. Montrose 2016 6 x 75cl", b"Magnum", b"4006381333931", b"1012781", b"1.234,50 EUR"],

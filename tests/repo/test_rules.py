@@ -100,7 +100,7 @@ def test_the_documents_name_only_files_that_exist() -> None:
 
 
 def test_everything_installed_is_pinned_with_a_hash() -> None:
-    for name in ("requirements.txt", "requirements-dev.txt"):
+    for name in ("requirements.txt", "requirements-dev.txt", "requirements-labels.txt"):
         lines = (ROOT / name).read_text().splitlines()
         pins = [line for line in lines if re.match(r"^[a-z0-9]", line)]
         assert pins

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from PIL import Image, ImageDraw, ImageFont
 
+SAMPLE_LABEL = ("CHATEAU MONTROSE", "2016", "Saint-Estephe", "Mis en bouteille au chateau")
 WIDTH, HEIGHT = 900, 1200
 PAPER = (120, 200, 780, 1000)
 TALLEST, OTHERS = 72, 46

@@ -6,15 +6,13 @@ A file that cannot be read is no failure of the handler. The reason is stored fo
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from datetime import timedelta
-
-from django.db import connection
+from typing import Any
 
 from jobs.messages import Message
 from security.capped_process import WAIT_FACTOR
 from winecellar.cellars.photos import labels, reader
-from winecellar.cellars.photos.candidates import LabelMatches, find_matches
+from winecellar.cellars.photos.candidates import find_matches
 from winecellar.cellars.photos.models import LabelPhoto
 from winecellar.cellars.photos.reading import PhotoReading
 from winecellar.cellars.selectors.cellars import select_cellar
@@ -22,65 +20,50 @@ from winecellar.cellars.selectors.cellars import select_cellar
 TIME_LIMIT = timedelta(seconds=reader.CPU_SECONDS * WAIT_FACTOR + 60)  # the child is ended first
 
 
-@dataclass(frozen=True, slots=True)
-class PhotoTask:
-    file: bytes
-    cellar_id: int | None
-
-
-@dataclass(frozen=True, slots=True)
-class PhotoResult:
-    reading: PhotoReading
-    matches: LabelMatches
-
-
 def check(message: Message) -> None:
     """Raises PermanentError for a message that `prepare` would refuse."""
     message.number("photo_id")
 
 
-def prepare(messages: Sequence[Message]) -> list[PhotoTask | None]:
-    """Returns each command's photo, or None if it was read or deleted meanwhile."""
-    return [_load(message.number("photo_id")) for message in messages]
+def prepare(messages: Sequence[Message]) -> list[bytes | None]:
+    """Returns each command's file, or None if the photo was read or deleted meanwhile."""
+    photo_ids = [message.number("photo_id") for message in messages]
+    files = dict(LabelPhoto.objects.filter(pk__in=photo_ids).values_list("pk", "file"))
+    return [bytes(file) if (file := files.get(photo_id)) else None for photo_id in photo_ids]
 
 
-def _load(photo_id: int) -> PhotoTask | None:
-    photo = LabelPhoto.objects.filter(pk=photo_id).first()
-    if photo is None or photo.file is None:
-        return None
-    cellar_id = select_cellar(photo.user_id).values_list("pk", flat=True).first()
-    return PhotoTask(bytes(photo.file), cellar_id)
-
-
-def perform(task: PhotoTask) -> PhotoResult | str:
+def perform(file: bytes) -> PhotoReading | str:
     """Returns what the photo shows, or the sentence that says why it is unusable."""
     if not reader.IS_INSTALLED:
         return labels.NOT_INSTALLED
     try:
-        reading = reader.read_photo(task.file)
+        return reader.read_photo(file)
     except reader.UnusablePhotoError as error:
         return str(error)
-    try:
-        return PhotoResult(reading, find_matches(reading.lines, reading.barcode, cellar_id=task.cellar_id))
-    finally:
-        connection.close()  # this thread's own
 
 
-def record(results: Sequence[tuple[Message, PhotoResult | str | None]]) -> None:
+def record(results: Sequence[tuple[Message, PhotoReading | str | None]]) -> None:
     for message, result in results:
         photo = LabelPhoto.objects.filter(pk=message.number("photo_id"), state=LabelPhoto.State.WAITING)
+        user_id = photo.values_list("user", flat=True).first()
+        if result is None or user_id is None:
+            continue
         if isinstance(result, str):
             photo.update(state=LabelPhoto.State.UNUSABLE, file=None, error=result)
-        elif result:
-            reading, matches = result.reading, result.matches
-            photo.update(
-                state=LabelPhoto.State.READ,
-                file=None,
-                small=reading.small,
-                large=reading.large,
-                lines=reading.lines,
-                barcode=reading.barcode,
-                matches=[candidate.wine_id or candidate.bottle_id for candidate in matches.candidates],
-                is_sure=matches.is_sure,
-                is_by_barcode=matches.is_by_barcode,
-            )
+        else:
+            photo.update(state=LabelPhoto.State.READ, file=None, **_describe(result, user_id))
+
+
+def _describe(reading: PhotoReading, user_id: int) -> dict[str, Any]:
+    """Finds the wines, and returns the fields of a photo that was read."""
+    cellar_id = select_cellar(user_id).values_list("pk", flat=True).first()
+    matches = find_matches(reading.lines, reading.barcode, cellar_id=cellar_id)
+    return {
+        "small": reading.small,
+        "large": reading.large,
+        "lines": reading.lines,
+        "barcode": reading.barcode,
+        "matches": [candidate.wine_id or candidate.bottle_id for candidate in matches.candidates],
+        "is_sure": matches.is_sure,
+        "is_by_barcode": matches.is_by_barcode,
+    }

@@ -106,7 +106,7 @@ def _list_names(lines: Sequence[LabelLine], vintage: int | None) -> list[str]:
     sizes: dict[str, float] = {}
     for line in lines:
         text = close_gaps(line.text).replace(str(vintage), "").strip(' .,|·•-“”"')
-        if line.size >= MIN_NAME_SIZE and _may_be_name(text):
+        if line.size > MIN_NAME_SIZE and _may_be_name(text):
             sizes.setdefault(_in_title_case(text), line.size)
     tallest = sorted(sizes, key=sizes.__getitem__, reverse=True)[:NAME_LINES]
     return [name for name in sizes if name in tallest]

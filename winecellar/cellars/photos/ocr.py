@@ -20,7 +20,7 @@ from winecellar.cellars.photos.reading import LabelLine
 DETECTION_SIZE = 832  # lines are found in a copy of this size, and cut from the picture itself
 STRIP_HEIGHT = 48  # the model's
 MIN_STRIP_WIDTH, MAX_STRIP_WIDTH = 128, 960
-BUDGET = 6_400  # the width of all strips that are read, about 300 letters
+BUDGET = 5_000  # the width of all strips that are read, about 250 letters
 SURE, LEGIBLE = 0.9, 0.6  # the model's confidence in a line
 LINES_TRIED_BOTH_WAYS = 4
 MIN_SIDEWAYS_RATIO = 1.3  # a box that is so much taller than wide has a line on its side
@@ -31,6 +31,7 @@ OPTIONS = {
     "Global.use_cls": False,  # this model often mistakes Latin letters for upside down
     "EngineConfig.onnxruntime.intra_op_num_threads": 1,
     "EngineConfig.onnxruntime.inter_op_num_threads": 1,
+    "EngineConfig.onnxruntime.enable_cpu_mem_arena": True,  # reuses memory
     "Det.limit_type": "max",
     "Det.limit_side_len": DETECTION_SIZE,
     # Lenient, since curved and ornate lines fill little of their box. What is no text is then illegible.

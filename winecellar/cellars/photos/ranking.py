@@ -18,7 +18,9 @@ from winecellar.cellars.photos.label_words import LabelWords
 
 # What a missing word costs, as a share of what it would have gained. Labels often leave out the colour.
 COST_OF_MISSING = {TermRole.OWN: 0.5, TermRole.ORIGIN: 0.4, TermRole.DETAIL: 0.4, TermRole.TYPE: 0.15}
-MINOR_WEIGHT = 0.5  # of “de” or “château”, however rare it is in a small catalogue
+# Many wines share these words, however rare they are in a small catalogue.
+MINOR_WEIGHT = 0.5  # “de”, “château”
+MAX_TRADE_WEIGHT = 4.5  # places, grapes and other words of the trade
 # Labels have “Grand Cru” or “Estate” much more often than the names in shops.
 USUAL_ON_LABELS, USUAL_SHARE = {WordKind.CLASS, WordKind.OPTIONAL, WordKind.COMMON}, 0.5
 SMALL_PRINT = 0.4  # what the smallest letters gain, as a share of the tallest
@@ -81,9 +83,9 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
     words = list_name_words(candidate)
     gained = missing = possible = 0.0
     is_named = False
-    for word, role, meaning in words:
-        is_minor = role not in COST_OF_MISSING or len(word) == 1
-        weight = MINOR_WEIGHT if is_minor else weights[word]
+    for name_word in words:
+        word, role, meaning = name_word
+        weight = _weigh(name_word, weights)
         gain = weight * USUAL_SHARE if meaning and meaning.kind in USUAL_ON_LABELS else weight
         cost = weight * COST_OF_MISSING.get(role, COST_OF_MISSING[TermRole.TYPE])
         certainty, size = label.find(word, meaning)
@@ -93,6 +95,15 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
         is_named |= role in {TermRole.OWN, TermRole.ESTATE} and certainty > 0.5
     score = gained - missing + _score_region(label, candidate.region, words, weights)
     return RankedCandidate(candidate, gained, score, is_named and missing <= (1 - SURE_SHARE) * possible)
+
+
+def _weigh(name_word: NameWord, weights: Mapping[str, float]) -> float:
+    word, role, meaning = name_word
+    if role not in COST_OF_MISSING or len(word) == 1:
+        return MINOR_WEIGHT
+    if meaning and meaning.kind not in {WordKind.NAME, WordKind.GIVEN_NAME}:
+        return min(weights[word], MAX_TRADE_WEIGHT)
+    return weights[word]
 
 
 def _score_region(label: LabelWords, region: str, in_name: Sequence[NameWord], weights: Mapping[str, float]) -> float:

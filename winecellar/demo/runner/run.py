@@ -14,8 +14,10 @@ from pricing.feeds.credentials import TooManyKeysError
 from pricing.following.sources import services
 from pricing.models import PriceSource
 from winecellar import embedded_postgres
+from winecellar.cellars.photos import reader
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import Market
+from winecellar.demo.label import SAMPLE_LABEL, draw_label
 from winecellar.demo.report import queries, verify
 from winecellar.demo.report.terminal import Screen, TerminalOutput, create_screen, format_batch, format_email
 from winecellar.demo.runner import startup
@@ -125,7 +127,11 @@ class Demo:
         self._output.print_field("Admin", f"{site.address}/admin/")
         self._output.print_field("Admin sign-in", f"{operator.email}, password {operator.password}")
         self._output.print_field("Mailbox", site.mail_address)
-        self._output.print_field("Logs", f"{logs.relative_to(root) if logs.is_relative_to(root) else logs}/")
+        shown_logs = logs.relative_to(root) if logs.is_relative_to(root) else logs
+        self._output.print_field("Logs", f"{shown_logs}/")
+        if reader.IS_INSTALLED:
+            draw_label(SAMPLE_LABEL).save(logs / "label.jpg")
+            self._output.print_field("Camera button", f"sign in, and try it with {shown_logs}/label.jpg")
         self._output.print()
         self._output.print(
             f"  {len(catalogue.MERCHANTS)} merchants send prices now, in dollars, pounds and euros. "
