@@ -32,6 +32,8 @@ ROWS_OF_XLS = 65_536  # of one sheet
 
 def main() -> None:
     warnings.simplefilter("ignore")  # about drawings and styles, which are not needed
+    # openpyxl imports NumPy if it is installed, as with the extra `labels`. Its threads would use up the memory.
+    sys.modules["numpy"] = None  # type: ignore[assignment]
     limits, decimal_sign = json.loads(sys.argv[1])
     with open(sys.stdout.fileno(), "w", encoding="utf-8", errors="replace", closefd=False) as out:
         try:
