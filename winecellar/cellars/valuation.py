@@ -55,12 +55,13 @@ def value_cellars(*, slot: datetime, fenced: Fenced, progress: Progress, now: da
     day, totals = slot.date(), ValuationTotals()
     with fenced():
         _freeze_prices(day, slot, now)
+    night = Night.objects.get(pk=day)
     # An interrupted run may have valued some already.
-    done = Cellar.objects.filter(pk__lte=Night.objects.get(pk=day).valued_to).count()
+    done = Cellar.objects.filter(pk__lte=night.valued_to).count()
     cellar_count = Cellar.objects.count()
     while True:
         with fenced():
-            chunk_size, chunk = _value_chunk(day, now)
+            chunk_size, chunk = _value_chunk(night, now)
         if not chunk_size:
             break
         done, totals = done + chunk_size, totals + chunk
@@ -140,32 +141,33 @@ UPDATE cellars_night SET valued_to = (SELECT max(id) FROM next)
 WHERE day = %(day)s AND EXISTS (SELECT FROM next)
 RETURNING (SELECT valued_to FROM progress), valued_to, (SELECT count(*) FROM next)
 """
-# With a range of cellars and one aggregate over one join, the planner estimates the rows well and avoids nested loops.
+# A constant. As a column, the rates of all currencies would be unpacked or hashed again for each bottle.
+RATES = "(SELECT %(rates)s::jsonb AS rates) night"
+# With a range of cellars and one aggregate over one join, the planner estimates the rows well. OFFSET 0 makes it
+# calculate each line before it sorts them, so that they fit into memory.
 # `price_change` compares each wine's price with its own of the night before, so a bottle that has only just been added
 # or matched is no gain. Lines store an imported value as a price paid with a date, since 0.2.0 knows no other source.
 VALUE_CELLARS = f"""
-WITH prices AS (
-    SELECT *, coalesce(offer_usd, last_usd) AS usd FROM cellars_nightprice WHERE day = %(day)s
+WITH cellar AS MATERIALIZED (
+    SELECT id, currency, scales_by_size, (rates ->> currency)::numeric AS per_usd,
+           (SELECT (previous.rates ->> c.currency)::float8 FROM ({PREVIOUS_NIGHT}) previous)
+           / (rates ->> currency)::float8 AS previous_rate_share
+    FROM cellars_cellar c CROSS JOIN {RATES}
+    WHERE id > %(after)s AND id <= %(last)s AND rates ->> currency IS NOT NULL
+), price AS (
+    SELECT wine_id, size_ml, coalesce(offer_usd, last_usd) AS usd, currency, last_seen_on, previous_share
+    FROM cellars_nightprice WHERE day = %(day)s
 ), line AS (
-    SELECT c.id AS cellar_id, c.currency, per_usd, b.id AS bottle_id, b.quantity, value.*,
+    SELECT c.id AS cellar_id, b.id AS bottle_id, b.quantity, unit, value.source, seen_on, stated_currency,
            CASE WHEN is_shop THEN 1 - p.previous_share * previous_rate_share END AS gained_share
-    FROM cellars_night night
-    CROSS JOIN cellars_cellar c
-    CROSS JOIN LATERAL (
-        SELECT (rates ->> c.currency)::numeric AS per_usd,
-               (SELECT (previous.rates ->> c.currency)::float8 FROM ({PREVIOUS_NIGHT}) previous)
-               / (rates ->> c.currency)::float8 AS previous_rate_share
-        OFFSET 0
-    ) rate
+    FROM cellar c CROSS JOIN {RATES}
     LEFT JOIN cellars_bottle b ON b.cellar_id = c.id AND b.quantity > 0
-    LEFT JOIN prices p ON p.wine_id = b.wine_id
+    LEFT JOIN price p ON p.wine_id = b.wine_id
     {JOIN_VALUE}
-    WHERE night.day = %(day)s AND c.id > %(after)s AND c.id <= %(last)s AND per_usd IS NOT NULL
+    OFFSET 0
 ), valued AS MATERIALIZED (
-    SELECT cellar_id, min(currency) AS currency, min(per_usd) AS per_usd, coalesce(sum(quantity * unit), 0) AS value,
-           coalesce(sum(quantity), 0) AS bottles,
+    SELECT cellar_id, coalesce(sum(quantity * unit), 0) AS value, coalesce(sum(quantity), 0) AS bottles,
            coalesce(sum(quantity) FILTER (WHERE unit IS NULL), 0) AS without_value,
-           coalesce(bool_or(stated_currency <> currency), false) AS is_converted,
            coalesce(sum(gained_share * quantity * unit), 0) AS price_change,
            array_agg(bottle_id) AS bottle_ids, array_agg(quantity) AS quantities, array_agg(unit) AS unit_values,
            array_replace(array_agg(source), {Source.IMPORTED}, {Source.PAID}) AS sources,
@@ -174,8 +176,9 @@ WITH prices AS (
 ), totals AS (
     INSERT INTO cellars_valuation (cellar_id, day, currency, usd_rate, value, bottles, without_value, is_converted,
                                    price_change, valued_at)
-    SELECT cellar_id, %(day)s, currency, per_usd, value, bottles, without_value, is_converted, price_change, %(now)s
-    FROM valued
+    SELECT cellar_id, %(day)s, currency, per_usd, value, bottles, without_value,
+           coalesce(currency <> ANY(currencies), false), price_change, %(now)s
+    FROM valued JOIN cellar ON cellar.id = cellar_id
     ON CONFLICT (cellar_id, day) DO NOTHING
 ), lines AS (
     INSERT INTO cellars_valuationlines (cellar_id, day, bottle_ids, quantities, unit_values, sources, seen_on,
@@ -191,14 +194,14 @@ SELECT count(*), coalesce(sum(bottles), 0), coalesce(sum(without_value), 0) FROM
 CHUNK_SETTINGS = "SET LOCAL work_mem = '32MB'; SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
 
 
-def _value_chunk(day: date, now: datetime) -> tuple[int, ValuationTotals]:
+def _value_chunk(night: Night, now: datetime) -> tuple[int, ValuationTotals]:
     """Values the next cellars. Returns how many there were, 0 at the end, and the totals of those valued."""
-    claimed = fetch_tuples(NEXT_CELLARS, {"day": day, "chunk": settings.VALUATION_CHUNK})
+    claimed = fetch_tuples(NEXT_CELLARS, {"day": night.day, "chunk": settings.VALUATION_CHUNK})
     if not claimed:
         return 0, ValuationTotals()
     [(after, last, chunk_size)] = claimed
     execute(CHUNK_SETTINGS)
-    parameters = {"day": day, "after": after, "last": last, "now": now}
+    parameters = {"day": night.day, "rates": dumps(night.rates), "after": after, "last": last, "now": now}
     [(cellars, bottles, without_value)] = fetch_tuples(VALUE_CELLARS, parameters)
     return chunk_size, ValuationTotals(cellars, int(bottles), int(without_value))
 
