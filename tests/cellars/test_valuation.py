@@ -157,6 +157,17 @@ def test_the_nights_rate_is_frozen_in_the_row(rated: dict[str, Decimal]) -> None
     assert (valuation().currency, valuation().usd_rate, valuation().value) == ("EUR", D("0.8123456789"), D("81.23"))
 
 
+def test_each_cellar_of_a_chunk_says_whether_a_part_of_its_value_was_converted(rated: dict[str, Decimal]) -> None:
+    offered("100.00")
+    for mine in (cellar(currency="EUR"), cellar("bob", currency="USD")):
+        bottle(wine(), inside=mine)
+        bottle(inside=mine, paid="10.00", paid_currency=mine.currency)
+        bottle(inside=mine)
+    value()
+    assert (valuation().value, valuation().is_converted) == (D("91.23"), True)
+    assert (valuation(cellar("bob")).value, valuation(cellar("bob")).is_converted) == (D("110.00"), False)
+
+
 def test_a_cellar_whose_currency_has_no_rate_is_not_valued_and_others_are(rated: dict[str, Decimal]) -> None:
     del rated["JPY"]
     cellar("bob", currency="JPY")
