@@ -4,8 +4,8 @@
     python -m tests.benchmarks.idle --minutes 5     multiples of five minutes contain each frequent job equally often
 
 Transactions are those of all databases in pg_stat_database, autovacuum's too. CPU time is that of all processes of the
-site and of Postgres, including those that ended meanwhile. Afterwards, single prices show how soon handlers start.
-Needs Linux.
+site and of Postgres, including those that ended meanwhile. Memory is their PSS at the end. Afterwards, single
+prices show how soon handlers start. Needs Linux.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ import psycopg
 from tqdm import tqdm
 
 from tests.benchmarks import site
-from tests.benchmarks.intake import ALERTS, PRICES, WINES
-from tests.benchmarks.process import cpu_seconds
+from tests.benchmarks.process import cpu_seconds, proportional_memory_mb
+from tests.benchmarks.traffic import ALERTS, PRICES, WINES
 from winecellar import embedded_postgres
 
 SETTLE_SECONDS = 30  # for the start's work, and until Postgres has reported its transactions
@@ -139,6 +139,9 @@ def main() -> None:
         print(f"transactions: {3600 * transactions / seconds:,.0f} an hour")
         shares = f"site {ours / seconds:.2%}, Postgres {postgres / seconds:.2%}"
         print(f"CPU: {(ours + postgres) / seconds:.2%} of a core ({shares})", flush=True)
+        for name, pid in (("the site", running.pid), ("Postgres", running.postgres_pid)):
+            sizes = proportional_memory_mb(pid)
+            print(f"memory of {name}: {sum(sizes):.0f} MB (PSS) in {len(sizes)} processes")
         first, *later = [running.time_a_price(number) for number in range(1, PRICES_SENT + 1)]
         print(f"price to handler: {first:.1f} ms for the first, then a median of {median(later):.1f} ms")
 

@@ -118,9 +118,16 @@ def latency(system: System, count: int = 300, rate: float = 50.0, **environment:
     return {"p50": waits[len(waits) // 2], "p99": waits[int(len(waits) * 0.99)], "longest": waits[-1]}
 
 
-def add_one_by_one(system: System, count: int, kind: str = "noop", **environment: str) -> float:
-    """Adds jobs on one connection, each in its own transaction. Returns jobs per second."""
-    return count / float(call(system, "add", count, kind=kind, **environment)["seconds"])
+def publish(system: System, command: str, count: int, kind: str = "noop") -> dict[str, float]:
+    """Adds jobs on one connection, by the script's `add` or `fill`. Returns their rate and the CPU time of each."""
+    server_cpu = server_cpu_seconds()
+    took = call(system, command, count, kind=kind)
+    server_cpu = server_cpu_seconds() - server_cpu
+    return {
+        "rate": count / took["seconds"],
+        "cpu_us": 1e6 * took["cpu"] / count,
+        "server_cpu_us": 1e6 * server_cpu / count,
+    }
 
 
 @contextmanager

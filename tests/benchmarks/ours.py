@@ -52,10 +52,10 @@ def add(kind: str, numbers: Iterable[int]) -> None:
 
 
 def fill(kind: str, count: int, chunk: int) -> dict[str, Any]:
-    began = time.perf_counter()
+    began, cpu = time.perf_counter(), time.process_time()
     for first in range(0, count, chunk):
         add(kind, range(first, min(first + chunk, count)))
-    return {"seconds": time.perf_counter() - began}
+    return {"seconds": time.perf_counter() - began, "cpu": time.process_time() - cpu}
 
 
 def pace(kind: str, count: int, rate: float) -> dict[str, Any]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import struct
 import subprocess
@@ -155,6 +156,25 @@ def cpu_seconds(*pids: int) -> float:
 def server_cpu_seconds() -> float:
     """Returns the CPU time of all processes of the database server."""
     return cpu_seconds(int((server.CLUSTER.data / "postmaster.pid").read_text().split()[0]))
+
+
+def parent_of(pid: int) -> int:
+    return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
+
+
+def proportional_memory_mb(pid: int) -> list[float]:
+    """Returns the PSS of a process and of each descendant, which counts a shared page only in part."""
+    sizes = []
+    for member in _trees(pid):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            sizes.append(memory_field_mb(Path(f"/proc/{member}/smaps_rollup"), "Pss"))
+    return sizes
+
+
+def memory_field_mb(file: Path, name: str) -> float:
+    """Reads a size from a file of /proc. A process that has ended has none."""
+    line = re.search(rf"^{name}:\s+(\d+) kB", file.read_text(), re.MULTILINE)
+    return int(line[1]) * 1024 / 1e6 if line else 0.0
 
 
 def _trees(*pids: int) -> Iterator[int]:

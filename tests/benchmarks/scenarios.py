@@ -10,7 +10,7 @@ from typing import Any
 
 from tests.benchmarks import limits, measure, server
 from tests.benchmarks.process import BenchError, database_of
-from tests.benchmarks.systems import OURS, PLAIN_SQL, REFERENCE, SYSTEMS, System
+from tests.benchmarks.systems import COPY, FAN_OUT, OURS, PLAIN_SQL, REFERENCE, SYSTEMS, System
 
 
 @dataclass(frozen=True)
@@ -155,20 +155,18 @@ def latency(bench: Bench) -> None:
 
 
 def publish(bench: Bench) -> None:
-    """Adds jobs one per transaction, and in bulk. Ours go to three subscriptions, those of the other systems to one
-    queue.
-    """
+    """Adds jobs one per transaction, and in bulk. Ours go to one subscription, and then to three."""
+    turns = [(system.name, system, "noop") for system in bench.systems()] + [(FAN_OUT, SYSTEMS[OURS], "fan-out")]
     for run in range(bench.size.runs):
-        for system in bench.systems():
-            kind = "fan-out"
-            jobs = min(bench.size.small, system.slow or bench.size.small)
-            with bench.noting("publish", system.name, run, "one") as record:
+        for name, system, kind in turns:
+            with bench.noting("publish", name, run, "one") as record:
                 measure.fresh(system)
-                record["rate"] = measure.add_one_by_one(system, bench.size.add, kind)
-            with bench.noting("publish", system.name, run, "bulk") as record:
+                record.update(measure.publish(system, "add", bench.size.add, kind))
+            with bench.noting("publish", name, run, "bulk") as record:
                 measure.fresh(system)
-                record["rate"] = measure.fill(system, jobs, kind)
-        with bench.noting("publish", "COPY of the same rows", run, "bulk") as record:
+                jobs = min(bench.size.small, system.slow or bench.size.small)
+                record.update(measure.publish(system, "fill", jobs, kind))
+        with bench.noting("publish", COPY, run, "bulk") as record:
             measure.fresh(SYSTEMS[OURS])
             record["rate"] = limits.copy(bench.size.small, (1, 2, 3))
 

@@ -14,9 +14,12 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from tests.benchmarks import server
+from tests.benchmarks.process import cpu_seconds
 from winecellar.embedded_postgres import ROOT
 
 DATABASE = "bench-intake"
@@ -44,6 +47,9 @@ class Process:
         self.log.seek(0)
         return self.log.read()
 
+    def cpu_seconds(self) -> float:
+        return cpu_seconds(self.process.pid)
+
     def wait_until(self, ready: Callable[[], bool], what: str) -> None:
         deadline = time.monotonic() + READY_SECONDS
         while not ready():
@@ -59,6 +65,12 @@ class Process:
             self.process.kill()
             self.process.wait()
         self.log.close()
+
+
+@dataclass(frozen=True)
+class WebServer:
+    process: Process
+    port: int
 
 
 def _environment() -> dict[str, str]:
@@ -80,24 +92,23 @@ def url() -> str:
 def fill(wines: int, alerts: int) -> list[str]:
     """Creates an empty site with this many wines and alerts. Returns the merchants' feed keys."""
     server.create(DATABASE)
-    done = subprocess.run(
-        [sys.executable, "-m", FILL, str(wines), str(alerts)],
-        cwd=ROOT,
-        env=_environment(),
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    if done.returncode:
-        raise RuntimeError(done.stderr[-2000:])
-    keys: list[str] = json.loads(done.stdout.splitlines()[-1])
+    keys: list[str] = call(FILL, str(wines), str(alerts))
     server.execute("VACUUM ANALYZE", DATABASE)
     return keys
 
 
+def call(module: str, *arguments: str) -> Any:
+    """Runs a module with the site's settings. Returns the JSON of its last line."""
+    command = [sys.executable, "-m", module, *arguments]
+    done = subprocess.run(command, cwd=ROOT, env=_environment(), capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise RuntimeError(done.stderr[-2000:])
+    return json.loads(done.stdout.splitlines()[-1])
+
+
 @contextmanager
-def web(application: str, path: str, **environment: str) -> Iterator[int]:
-    """Starts gunicorn with the project's configuration; yields its port."""
+def web(application: str, path: str, **environment: str) -> Iterator[WebServer]:
+    """Starts gunicorn with the project's configuration."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port: int = listener.getsockname()[1]
         command = ["-m", "gunicorn", "-c", "winecellar/gunicorn_conf.py", application]
@@ -105,17 +116,17 @@ def web(application: str, path: str, **environment: str) -> Iterator[int]:
         process = Process(command, keeps=[listener.fileno()], BIND=bound, **environment)
     try:
         process.wait_until(lambda: _answers(port, path), application)
-        yield port
+        yield WebServer(process, port)
     finally:
         process.stop()
 
 
 @contextmanager
-def workers(count: int, smtp_port: int) -> Iterator[None]:
+def workers(count: int, smtp_port: int) -> Iterator[list[Process]]:
     mail = f"smtp://127.0.0.1:{smtp_port}"
     started = [Process(["manage.py", "run_worker"], EMAIL_URL=mail) for _ in range(count)]
     try:
-        yield
+        yield started
     finally:
         for process in started:
             process.stop()

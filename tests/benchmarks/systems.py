@@ -17,6 +17,8 @@ from tests.benchmarks.install import HERE, NODE, NODE_HOME, PYTHON
 OURS = "winecellar"
 REFERENCE = "graphile-worker"
 PLAIN_SQL = "plain SQL, one connection"
+FAN_OUT = f"{OURS}, three subscriptions"
+COPY = "COPY of the rows for three subscriptions"
 
 
 @dataclass(frozen=True)

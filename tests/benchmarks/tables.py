@@ -6,7 +6,7 @@ from statistics import median
 
 from tests.benchmarks.readings import Readings
 from tests.benchmarks.scenarios import Bench
-from tests.benchmarks.systems import OURS, PLAIN_SQL, REFERENCE, SYSTEMS
+from tests.benchmarks.systems import COPY, FAN_OUT, OURS, PLAIN_SQL, REFERENCE, SYSTEMS
 
 DRAIN = """
 ## Draining
@@ -41,9 +41,8 @@ From the add's commit to the handler's start, {count} jobs at 50 a second, milli
 PUBLISH = """
 ## Publishing
 
-Ours writes the message and a delivery for each of three subscriptions, so its bulk figure is three times as many
-deliveries; the peers write one job. One connection; bulk in calls of 1,000, each committed. COPY writes the rows that
-ours writes, four per event.
+Ours writes the message and a delivery for each subscription; the peers write one job. One connection; bulk in calls of
+1,000, each committed. CPU time is per event.
 """
 
 
@@ -142,15 +141,17 @@ def latency(bench: Bench, readings: Readings) -> str:
 
 
 def publish(bench: Bench, readings: Readings) -> str:
+    figures = [(case, figure) for case in ("one", "bulk") for figure in ("rate", "cpu_us", "server_cpu_us")]
     rows = []
-    for name in [*SYSTEMS, "COPY of the same rows"]:
-        one, bulk = (readings.median("publish", name, case) for case in ("one", "bulk"))
-        if one or bulk:
+    for name in [*SYSTEMS, FAN_OUT, COPY]:
+        medians = [readings.median("publish", name, case, figure) for case, figure in figures]
+        if any(medians):
             note = (
                 " (no bulk call: single adds in one transaction)" if name in SYSTEMS and SYSTEMS[name].no_bulk else ""
             )
-            rows.append([name + note, number(one), number(bulk)])
-    return PUBLISH + "\n" + table(["", "one per transaction, events/s", "bulk, events/s"], rows)
+            rows.append([name + note, *map(number, medians)])
+    cpu = ["client CPU µs", "server CPU µs"]
+    return PUBLISH + "\n" + table(["", "one per transaction, events/s", *cpu, "bulk, events/s", *cpu], rows)
 
 
 SECTIONS = {

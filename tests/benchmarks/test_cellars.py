@@ -1,34 +1,48 @@
-"""Runs the cellar benchmark with little data: both ways of valuing agree, and a file is imported."""
+"""Runs the cellar benchmark with little data: both ways of valuing agree, alerts arrive, and a file is imported."""
 
+import os
 from collections.abc import Iterator
 
 import pytest
 
-from tests.benchmarks import cellars, server
+from tests.benchmarks import cellars, cellars_bare, cellars_fill, server, site, traffic
+from winecellar.cellars.valuation_rules import Source
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
 
 @pytest.fixture(scope="module", autouse=True)
-def database() -> Iterator[None]:
-    with server.running():
-        cellars.make(cellars.Size(cellars=60, bottles=1_200, wines=300))
-        yield
-        server.drop(cellars.DATABASE)
+def feed_keys() -> Iterator[list[str]]:
+    with pytest.MonkeyPatch.context() as patch, server.running():
+        patch.setattr(traffic, "WINES", 40)
+        patch.setattr(traffic, "ALERTS", 8)
+        patch.setattr(site, "DATABASE", f"bench-cellars-{os.environ.get('PYTEST_XDIST_WORKER', 'main')}")
+        keys = traffic.fill()
+        cellars_fill.add_cellars(30, wines=300)
+        yield keys
+        server.drop(site.DATABASE)
 
 
-def test_the_night_and_one_plain_statement_come_to_the_same_result() -> None:
-    _, expected = cellars.plain()
-    ours, found = cellars.valued()
-    assert found == expected
-    assert found[0][0] == ours["cellars"] == 60
+def test_the_valuation_and_the_tuned_statement_agree_on_every_source_of_value() -> None:
+    cellars.value_by_statement(cellars_bare.TUNED)
+    expected = cellars.checksums()
+    sources = server.execute("SELECT DISTINCT unnest(sources) FROM cellars_valuationlines", site.DATABASE)
+    assert {source for (source,) in sources} == set(Source)
+    ours = cellars.value_by_product()
+    assert cellars.checksums() == expected
+    assert expected[0] == 30
     assert ours["transactions"] > 2
+    assert min(ours["memory_mb"], ours["session_memory_mb"]) > 0
+
+
+def test_the_plain_statement_values_all_cellars() -> None:
+    cellars.value_by_statement(cellars_bare.PLAIN)
+    assert cellars.checksums()[0] == 30
+
+
+def test_alerts_are_timed_while_cellars_are_valued(feed_keys: list[str]) -> None:
+    assert max(cellars.alert_delays(feed_keys, seconds=1)) < traffic.PROMISE_SECONDS
 
 
 def test_a_file_is_imported_whole() -> None:
-    took = cellars.imported(500)
-    assert took["matched"] > 0
-
-
-def test_pages_and_prices_are_timed_beside_the_run() -> None:
-    assert set(cellars.child("pages", "1")) == {"cellar", "wine", "price"}
+    assert cellars.import_file(500)["matched"] > 0

@@ -5,15 +5,15 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.benchmarks import intake, server, site
+from tests.benchmarks import intake, server, site, traffic
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
 
 @pytest.fixture(autouse=True)
 def database(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    monkeypatch.setattr(intake, "WINES", 40)
-    monkeypatch.setattr(intake, "ALERTS", 8)
+    monkeypatch.setattr(traffic, "WINES", 40)
+    monkeypatch.setattr(traffic, "ALERTS", 8)
     monkeypatch.setattr(site, "DATABASE", f"bench-intake-{os.environ.get('PYTEST_XDIST_WORKER', 'main')}")
     with server.running():
         yield
@@ -28,7 +28,15 @@ def test_single_intake_is_measured_beside_the_bare_views(capsys: pytest.CaptureF
     assert f" × {intake.BARE}\n" in output
 
 
-def test_a_burst_is_taken_and_drained_and_every_mail_that_is_due_comes_through_a_brownout() -> None:
-    assert intake.burst(1, scale=0.01) > 0
-    assert 0 < intake.promise(scale=0.01) < intake.PROMISE_SECONDS
+def test_a_burst_is_drained_and_the_search_for_its_limit_ends_when_requests_wait(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(intake, "WAITING_MS", 0)
+    with traffic.running_site(traffic.fill()) as running:
+        assert intake.limit(running, seconds=1) == intake.LIMIT_RATES[0]
+        assert server.execute("SELECT count(*) FROM jobs_delivery", site.DATABASE) == [(0,)]
+
+
+def test_every_email_that_is_due_comes_through_a_brownout() -> None:
+    assert 0 < intake.promise(scale=0.01) < traffic.PROMISE_SECONDS
     assert server.execute("SELECT count(*) > 0 FROM alerts_notification", site.DATABASE) == [(True,)]

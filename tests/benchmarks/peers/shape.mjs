@@ -48,8 +48,10 @@ async function pace(add, total, rate) {
 
 async function timed(action) {
   const began = clock();
+  const before = process.cpuUsage();
   await action();
-  return { seconds: clock() - began };
+  const { user, system } = process.cpuUsage(before);
+  return { seconds: clock() - began, cpu: (user + system) / 1e6 };
 }
 
 export async function main({ setup, connect, addMany, add, work }) {

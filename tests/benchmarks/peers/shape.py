@@ -4,8 +4,8 @@ A script creates one object with `setup`, `connect`, `add_many`, `add` and `work
 passes it to `main`. It runs in the other systems' virtualenv, so it imports nothing of ours.
 
     setup             create the tables
-    fill N            add N jobs with the bulk call; prints {"seconds": …}
-    add N             add N jobs one by one, each in its own transaction; prints {"seconds": …}
+    fill N            add N jobs with the bulk call; prints {"seconds": …, "cpu": …}
+    add N             add N jobs one by one, each in its own transaction; prints {"seconds": …, "cpu": …}
     pace N RATE       add N jobs at a rate per second; prints {"committed": [[i, time], …]}
     work              process jobs until stopped
 """
@@ -45,17 +45,17 @@ async def _pace(peer: Any, count: int, rate: float) -> dict[str, Any]:
 
 
 async def _add(peer: Any, count: int) -> dict[str, Any]:
-    began = time.perf_counter()
+    began, cpu = time.perf_counter(), time.process_time()
     for number in range(count):
         await _call(peer.add, number)
-    return {"seconds": time.perf_counter() - began}
+    return {"seconds": time.perf_counter() - began, "cpu": time.process_time() - cpu}
 
 
 async def _fill(peer: Any, count: int) -> dict[str, Any]:
-    began = time.perf_counter()
+    began, cpu = time.perf_counter(), time.process_time()
     for first in range(0, count, CHUNK):
         await _call(peer.add_many, range(first, min(first + CHUNK, count)))
-    return {"seconds": time.perf_counter() - began}
+    return {"seconds": time.perf_counter() - began, "cpu": time.process_time() - cpu}
 
 
 async def _run(peer: Any, command: str, arguments: list[str]) -> None:
