@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
-from typing import Any
+from typing import Any, NamedTuple
 
 import structlog
 from django.db import transaction
@@ -55,6 +55,13 @@ REACHED = "SELECT DISTINCT subscription_id, part FROM delivery"
 INSERT_MESSAGES = f"WITH {PUBLISHING.format(first='')} {REACHED}"
 
 
+class Write(NamedTuple):
+    """An INSERT, UPDATE or DELETE without a WITH of its own, and its named parameters."""
+
+    sql: str
+    parameters: Mapping[str, Any]
+
+
 def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) -> list[str]:
     """Publishes messages in the order given and returns their event ids.
 
@@ -66,6 +73,31 @@ def publish(messages: Sequence[NewMessage], *, delay: timedelta = timedelta(0)) 
     if messages:
         write_messages(INSERT_MESSAGES, {}, messages, delay)
     return [message.event_id for message in messages]
+
+
+def publish_with(writes: Sequence[Write], messages: Sequence[NewMessage]) -> None:
+    """Writes a change and publishes its messages, if it has any, in one statement. Lock the keys' rows before.
+
+    The writes run in no particular order and do not see each other's rows. They share their parameters by name.
+    """
+    if not in_transaction():
+        raise NotInTransactionError("Call publish_with() in the transaction that has locked the keys' rows")
+    if not messages:
+        for write in writes:
+            run(write.sql, write.parameters)
+        return
+    parts = [f"write_{number} AS ({write.sql})" for number, write in enumerate(writes)]
+    parts.append(PUBLISHING.format(first=""))
+    write_messages(f"WITH {', '.join(parts)} {REACHED}", _merge_parameters(writes), messages)
+
+
+def _merge_parameters(writes: Sequence[Write]) -> dict[str, Any]:
+    merged: dict[str, Any] = {}
+    for write in writes:
+        for name, value in write.parameters.items():
+            if merged.setdefault(name, value) != value:
+                raise ValueError(f"Two writes have different values for the parameter {name}.")
+    return merged
 
 
 def write_messages(

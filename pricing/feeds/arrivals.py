@@ -15,15 +15,15 @@ from pricing.models import Merchant, RefusedRequests, SigningSecret
 
 API = SigningSecret.Kind.STANDARD  # the `system` of requests to /feeds/v1/price-changes
 LONGEST_REASON = 500
-# Writes at most once a minute, so that a merchant's requests do not wait for each other.
-RECORD_ARRIVAL = """
+PAUSE = "interval '1 minute'"  # between two writes, so that a merchant's requests do not wait for each other
+RECORD_ARRIVAL = f"""
 WITH known AS (
     UPDATE pricing_shoprhythm SET
         last_at = %(now)s,
         longest = greatest(%(now)s - last_at, CASE WHEN period_began_at > %(period)s THEN longest ELSE '0' END),
         longest_before = CASE WHEN period_began_at > %(period)s THEN longest_before ELSE longest END,
         period_began_at = CASE WHEN period_began_at > %(period)s THEN period_began_at ELSE %(now)s END
-    WHERE merchant_id = %(merchant)s AND system = %(system)s AND last_at < %(now)s - interval '1 minute'
+    WHERE merchant_id = %(merchant)s AND system = %(system)s AND last_at < %(now)s - {PAUSE}
 ), no_longer_refused AS (
     DELETE FROM pricing_refusedrequests WHERE merchant_id = %(merchant)s AND %(is_api)s
 )
@@ -31,7 +31,13 @@ INSERT INTO pricing_shoprhythm (merchant_id, system, since, last_at, period_bega
 SELECT %(merchant)s, %(system)s, %(now)s, %(now)s, %(now)s, '0', '0'
 WHERE NOT EXISTS (SELECT FROM pricing_shoprhythm WHERE merchant_id = %(merchant)s AND system = %(system)s)
 ON CONFLICT DO NOTHING
-"""
+"""  # noqa: S608 (our own constants)
+# Whether RECORD_ARRIVAL would change anything for a request to the API. Most requests can leave it out.
+IS_API_ARRIVAL_DUE = f"""
+EXISTS (SELECT FROM pricing_refusedrequests WHERE merchant_id = %(merchant)s::text) OR NOT EXISTS (
+    SELECT FROM pricing_shoprhythm
+    WHERE merchant_id = %(merchant)s::text AND system = '{API}' AND last_at >= %(received_at)s::timestamptz - {PAUSE})
+"""  # noqa: S608 (our own constants)
 COUNT_REFUSAL = """
 INSERT INTO pricing_refusedrequests AS stored (merchant_id, count, since, last_at, reason)
 VALUES (%(merchant)s, 1, %(now)s, %(now)s, %(reason)s)
@@ -40,7 +46,7 @@ ON CONFLICT (merchant_id) DO UPDATE SET count = stored.count + 1, last_at = excl
 
 
 def record_arrival(*, merchant: Merchant, system: str, now: datetime) -> None:
-    """Records a shop system's webhook, or an accepted request to the API: 1 statement, which may be in a pipeline."""
+    """Records a shop system's webhook, or an accepted request to the API."""
     period = now - settings.SHOP_RHYTHM_PERIOD
     parameters = {"merchant": merchant.pk, "system": str(system), "is_api": system == API, "now": now, "period": period}
     run(RECORD_ARRIVAL, parameters)

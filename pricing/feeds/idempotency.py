@@ -6,16 +6,15 @@ its id can be used again with a corrected body.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from contextlib import nullcontext
+from collections.abc import Mapping, Sequence, Set
+from dataclasses import dataclass
 from typing import Any
 
 from django.conf import settings
-from django.db import transaction
 
 from jobs.lib import database
-from jobs.lib.database import pipelined, run, wait_for_standby
 from jobs.messages import dumps
+from jobs.outbox import Write
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.feeds.errors import FeedError, unavailable
@@ -27,100 +26,90 @@ Answer = dict[str, Any]
 ROWS_AT_ONCE = 5_000
 RETRY_SECONDS = 1
 
-# The first statement of the transaction. It limits how long every statement waits for a lock, itself included: the
-# WHERE in RESERVE sets the limit before a row is inserted, which saves a round trip.
-SET_LOCK_TIMEOUT = "SELECT set_config('lock_timeout', (1000 * %(lock_seconds)s::float8)::int::text, true) AS is_set"
-# Waits while another request with the same key is in progress; the first to commit has the row. Requests that share
-# several keys insert them in one order, so that they cannot wait for each other.
-RESERVE = f"""
-WITH lock_timeout AS MATERIALIZED ({SET_LOCK_TIMEOUT})
-INSERT INTO pricing_feedanswer (merchant_id, key, body_sha256)
-SELECT %(merchant)s, key, digest
-FROM lock_timeout, unnest(%(keys)s::text[], %(digests)s::text[]) AS batch (key, digest)
-WHERE is_set IS NOT NULL ORDER BY key
-ON CONFLICT (merchant_id, key) DO NOTHING
-RETURNING key
-"""  # noqa: S608 (our own constants)
-# The rows exist. Unlike an UPDATE, this finds them by the index even if it was planned while the table was empty.
+# opening.py has inserted the rows, with their digests. Unlike an UPDATE, this finds them by the index even if it was
+# planned while the table was empty.
 SAVE_ANSWERS = """
 INSERT INTO pricing_feedanswer (merchant_id, key, body_sha256, answer)
-SELECT %s, key, digest, answer FROM jsonb_to_recordset(%s::jsonb) AS new (key text, digest text, answer jsonb)
+SELECT %(merchant)s::text, key, '', answer FROM jsonb_each(%(answers)s::jsonb) AS new (key, answer)
 ON CONFLICT (merchant_id, key) DO UPDATE SET answer = excluded.answer
 """
 
 
-def once(
-    request: FeedRequest,
-    batches: Sequence[ObservationBatch],
-    work: Callable[[Sequence[int], Any], Sequence[Answer]],
-    prepare: Callable[[], Any] | None = None,
-) -> list[Answer]:
-    """Returns an answer for each batch: from `work` if it is new, otherwise the stored one. Without a key it is new.
+@dataclass(frozen=True, slots=True)
+class Reservation:
+    """Says which batches of a request are new. A batch without a key always is.
 
-    `work` gets the indexes of the new batches and the result of `prepare`, and is called at most once. `prepare` is
-    called before it is known which batches are new, so that its statements share a round trip with ours; if none is
-    new, which is rare, they are rolled back. `work` then runs in a pipeline too (see jobs.lib.database).
-
-    Raises FeedError 409 if a key was used for something else, and a database error if another request holds a key or a
-    wine for longer than FEED_LOCK_TIMEOUT.
+    `new` has them by their places in `batches`, and `stored` the earlier answers by key.
     """
-    digests = [batch.digest(request.body) if batch.key is not None else "" for batch in batches]
-    first = _first_index_by_key(batches, digests)
-    with transaction.atomic():
-        with pipelined():
-            parameters = {
-                "lock_seconds": settings.FEED_LOCK_TIMEOUT.total_seconds(),
-                "merchant": request.merchant.pk,
-                "keys": list(first),
-                "digests": [digests[index] for index in first.values()],
-            }
-            reserving = run(RESERVE if first else SET_LOCK_TIMEOUT, parameters)
-            prepared = prepare() if prepare else None
-        reserved = {key: first[key] for (key,) in reserving.fetchall()} if first else {}
-        new = [index for index, batch in enumerate(batches) if batch.key is None or reserved.get(batch.key) == index]
-        stored = _stored_answers(request, batches, digests, [key for key in first if key not in reserved])
-        answers: dict[int, Answer] = {}
-        if new:
-            with pipelined() if prepare else nullcontext():
-                answers = dict(zip(new, work(new, prepared), strict=True))
-                rows = [{"key": key, "digest": digests[at], "answer": answers[at]} for key, at in reserved.items()]
-                if rows:
-                    run(SAVE_ANSWERS, [request.merchant.pk, dumps(rows)])
-        else:
-            transaction.set_rollback(True)
-    if not new:
-        wait_for_standby()  # the first request may have got no answer because its commit never reached the standby
-    for index, batch in enumerate(batches):
-        if index not in answers:
-            assert batch.key is not None  # without a key it is new
-            answers[index] = {**(stored.get(batch.key) or answers[first[batch.key]]), "duplicate": True}
-    return [answers[index] for index in range(len(batches))]
+
+    merchant_id: str
+    batches: Sequence[ObservationBatch]
+    new: dict[int, ObservationBatch]
+    stored: dict[str, Answer]
+
+    def answer_writes(self, new_answers: Sequence[Answer]) -> list[Write]:
+        """Returns what has to be written to store the answers of the new batches: nothing if they have no keys."""
+        answers = self._by_key(new_answers)
+        if not answers:
+            return []
+        return [Write(SAVE_ANSWERS, {"merchant": self.merchant_id, "answers": dumps(answers)})]
+
+    def all_answers(self, new_answers: Sequence[Answer]) -> list[Answer]:
+        """Returns an answer for each batch, given those of the new ones."""
+        answers = dict(zip(self.new, new_answers, strict=True))
+        earlier = self.stored | self._by_key(new_answers)  # a request may bring an event twice
+        for index, batch in enumerate(self.batches):
+            if batch.key is not None and index not in self.new:
+                answers[index] = {**earlier[batch.key], "duplicate": True}
+        return [answers[index] for index in range(len(self.batches))]
+
+    def _by_key(self, new_answers: Sequence[Answer]) -> dict[str, Answer]:
+        pairs = zip(self.new.values(), new_answers, strict=True)
+        return {batch.key: answer for batch, answer in pairs if batch.key is not None}
 
 
-def _first_index_by_key(batches: Sequence[ObservationBatch], digests: Sequence[str]) -> dict[str, int]:
-    """Finds the first batch of each key. A request may bring an event twice, but not two events with one id."""
-    first: dict[str, int] = {}
+def digests_by_key(request: FeedRequest, batches: Sequence[ObservationBatch]) -> dict[str, str]:
+    """Returns what has to be reserved. A request may bring an event twice, but not two events with one id."""
+    digests: dict[str, str] = {}
+    for batch in batches:
+        if batch.key is not None:
+            digest = batch.digest(request.body)
+            if digests.setdefault(batch.key, digest) != digest:
+                raise _conflict(batch)
+    return digests
+
+
+def read_reservation(
+    request: FeedRequest, batches: Sequence[ObservationBatch], digests: Mapping[str, str], reserved_keys: Set[str]
+) -> Reservation:
+    """Finds the new batches: the first of each reserved key. Raises FeedError 409 if a key had another content."""
+    new: dict[int, ObservationBatch] = {}
+    unseen_keys = set(reserved_keys)
     for index, batch in enumerate(batches):
-        if batch.key is not None and digests[first.setdefault(batch.key, index)] != digests[index]:
-            raise _conflict(batch)
-    return first
+        if batch.key is None:
+            new[index] = batch
+        elif batch.key in unseen_keys:
+            new[index] = batch
+            unseen_keys.remove(batch.key)
+    stored = _stored_answers(request, batches, digests, digests.keys() - reserved_keys)
+    return Reservation(request.merchant.pk, batches, new, stored)
 
 
 def _stored_answers(
-    request: FeedRequest, batches: Sequence[ObservationBatch], digests: Sequence[str], used_keys: list[str]
+    request: FeedRequest, batches: Sequence[ObservationBatch], digests: Mapping[str, str], used_keys: Set[str]
 ) -> dict[str, Answer]:
     """Reads the answers for keys that were used before, and checks that they were used for the same thing."""
     if not used_keys:
         return {}
     rows = {row.key: row for row in FeedAnswer.objects.filter(merchant=request.merchant, key__in=used_keys)}
     answers: dict[str, Answer] = {}
-    for batch, batch_digest in zip(batches, digests, strict=True):
+    for batch in batches:
         if batch.key is None or batch.key not in used_keys:
             continue
         row = rows.get(batch.key)
         if row is None or row.answer is None:  # deleted by delete_old_answers between the two statements
             raise unavailable(retry_after=RETRY_SECONDS)
-        if row.body_sha256 != batch_digest:
+        if row.body_sha256 != digests[batch.key]:
             raise _conflict(batch)
         answers[batch.key] = row.answer
     return answers

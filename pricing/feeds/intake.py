@@ -6,7 +6,7 @@ merchant has sent before is answered as it was then.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import replace
 from typing import Any
 
@@ -14,14 +14,14 @@ import structlog
 
 from jobs.lib import tracing
 from pricing.events import SENT_WINE_ATTRIBUTE
-from pricing.feeds import arrivals, idempotency, raw_requests
+from pricing.feeds import arrivals
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
+from pricing.feeds.opening import OpenRequest, open_request
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.listings.wines import follow_merges
-from pricing.offers.services import ObservationResult, UnknownWineError, record_observations
-from pricing.offers.store import LockedOffers, lock_wines
+from pricing.offers.services import ObservationResult, OfferChanges, UnknownWineError, decide_observations
 from pricing.price_rules import PriceVerdict
 
 log = structlog.get_logger(__name__)
@@ -36,7 +36,7 @@ REASONS = {
 
 
 def accept(request: FeedRequest, batches: Sequence[ObservationBatch]) -> Answer:
-    """Records the batches of a request. Raises FeedError, and what idempotency.once raises."""
+    """Records the batches of a request. Raises FeedError, and what `open_request` raises."""
     if not batches:
         return _render_batch([], 0)  # an empty list of events
     merged: dict[str, str] = {}
@@ -56,34 +56,29 @@ class _MergesChangedError(Exception):
 
 def _accept(request: FeedRequest, batches: Sequence[ObservationBatch], merged: Mapping[str, str]) -> Answer:
     """Records the batches. `merged` has the wines that replace merged ones; most requests never look for them."""
-    wine_ids = {observation.wine_id for batch in batches for observation in batch.observations}
-
-    def prepare() -> Any:
-        current_ids = (merged.get(wine_id, wine_id) for wine_id in wine_ids)
-        return raw_requests.save_body(request), lock_wines(request.merchant, current_ids)
-
-    def record(new: Sequence[int], prepared: Any) -> list[Answer]:
-        raw_body, locked = prepared
-        wine_names, offers = locked()
-        if (merged or not wine_ids <= wine_names.keys()) and (found := follow_merges(wine_ids)) != merged:
-            raise _MergesChangedError(found)
-        chosen = [batches[index] for index in new]
-        answers = _record_batches(request, chosen, raw_body(), lambda: (wine_names, offers), merged)
-        # Last, so that the request waits for no wine while it has the merchant's row.
-        arrivals.record_arrival(merchant=request.merchant, system=arrivals.API, now=request.received_at)
-        return answers
-
-    return _merge(idempotency.once(request, batches, record, prepare))
+    sent_ids = {observation.wine_id for batch in batches for observation in batch.observations}
+    current_ids = {merged.get(wine_id, wine_id) for wine_id in sent_ids}
+    answers: list[Answer] = []
+    with open_request(request, batches, wine_ids=current_ids) as opened:
+        if opened.reservation.new:
+            _check_merges(sent_ids, opened.locked.wine_names.keys(), merged)
+            answers, changes = _decide(request, opened, merged)
+            changes.write(also=opened.reservation.answer_writes(answers))
+            if opened.is_api_arrival_due:  # last, so that the request waits for nothing while it has the merchant's row
+                arrivals.record_arrival(merchant=request.merchant, system=arrivals.API, now=request.received_at)
+    return _merge(opened.reservation.all_answers(answers))
 
 
-def _record_batches(
-    request: FeedRequest,
-    batches: Sequence[ObservationBatch],
-    raw_body: dict[str, str],
-    locked: LockedOffers,
-    merged: Mapping[str, str],
-) -> list[Answer]:
-    """Records all observations in one call, and answers each batch by itself, with the wine IDs that it has."""
+def _check_merges(sent_ids: Set[str], locked_ids: Set[str], merged: Mapping[str, str]) -> None:
+    if merged or not sent_ids <= locked_ids:
+        merged_now = follow_merges(sent_ids)
+        if merged_now != merged:
+            raise _MergesChangedError(merged_now)
+
+
+def _decide(request: FeedRequest, opened: OpenRequest, merged: Mapping[str, str]) -> tuple[list[Answer], OfferChanges]:
+    """Decides about all new observations at once, and answers each batch by itself, with the wine IDs that it has."""
+    batches = opened.reservation.new.values()
     sent = [observation for batch in batches for observation in batch.observations]
     observations = list(sent)
     own_attributes = [own for batch in batches for own in [_own_attributes(batch)] * len(batch.observations)]
@@ -92,13 +87,13 @@ def _record_batches(
         observations[index] = replace(sent[index], wine_id=merged[sent[index].wine_id])
         own_attributes[index] = {**own_attributes[index], SENT_WINE_ATTRIBUTE: sent[index].wine_id}
     try:
-        results = record_observations(
+        results, changes = decide_observations(
             merchant=request.merchant,
             observations=observations,
-            attributes={**request.attributes, **raw_body},
+            attributes=opened.attributes,
             own_attributes=own_attributes,
             now=request.received_at,
-            locked=locked,
+            locked=opened.locked,
         )
     except UnknownWineError as error:
         log.info("feed.unknown_wine", wine_id=error.wine_id, count=len(error.wine_ids))
@@ -110,7 +105,8 @@ def _record_batches(
     for index in replaced:
         results[index] = replace(results[index], wine_id=sent[index].wine_id)
     remaining = iter(results)
-    return [_render_batch([next(remaining) for _ in batch.observations], batch.ignored_fields) for batch in batches]
+    answers = [_render_batch([next(remaining) for _ in batch.observations], batch.ignored_fields) for batch in batches]
+    return answers, changes
 
 
 def _own_attributes(batch: ObservationBatch) -> dict[str, str]:

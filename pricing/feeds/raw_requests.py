@@ -7,7 +7,7 @@ only headers that describe the body are kept.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
@@ -41,7 +41,7 @@ MASK = "••••"
 
 INSERT = """
 INSERT INTO pricing_rawbody (merchant_id, source, headers, body, size, received_at)
-VALUES (%(merchant)s, %(source)s, %(headers)s::jsonb, %(body)s, %(size)s, %(received_at)s) RETURNING id
+VALUES (%(merchant)s::text, %(source)s, %(headers)s::jsonb, %(body)s, %(size)s, %(received_at)s) RETURNING id
 """
 DELETE_OLD = """
 DELETE FROM pricing_rawbody WHERE id = ANY(ARRAY(
@@ -75,16 +75,13 @@ def read_body(request: HttpRequest, length: int) -> bytes:
     return body
 
 
-def save_body(request: FeedRequest) -> Callable[[], dict[str, str]]:
-    """Stores up to FEED_RAW_BODY_BYTES of the body: 1 statement.
-
-    Returns a function that waits for the result and returns the attribute that links events to the body.
-    """
-    cursor = run(INSERT, _insert_parameters(request))
-    return lambda: {ATTRIBUTE: str(cursor.fetchone()[0])}
+def save_body(request: FeedRequest) -> dict[str, str]:
+    """Stores up to FEED_RAW_BODY_BYTES of the body. Returns the attribute that links events to it."""
+    [body_id] = run(INSERT, insert_parameters(request)).fetchone()
+    return {ATTRIBUTE: str(body_id)}
 
 
-def _insert_parameters(request: FeedRequest) -> dict[str, Any]:
+def insert_parameters(request: FeedRequest) -> dict[str, Any]:
     headers = {  # which may contain any bytes
         name: replace_unstorable(mask_secrets(value[:LONGEST_HEADER]))
         for name, value in request.headers.items()

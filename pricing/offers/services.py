@@ -16,8 +16,8 @@ from django.db import transaction
 
 from jobs import outbox
 from jobs.lib import tracing
-from jobs.lib.database import pipelined
 from jobs.messages import NewMessage, new_event_id
+from jobs.outbox import Write
 from pricing import callbacks, price_rules
 from pricing.callbacks import StockCount
 from pricing.constants import PRICE_CURRENCY
@@ -32,7 +32,7 @@ from pricing.events import (
     PriceChanged,
 )
 from pricing.models import HeldPrice, Merchant, Wine
-from pricing.offers.store import LockedOffers, lock_wines, read_offers, write_held_prices, write_offers
+from pricing.offers.store import LockedOffers, lock_offers, offers_write, read_offers, write_held_prices
 from pricing.price_rules import PRICE_FIELDS, OfferState, PriceObservation, PriceVerdict, WineTerms
 from pricing.terms import PLAIN, Terms
 
@@ -68,7 +68,7 @@ def record_observations(
     now: datetime,
     trusted: bool = False,
     own_attributes: Sequence[Mapping[str, str]] = (),
-    locked: LockedOffers | None = None,
+    private: bool = False,
 ) -> list[ObservationResult]:
     """Records a merchant's observations and returns their results in the same order.
 
@@ -76,29 +76,47 @@ def record_observations(
     `occurred_at`. Prices in other currencies are converted by the rate of their day.
 
     `attributes` go with every event, `own_attributes[i]` with those of observation i. `trusted` means that a person
-    vouches for the prices: jumps are not held. `locked` is the result of
-    `lock_wines` for these wines, or more, if the caller has locked them already.
-
-    `callbacks.count_stock` gets the numbers of bottles, if there are any.
+    vouches for the prices: jumps are not held. `private` is for the private wines of pasted pages.
     """
     with transaction.atomic(savepoint=False):
-        if locked is None:
-            with pipelined():
-                locked = lock_wines(merchant, (observation.wine_id for observation in observations))
-        wine_names, offers = locked()
-        _refuse_unknown_wines(observations, wine_names)
-        hold_factor = None if trusted else settings.FEED_HOLD_FACTOR
-        changes = OfferChanges(merchant, wine_names, offers, now, hold_factor)
-        counts = _stock_counts(observations, offers)
-        observations = exchange_rates.convert_to_usd(observations)
-        results: dict[int, ObservationResult] = {}
-        for index in sorted(range(len(observations)), key=lambda index: observations[index].occurred_at):
-            own = own_attributes[index] if own_attributes else NO_ATTRIBUTES
-            results[index] = changes.add(observations[index], {**attributes, **own})
+        locked = lock_offers(merchant, (observation.wine_id for observation in observations), private=private)
+        results, changes = decide_observations(
+            merchant=merchant,
+            observations=observations,
+            locked=locked,
+            attributes=attributes,
+            now=now,
+            trusted=trusted,
+            own_attributes=own_attributes,
+        )
         changes.write()
-        if counts:
-            callbacks.count_stock(merchant_id=merchant.pk, counts=counts)
-    return [results[index] for index in range(len(observations))]
+    return results
+
+
+def decide_observations(
+    *,
+    merchant: Merchant,
+    observations: Sequence[PriceObservation],
+    locked: LockedOffers,
+    attributes: Mapping[str, str],
+    now: datetime,
+    trusted: bool = False,
+    own_attributes: Sequence[Mapping[str, str]] = (),
+) -> tuple[list[ObservationResult], OfferChanges]:
+    """Returns the results and what has to be written for them: the step of `record_observations` that writes nothing.
+
+    The feed calls it itself, since it locks and writes together with its own rows. Raises UnknownWineError.
+    """
+    _refuse_unknown_wines(observations, locked.wine_names)
+    hold_factor = None if trusted else settings.FEED_HOLD_FACTOR
+    counts = _stock_counts(observations, locked.offers)
+    changes = OfferChanges(merchant, locked.wine_names, dict(locked.offers), now, hold_factor, counts)
+    observations = exchange_rates.convert_to_usd(observations)
+    results: dict[int, ObservationResult] = {}
+    for index in sorted(range(len(observations)), key=lambda index: observations[index].occurred_at):
+        own = own_attributes[index] if own_attributes else NO_ATTRIBUTES
+        results[index] = changes.add(observations[index], {**attributes, **own})
+    return [results[index] for index in range(len(observations))], changes
 
 
 def _stock_counts(
@@ -198,6 +216,7 @@ class OfferChanges:
     offers: dict[WineTerms, OfferState]
     now: datetime
     hold_factor: Decimal | None = None
+    stock_counts: Mapping[str, StockCount] = field(default_factory=dict)
     changed: set[WineTerms] = field(default_factory=set)
     messages: list[NewMessage] = field(default_factory=list)
     held_prices: list[HeldPrice] = field(default_factory=list)
@@ -241,13 +260,16 @@ class OfferChanges:
             return None
         return self._publish_availability(OFFER_WITHDRAWN, key, offer, at, attributes, why=why)
 
-    def write(self) -> None:
-        """Writes the offers and held prices and publishes the events, in the caller's transaction."""
-        if self.changed:
-            write_offers(self.merchant, {key: self.offers[key] for key in self.changed})
+    def write(self, *, also: Sequence[Write] = ()) -> None:
+        """Writes everything in the caller's transaction. One statement has the offers, their events and `also`."""
         if self.held_prices:
             write_held_prices(self.merchant, self.held_prices)
-        outbox.publish(self.messages)
+        writes = list(also)
+        if self.changed:
+            writes.append(offers_write(self.merchant, {key: self.offers[key] for key in self.changed}))
+        outbox.publish_with(writes, self.messages)
+        if self.stock_counts:  # stock is locked after the offers
+            callbacks.count_stock(merchant_id=self.merchant.pk, counts=self.stock_counts)
 
     def _set_offer(self, key: WineTerms, offer: OfferState) -> None:
         if offer != self.offers.get(key):

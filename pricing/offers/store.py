@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import fields
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, fields
 from decimal import Decimal
 from typing import Any
 
-from django.db.backends.utils import CursorWrapper
-
-from jobs.lib.database import by_index, run
+from jobs.lib.database import run
 from jobs.messages import dumps
+from jobs.outbox import Write
 from pricing.constants import TAX_EXCLUDED
 from pricing.models import HeldPrice, Merchant, full_name
 from pricing.models.offer_details import OFFER_DETAILS, UNKNOWN_DETAILS
@@ -34,11 +33,11 @@ SHOP_OFFERS = f"""(
            AS is_untaxed
     FROM pricing_anyoffer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 )"""  # noqa: S608
-LOCK_WINES = """
-SELECT id, name, vintage, vintage_unknown FROM pricing_wine
-WHERE id = ANY(%s) AND retired_at IS NULL AND (visibility = 'private') = %s
-ORDER BY id FOR NO KEY UPDATE
+# Of the function pricing_lock_offers (migration 0058): a row for each offer, and one with NULLs for a wine without any.
+LOCKED_COLUMNS = f"""
+wine_id, name, vintage, vintage_unknown, (offer).terms, {", ".join(f"(offer).{name}" for name in COLUMNS)}
 """
+LOCK_OFFERS = f"SELECT {LOCKED_COLUMNS} FROM pricing_lock_offers(%(merchant)s, %(wines)s, %(private)s)"  # noqa: S608
 # `|| ''` keeps a plan from the merchant's index, by which it would read all its offers for each batch.
 READ_OFFERS = f"""
 SELECT wine_id, terms, {", ".join(COLUMNS)} FROM pricing_anyoffer WHERE merchant_id || '' = %s AND wine_id = ANY(%s)
@@ -46,48 +45,51 @@ SELECT wine_id, terms, {", ".join(COLUMNS)} FROM pricing_anyoffer WHERE merchant
 # One JSON parameter: a thousand rows with a parameter per column take the client longer than the server.
 UPSERT_OFFERS = f"""
 INSERT INTO pricing_anyoffer (merchant_id, wine_id, terms, {", ".join(COLUMNS)})
-SELECT %(merchant)s, wine_id, terms, {", ".join(COLUMNS)}
+SELECT %(merchant)s::text, wine_id, terms, {", ".join(COLUMNS)}
 FROM jsonb_populate_recordset(null::pricing_anyoffer, %(offers)s::jsonb)
 ON CONFLICT (wine_id, merchant_id, terms) DO UPDATE SET {", ".join(f"{name} = excluded.{name}" for name in COLUMNS)}
 """  # noqa: S608
-LockedOffers = Callable[[], tuple[dict[str, str], dict[WineTerms, OfferState]]]
 
 
-def lock_wines(merchant: Merchant, wine_ids: Iterable[str], *, private: bool = False) -> LockedOffers:
-    """Locks the wines and reads the merchant's offers of them. Call it inside `pipelined`.
+@dataclass(frozen=True, slots=True)
+class LockedOffers:
+    """The names of locked wines by their IDs, and a merchant's offers of them."""
+
+    wine_names: dict[str, str]
+    offers: dict[WineTerms, OfferState]
+
+
+def lock_offers(merchant: Merchant, wine_ids: Iterable[str], *, private: bool = False) -> LockedOffers:
+    """Locks the listed wines among these in the order of their IDs, and then reads the merchant's offers of them.
 
     Private wines are unknown, except to their pages, which pass `private`.
 
-    Returns a function that waits for the results, so that both can be part of a pipeline: the names of the listed wines
-    by their IDs, and the offers. Until the transaction ends nobody else can get a message id for these wines. The lock
-    also gives the transaction its id, without which a claim might overtake it. The offers need a statement of their own
-    to see what was committed while the first one waited for the lock.
+    Until the transaction ends nobody else can get a message id for these wines. The lock also gives the transaction its
+    id, without which a claim might overtake it.
     """
-    ids = list(set(wine_ids))
-    with by_index():
-        wines = run(LOCK_WINES, [ids, private])
-        offers = run(READ_OFFERS, [merchant.pk, ids])
-    return lambda: (_fetch_names(wines, private=private), _fetch_offers(offers))
+    rows = run(LOCK_OFFERS, {"merchant": merchant.pk, "wines": list(set(wine_ids)), "private": private}).fetchall()
+    return read_locked(rows, private=private)
+
+
+def read_locked(rows: Iterable[Sequence[Any]], *, private: bool = False) -> LockedOffers:
+    """Reads rows with the LOCKED_COLUMNS. Private wines have no names, see Wine.name_in_events."""
+    locked = LockedOffers({}, {})
+    for wine_id, name, vintage, vintage_unknown, terms, *values in rows:
+        if wine_id is not None:
+            locked.wine_names[wine_id] = "" if private else full_name(name, vintage, vintage_unknown=vintage_unknown)
+        if terms is not None:
+            locked.offers[wine_id, terms] = _offer_state(values)
+    return locked
 
 
 def read_offers(merchant: Merchant, wine_ids: list[str]) -> dict[WineTerms, OfferState]:
     """Returns the merchant's offers of these wines, on any terms."""
-    return _fetch_offers(run(READ_OFFERS, [merchant.pk, wine_ids], keep_plan=False))
+    rows = run(READ_OFFERS, [merchant.pk, wine_ids], keep_plan=False).fetchall()
+    return {(wine_id, terms): _offer_state(values) for wine_id, terms, *values in rows}
 
 
-def _fetch_names(wines: CursorWrapper, *, private: bool) -> dict[str, str]:
-    rows = wines.fetchall()
-    if private:  # see Wine.name_in_events
-        return {wine_id: "" for wine_id, *_ in rows}
-    return {wine_id: full_name(name, vintage, vintage_unknown=unknown) for wine_id, name, vintage, unknown in rows}
-
-
-def _fetch_offers(cursor: CursorWrapper) -> dict[WineTerms, OfferState]:
-    rows = cursor.fetchall()
-    return {(wine_id, terms): _offer_state(dict(zip(COLUMNS, values, strict=True))) for wine_id, terms, *values in rows}
-
-
-def _offer_state(row: dict[str, Any]) -> OfferState:
+def _offer_state(values: Sequence[Any]) -> OfferState:
+    row = dict(zip(COLUMNS, values, strict=True))
     details = {name: row.pop(name) for name in OFFER_DETAILS}
     return OfferState(**row, details=details)
 
@@ -98,11 +100,10 @@ def _offer_row(offer: OfferState) -> dict[str, Any]:
     return {name: getattr(offer, name) for name in STATE_COLUMNS} | UNKNOWN_DETAILS | dict(offer.details)
 
 
-def write_offers(merchant: Merchant, offers: Mapping[WineTerms, OfferState]) -> None:
-    """Writes these offers of the merchant; the others stay as they are."""
+def offers_write(merchant: Merchant, offers: Mapping[WineTerms, OfferState]) -> Write:
+    """Returns the statement that writes these offers of the merchant; the others stay as they are."""
     rows = [{"wine_id": wine_id, "terms": terms, **_offer_row(offer)} for (wine_id, terms), offer in offers.items()]
-    if rows:
-        run(UPSERT_OFFERS, {"merchant": merchant.pk, "offers": dumps(rows)})
+    return Write(UPSERT_OFFERS, {"merchant": merchant.pk, "offers": dumps(rows)})
 
 
 def write_held_prices(merchant: Merchant, prices: Sequence[HeldPrice]) -> None:

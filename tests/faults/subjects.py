@@ -688,7 +688,7 @@ def raw_price(wine_id: str) -> dict[str, str]:
     """Stores a merchant's request and returns the attributes of an event that was made from it."""
     body = {"wine_id": wine_id, "price": 154.0, "currency": "USD", "occurred_at": NOW.isoformat()}
     headers = {"content-type": "application/json"}
-    return save_body(FeedRequest(merchant(), "price-changes", headers, json.dumps(body).encode(), NOW))()
+    return save_body(FeedRequest(merchant(), "price-changes", headers, json.dumps(body).encode(), NOW))
 
 
 def stopping() -> Any:

@@ -66,9 +66,7 @@ CODES = ["53100", "53200", "53300", "57P01", "57014", "08006", "58030", "40001",
 
 @pytest.mark.cases(18)
 @pytest.mark.parametrize("code", CODES)
-@pytest.mark.parametrize(
-    "at", ["WITH found", "WITH lock_timeout", "INSERT INTO pricing_anyoffer", "INSERT INTO pricing_feedanswer"]
-)
+@pytest.mark.parametrize("at", ["WITH found", "WITH lock_timeout", "WITH write_0", "WITH known"])
 def test_disk_full_shutdown_deadlock_and_their_like_at_any_statement(feed, wine, code, at):
     refused_whole(feed, {"observations": [observation(), observation()]}, failing(server_error(code), at=at))
 
@@ -84,7 +82,7 @@ def refused_whole(feed, body, fault):
 
 def test_a_session_that_the_server_ended_is_a_503_and_the_next_request_works(feed, wine):
     def wrap(execute, sql, params, many, context):
-        if "FOR NO KEY UPDATE" in sql:
+        if "pricing_lock_offers" in sql:
             with psycopg.connect(**connection.get_connection_params() | {"cursor_factory": psycopg.Cursor}) as other:
                 other.execute("SELECT pg_terminate_backend(%s)", [connection.connection.info.backend_pid])
         return execute(sql, params, many, context)
@@ -105,6 +103,6 @@ def test_a_connection_that_may_not_write_is_replaced_since_a_new_one_may_reach_t
 
 
 def test_a_bug_is_not_reported_as_a_database_outage(feed, wine):
-    with pytest.raises(DataError), failing(DataError("22003"), at="INSERT INTO pricing_anyoffer"):
+    with pytest.raises(DataError), failing(DataError("22003"), at="WITH write_0"):
         feed.post(observation())
     assert nothing_written()

@@ -6,8 +6,10 @@ from datetime import timedelta
 import pytest
 from django.db import connection, transaction
 
-from pricing.feeds import credentials, idempotency
+from jobs import outbox
+from pricing.feeds import credentials
 from pricing.feeds.observations import ObservationBatch
+from pricing.feeds.opening import open_request
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.models import FeedAnswer, Offer
 from tests import cast
@@ -111,14 +113,13 @@ class Twin(threading.Thread):
 
     def run(self):
         merchant, key, body = self.arguments
-
-        def work(_new, _prepared):
-            self.reserved.set()
-            assert self.may_end.wait(DEADLINE)
-            return [{"accepted": 1, "duplicate": False, "results": [], "event_ids": [], "ignored_fields": 0}]
-
+        request = FeedRequest(merchant, "price-changes", {}, body, NOW)
+        answer = {"accepted": 1, "duplicate": False, "results": [], "event_ids": [], "ignored_fields": 0}
         try:
-            idempotency.once(FeedRequest(merchant, "price-changes", {}, body, NOW), [ObservationBatch(key=key)], work)
+            with open_request(request, [ObservationBatch(key=key)]) as opened:
+                self.reserved.set()
+                assert self.may_end.wait(DEADLINE)
+                outbox.publish_with(opened.reservation.answer_writes([answer]), [])
         finally:
             connection.close()
 
@@ -139,6 +140,26 @@ def test_a_concurrent_duplicate_waits_and_gets_the_same_response(feed, merchant,
     ender.join(DEADLINE)
     assert (response.status_code, response.json()["duplicate"]) == (202, True)
     assert published() == []  # the twin's work published nothing, and neither did the request
+
+
+def test_a_request_that_waits_for_its_id_has_not_locked_its_wine_yet(feed, merchant, wine):
+    twin = Twin(merchant, "d-1", BODY)
+    unlocked = []
+
+    def try_the_wine():
+        try:
+            until(lambda: waiting_for_a_lock() == 1, "the request to wait for its twin")
+            with transaction.atomic():
+                unlocked.extend(type(wine).objects.select_for_update(no_key=True, skip_locked=True))
+        finally:
+            connection.close()
+            twin.end()
+
+    other = threading.Thread(target=try_the_wine)
+    other.start()
+    assert feed.post(BODY, Idempotency_Key="d-1").status_code == 202
+    other.join(DEADLINE)
+    assert unlocked == [wine]
 
 
 def until_in_thread():

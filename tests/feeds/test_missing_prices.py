@@ -162,6 +162,16 @@ def test_requests_that_are_all_refused_are_an_alarm_until_one_is_accepted(feed, 
     assert summaries(later) == []
 
 
+def test_an_accepted_request_ends_the_refusals_also_right_after_another(feed, merchant, wine):
+    assert feed.post(observation()).status_code == 202
+    for _ in range(3):
+        assert feed.post(observation("12,50")).status_code == 422
+    later = timezone.now() + 2 * HOUR
+    assert len(summaries(later)) == 1
+    assert feed.post(observation()).status_code == 202
+    assert summaries(later) == []
+
+
 def test_requests_with_a_wrong_key_are_nobodys(feed, merchant):
     for _ in range(3):
         assert feed.post(observation(), Authorization=f"Bearer {feed.key[:-4]}AAAA").status_code == 401

@@ -12,7 +12,7 @@ from django.db import IntegrityError, connection, transaction
 from jobs.errors import NotInTransactionError, PermanentError, TransientError
 from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, ProcessedMessage, Subscription
-from jobs.outbox import publish
+from jobs.outbox import Write, publish, publish_with
 from jobs.queue import batches
 from jobs.worker.worker import drain
 from tests.jobs import routes
@@ -31,7 +31,25 @@ def fail_on(event_ids: Sequence[str], error: Exception) -> None:
 def test_publishing_outside_a_transaction_is_refused(queue_db: None) -> None:
     with pytest.raises(NotInTransactionError):
         publish([NewMessage("thing.happened", "a", {})])
+    with pytest.raises(NotInTransactionError):
+        publish_with([], [NewMessage("thing.happened", "a", {})])
     assert not rows("SELECT 1 FROM jobs_message")
+
+
+@pytest.mark.parametrize("keys", [[], ["a", "b"]])
+def test_writes_are_run_with_or_without_messages(queue_db: None, keys: list[str]) -> None:
+    writes = [Write("INSERT INTO noted VALUES (%(x)s)", {"x": 1}), Write("INSERT INTO noted VALUES (%(y)s)", {"y": 2})]
+    with transaction.atomic():
+        connection.cursor().execute("CREATE TEMPORARY TABLE noted (n integer) ON COMMIT DROP")
+        publish_with(writes, [NewMessage("thing.happened", key, {}) for key in keys])
+        assert rows("SELECT n FROM noted ORDER BY n") == [(1,), (2,)]
+    assert rows("SELECT key FROM jobs_message ORDER BY id") == [(key,) for key in keys]
+
+
+def test_writes_that_disagree_about_a_parameter_are_refused(queue_db: None) -> None:
+    writes = [Write("INSERT INTO noted VALUES (%(n)s)", {"n": n}) for n in (1, 2)]
+    with pytest.raises(ValueError, match="parameter n"), transaction.atomic():
+        publish_with(writes, [NewMessage("thing.happened", "a", {})])
 
 
 def test_a_rolled_back_change_takes_its_message_and_deliveries_with_it(queue_db: None) -> None:

@@ -112,6 +112,12 @@ def _write_after_commit(*statement: Any) -> None:
 
 
 write_messages = outbox.write_messages
+READ_WITHOUT_LOCK = offers_store.LOCK_OFFERS.replace(
+    "pricing_lock_offers(%(merchant)s, %(wines)s, %(private)s)",
+    """(SELECT wine.id AS wine_id, name, vintage, vintage_unknown, offer FROM pricing_wine wine
+        LEFT JOIN pricing_anyoffer offer ON wine_id = wine.id AND merchant_id = %(merchant)s
+        WHERE wine.id = ANY (%(wines)s)) unlocked""",
+)
 
 
 def _commit_unheard(self: BaseDatabaseWrapper) -> None:
@@ -412,7 +418,7 @@ MUTATIONS = [
         "sequence drawn before the lock",
         "I5",
         pipeline.prices_of_one_wine_draw_their_ids_one_after_another,
-        replace_attribute(offers_store, "LOCK_WINES", offers_store.LOCK_WINES.replace("FOR NO KEY UPDATE", "")),
+        replace_attribute(offers_store, "LOCK_OFFERS", READ_WITHOUT_LOCK),
     ),
     # Redrive
     Mutation(

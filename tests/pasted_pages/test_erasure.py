@@ -175,9 +175,14 @@ def test_a_page_that_is_deleted_while_it_is_read_leaves_no_dead_letter(site, mon
 @pytest.mark.usefixtures("_personal_links_are_published")
 def test_what_an_earlier_release_has_left_of_an_erased_account_is_removed(site, monkeypatch):
     """That release put the names into events. After an erasure, it only stopped the pages and retired the wines."""
-    fetch_names = store._fetch_names
+
+    def lock_with_names(merchant, wine_ids, *, private):
+        locked = store.lock_offers(merchant, wine_ids, private=private)
+        names = Wine.objects.filter(pk__in=locked.wine_names).values_list("pk", "name")
+        return store.LockedOffers(dict(names), locked.offers)
+
     with monkeypatch.context() as released:
-        released.setattr(store, "_fetch_names", lambda wines, private: fetch_names(wines, private=False))
+        released.setattr("pricing.offers.services.lock_offers", lock_with_names)
         follow_page(signed_in(), personal_link(site), **TYPED)
     follow_page(signed_in(), personal_link(site, path="/public"))
     trust()

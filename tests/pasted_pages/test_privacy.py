@@ -233,7 +233,7 @@ def old_page(site, name, price, *, path="/old"):
     body = json.dumps({"id": source.pk, "url": url, "name": name, "price": price, "currency": "USD"}).encode()
     request = FeedRequest(merchant, "page", {}, body, now)
     listed = documents.read_evidence(body, currency="USD", now=now)
-    listings.record_prices(merchant=merchant, prices=[listed], attributes=raw_requests.save_body(request)(), now=now)
+    listings.record_prices(merchant=merchant, prices=[listed], attributes=raw_requests.save_body(request), now=now)
     source.wine = Listing.objects.get(source_id=f"page/{source.pk}").wine
     source.save()
     return source

@@ -5,6 +5,7 @@ import pytest
 from django.db import connection, transaction
 from django.test.utils import CaptureQueriesContext
 
+from jobs import outbox
 from pricing.events import LATE_PRICE_OBSERVED, PRICE_CHANGED
 from pricing.models import HeldPrice, Offer
 from pricing.offers.services import UnknownWineError, record_observations
@@ -145,25 +146,26 @@ def test_an_unknown_or_retired_wine_refuses_the_whole_batch_and_names_the_observ
 
 
 def test_offers_and_messages_are_committed_together_or_not_at_all(merchant, wine, monkeypatch):
-    def fails(messages):
+    publish_with = outbox.publish_with
+
+    def fails(writes, messages):
+        publish_with(writes, messages)
         raise ZeroDivisionError
 
-    monkeypatch.setattr("pricing.offers.services.outbox.publish", fails)
+    monkeypatch.setattr(outbox, "publish_with", fails)
     with pytest.raises(ZeroDivisionError):
         record(merchant, seen("189.00"))
     assert not Offer.objects.exists()
+    assert published() == []
 
 
-def test_the_wines_are_locked_before_the_offers_are_read_and_any_message_id_is_drawn(merchant, wine):
+def test_the_wines_are_locked_before_any_message_id_is_drawn(merchant, wine):
     with CaptureQueriesContext(connection) as queries:
         record(merchant, seen("189.00"))
     statements = [query["sql"] for query in queries]
-    [lock] = [n for n, sql in enumerate(statements) if "ORDER BY id FOR NO KEY UPDATE" in sql]
-    [read] = [
-        n for n, sql in enumerate(statements) if sql.lstrip().startswith("SELECT") and "FROM pricing_anyoffer" in sql
-    ]
+    [lock] = [n for n, sql in enumerate(statements) if "pricing_lock_offers" in sql]
     [draw] = [n for n, sql in enumerate(statements) if "INSERT INTO jobs_message" in sql]
-    assert lock < read < draw
+    assert lock < draw
 
 
 def test_a_thousand_observations_make_as_many_queries_as_four(merchant):

@@ -57,18 +57,27 @@ def _number_placeholders(sql: str) -> tuple[bytes, list[str]]:
 
 def _run(cursor_class: type[psycopg.Cursor[Any]] | None, sql: str, params: Any) -> CursorWrapper:
     """Without a class it uses Django's own cursor, which puts the parameters into the text."""
-    require_postgres()
-    database: Any = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
-    cursor: CursorWrapper = database.cursor()
+    database = _connect()
     if cursor_class:
         wrapper = CursorDebugWrapper if database.queries_logged else CursorWrapper
         cursor = wrapper(cursor_class(database.connection), database)
+    else:
+        cursor = database.cursor()
     try:
         cursor.execute(sql, params)
     except Exception as error:
         _check_connection(error)
         raise
     return cursor
+
+
+def _connect() -> Any:
+    """Returns Django's default connection, checked and open."""
+    require_postgres()
+    database: Any = connections[DEFAULT_DB_ALIAS]  # `connection` would look it up for each attribute
+    database.close_if_health_check_failed()
+    database.ensure_connection()
+    return database
 
 
 @contextmanager
@@ -79,10 +88,7 @@ def pipelined() -> Iterator[None]:
     `save`, `update` and `get_or_create` do not work in here. Leave the block before the transaction commits. Without an
     open transaction, the block is one.
     """
-    require_postgres()
-    database: Any = connections[DEFAULT_DB_ALIAS]
-    database.close_if_health_check_failed()
-    database.ensure_connection()
+    database = _connect()
     session = database.connection
     try:
         with database.wrap_database_errors:

@@ -49,7 +49,7 @@ def variant_key(variant: Variant, size: str, vintage: str) -> str:
 def save_evidence(merchant: Merchant, document: Mapping[str, Any], *, now: datetime) -> dict[str, str]:
     """Stores the document beside merchants' requests. Returns the attribute that links events to it."""
     body = json.dumps(document, ensure_ascii=False).encode()
-    return raw_requests.save_body(FeedRequest(merchant, SYSTEM, {"content-type": "application/json"}, body, now))()
+    return raw_requests.save_body(FeedRequest(merchant, SYSTEM, {"content-type": "application/json"}, body, now))
 
 
 def read_evidence(body: bytes, *, currency: str, now: datetime) -> ListedPrice:

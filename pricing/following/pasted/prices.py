@@ -7,7 +7,6 @@ from datetime import datetime
 
 from django.db.models import QuerySet
 
-from jobs.lib.database import pipelined
 from pricing import labels
 from pricing.constants import LARGEST_PRICE
 from pricing.currencies import exchange_rates
@@ -21,7 +20,6 @@ from pricing.listings.wine_offers import row_time
 from pricing.models import FollowedBottle, Listing, Merchant, PastedPage, Wine
 from pricing.names import keys
 from pricing.offers.services import record_observations, withdraw_offers
-from pricing.offers.store import lock_wines
 from pricing.price_rules import PriceObservation
 from pricing.terms import Terms
 
@@ -101,11 +99,9 @@ def record_price(followed: FollowedBottle, variant: Variant | None, *, now: date
         url=link_to(pin, variant),
         image_url=variant.image_url,
     )
-    with pipelined():
-        locked = lock_wines(merchant, [wine_id], private=True)
     # checks.py has refused jumps, so that no user's page puts held prices before an operator.
     record_observations(
-        merchant=merchant, observations=[observation], attributes={}, now=now, trusted=True, locked=locked
+        merchant=merchant, observations=[observation], attributes={}, now=now, trusted=True, private=True
     )
 
 

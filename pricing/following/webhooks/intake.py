@@ -14,13 +14,14 @@ import structlog
 from django.db import transaction
 
 from jobs.lib import tracing
-from jobs.lib.database import execute
+from jobs.lib.database import execute, run
 from jobs.messages import NewMessage, replace_unstorable
 from jobs.worker.failures import dead_letter_unpublished
-from pricing.feeds import arrivals, idempotency, intake, raw_requests
+from pricing.feeds import arrivals, intake, raw_requests
 from pricing.feeds.errors import FeedError
 from pricing.feeds.idempotency import Answer
 from pricing.feeds.observations import ObservationBatch
+from pricing.feeds.opening import open_request
 from pricing.feeds.raw_requests import FeedRequest
 from pricing.feeds.strict_json import parse_json
 from pricing.following.shops.registry import WEBHOOKS
@@ -56,19 +57,23 @@ def read(request: FeedRequest) -> ShopUpdate:
 
 def accept(request: FeedRequest, update: ShopUpdate | FeedError, *, key: str) -> Answer:
     """Records what was read, or the error as a dead letter, once for each idempotency key."""
-
-    def record(_new: Sequence[int], _prepared: None) -> list[Answer]:
-        attributes = {**request.attributes, **raw_requests.save_body(request)()}
-        if not request.merchant.website and shopify.DOMAIN in request.headers:
-            request.merchant.website = f"https://{request.headers[shopify.DOMAIN]}"  # for links; not saved
-        arrivals.record_arrival(merchant=request.merchant, system=request.source, now=request.received_at)
-        if isinstance(update, FeedError):
-            return [_dead_letter(request, update, attributes)]
-        results = record_update(request.merchant, update, attributes, request.received_at)
-        return [_render(results)]
-
-    [answer] = idempotency.once(request, [ObservationBatch(key=key)], record)
+    answers: list[Answer] = []
+    with open_request(request, [ObservationBatch(key=key)]) as opened:
+        if opened.reservation.new:
+            answers = [_record(request, update, opened.attributes)]
+            for write in opened.reservation.answer_writes(answers):
+                run(write.sql, write.parameters)
+    [answer] = opened.reservation.all_answers(answers)
     return answer
+
+
+def _record(request: FeedRequest, update: ShopUpdate | FeedError, attributes: dict[str, str]) -> Answer:
+    if not request.merchant.website and shopify.DOMAIN in request.headers:
+        request.merchant.website = f"https://{request.headers[shopify.DOMAIN]}"  # for links; not saved
+    arrivals.record_arrival(merchant=request.merchant, system=request.source, now=request.received_at)
+    if isinstance(update, FeedError):
+        return _dead_letter(request, update, attributes)
+    return _render(record_update(request.merchant, update, attributes, request.received_at))
 
 
 def record_update(

@@ -212,7 +212,7 @@ def test_staff_who_may_only_view_dead_letters_cannot_take_an_action(staff: Staff
 def test_each_permission_allows_only_its_own_actions(staff: Staff, may: str) -> None:
     body = b'{"wine_id": "wn_1", "price": 154.0, "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}'
     request = FeedRequest(merchant(), "price-changes", {"content-type": "application/json"}, body, timezone.now())
-    one = make_dead_letter(subscription_name="search-index", attributes=raw_requests.save_body(request)())
+    one = make_dead_letter(subscription_name="search-index", attributes=raw_requests.save_body(request))
     client = staff(may)
     page = text(client, f"/admin/jobs/deadletter/{one.pk}/change/")
     own = {name for name, act in ACTIONS.items() if act.permission == may}
@@ -286,7 +286,7 @@ def test_a_decision_about_many_dead_letters_continues_in_batches_with_the_same_i
 
 def test_a_raw_body_is_masked_and_needs_its_own_permission(staff: Staff) -> None:
     body = b'{"price": 154.0, "api_key": "s3cret-of-theirs"}'
-    attributes = raw_requests.save_body(FeedRequest(merchant(), "price-changes", {}, body, timezone.now()))()
+    attributes = raw_requests.save_body(FeedRequest(merchant(), "price-changes", {}, body, timezone.now()))
     address = f"/admin/jobs/deadletter/{make_dead_letter(attributes=attributes).pk}/change/"
     client = staff()
     page = text(client, address)
@@ -375,7 +375,7 @@ def broken_dead_letter(number: int, **fields: Any) -> DeadLetter:
     price = {"wine_id": f"wn_{number}", "price": 154.0, "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}
     headers = {"content-type": "application/json"}
     request = FeedRequest(merchant_, "price-changes", headers, json.dumps(price).encode(), timezone.now())
-    return make_dead_letter(number, attributes=raw_requests.save_body(request)(), **fields)
+    return make_dead_letter(number, attributes=raw_requests.save_body(request), **fields)
 
 
 def refuse(raw_body_id: int) -> Any:

@@ -39,7 +39,7 @@ def publish_broken_events(merchant: Merchant, *, count: int = MESSAGES, broken: 
         }
         headers = {"content-type": "application/json"}
         request = FeedRequest(merchant, "price-changes", headers, json.dumps(price).encode(), at)
-        attributes = raw_requests.save_body(request)()
+        attributes = raw_requests.save_body(request)
         if number == broken - 1:
             RawBody.objects.filter(pk=attributes["raw_body"]).delete()
         event_id = new_event_id()
