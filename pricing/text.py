@@ -16,7 +16,7 @@ _REPLACEMENTS = str.maketrans(
         **{"’": "'", "‘": "'", "-": " ", "–": " "},
     }
 )
-FIRST_MARK, LAST_MARK = 0x300, 0x36F  # combining diacritical marks
+_MARK = re.compile("[\u0300-\u036f]")  # combining diacritical marks
 MAX_WORD_LENGTH = 60
 _WORD = re.compile(r"[^\W_]+")
 _INITIALS = re.compile(r"\b[a-z](?:\.[a-z]\b)+")
@@ -27,7 +27,7 @@ def fold(text: str) -> str:
     if text.isascii():  # ten times faster
         return text.replace("-", " ").lower()
     decomposed = unicodedata.normalize("NFKD", text)
-    letters = "".join(char for char in decomposed if not FIRST_MARK <= ord(char) <= LAST_MARK)
+    letters = _MARK.sub("", decomposed)
     return letters.translate(_REPLACEMENTS).lower()
 
 

@@ -32,6 +32,7 @@ LWIN_NO_VINTAGE = 1000
 ABBREVIATIONS = {"ch": "chateau", "dom": "domaine", "st": "saint", "ste": "sainte", "mt": "mont", "vyd": "vineyard"}
 _SYNONYMS = ABBREVIATIONS | {long: short for short, long in ABBREVIATIONS.items()}
 _GRAPES = {WordKind.RED_GRAPE, WordKind.WHITE_GRAPE}
+_TAGGED_ROLES = {TermRole.DETAIL, TermRole.ESTATE}
 _DOM = re.compile(r"\bdom\b(?!\.)")  # Dom Pérignon is no domaine
 
 
@@ -88,11 +89,11 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts]) -> tuple[str, frozense
         *by_weight["C"],
         *(NAME_MARK + word for word in marked),
         *map(tag, (*grapes, *_find_types(wine, terms, named_places))),
-        *(each for term in terms if term.role in {TermRole.DETAIL, TermRole.ESTATE} for each in term.lexemes),
+        *(each for term in terms if term.role in _TAGGED_ROLES for each in term.lexemes),
         *(title_tag(_read(title) + by) for title, producer in titles for by in {(), _read(producer)}),
         *map(code_tag, _find_codes(wine, aliases)),
     }
-    return " ".join(_weighted(lexeme, by_weight) for lexeme in lexemes), words
+    return _as_tsvector(lexemes, by_weight), words
 
 
 def list_grapes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:
@@ -173,7 +174,13 @@ def _find_codes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:
     return codes
 
 
-def _weighted(lexeme: str, by_weight: dict[str, frozenset[str]]) -> str:
-    """Gives other lexemes the weight D, since a lexeme without a position matches every weight."""
-    weights = [f"{at}{weight}" for at, (weight, found) in enumerate(by_weight.items(), 1) if lexeme in found]
-    return f"'{lexeme}':{','.join(weights)}" if weights else f"'{lexeme}':4"
+def _as_tsvector(lexemes: Iterable[str], by_weight: dict[str, frozenset[str]]) -> str:
+    """Gives other lexemes the weight D, since a lexeme without a position matches every weight.
+
+    Postgres merges the positions of a lexeme that has several weights.
+    """
+    others = set(lexemes).difference(*by_weight.values())
+    entries = [f"'{lexeme}':4" for lexeme in others]
+    for position, (weight, weighted) in enumerate(by_weight.items(), 1):
+        entries += [f"'{lexeme}':{position}{weight}" for lexeme in weighted]
+    return " ".join(entries)

@@ -39,7 +39,7 @@ INSERT INTO pricing_winedocument (wine_id, words, place, vintage, size_ml, colou
 SELECT wine_id, words::tsvector, place, vintage, size_ml, colour, family_id, offers, best_usd,
        pricing_price_band(best_usd), {ranks.FIRST_RANK}
 FROM jsonb_to_recordset(%(documents)s::jsonb) AS given (
-    wine_id text, words text, place text, vintage smallint, size_ml integer, colour text, family_id uuid
+    wine_id text, words text, place text, vintage smallint, size_ml integer, colour text, family_id uuid, shops integer
 ), {CURRENT_OFFERS}
 ON CONFLICT (wine_id) DO UPDATE SET words = excluded.words, place = excluded.place, vintage = excluded.vintage,
     size_ml = excluded.size_ml, colour = excluded.colour, family_id = excluded.family_id, offers = excluded.offers,
@@ -144,12 +144,13 @@ def _index_documents(wine_ids: Iterable[str]) -> int:
     selected = set(wine_ids)
     if not selected:
         return 0
-    rows = Wine.objects.filter(IN_CATALOGUE, pk__in=selected).order_by("pk").values_list(*WineFacts._fields)
+    rows = Wine.objects.filter(IN_CATALOGUE, pk__any_of=selected).order_by("pk").values_list(*WineFacts._fields)
     wines = [WineFacts(*row) for row in rows]
     aliases = defaultdict(list)
     of_wines = WineAlias.objects.filter(wine__in=selected).order_by("-pk")
     for wine_id, *alias in of_wines.values_list("wine_id", *AliasFacts._fields):
         aliases[wine_id].append(AliasFacts(*alias))
+    shops = ranks.count_shops(selected)
     built, words = [], set[str]()
     for wine in wines:
         vector, of_wine = documents.build(wine, aliases[wine.id])
@@ -162,6 +163,7 @@ def _index_documents(wine_ids: Iterable[str]) -> int:
                 "size_ml": wine.size_ml,
                 "colour": wine.colour,
                 "family_id": wine.family_id and str(wine.family_id),
+                "shops": shops.get(wine.family_id),
             }
         )
         words |= of_wine

@@ -9,7 +9,7 @@ import hashlib
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from enum import Enum, auto
+from enum import StrEnum, auto
 from functools import lru_cache
 
 from pricing import text
@@ -36,7 +36,7 @@ _SPACED_BARCODE = re.compile(r"[0-9](?: ?[0-9]){7,13}")
 _POSSESSIVE = re.compile(r"['`´]s$")
 
 
-class TermRole(Enum):
+class TermRole(StrEnum):
     OWN = auto()  # not in the vocabulary, so probably part of a name
     ORIGIN = auto()  # a place or a grape
     TYPE = auto()  # a colour or a style
@@ -56,6 +56,7 @@ ROLES = {
     ),
     WordKind.ESTATE: TermRole.ESTATE,
 }
+_BOTTLING_ROLES = {TermRole.VINTAGE, TermRole.SIZE}
 
 
 @dataclass(frozen=True, slots=True)
@@ -184,7 +185,7 @@ def code_tag(code: str) -> str:
 
 def title_tag(terms: Sequence[SearchTerm]) -> str:
     """Returns a tag that titles share if they differ only in order, spelling, vintage, size and minor words."""
-    named = [term for term in terms if term.role not in {TermRole.VINTAGE, TermRole.SIZE}]
+    named = [term for term in terms if term.role not in _BOTTLING_ROLES]
     if any(term.role is TermRole.OWN for term in named):
         named = required(named)
     meanings = sorted({" ".join(term.lexemes or term.words) for term in named})

@@ -1,10 +1,13 @@
 """The catalogue, search and suggestions show a wine once."""
 
 import pytest
+from django.db import transaction
 from django.test import Client
 
+from jobs.lib.database import fetch_value
 from jobs.testing import run_job, run_pending
 from pricing.models import Merchant, WineDocument
+from pricing.models.projections import MAX_SHOPS
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE
 from pricing.search.query import Query, find
 from tests.families.shops import sell, wine_of, words
@@ -66,6 +69,17 @@ def test_the_order_follows_the_number_of_shops_and_then_the_size():
     sell("b", {"Corvel Merlot 2021": 12})
     run_pending()
     assert names(q="merlot")[0] == names()[0] == ("Corvel Merlot", 2020, 750)
+
+
+def test_new_documents_of_a_family_with_several_shops_are_written_only_once():
+    sell("a", {"Aubertin Merlot 2018": 20})
+    sell("b", {"Aubertin Merlot 2019": 21})
+    updates = "SELECT pg_stat_get_xact_tuples_updated('pricing_winedocument'::regclass)"
+    with transaction.atomic():
+        before = fetch_value(updates)
+        run_pending("search-index")
+        assert fetch_value(updates) == before
+    assert list(WineDocument.objects.values_list("rank", flat=True)) == [2 * (MAX_SHOPS - 2)] * 2
 
 
 @pytest.mark.usefixtures("lestage")
