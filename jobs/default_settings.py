@@ -81,12 +81,14 @@ OUTAGE_LONGEST_WAIT = timedelta(minutes=5)  # between two attempts of such a mes
 
 # --- Dead letters ---------------------------------------------------------------------------------------------------
 
-DEAD_LETTER_RETENTION = timedelta(days=14)  # five business days to decide, and room for a holiday
+# How long dead letters are kept: five business days to decide, and room for a holiday.
+DEAD_LETTER_RETENTION = timedelta(days=14)
 DEAD_LETTER_WARN_EXPIRY = timedelta(days=2)  # warn this long before a dead letter is deleted
 DEAD_LETTER_WARN_AFTER = timedelta(minutes=5)  # warn if a dead letter has waited this long
-DEAD_LETTER_PAGE_AFTER = timedelta(minutes=15)  # urgent if it is still undecided after this time
+# The alarm becomes urgent if a dead letter is still undecided after this time.
+DEAD_LETTER_PAGE_AFTER = timedelta(minutes=15)
 DEAD_LETTER_DECIDE_WITHIN_BUSINESS_DAYS = 5  # after that, a dead letter is overdue
-REDRIVE_RATE = 50  # messages per second: clears an hour of failures in minutes, alongside live traffic
+REDRIVE_RATE = 50  # messages that a redrive sends per second: an hour of failures takes minutes, beside live traffic
 REDRIVE_MAX_RATE = 1_000  # more than the handlers can process while messages arrive at full rate
 REDRIVE_SAMPLE = 10  # this many are sent first, and the rest wait for their results
 REDRIVE_STOP_SHARE = 0.1  # a redrive stops if more than this share fails again
@@ -107,10 +109,11 @@ EVENT_HISTORY_SEARCH_LIMIT = 50_000  # how many of the newest messages are scann
 # --- The scheduler --------------------------------------------------------------------------------------------------
 
 SCHEDULER_POLL_INTERVAL = timedelta(seconds=5)  # how often to check for manual runs and expired locks
-SCHEDULER_RUNS_AT_ONCE = 3  # processes per scheduler
+SCHEDULER_RUNS_AT_ONCE = 3  # scheduled jobs that one scheduler runs at a time
 SCHEDULE_LATE_AFTER = timedelta(minutes=5)  # a slot that is noticed later counts as missed; longer than a restart
 SCHEDULE_RETRY_BASE = timedelta(minutes=1)  # before attempt n + 1: a random time in [0, base * 2**(n-1)]
-SCHEDULE_RETENTION = timedelta(days=400)  # for runs and closed incidents, to compare with the same season last year
+# How long runs and closed incidents are kept, to compare with the same season last year.
+SCHEDULE_RETENTION = timedelta(days=400)
 NIGHTLY_HEARTBEAT_LIMIT = timedelta(hours=26)  # a nightly job counts as missed if it has not completed for this long
 SCHEDULE_RUNS_KEPT = 2_000  # at most, for each job and outcome, so that frequent jobs do not fill the table
 SLOW_RUN_FACTOR = 3  # a run is slow at this many times the median of the last runs ...
@@ -120,7 +123,7 @@ SLOW_RUN_FLOOR = timedelta(minutes=1)  # ... and only if it takes at least this 
 
 ALARM_MAIL_TO: list[str] = []  # who gets an email about incidents; by default, Django's ADMINS
 ALARM_WEBHOOK_URL = ""  # receives incidents, signed as Standard Webhooks
-ALARM_WEBHOOK_SECRET = ""  # whsec_…
+ALARM_WEBHOOK_SECRET = ""  # the `whsec_…` that signs them
 MONITOR_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everything
 WORKER_MISSING_AFTER = timedelta(seconds=30)  # alarm if no worker runs for this long; longer than a restart
 PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent for this long counts as missing
@@ -164,12 +167,12 @@ COUNT_TIME_LIMIT = timedelta(seconds=30)  # a count that takes longer is cancell
 MONITORING_TIME_LIMIT = timedelta(seconds=5)  # for each statement of a health check, and for counting on a page
 MONITORING_LOCK_LIMIT = timedelta(seconds=2)  # monitoring waits this long for a lock, then skips that step
 METRICS_LATE_COMMIT = timedelta(minutes=1)  # how long counting arrivals waits for an open transaction
-METRICS_RETENTION = timedelta(hours=48)  # today, and the same hours of yesterday
+METRICS_RETENTION = timedelta(hours=48)  # how long metrics are kept: today, and the same hours of yesterday
 METRICS_RATE_WINDOW = timedelta(minutes=5)  # rates are averaged over this time
 METRICS_LATENCY_WINDOW = timedelta(minutes=15)  # latencies are percentiles over this time
 METRICS_PAGE_HOURS = 3  # the time span of the charts on the operations page
 STATUS_WATCH_INTERVAL = timedelta(seconds=5)  # `manage.py status --watch`
-TRACES_EXPORTER = "none"  # or "otlp", with the OpenTelemetry SDK and its OTEL_… variables
+TRACES_EXPORTER = "none"  # `"otlp"` sends traces, with the OpenTelemetry SDK and its OTEL_… variables
 TRACES_SERVICE_NAME = "jobs"  # the service's name in traces
 
 # --- Email ----------------------------------------------------------------------------------------------------------

@@ -53,9 +53,11 @@ BACKUPS_KEPT = env.number("BACKUPS_KEPT", default=14, at_least=1)
 BACKUP_DATABASE: dict[str, Any] = env.read(
     "BACKUP_DATABASE_URL", database_url.read, default={}, example=database_url.EXAMPLE
 )
-BACKUP_OLD_AFTER = timedelta(hours=26)  # the same limit as for nightly jobs
+# The doctor warns if the newest backup is older; the same limit as for nightly jobs.
+BACKUP_OLD_AFTER = timedelta(hours=26)
 BACKUP_FREE_SHARE = 0.2  # older nightly backups are deleted to keep this share of their disk free
-SAFETY_COPY_RETENTION = timedelta(days=14)  # for the state that `restore` saved; it has personal data, as backups do
+# How long the state that `restore` has saved is kept; it has personal data, as backups do.
+SAFETY_COPY_RETENTION = timedelta(days=14)
 ERASURE_RETENTION = timedelta(days=400)  # for the numbers of erased accounts, which `restore` lists
 # A folder on the database's disk, or that disk's size if it is on another host. By default, a local Postgres is found.
 DATABASE_DISK = env.read("DATABASE_DISK", parsers.parse_disk, default=None, example="100GB")
@@ -120,18 +122,18 @@ METRICS_FROM_LOOPBACK = env.flag("METRICS_FROM_LOOPBACK", default=not PRODUCTION
 
 # --- Feeds ----------------------------------------------------------------------------------------------------
 
-FEED_MAX_BODY_BYTES = 1_000_000  # five times the size of 1,000 observations of 200 bytes
+FEED_MAX_BODY_BYTES = 1_000_000  # the largest request: five times 1,000 observations of 200 bytes
 FEED_MAX_BATCH = 1_000  # prices in one request
-FEED_MAX_DEPTH = 16  # our format nests 3 levels deep; a parser bomb nests 100,000
+FEED_MAX_DEPTH = 16  # the deepest nesting of JSON; our format has 3 levels, and a parser bomb 100,000
 FEED_CLOCK_TOLERANCE = timedelta(minutes=5)  # how far ahead of ours a merchant's clock may run
 # How far a signature's timestamp may be from our clock, either way. An older request could be a replay.
 FEED_SIGNATURE_TOLERANCE = timedelta(minutes=5)
-FEED_EARLIEST = 2000  # earlier years are typos
+FEED_EARLIEST = 2000  # the first year that a price's time can have; earlier ones are typos
 # A price that changes by this factor or more is held for review. Cents sent as dollars are a factor of 100.
 FEED_HOLD_FACTOR = Decimal(10)
 FEED_LOCK_TIMEOUT = timedelta(seconds=2)  # how long a request waits for a lock, such as a duplicate's, before a 503
 FEED_REQUESTS_PER_MINUTE = env.number("FEED_REQUESTS_PER_MINUTE", default=6_000, at_least=1)  # per merchant
-FEED_MAX_LIVE_KEYS = 2  # applies to keys and to signing secrets: the old and the new one during a rotation
+FEED_MAX_LIVE_KEYS = 2  # keys, or signing secrets, of one merchant: the old and the new one during a rotation
 FEED_ANSWER_RETENTION = timedelta(days=14)  # stored responses to idempotent requests; merchants retry for hours
 # An older exchange rate is labelled and raises an alarm. The longest gap between rates is four days, around Christmas
 # or Easter.
@@ -140,18 +142,21 @@ _ECB_RATES = "https://www.ecb.europa.eu/stats/eurofxref/eurofxref.zip"  # reques
 EXCHANGE_RATES_URL = env.read("EXCHANGE_RATES_URL", parsers.parse_http_url, default=_ECB_RATES, example=_ECB_RATES)
 # How much of a body is stored so that a fixed adapter can reprocess it: 1,000 observations of 200 bytes, plus a margin.
 FEED_RAW_BODY_BYTES = 250_000
-FEED_RAW_BODY_RETENTION = timedelta(days=14)  # as long as the dead letters created from the body
+# How long merchants' requests are kept: as long as the dead letters made from them.
+FEED_RAW_BODY_RETENTION = timedelta(days=14)
 # A merchant's longest pause covers this period and the previous one, so holidays are remembered for a while.
 SHOP_RHYTHM_PERIOD = timedelta(days=28)
-SHOP_RHYTHM_KNOWN_AFTER = timedelta(days=7)  # one week includes all of a shop's regular gaps
+# How long we watch a shop before its silence counts; a week has all its regular gaps.
+SHOP_RHYTHM_KNOWN_AFTER = timedelta(days=7)
 SHOP_SILENT_AFTER = timedelta(days=1)  # a shorter silence raises no alarm, however busy the shop is
-SHOP_GONE_AFTER = timedelta(days=90)  # by then operators know that the merchant no longer uses the shop
+# A longer silence raises no alarm; by then operators know that the merchant has left.
+SHOP_GONE_AFTER = timedelta(days=90)
 
 # --- Catalogue files (see docs/catalogues.md) ------------------------------------------------------------------
 
-CATALOGUE_MAX_BYTES = 200_000_000  # as uploaded; a million gzipped rows of 12 columns take a quarter of this
+CATALOGUE_MAX_BYTES = 200_000_000  # the largest price list, as uploaded; a million gzipped rows take a quarter of this
 CATALOGUE_MAX_TEXT_BYTES = 2_000_000_000  # uncompressed: CATALOGUE_MAX_ROWS products of 1,000 bytes each
-CATALOGUE_MAX_ROWS = 2_000_000  # more than any wine merchant lists; the reader keeps all their IDs in memory
+CATALOGUE_MAX_ROWS = 2_000_000  # the most rows of a price list; the reader keeps all their IDs in memory
 CATALOGUE_MAX_INFLATION = 200  # compression ratio: price lists reach 30, gzip bombs 1,000
 CATALOGUE_PIECE_BYTES = 1 << 20  # files are stored in rows of this size, read and written one at a time
 # Rows compared per transaction. Their wines are locked for a few hundredths of a second, so feeds are not held up.
@@ -168,13 +173,13 @@ CATALOGUE_BUSY_DELAY = timedelta(seconds=5)  # retry delay while another file of
 # command was dead-lettered (which raises an alarm within minutes) stops blocking the others.
 CATALOGUE_ORDER_TIMEOUT = timedelta(hours=1)
 CATALOGUE_REMARKS = 1_000  # rows of each kind listed in a report; the rest are only counted
-CATALOGUE_RETENTION = timedelta(days=14)  # file contents: long enough to investigate a failed import
+CATALOGUE_RETENTION = timedelta(days=14)  # how long the files of price lists are kept, to investigate a failed import
 CATALOGUE_REPORT_RETENTION = timedelta(days=400)  # reports: as long as the messages that the imports published
-CATALOGUE_ABANDONED_AFTER = timedelta(days=1)  # no upload takes longer
+CATALOGUE_ABANDONED_AFTER = timedelta(days=1)  # an incomplete upload is deleted after this time
 
 # --- Pictures of bottles (see docs/decisions.md) -------------------------------------------------------
 
-FETCH_PAUSE = timedelta(seconds=2)  # between requests to a host, across all workers: few people click faster
+FETCH_PAUSE = timedelta(seconds=2)  # the pause between requests to a shop, across all workers; few people click faster
 FETCH_LONGEST_PAUSE = timedelta(hours=6)  # the pause doubles with each failure of a host, up to this limit
 FETCH_TIMEOUT = timedelta(seconds=30)  # for a URL with its redirects; pictures take a second
 # How long a request waits for its turn at a host before it lets others go first. Longer than one pause and one request.
@@ -182,29 +187,32 @@ FETCH_MAX_WAIT = timedelta(seconds=5)
 FETCH_PRIORITY_MAX_WAIT = timedelta(minutes=2)  # the same for price lists, which go before pictures
 # If a worker dies during a request, the next request to that host can start after this time.
 FETCH_TURN_LIMIT = timedelta(seconds=60)
-FETCH_DAILY_BUDGET = 3_000  # requests to a host for lists and pages: one every half minute on average
-PICTURE_MAX_BYTES = 10_000_000  # print-quality photos are about 5 MB
+FETCH_DAILY_BUDGET = 3_000  # requests a day to a shop for lists and pages: one every half minute on average
+PICTURE_MAX_BYTES = 10_000_000  # the largest download; print-quality photos are about 5 MB
 PICTURES_AT_ONCE = 4  # downloads per worker process, each from a different host and with a database connection
 # Pictures queued per host: as many as can be fetched in the five minutes until the job runs again.
 PICTURES_PER_HOST = 100
 PICTURE_QUEUE_TIMEOUT = timedelta(days=1)  # a queued picture is queued again if it is not fetched within this time
 # Delays after consecutive failures; the last one repeats. A wrong URL is rarely corrected within an hour.
 PICTURE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1), timedelta(days=7))
-PICTURE_REFRESH = timedelta(days=30)  # merchants sometimes replace a picture without changing its URL
+# A picture is fetched again after this time, since merchants replace some under the same URL.
+PICTURE_REFRESH = timedelta(days=30)
 PICTURE_RETENTION = timedelta(days=90)  # for pictures that no wine uses any more: old emails still show them
 
 # --- Followed shops (see docs/prices.md) -------------------------------------------------------------------------
 
-SOURCE_MAX_BYTES = 50_000_000  # a feed of 50,000 products, uncompressed
+SOURCE_MAX_BYTES = 50_000_000  # the largest download: a feed of 50,000 products, uncompressed
 SOURCES_AT_ONCE = 4  # shops that a worker process reads at the same time, each with a database connection
 SOURCES_PER_RUN = 100  # queued every five minutes: 28,800 a day, and a new shop never waits behind all others
 SOURCE_TIME_LIMIT = timedelta(minutes=30)  # for one turn of a check; a long list takes several
 SOURCE_QUEUE_TIMEOUT = timedelta(hours=6)  # a queued check is queued again if it does not run within this time
 # Delays after consecutive failures; the last one repeats.
 SOURCE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1))
-SOURCE_ALERT_INTERVAL = timedelta(hours=2)  # between checks for wines with an alert, if the shop's size allows it
+# The time between checks of wines with an alert, if the shop's size allows it.
+SOURCE_ALERT_INTERVAL = timedelta(hours=2)
 SOURCE_ALERT_SHARE = 0.1  # of FETCH_DAILY_BUDGET for reading a whole list again: its pages are large
-SITEMAP_MAX_PAGES = 100_000  # a pass takes over a month; their addresses are in memory while the sitemap is read
+# The most pages that we follow; a pass takes over a month, and their addresses are in memory.
+SITEMAP_MAX_PAGES = 100_000
 SITEMAP_CHECK = (50, timedelta(minutes=5))  # the most pages and time of one check, so that other shops get a turn
 SITEMAP_SAMPLE = (30, timedelta(minutes=2))  # the same for a preview, for which an operator waits
 SOURCE_ALARM_AFTER = timedelta(days=3)  # without a complete list; a shop may be closed for a weekend
@@ -221,7 +229,7 @@ PAGE_MISSING_NOTICE = timedelta(days=14)  # the user gets an email when a bottle
 
 # --- Alerts ---------------------------------------------------------------------------------------------------
 
-ALERTS_PER_USER = 5_000  # the most that one user can have
+ALERTS_PER_USER = 5_000  # the most alerts that one user can have
 # An alert that has already fired notifies again when the price drops this far below the last emailed price.
 ALERT_FURTHER_FALL = Decimal("0.05")
 # The minimum time before the same notification is repeated. Prices that flip back and forth do so within a working day.
@@ -238,7 +246,7 @@ ADDRESS_WORKS_EVERY = timedelta(days=1)
 
 # --- Other notification channels (see docs/mail.md) --------------------------------------------------------
 
-CHANNELS_PER_USER = 5  # webhooks, chats and push services together
+CHANNELS_PER_USER = 5  # the most webhooks, chats and push services of one user
 NTFY_TOKEN = env.text("NTFY_TOKEN", default="")  # of an ntfy.sh account; without it, the quota is per IP address
 TELEGRAM_BOT = env.read(  # the name and token of a bot
     "TELEGRAM_BOT", parsers.parse_telegram_bot, default="", example="cellar_bot:12345:AAE-your-token"
@@ -276,9 +284,9 @@ VALUATION_OFFER_FRESH = timedelta(days=30)
 VALUATION_DETAIL_RETENTION = timedelta(days=8)
 # Cellars valued per transaction. A chunk takes half a second, so a lost lock wastes little and row locks are brief.
 VALUATION_CHUNK = env.number("VALUATION_CHUNK", default=3_000, at_least=1)
-CELLAR_MAX_FILE_BYTES = 20_000_000  # twice the size of 100,000 of CellarTracker's longest rows
+CELLAR_MAX_FILE_BYTES = 20_000_000  # the largest file of bottles: twice 100,000 of CellarTracker's longest rows
 CELLAR_MAX_TEXT_BYTES = 60_000_000  # unpacked: a workbook takes several times the bytes of CSV
-CELLAR_MAX_BOTTLES = 100_000  # per user, and rows per file: ten times the largest private cellar ever auctioned
+CELLAR_MAX_BOTTLES = 100_000  # the most bottles in a cellar, and rows in a file
 # More bottles in one row indicate a misread column, such as a price read as a quantity.
 CELLAR_MAX_PER_ROW = 1_200
 # So does an average of more than five cases per row: 269 rows once became 450,381 bottles.
@@ -291,9 +299,9 @@ CELLAR_INVITATION_LIFETIME = timedelta(days=7)  # of a link to share a cellar; i
 # How long bottles stay reserved while the card is charged. Banks respond in seconds, provider outages of 15 minutes are
 # rare, and other buyers may want the bottles.
 RESERVATION_TIME = timedelta(minutes=15)
-PURCHASE_MAX_BOTTLES = 12  # one case; larger orders are arranged with the merchant
+PURCHASE_MAX_BOTTLES = 12  # the most bottles in a purchase; larger orders are arranged with the merchant
 PURCHASES_AT_ONCE = 3  # unpaid purchases per user, so that one user cannot reserve a shop's entire stock
-PURCHASES_PER_DAY = 20  # per user, in 24 hours
+PURCHASES_PER_DAY = 20  # the most purchases of one user in 24 hours
 # Declined or cancelled purchases per user in 24 hours, after which they cannot buy. A refund costs us the provider's
 # fee, and many declines mean that somebody is trying stolen cards.
 UNDONE_PURCHASES_PER_DAY = 5
@@ -335,7 +343,7 @@ SETUP_LINK_LIFETIME = timedelta(hours=24)  # of the link that `serve` prints on 
 UNSENT_EMAILS_KEPT = 1_000  # on the Mailbox page of a site without EMAIL_URL; older ones are deleted
 UNSENT_EMAIL_RETENTION = timedelta(days=14)  # on that page: longer than the links that open an account work
 ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS = 3  # covers a weekend
-KNOWN_DEVICE_AGE = timedelta(days=400)  # the longest that browsers keep a cookie
+KNOWN_DEVICE_AGE = timedelta(days=400)  # how long a browser counts as known: the longest that browsers keep a cookie
 PASSWORD_RESET_TIMEOUT = 3_600  # seconds; short, because the user is waiting for the email
 ACCOUNT_REAUTHENTICATION_TIMEOUT = 300  # seconds for which a re-entered password authorises irreversible actions
 MFA_TOTP_TOLERANCE = 1  # also accept the previous and the next code: phone clocks can be 30 seconds off

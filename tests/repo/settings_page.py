@@ -1,4 +1,4 @@
-"""Writes the constants in docs/settings.md from the code and its comments: `python -m tests.repo.settings_page`."""
+"""Writes the tables of constants that people set, from the code's comments: `python -m tests.repo.settings_page`."""
 
 import ast
 import re
@@ -9,10 +9,10 @@ from typing import NamedTuple
 from django.conf import global_settings
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs" / "settings.md"
+PAGE, QUEUE_PAGE = ROOT / "docs" / "settings.md", ROOT / "docs" / "queue-settings.md"
 SITE, QUEUE = ROOT / "winecellar" / "settings.py", ROOT / "jobs" / "default_settings.py"
 MARK = "<!-- Written by `python -m tests.repo.settings_page`. Change the comments in the code. -->"
-BANNER = re.compile(r"# --- (.+?)(?: \(see .*\))?(?:\. .*)? -+$")
+BANNER = re.compile(r"# --- ")
 LIBRARIES = (
     "ACCOUNT_",
     "ALLAUTH_",
@@ -22,10 +22,36 @@ LIBRARIES = (
     "WHITENOISE_",
 )  # their own documentation has these
 LONGEST_VALUE = 60
+# For each page: the module, and the constants under each heading. The others are explained only in the code.
+LISTED = {
+    PAGE: (
+        SITE,
+        {
+            "Limits": """ALERTS_PER_USER CHANNELS_PER_USER CELLAR_MAX_BOTTLES CELLAR_MAX_FILE_BYTES CATALOGUE_MAX_BYTES
+                CATALOGUE_MAX_ROWS PURCHASE_MAX_BOTTLES PURCHASES_PER_DAY""",
+            "Prices and shops": """FEED_HOLD_FACTOR ALERT_FURTHER_FALL VALUATION_OFFER_FRESH FETCH_PAUSE
+                FETCH_DAILY_BUDGET SOURCE_ALERT_INTERVAL""",
+            "How long data is kept": """FEED_RAW_BODY_RETENTION CATALOGUE_RETENTION VALUATION_DETAIL_RETENTION
+                SAFETY_COPY_RETENTION""",
+        },
+    ),
+    QUEUE_PAGE: (
+        QUEUE,
+        {
+            "What your project declares": "QUEUE_ROUTES SCHEDULE HOOKS PROJECT_NAME RUNBOOKS MANAGE_COMMAND",
+            "Workers": """WORKER_CONSUMERS WORKER_LISTEN WORKER_POLL_INTERVAL WORKER_GRACE WORKER_WATCHDOG
+                HANDLER_TIME_LIMIT EXTERNAL_TIME_LIMIT VISIBILITY_TIMEOUT MAX_RECEIVES RETRY_BACKOFF_BASE REDRIVE_RATE
+                SCHEDULER_RUNS_AT_ONCE PREPARED_STATEMENTS""",
+            "How long data is kept": """TASK_RESULT_RETENTION DEAD_LETTER_RETENTION LEDGER_RETENTION MESSAGE_RETENTION
+                SCHEDULE_RETENTION METRICS_RETENTION""",
+            "Monitoring": """ALERT_PROMISE DEAD_LETTER_PAGE_AFTER ALARM_MAIL_TO MAIL_FROM SITE_URL ALARM_WEBHOOK_URL
+                ALARM_WEBHOOK_SECRET MONITOR_PING_URL METRICS_TOKEN TRACES_EXPORTER TRACES_SERVICE_NAME""",
+        },
+    ),
+}
 
 
 class Constant(NamedTuple):
-    section: str
     name: str
     value: str
     comment: str
@@ -38,8 +64,7 @@ def constants(module: Path) -> Iterator[Constant]:
         match node:
             case ast.Assign(targets=[ast.Name(name)], value=value) | ast.AnnAssign(target=ast.Name(name), value=value):
                 if value and re.fullmatch(r"[A-Z][A-Z_]+", name) and _is_fixed(value):
-                    sections = [found[1] for line in lines[: node.lineno] if (found := BANNER.match(line))]
-                    yield Constant(sections[-1] if sections else "General", name, _show(value), _comment(lines, node))
+                    yield Constant(name, _show(value), _comment(lines, node))
 
 
 def _is_fixed(value: ast.expr) -> bool:
@@ -66,23 +91,25 @@ def _comment(lines: list[str], node: ast.stmt) -> str:
     return re.sub(r"([|*<])", r"\\\1", text[:1].upper() + text[1:])
 
 
-def documented() -> dict[str, list[Constant]]:
+def list_our_constants() -> list[Constant]:
+    """Returns the constants that neither Django nor a library explains. The site's may override one of the queue."""
     queue = list(constants(QUEUE))
-    site = [each for each in constants(SITE) if each.comment or not each.name.startswith(LIBRARIES)]
-    site = [each for each in site if not hasattr(global_settings, each.name)]  # Django's
-    site = [each for each in site if each.comment or each.name not in {known.name for known in queue}]
-    return {"Constants of the site": site, "Settings of the queue": queue}
+    explained = {constant.name for constant in queue} | set(dir(global_settings))
+    site = [constant for constant in constants(SITE) if constant.name not in explained]
+    return queue + [constant for constant in site if not constant.name.startswith(LIBRARIES)]
 
 
-def render() -> str:
-    lines = [PAGE.read_text().partition(MARK)[0] + MARK]
-    for title, found in documented().items():
-        lines += ["", f"## {title}"]
-        for section in dict.fromkeys(each.section for each in found):
-            lines += ["", f"### {section}", "", "| setting | default | meaning |", "| --- | --- | --- |"]
-            lines += [f"| `{each.name}` | {each.value} | {each.comment} |" for each in found if each.section == section]
+def render(page: Path) -> str:
+    module, sections = LISTED[page]
+    by_name = {constant.name: constant for constant in constants(module)}
+    lines = [page.read_text().partition(MARK)[0] + MARK]
+    level = "###" if page == PAGE else "##"
+    for heading, names in sections.items():
+        lines += ["", f"{level} {heading}", "", "| setting | default | meaning |", "| --- | --- | --- |"]
+        lines += [f"| `{name}` | {value} | {comment} |" for name, value, comment in map(by_name.get, names.split())]
     return "\n".join(lines) + "\n"
 
 
 if __name__ == "__main__":
-    PAGE.write_text(render())
+    for listed_page in LISTED:
+        listed_page.write_text(render(listed_page))

@@ -21,9 +21,13 @@ SOURCE = tracked(*(f"{app}/*.py" for app in ("winecellar", "alerts", "pricing", 
 READS_VARIABLE = re.compile(r'(?:\benv\.(?!refuse|finish)\w+|os\.environ\.get|_number)\(\s*(?:#.*\s+)?"([A-Z_]+)"')
 
 
-def test_the_constants_are_those_of_the_code_and_each_has_a_meaning():
-    assert [each.name for found in settings_page.documented().values() for each in found if not each.comment] == []
-    assert PAGE.read_text() == settings_page.render(), "Run `python -m tests.repo.settings_page`."
+def test_each_constant_has_a_meaning():
+    assert [constant.name for constant in settings_page.list_our_constants() if not constant.comment] == []
+
+
+@pytest.mark.parametrize("page", settings_page.LISTED, ids=lambda page: page.name)
+def test_the_listed_constants_are_those_of_the_code(page):
+    assert page.read_text() == settings_page.render(page), "Run `python -m tests.repo.settings_page`."
 
 
 def test_the_environment_variables_are_those_that_the_code_reads():
