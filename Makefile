@@ -92,7 +92,7 @@ bench: $(STAMP)  ## benchmark the queue against similar queues; QUICK=1 for a sm
 chaos: $(STAMP)  ## inject failures for SECONDS=90 with SEED=1 at RATE=400 messages a second, then check the guarantees
 	@$(BIN)/python -m tests.chaos --seconds $(or $(SECONDS),90) --seed $(or $(SEED),1) --rate $(or $(RATE),400) $(if $(REPORT),--report)
 
-pictures: $(STAMP)  ## regenerate the README's screenshots and the bottle images for emails
+pictures: $(STAMP)  ## regenerate the manual's screenshots and the bottle images for emails
 	@$(BIN)/python -m tests.browser.screenshots
 
 stop: $(DEMO)  ## stop the embedded Postgres servers
