@@ -14,6 +14,7 @@ from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.listings.services import KeptReason
 
 GUIDE = (settings.BASE_DIR / "docs" / "feeds.md").read_text()
+SHOP_GUIDE = (settings.BASE_DIR / "docs" / "shop-systems.md").read_text()
 
 
 def test_the_reference_that_the_guide_names_lists_every_error(client, db):
@@ -31,7 +32,6 @@ def test_the_guide_has_the_numbers_of_the_settings():
         f"up to {webhook_signatures.MAX_SIGNATURES} of them",
         f"up to {fields.LONGEST_DELIVERY_ID} and {cloudevents.LONGEST_TEXT} characters",
         f"1 to {fields.LONGEST_DELIVERY_ID} printable characters",
-        f"{credentials.SHORTEST_SHOP_SECRET} to {credentials.LONGEST_SHOP_SECRET} characters",
         f"not before {settings.FEED_EARLIEST}",
         f"at least {settings.FEED_HOLD_FACTOR} times your last price",
         f"deeper than {settings.FEED_MAX_DEPTH} levels",
@@ -46,8 +46,13 @@ def test_the_guide_has_the_numbers_of_the_settings():
         assert " ".join(text.split()) in " ".join(GUIDE.split()), text
 
 
-def test_the_guide_has_every_topic_and_reason_of_the_source():
-    words = set(re.findall(r"`([^`\n]+)`", GUIDE))
+def test_the_guide_for_shop_systems_has_the_length_of_a_secret():
+    length = f"{credentials.SHORTEST_SHOP_SECRET} to {credentials.LONGEST_SHOP_SECRET} characters"
+    assert length in " ".join(SHOP_GUIDE.split())
+
+
+def test_the_guide_for_shop_systems_has_every_topic_and_reason_of_the_source():
+    words = set(re.findall(r"`([^`\n]+)`", SHOP_GUIDE))
     for adapter in (shopify, woocommerce):
         assert {*adapter.CHANGED, adapter.DELETED} <= words
     assert {str(why) for why in KeptReason} <= words

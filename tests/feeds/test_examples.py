@@ -31,7 +31,7 @@ pytestmark = [
     pytest.mark.skipif(not (shutil.which("curl") and shutil.which("openssl")), reason="curl or openssl is missing"),
 ]
 
-GUIDES = ["feeds.md", "catalogues.md"]
+GUIDES = ["feeds.md", "shop-systems.md", "catalogues.md"]
 OF_A_DAY = [
     (r'"evt_[0-9a-z]{26}"', '"evt_…"'),
     (r'"req_[0-9a-f]{32}"', '"req_…"'),
