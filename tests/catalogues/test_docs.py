@@ -13,7 +13,7 @@ from pricing.tables.limits import MAX_COLUMNS, MAX_HEADER_LINE, MAX_SHEETS
 from pricing.text import fold
 from tests.catalogues.reading import take
 
-GUIDE = (settings.BASE_DIR / "docs" / "catalogues.md").read_text()
+GUIDE = (settings.BASE_DIR / "docs" / "catalogue-formats.md").read_text()
 
 
 def test_the_column_names_in_the_guide_are_recognized():
