@@ -1,6 +1,6 @@
 """Tests the restore drill: a server with a base backup and an archive is lost and restored to a time T with the
-commands of docs/backup.md. Merchants send everything after T again. Nothing from before T is lost, and nothing takes
-effect twice.
+commands of docs/point-in-time.md. Merchants send everything after T again. Nothing from before T is lost, and
+nothing takes effect twice.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from tests.processes.conftest import wait_until
 from winecellar.embedded_postgres import ROOT, _server_user
 
 pytestmark = pytest.mark.processes
-PAGE = ROOT / "docs" / "backup.md"
+PAGE = ROOT / "docs" / "point-in-time.md"
 PLACE = "/srv/winecellar"
 BEFORE_T, LAST = 6, 10  # requests
 
