@@ -282,7 +282,7 @@ VALUATION_OFFER_FRESH = timedelta(days=30)
 # How long nightly valuation lines and prices are kept. “Since yesterday” needs two nights, and investigating an odd
 # value needs a week. Totals are kept forever.
 VALUATION_DETAIL_RETENTION = timedelta(days=8)
-# Cellars valued per transaction. A chunk takes half a second, so a lost lock wastes little and row locks are brief.
+# Cellars valued per transaction. A chunk takes a second or two, so a lost lock wastes little and row locks are brief.
 VALUATION_CHUNK = env.number("VALUATION_CHUNK", default=3_000, at_least=1)
 CELLAR_MAX_FILE_BYTES = 20_000_000  # the largest file of bottles: twice 100,000 of CellarTracker's longest rows
 CELLAR_MAX_TEXT_BYTES = 60_000_000  # unpacked: a workbook takes several times the bytes of CSV
