@@ -8,6 +8,7 @@ peers.
 
 from __future__ import annotations
 
+import signal
 import sys
 import threading
 from argparse import ArgumentParser
@@ -126,6 +127,7 @@ def compare(results: list[tuple[Case, CaseResult]]) -> Iterator[str]:
 
 
 def main() -> None:
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends the processes that were started
     parser = ArgumentParser(description=__doc__)
     parser.add_argument("--only", action="append", help="run the cases whose name contains this text; can be repeated")
     parser.add_argument("--share", type=float, default=1.0, help="run this share of the tasks")
