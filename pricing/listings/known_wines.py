@@ -21,6 +21,8 @@ LATERAL (SELECT wine_id FROM pricing_winekey WHERE key = sought.key ORDER BY win
 """
 WITHOUT_KEYS = "(keys_version < %(version)s OR keys_version > %(version)s)"  # <> cannot use the index
 FIND_WITHOUT_KEYS = f"SELECT id FROM pricing_wine WHERE {WITHOUT_KEYS} LIMIT %(limit)s"  # noqa: S608
+FIND_WITHOUT_KEYS_AMONG = "SELECT id FROM pricing_wine WHERE id = ANY (%(ids)s) AND keys_version <> %(version)s"
+LOAD_KEYS = "SELECT array_agg(key) FROM pricing_winekey WHERE wine_id = ANY (%(ids)s)"
 FIND_BY_WORDS = """
 SELECT id FROM pricing_wine WHERE words && %(words)s::text[] AND keys_version <> %(version)s
 UNION SELECT id FROM pricing_wine WHERE gtin = ANY (%(codes)s) AND gtin <> ''
@@ -112,6 +114,16 @@ class KnownWines:
 
 def stored_keys(wine: KnownWine) -> set[int]:
     return {key for each in wine.descriptions for key in each.keys.stored}
+
+
+def load_keys(wine_ids: Collection[str]) -> set[int]:
+    """Returns the keys of these wines, and perhaps some of their former names. Makes only those that are not stored."""
+    ids = list(wine_ids)
+    [(stored,)] = fetch_by_index(LOAD_KEYS, {"ids": ids})
+    without_keys = fetch_by_index(FIND_WITHOUT_KEYS_AMONG, {"ids": ids, "version": keys.VERSION})
+    known = KnownWines()
+    known.load([wine_id for (wine_id,) in without_keys])
+    return set(stored or ()).union(*map(stored_keys, known.by_id.values()))
 
 
 def save_keys(rows: Iterable[tuple[int, str]]) -> None:

@@ -32,6 +32,9 @@ class WineKey(models.Model):
         "pricing.Wine", on_delete=models.DO_NOTHING, related_name="+", db_constraint=False, db_index=False
     )
 
+    class Meta:
+        indexes = (models.Index(name="pricing_winekey_of_wine", fields=["wine"]),)
+
     def __str__(self) -> str:
         return f"{self.key}: {self.wine_id}"
 

@@ -7,7 +7,7 @@ from datetime import timedelta
 from typing import Any
 
 import pytest
-from django.db import connection
+from django.db import connection, transaction
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
@@ -16,6 +16,7 @@ from jobs.lib.database import execute, fetch_tuples
 from jobs.testing import run_job, run_pending
 from pricing.corrections import families
 from pricing.corrections import services as corrections
+from pricing.listings.wines import publish_described
 from pricing.models import Merchant, Wine
 from pricing.names.listed import MatchedBy
 from tests.cast import NOW, described, person, wine
@@ -103,6 +104,16 @@ def test_typed_and_imported_bottles_are_linked_when_a_shop_lists_their_wine() ->
     ]
     assert imports.undo(cellar=cellar(), import_id=import_.pk, now=NOW) == 0
     assert Bottle.objects.count() == 1
+
+
+@pytest.mark.django_db(transaction=True)
+def test_a_wine_that_is_announced_without_keys_finds_its_bottles() -> None:
+    row = typed()
+    montrose = wine()
+    with transaction.atomic():
+        publish_described({montrose.pk: montrose.name}, now=NOW)
+    run_pending("bottle-matching")
+    assert state(row) == (montrose, None)
 
 
 def test_a_wine_that_appears_after_the_preview_is_found() -> None:

@@ -15,7 +15,7 @@ from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import Message, dumps
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
-from pricing.listings.known_wines import KnownWines, stored_keys
+from pricing.listings.known_wines import load_keys
 from pricing.names import keys
 from winecellar.cellars.facts import describe_bottles
 from winecellar.cellars.link_rules import LinkChooser, read_link
@@ -78,9 +78,7 @@ def _take_turn() -> None:
 
 def _find_affected(wine_ids: Collection[str]) -> list[int]:
     """Returns the rows that are these wines, may be them, or are other vintages of them. Reads only by index."""
-    known = KnownWines()
-    known.load(wine_ids)
-    wine_keys = {key for wine in known.by_id.values() for key in stored_keys(wine)}
+    wine_keys = load_keys(wine_ids)
     execute(USE_KEY_INDEX)
     rows = fetch_tuples(FIND_AFFECTED, {"keys": list(wine_keys), "wine_ids": list(wine_ids)})
     return sorted(bottle_id for (bottle_id,) in rows)
