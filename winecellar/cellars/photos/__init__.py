@@ -8,5 +8,5 @@ The path of a photo:
 3. `candidates.py` loads the wines and own bottles that share words with the lines, and `ranking.py` orders them.
 4. `selectors.py` adds prices and vintages for the page. `label_details.py` fills the form for an unknown wine.
 
-Only `ocr.py` and the decoder of HEIC need the extra `labels`, and only the child imports them.
+Only `ocr.py`, `text_models.py` and the decoder of HEIC need the extra `labels`, and only the child imports them.
 """

@@ -8,43 +8,22 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import zxingcpp
 from PIL import Image
-from rapidocr import RapidOCR
 
-from pricing.pictures import pixels
 from winecellar.cellars.photos.reading import LabelLine
+from winecellar.cellars.photos.text_models import MIN_STRIP_WIDTH, STRIP_HEIGHT, Point, TextModels
 
 DETECTION_SIZE = 832  # lines are found in a copy of this size, and cut from the picture itself
-STRIP_HEIGHT = 48  # the model's
-MIN_STRIP_WIDTH, MAX_STRIP_WIDTH = 128, 960
+MAX_STRIP_WIDTH = 960
 BUDGET = 5_000  # the width of all strips that are read, about 250 letters
 SURE, LEGIBLE = 0.9, 0.6  # the model's confidence in a line
 LINES_TRIED_BOTH_WAYS = 4
 MIN_SIDEWAYS_RATIO = 1.3  # a box that is so much taller than wide has a line on its side
 MAX_HEIGHT_PER_WIDTH = 2.5  # of a letter with its margins
 EDGE = 0.28  # of the width
-OPTIONS = {
-    "Global.log_level": "critical",
-    "Global.use_cls": False,  # this model often mistakes Latin letters for upside down
-    "EngineConfig.onnxruntime.intra_op_num_threads": 1,
-    "EngineConfig.onnxruntime.inter_op_num_threads": 1,
-    "EngineConfig.onnxruntime.enable_cpu_mem_arena": True,  # reuses memory
-    "Det.limit_type": "max",
-    "Det.limit_side_len": DETECTION_SIZE,
-    # Lenient, since curved and ornate lines fill little of their box. What is no text is then illegible.
-    "Det.score_mode": "slow",
-    "Det.thresh": 0.2,
-    "Det.box_thresh": 0.3,
-    "Det.use_dilation": False,
-    "Det.mean": [0.485, 0.456, 0.406],  # as the model was trained
-    "Det.std": [0.229, 0.224, 0.225],
-    "Rec.rec_img_shape": [3, STRIP_HEIGHT, MIN_STRIP_WIDTH],
-}
-
-Point = tuple[float, float]
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,33 +81,33 @@ def read_barcode(picture: Image.Image) -> str:
 
 def read_lines(picture: Image.Image) -> list[LabelLine]:
     """Returns the legible lines from the top of the label to its bottom, and then those that run across them."""
-    engine = RapidOCR(params=OPTIONS)
-    boxes = _find_boxes(engine, picture)
+    models = TextModels()
+    boxes = [_orient(corners) for corners in models.find_rectangles(picture, size=DETECTION_SIZE)]
     central = [box for box in boxes if not box.is_at_edge(picture)]
     boxes = _within_budget(central or boxes)
     level = [box for box in boxes if not box.is_sideways]
     sideways = [box for box in boxes if box.is_sideways]
     texts = []
     for parallel in sorted((level, sideways), key=len, reverse=True):
-        texts += _read_parallel(engine, picture, parallel)
+        texts += _read_parallel(models, picture, parallel)
     # The box of a curved line is much taller than its letters, which their width shows.
     heights = [min(box.height, MAX_HEIGHT_PER_WIDTH * box.length / len(text)) for box, text in texts]
     return [LabelLine(text, round(height / max(heights), 2)) for (_, text), height in zip(texts, heights, strict=True)]
 
 
-def _find_boxes(engine: Any, picture: Image.Image) -> list[TextBox]:
-    small = pixels.resize(picture, DETECTION_SIZE)
-    found = engine(small, use_det=True, use_rec=False).boxes
-    if found is None:
-        return []
-    boxes = []
-    for corners in (found * (picture.width / small.width)).tolist():
-        top_left, top_right, bottom_right, bottom_left = corners
-        if math.dist(top_left, bottom_left) > MIN_SIDEWAYS_RATIO * math.dist(top_left, top_right):
-            boxes.append(TextBox(top_right, bottom_right, bottom_left, top_left, is_sideways=True))
-        else:
-            boxes.append(TextBox(top_left, top_right, bottom_right, bottom_left, is_sideways=False))
-    return [box for box in boxes if box.height >= 1 and box.length >= 1]
+def _orient(corners: list[Point]) -> TextBox:
+    """Names the corners of a rectangle, which are clockwise from any of them."""
+    turns = [corners[start:] + corners[:start] for start in range(4)]
+    top_left, top_right, bottom_right, bottom_left = max(turns, key=_rightwards)
+    if math.dist(top_left, bottom_left) > MIN_SIDEWAYS_RATIO * math.dist(top_left, top_right):
+        return TextBox(top_right, bottom_right, bottom_left, top_left, is_sideways=True)
+    return TextBox(top_left, top_right, bottom_right, bottom_left, is_sideways=False)
+
+
+def _rightwards(corners: list[Point]) -> float:
+    """Returns 1 if the first side points straight to the right, and less otherwise."""
+    first, second, *_ = corners
+    return (second[0] - first[0]) / math.dist(first, second)
 
 
 def _within_budget(boxes: list[TextBox]) -> list[TextBox]:
@@ -141,17 +120,17 @@ def _within_budget(boxes: list[TextBox]) -> list[TextBox]:
     return chosen
 
 
-def _read_parallel(engine: Any, picture: Image.Image, boxes: list[TextBox]) -> list[tuple[TextBox, str]]:
+def _read_parallel(models: TextModels, picture: Image.Image, boxes: list[TextBox]) -> list[tuple[TextBox, str]]:
     """Reads lines that are all the same way up. The tallest ones come first, and show which way that is."""
     strips = [_cut_strip(picture, box) for box in boxes]
     first, others = strips[:LINES_TRIED_BOTH_WAYS], strips[LINES_TRIED_BOTH_WAYS:]
-    texts = [_read_strip(engine, strip, is_turned=False) for strip in first]
+    texts = [_read_strip(models, strip, is_turned=False) for strip in first]
     is_turned = False
     if any(text.confidence < SURE for text in texts):
-        turned = [_read_strip(engine, strip, is_turned=True) for strip in first]
+        turned = [_read_strip(models, strip, is_turned=True) for strip in first]
         if sum(text.evidence for text in turned) > sum(text.evidence for text in texts):
             texts, is_turned = turned, True
-    texts += [_read_strip(engine, strip, is_turned=is_turned) for strip in others]
+    texts += [_read_strip(models, strip, is_turned=is_turned) for strip in others]
     legible = [(box, read.text) for box, read in zip(boxes, texts, strict=True) if read.evidence]
     return sorted(legible, key=lambda line: line[0].position, reverse=is_turned)
 
@@ -163,8 +142,5 @@ def _cut_strip(picture: Image.Image, box: TextBox) -> Image.Image:
     return straight.resize((box.strip_width, STRIP_HEIGHT))
 
 
-def _read_strip(engine: Any, strip: Image.Image, *, is_turned: bool) -> StripText:
-    result = engine(strip.rotate(180) if is_turned else strip, use_det=False, use_rec=True)
-    if not result.txts:
-        return StripText("", 0)
-    return StripText(result.txts[0].strip(), result.scores[0])
+def _read_strip(models: TextModels, strip: Image.Image, *, is_turned: bool) -> StripText:
+    return StripText(*models.read_strip(strip.rotate(180) if is_turned else strip))
