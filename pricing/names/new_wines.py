@@ -40,7 +40,7 @@ class WineProfile:
 
 def describe_wine(title: str, producer: str, name: WineName) -> WineProfile:
     """Returns the facts of a wine. `title` is clean, and `name` is what `read_wine` made of it."""
-    title, producer = (_in_mixed_case(text.translate(_APOSTROPHES)) for text in (title, producer))
+    title, producer = (in_mixed_case(text.translate(_APOSTROPHES)) for text in (title, producer))
     title, producer = _REPEATED.sub(r"\1", title), _LEGAL_FORM.sub("", producer)
     title, years = _TRAILING_YEARS.sub("", title), "".join(_TRAILING_YEARS.findall(title))
     title, named_producer = _put_producer_first(title)
@@ -60,7 +60,7 @@ def describe_wine(title: str, producer: str, name: WineName) -> WineProfile:
     )
 
 
-def _in_mixed_case(text: str) -> str:
+def in_mixed_case(text: str) -> str:
     """Converts a text in capitals, and restores the accents of the words that we know."""
     if not text.isupper():
         return text

@@ -40,8 +40,8 @@ def test_name_and_origin_are_taken_from_the_tall_lines():
         "-Vin rouge|-Merlot|-Négociant à Beaune|-150 cl"
     )
     assert read_details(lines(label), this_year=2026) == LabelDetails(
-        name="Chateau D'Arbelle Pauillac",
-        producer="Chateau D'Arbelle",
+        name="Château D'Arbelle Pauillac",
+        producer="Château D'Arbelle",
         vintage=2019,
         size_ml=1500,
         colour="red",

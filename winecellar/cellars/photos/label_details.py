@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from pricing.names import vocabulary
 from pricing.names.bottle_sizes import BOTTLE_ML, KNOWN_ML, UnclearSizeError, read_packing
+from pricing.names.new_wines import in_mixed_case
 from pricing.names.vocabulary import PLACES, Place, WordKind
 from pricing.text import fold
 from winecellar.cellars.photos.label_words import close_gaps
@@ -107,7 +108,7 @@ def _list_names(lines: Sequence[LabelLine], vintage: int | None) -> list[str]:
     for line in lines:
         text = close_gaps(line.text).replace(str(vintage), "").strip(' .,|·•-“”"')
         if line.size > MIN_NAME_SIZE and _may_be_name(text):
-            sizes.setdefault(_in_title_case(text), line.size)
+            sizes.setdefault(in_mixed_case(text), line.size)
     tallest = sorted(sizes, key=sizes.__getitem__, reverse=True)[:NAME_LINES]
     return [name for name in sizes if name in tallest]
 
@@ -118,18 +119,6 @@ def _may_be_name(text: str) -> bool:
     terms = [term for *_, term in vocabulary.find_terms(vocabulary.spell_words(text))]
     is_country = len(terms) == 1 and terms[0] and terms[0].value in PLACES and not PLACES[terms[0].value].within
     return not is_country and not all(term and term.kind in _NAMELESS for term in terms)
-
-
-def _in_title_case(text: str) -> str:
-    """Turns “BARBERA D'ALBA” into “Barbera d'Alba”."""
-    if not text.isupper():
-        return text
-    return vocabulary.WORD.sub(_capitalize, text)
-
-
-def _capitalize(word: re.Match[str]) -> str:
-    is_particle = any(term.kind is WordKind.PARTICLE for term in vocabulary.list_terms(word[0]))
-    return word[0].lower() if is_particle and word.start() else word[0].capitalize()
 
 
 def _find_producer(names: Sequence[str]) -> str:
