@@ -26,6 +26,7 @@ _MAY_BE_NAMES = frozenset({WordKind.PLACE, *GRAPES})
 _SILENT = frozenset({WordKind.FILLER, WordKind.PARTICLE, WordKind.WINE})
 _SPARKLING = frozenset({"brut", "extra brut", "brut nature"})
 _FORTIFIED = frozenset({"tawny", "LBV", "crusted", "fino", "manzanilla", "amontillado", "oloroso", "palo cortado"})
+_SHERRY_AGES = frozenset(spell_words("VOS VORS"))
 _AND = frozenset({"e", "y", "et", "and", "und"})
 _AGE = frozenset({"year", "yr", "yo", "old", "yrs", "ans", "ano", "anni", "jahre", "ar", "vuotta"})
 _INITIALS = re.compile(r"(?<![\w'’`´.])(?:[^\W\d_]\.\s?)+[^\W\d_](?:\.|(?![\w'’`´]))")
@@ -117,6 +118,8 @@ def read_wine(name: str, *, producer: str = "", category: str = "", has_year: bo
     origins = _smallest(places | stated.places)
     details = values(WordKind.SWEETNESS, WordKind.TIER, WordKind.CLASS)
     style = _find_style(values(WordKind.STYLE), details, origins, stated.style)
+    if "Pedro Ximénez" in values(WordKind.WHITE_GRAPE) and values(None) & _SHERRY_AGES:
+        style = "fortified"  # the grape also makes dry white wine, and the letters alone can be a name
     title_colour = found.get(WordKind.COLOUR, [""])[-1]
     if title_colour == "red" and (style == "sparkling" or WordKind.WHITE_GRAPE in found):
         title_colour = ""  # a name, such as “Red Shoulder Ranch Chardonnay”

@@ -81,6 +81,7 @@ Château Lestage 2016 ~ Lestage 1er Cru Pauillac 2016
 Louis Aubert Solenne Brut 2014 ~ Aubert Solenne Champagne 2014
 Château Beauregardin Ducasse 2015 ~ Château Beauregadin Ducasse 2015
 Château Lestage 2016 | Corner Cellars ~ Château Lestage 2016 | Northern Wine Imports
+NV Pinto Solenne Pedro Ximenez VORS ~ Pinto Solenne PX VORS NV | | Sherry
 """
 DIFFERENT = """
 Barolo 2019 | Cascina Rivetto ~ Barolo 2019 | Bertolino
@@ -155,6 +156,7 @@ Müller Riesling | | White ~ Müller Sweet Riesling | | White
 Rivetto Prosecco ~ Rivetto Prosecco Frizzante
 Duval-Aubert Solenne Champagne ~ Duval-Aubert Solenne Brut Nature
 Duval-Aubert Brut ~ Duval-Aubert Brut Grand Cru
+Pinto Solenne Pedro Ximénez 2020 ~ Pinto Solenne PX 2020 | | Sherry
 Quinta do Pinto 2017 | | Red ~ Quinta do Pinto Vintage Port 2017
 The Hollin Cabernet Sauvignon Napa ~ HOLLIN | | Red
 Hollin Black Swan 2020 | | Red ~ Hollin Black Swan Shiraz 2020 | | Red
