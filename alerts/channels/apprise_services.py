@@ -81,6 +81,8 @@ def _open(address: str) -> Any:
     asset = installed.AppriseAsset(
         app_id="Winecellar",
         app_desc="Winecellar",
+        image_url_mask="",  # or the reader's app would load Apprise's logo from GitHub
+        image_url_logo="",
         async_mode=False,
         http_redirects=False,
         storage_mode="memory",  # nothing on the disk

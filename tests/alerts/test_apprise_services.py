@@ -94,6 +94,14 @@ def answer_with(monkeypatch: pytest.MonkeyPatch, status: int, body: bytes = b"{}
     return seen
 
 
+@pytest.mark.parametrize("scheme", sorted(GOOD))
+def test_a_message_links_to_no_picture_of_apprise(scheme: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = answer_with(monkeypatch, 200, b'{"ok": true}')
+    send(GOOD[scheme], title="a wine", text="is cheaper")
+    assert seen
+    assert [request.url for request in seen if ".png" in f"{request.headers} {request.body}"] == []
+
+
 @pytest.mark.parametrize(
     ("scheme", "name", "shown"),
     [
