@@ -25,7 +25,7 @@ import pytest
 from django.db import connection
 
 from tests.processes.conftest import ROOT, WAIT_TIMEOUT, database_url, wait_until
-from tests.released import PREVIOUS_RELEASE
+from tests.released import unpack_previous_release
 from winecellar.demo.traffic import FeedClient
 from winecellar.demo.traffic.client import SentPrice, write_body
 
@@ -42,17 +42,6 @@ wine_ids = list(Wine.objects.values_list("pk", flat=True))
 offers = [offer for offer in load_offers(wine_ids).of(*wine_ids) if offer.merchant_id == "{MERCHANT}"]
 print(json.dumps(sorted([offer.wine_id, offer.terms, int(offer.price)] for offer in offers)))
 """
-
-
-@pytest.fixture
-def old(tmp_path: Path) -> Path:
-    """Returns a folder with the code of the previous release."""
-    archive = subprocess.run(["git", "archive", PREVIOUS_RELEASE], cwd=ROOT, capture_output=True, check=False)
-    assert archive.returncode == 0, f"This clone lacks the commit {PREVIOUS_RELEASE}. Run `git fetch --unshallow`."
-    folder = tmp_path / "old"
-    folder.mkdir()
-    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
-    return folder
 
 
 @pytest.fixture
@@ -185,8 +174,8 @@ def answers(port: int) -> bool:
 
 
 @pytest.fixture
-def releases(old: Path, url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
-    both = Release(old, url, tmp_path), Release(ROOT, url, tmp_path)
+def releases(url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
+    both = Release(unpack_previous_release(tmp_path), url, tmp_path), Release(ROOT, url, tmp_path)
     yield both
     for release in both:
         for process in release.running:

@@ -1,3 +1,4 @@
+import subprocess
 from pathlib import Path
 
 HERE = Path(__file__).parent
@@ -5,3 +6,14 @@ HERE = Path(__file__).parent
 RELEASES = ["2be6da4", "beb14174", "df7fc0de"]
 # The only one that can run beside this version.
 PREVIOUS_RELEASE = RELEASES[-1]
+
+
+def unpack_previous_release(parent: Path) -> Path:
+    """Returns a new folder with its code, which comes from git."""
+    command = ["git", "archive", PREVIOUS_RELEASE]
+    archive = subprocess.run(command, cwd=HERE.parent.parent, capture_output=True, check=False)
+    assert archive.returncode == 0, f"This clone lacks the commit {PREVIOUS_RELEASE}. Run `git fetch --unshallow`."
+    folder = parent / "old"
+    folder.mkdir()
+    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+    return folder
