@@ -11,11 +11,10 @@ from django.db import connection
 from tests import databases
 from tests.cast import merchant, wine
 from tests.deployment.conftest import PREFIX, As
-from tests.deployment.test_rolling import old
 from tests.jobs.conftest import rows
+from tests.released import unpack_previous_release
 from winecellar.deployment.database_roles import Role
 
-__all__ = ["old"]
 pytestmark = pytest.mark.django_db(transaction=True)
 ADD_OFFER = """
 INSERT INTO {table} (wine_id, merchant_id, terms, price_usd, occurred_at, seen_at, event_id)
@@ -37,7 +36,8 @@ def test_the_roles_can_use_both_partitions(acting: As) -> None:
 
 
 @pytest.mark.soak
-def test_migrate_of_the_previous_release_leaves_those_rights(acting: As, old: Path) -> None:
+def test_migrate_of_the_previous_release_leaves_those_rights(acting: As, tmp_path: Path) -> None:
+    old = unpack_previous_release(tmp_path)
     site = {"DATABASE_URL": databases.url(connection.settings_dict["NAME"]), "DATABASE_ROLES": PREFIX}
     subprocess.run([sys.executable, "manage.py", "migrate"], cwd=old, env=os.environ | site, check=True)
     assert_both_partitions_are_usable(acting)
