@@ -15,7 +15,15 @@ from typing import Any, NamedTuple
 from django.db import IntegrityError
 
 from jobs.conf import settings
-from jobs.lib.database import DEFAULT_SETTINGS, INDEX_SETTINGS, execute, run_prepared, sqlstate
+from jobs.lib.database import (
+    ALLOW_SORTS,
+    AVOID_SORTS,
+    DEFAULT_SETTINGS,
+    INDEX_SETTINGS,
+    execute,
+    run_prepared,
+    sqlstate,
+)
 from jobs.messages import Message
 from jobs.queue import SERVER, Partition, delays, priorities
 from jobs.queue.settle import HeldDeliveries
@@ -53,7 +61,8 @@ SELECT (SELECT true FROM jobs_partition
 FROM coalesce(pg_sequence_last_value('jobs_delivery_id'), 0) AS newest
 """  # noqa: S608
 LOCK = _LOCK.format(planner="")
-LOCK_TO_TAKE = _LOCK.format(planner=f", {INDEX_SETTINGS}")  # for the plan of TAKE, which restores the defaults
+# The settings are for the plan of TAKE, which restores the defaults.
+LOCK_TO_TAKE = _LOCK.format(planner=f", {INDEX_SETTINGS}, {AVOID_SORTS}")
 
 # Taking a batch is one statement of four steps: READY, CHOOSE, ACKNOWLEDGE and RESULT.
 #
@@ -139,7 +148,7 @@ SELECT NULL::bigint AS id, NULL::bigint, NULL, NULL, NULL, NULL, NULL, NULL, NUL
            'crashed', (SELECT ARRAY[id, attempt & {2**WORKER_BITS - 1}] FROM crash),
            'chosen', batch.count,
            'fresh', {{fresh}},
-           'planner', ARRAY[{DEFAULT_SETTINGS}],
+           'planner', ARRAY[{DEFAULT_SETTINGS}, {ALLOW_SORTS}],
            'attempt', CASE WHEN batch.count > 0 THEN setval(
                %(attempts)s::text::regclass, (batch.last & {ID_MASK}) << {WORKER_BITS} | %(worker_number)s) END
        )::text AS scan

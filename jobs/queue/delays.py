@@ -7,7 +7,7 @@ order. `visible_at` still decides what is due, because a leased delivery waits w
 
 from __future__ import annotations
 
-from jobs.lib.database import fetch_by_index
+from jobs.lib.database import fetch_in_index_order
 from jobs.queue import Partition
 
 # The first column of the indexes, equal to `Partition.number`. With the two columns themselves, the planner could take
@@ -40,4 +40,4 @@ SELECT count(*) FROM released
 
 def release_due(partition: Partition) -> None:
     """Lets claims see the delayed deliveries of a partition whose time has come."""
-    fetch_by_index(RELEASE, {"number": partition.number})
+    fetch_in_index_order(RELEASE, {"number": partition.number})

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from jobs.lib.database import pipelined, prefer_indexes, run_prepared
+from jobs.lib.database import pipelined, prefer_index_order, run_prepared
 from jobs.messages import dumps
 from jobs.models import Subscription
 from jobs.queue import SERVER, Partition, delays
@@ -57,7 +57,7 @@ def poll_queue(subscriptions: Sequence[int], marks: dict[Partition, int]) -> Pol
     with pipelined():
         read_limits = run_prepared(READ_LIMITS, {})
         # Otherwise the planner would read all deliveries of other subscriptions to find that an idle one has none.
-        with prefer_indexes():
+        with prefer_index_order():
             read_ready = run_prepared(READY_PARTITIONS, {"subscriptions": list(subscriptions), "marks": dumps(rows)})
     limited, found = read_limits.fetchall(), read_ready.fetchall()
     for subscription, part, has_due_delayed in found:

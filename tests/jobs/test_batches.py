@@ -114,7 +114,7 @@ def test_no_more_than_the_window_is_touched_at_a_hundred_thousand_rows_with_stal
         parameters = {**scan().parameters(500), "attempts": "jobs_attempt_0"}
         cursor.execute("BEGIN")
         batches.lock(partition())
-        cursor.execute(database.USE_INDEXES)
+        cursor.execute(f"{database.USE_INDEXES}, {database.AVOID_SORTS}")
         statement = batches.TAKE
         if generic:
             places = {name: f"${place}" for place, name in enumerate(TYPES, start=1)}

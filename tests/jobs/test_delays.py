@@ -5,6 +5,7 @@ from datetime import timedelta
 import pytest
 from django.db import connection, transaction
 
+from jobs.lib.database import execute
 from jobs.messages import NewMessage
 from jobs.models import Delivery, Subscription
 from jobs.outbox import publish
@@ -35,9 +36,20 @@ def let_pass(span):
         cursor.execute("UPDATE jobs_delivery SET visible_at = visible_at - %s", [span])
 
 
+def analyse_without_delayed_ones(send):
+    """Leaves the statistics of a queue that once had delayed messages, and had only due ones when last analysed."""
+    keys = [f"k{number}" for number in range(300)]
+    for fill in (lambda: delay("strict", keys), lambda: send(*keys)):
+        execute("TRUNCATE jobs_delivery")
+        fill()
+        execute("ANALYZE jobs_delivery")
+    execute("DELETE FROM jobs_delivery")
+
+
 @pytest.mark.parametrize("keys", [1, MANY])
 @pytest.mark.parametrize("name", TYPES)
 def test_a_due_message_is_handled_without_reading_the_delayed_ones(send, name, keys):
+    analyse_without_delayed_ones(send)
     delay(name, [f"k{number % keys}" for number in range(MANY)])
     due = send("other" if name == "strict" else "k0", type_=TYPES[name])
     with transaction.atomic():  # the server counts per transaction

@@ -15,6 +15,8 @@ from jobs.lib.database.errors import (
     tables_are_missing,
 )
 from jobs.lib.database.pipeline import (
+    ALLOW_SORTS,
+    AVOID_SORTS,
     DEFAULT_SETTINGS,
     INDEX_SETTINGS,
     USE_INDEXES,
@@ -22,7 +24,7 @@ from jobs.lib.database.pipeline import (
     fetch_by_index,
     fetch_in_index_order,
     pipelined,
-    prefer_indexes,
+    prefer_index_order,
     run,
     run_prepared,
 )
@@ -40,6 +42,8 @@ from jobs.lib.database.statements import (
 from jobs.lib.database.vendor import is_postgres, require_postgres
 
 __all__ = [
+    "ALLOW_SORTS",
+    "AVOID_SORTS",
     "DEFAULT_SETTINGS",
     "INDEX_SETTINGS",
     "USE_INDEXES",
@@ -67,7 +71,7 @@ __all__ = [
     "now",
     "outage",
     "pipelined",
-    "prefer_indexes",
+    "prefer_index_order",
     "ran_out_of_time",
     "require_postgres",
     "run",

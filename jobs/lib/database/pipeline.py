@@ -127,6 +127,10 @@ _PREFER_INDEXES = (
 INDEX_SETTINGS = f"{_PREFER_INDEXES}, set_config('jit', 'off', true)"
 DEFAULT_SETTINGS = _PREFER_INDEXES.replace("'off'", "'on'").replace("force_generic_plan", "auto")
 USE_INDEXES, USE_DEFAULTS = f"SELECT {INDEX_SETTINGS}", f"SELECT {DEFAULT_SETTINGS}"
+# While a table or a partial index is nearly empty, any index and a sort seem as cheap as the index that has the order.
+# That plan would later read a whole backlog.
+AVOID_SORTS = "set_config('enable_sort', 'off', true)"
+ALLOW_SORTS = "set_config('enable_sort', 'on', true)"
 
 
 @contextmanager
@@ -152,16 +156,19 @@ def fetch_by_index(sql: str, params: Mapping[str, Any]) -> list[tuple[Any, ...]]
 
 
 def fetch_in_index_order(sql: str, params: Mapping[str, Any]) -> list[tuple[Any, ...]]:
-    """Does what `fetch_by_index` does, and sorts nothing that an index has in order.
-
-    While a table is nearly empty, a smaller index and a sort seem as cheap. That plan would later read a whole backlog.
-    """
-    with pipelined(), prefer_indexes():
-        session = psycopg.Cursor(connections[DEFAULT_DB_ALIAS].connection)
-        session.execute("SELECT set_config('enable_sort', 'off', true)", prepare=may_prepare())
+    """Does what `fetch_by_index` does, and sorts nothing that an index has in order."""
+    with pipelined(), prefer_index_order():
         cursor = run_prepared(sql, params)
-        session.execute("SELECT set_config('enable_sort', 'on', true)", prepare=may_prepare())
     return list(cursor.fetchall())
+
+
+@contextmanager
+def prefer_index_order() -> Iterator[None]:
+    """Does what `prefer_indexes` does, and sorts nothing that an index has in order."""
+    session = psycopg.Cursor(connections[DEFAULT_DB_ALIAS].connection)
+    session.execute(f"{USE_INDEXES}, {AVOID_SORTS}", prepare=may_prepare())
+    yield
+    session.execute(f"{USE_DEFAULTS}, {ALLOW_SORTS}", prepare=may_prepare())
 
 
 @contextmanager
