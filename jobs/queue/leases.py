@@ -7,6 +7,7 @@ changes nothing. All times are the database's.
 from __future__ import annotations
 
 import json
+import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
@@ -182,11 +183,12 @@ def claim(
 LIMIT_WAITS = "SELECT set_config('lock_timeout', %(lock)s, true), set_config('statement_timeout', %(statement)s, true)"
 
 
-def limit_waits(*, for_ack: bool = False) -> None:
+def limit_waits(*, for_ack: bool = False, seconds_left: float = math.inf) -> None:
     """Lets the server end statements of the open transaction that wait or run for too long. `ack` does so too."""
     limit = settings.HANDLER_TIME_LIMIT.total_seconds() * 1000
+    statement_limit = max(min(limit * 0.8, seconds_left * 1000), 1)  # 0 would be no limit
     sql = f"{LIMIT_WAITS}, {INDEX_SETTINGS}" if for_ack else LIMIT_WAITS  # ACK restores the planner's defaults
-    run_prepared(sql, {"lock": f"{limit / 10:.0f}ms", "statement": f"{limit * 0.8:.0f}ms"})
+    run_prepared(sql, {"lock": f"{limit / 10:.0f}ms", "statement": f"{statement_limit:.0f}ms"})
 
 
 # Deletes the deliveries that are still ours, and writes the ledger.
@@ -208,7 +210,9 @@ SELECT (SELECT count(*) FROM deleted),
 """  # noqa: S608
 
 
-def ack(claim: Claim, consumer: str, messages: Sequence[Message]) -> tuple[int, set[str] | None]:
+def ack(
+    claim: Claim, consumer: str, messages: Sequence[Message], *, seconds_left: float = math.inf
+) -> tuple[int, set[str] | None]:
     """Acknowledges messages. Call it in the transaction that records their effects.
 
     Returns how many deliveries were still ours, and the event ids that are new to the ledger, or None if all are.
@@ -220,7 +224,7 @@ def ack(claim: Claim, consumer: str, messages: Sequence[Message]) -> tuple[int, 
         "expected": len(messages),
         "ids": [message.id for message in messages],
     }
-    limit_waits(for_ack=True)
+    limit_waits(for_ack=True, seconds_left=seconds_left)
     count, fresh, *_ = run_prepared(ACK, parameters).fetchone()
     return count, None if fresh is None else set(fresh)
 

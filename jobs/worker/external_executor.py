@@ -6,6 +6,7 @@ ledger, recorded) at once. If that fails, its result and its lease are kept, and
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ALL_COMPLETED, FIRST_COMPLETED, Executor, Future, wait
@@ -49,7 +50,8 @@ DUPLICATE_DELAY_SECONDS = 1.0  # how long a second delivery of an event waits fo
 BUSY_SECONDS = 1.0  # how long a result waits for a database that is locked, full or read-only
 # Of VISIBILITY_TIMEOUT: how often leases are renewed. The rest covers a call of the handler until HANDLER_TIME_LIMIT.
 RENEWAL_SHARE = 1 / 15
-LAST_TRY_SECONDS = 1.0  # for recording results when the worker stops
+AFTER_CUT_SECONDS = 0.5  # for a handler to return when a stopping worker has cut its connection
+LAST_TRY_SECONDS = 2.0  # for recording results after that
 QUERY_CANCELED = "57014"
 NOT_RECORDED = "The effect was performed, and a redrive repeats it. Recording it failed: "
 
@@ -79,6 +81,7 @@ class ExternalExecutor:
         self._pool = pool or EffectThreads(route.name)
         self._effects: dict[Effect, None] = {}  # a set that keeps the order
         self._renew_at = 0.0
+        self._record_until = math.inf  # ends when the worker stops
 
     def add(self, claim: leases.Claim, *, is_probe: bool) -> None:
         if not self._effects:
@@ -208,6 +211,8 @@ class ExternalExecutor:
             self._record(group)
 
     def _record(self, group: list[Effect]) -> None:
+        if time.monotonic() > self._record_until:
+            return
         self._renew_leases()
         session = current_session()
         try:
@@ -228,7 +233,7 @@ class ExternalExecutor:
         claim, name, messages = group[0].claim, self.route.name, [effect.message for effect in group]
         with tracing.settle(name, messages), transaction.atomic():
             leases.record_retried(claim, name, messages)
-            count, fresh = leases.ack(claim, name, messages)
+            count, fresh = leases.ack(claim, name, messages, seconds_left=self._record_until - time.monotonic())
             if fresh is not None and count == len(messages):  # otherwise another worker may record it
                 settle.record_suppressed(name, messages, fresh)
             recorded = [effect for effect in group if fresh is None or effect.message.event_id in fresh]
@@ -314,7 +319,7 @@ class ExternalExecutor:
 
     def give_back(self) -> None:
         """Settles what has ended, and puts the rest back uncharged. Leaves what hangs to the end of its lease."""
-        hangs, is_stuck = self._activity.find_hung(), self._activity.event_id is not None
+        hangs = self._activity.find_hung()
         self._activity.cut()  # the consumer's transaction may have locked deliveries
         self._stop_effects()
         self._collect()
@@ -328,10 +333,7 @@ class ExternalExecutor:
                 task = failures.task_field(effect.message)
                 log.info("effect.given_back", subscription=self.route.name, event_id=effect.message.event_id, **task)
                 self._forget([effect])
-        last_try_until = time.monotonic() + LAST_TRY_SECONDS
-        for group in in_groups(self._in(Stage.FINISHED)):
-            if not is_stuck and time.monotonic() < last_try_until:
-                self._record(group)
+        self._record_a_last_time()
         for effect in self._in(Stage.FINISHED):
             if effect.future is None:
                 settle.put_back(effect.claim, [effect.message], charged=False)
@@ -340,6 +342,13 @@ class ExternalExecutor:
         for effect in self._in(Stage.FAILED):
             self._settle_failed(effect)
         self.breaker.release_probe()
+
+    def _record_a_last_time(self) -> None:
+        """Tries to record the results, unless a handler hangs: it might hang again, and leave no time to give back."""
+        if self._in(Stage.FINISHED) and self._activity.leaves_handler_within(AFTER_CUT_SECONDS):
+            self._record_until = time.monotonic() + LAST_TRY_SECONDS
+            for group in in_groups(self._in(Stage.FINISHED)):
+                self._record(group)
 
     def _stop_effects(self) -> None:
         """Starts no more effects. Threads cannot be stopped, so those that run end with the process."""

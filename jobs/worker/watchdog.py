@@ -84,6 +84,13 @@ class Activity:
                 finally:
                     borrowed.detach()
 
+    def leaves_handler_within(self, seconds: float) -> bool:
+        """Waits until no handler runs. One that only waited for the database returns as soon as it is cut."""
+        deadline = time.monotonic() + seconds
+        while self.event_id and time.monotonic() < deadline:
+            time.sleep(0.01)
+        return self.event_id is None
+
     def find_hung(self) -> str | None:
         """Returns the event whose handler has not returned although its connection was cut."""
         step, patience = self._step, AFTER_CUT_SHARE * settings.VISIBILITY_TIMEOUT.total_seconds()
