@@ -272,14 +272,21 @@ SELECT 'evt_fill_' || n, 'thing.happened', 'k' || n, '{}',
 FROM generate_series(1, 20000) n
 """
 LEDGER = "INSERT INTO processed_messages SELECT 'strict', 'evt_fill_' || n FROM generate_series(1, 20000) n"
+BACKLOG = """
+INSERT INTO jobs_delivery (subscription_id, part, message_id, published_at, event_id, key)
+SELECT s.id, abs(hashtextextended(m.key, 0) % s.partitions), m.id, m.published_at, m.event_id, m.key
+FROM jobs_message m JOIN jobs_subscription s ON s.message_types ? m.type
+"""
 
 
-def test_no_query_scans_a_large_table(queue_db: None) -> None:
+def test_no_query_scans_a_large_table(queue_db: None, settings: Any) -> None:
+    settings.EVENT_HISTORY_SCAN_LIMIT = 100  # a backlog within the limit may be read whole
     with connection.cursor() as cursor:
+        cursor.execute("TRUNCATE jobs_delivery")  # so that the plans do not depend on earlier tests
         cursor.execute(FILL.replace("%", "%%"), [])
         cursor.execute(LEDGER)
-        cursor.execute("ANALYZE jobs_message")
-        cursor.execute("ANALYZE processed_messages")
+        cursor.execute(BACKLOG)
+        cursor.execute("ANALYZE jobs_message, jobs_delivery, processed_messages")
     with CaptureQueriesContext(connection) as captured:
         assert selectors.load_event_history("evt_fill_9") is not None
         assert len(selectors.find_events(f"00-{md5_of(7)}-00f067aa0ba902b7-01")) == 1
@@ -294,7 +301,7 @@ def test_no_query_scans_a_large_table(queue_db: None) -> None:
         cursor.execute("SELECT relname FROM pg_class WHERE relkind = 'r' AND reltuples > 1000")
         large = {name for (name,) in cursor.fetchall()}
     assert {name for name in large if name.startswith("jobs_message_")}
-    assert "processed_messages" in large
+    assert {"jobs_delivery", "processed_messages"} <= large
     assert not large & set(read), "a table was read from end to end"
 
 
