@@ -60,6 +60,8 @@ class External:
     # How many effects may start per second, over all workers and subscriptions with this breaker. None: no limit.
     per_second: float | None = None
     on_failure: OnFailure | None = None
+    # Performing an effect again does no harm. A stopping worker then gives back what it cannot record.
+    may_repeat: bool = False
 
     def __post_init__(self) -> None:
         if self.perform is _nothing:

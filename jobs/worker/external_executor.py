@@ -337,6 +337,9 @@ class ExternalExecutor:
         for effect in self._in(Stage.FINISHED):
             if effect.future is None:
                 settle.put_back(effect.claim, [effect.message], charged=False)
+            elif self.handler.may_repeat and not hangs:  # a `record` that hangs would stop one worker after another
+                failures.give_back(effect.claim, self.route, effect.message, effect.error)
+                self._forget([effect])
             else:  # its result ends with this process, and putting it back would repeat it
                 effect.fail(effect.error or StoppedError("the worker stopped before `record` had returned"))
         for effect in self._in(Stage.FAILED):

@@ -12,6 +12,8 @@ from jobs.models import DeadLetter, Delivery
 from jobs.worker import consumers
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.groups import groups
+from jobs.worker.watchdog import Activity
+from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects
 
@@ -23,12 +25,16 @@ def wait_for_the_database():
     select.select([connection.connection.fileno()], [], [], PATIENCE_SECONDS)
 
 
+def give_up_on_a_lock():
+    connection.cursor().execute("DO $$ BEGIN RAISE lock_not_available; END $$")
+
+
 @pytest.fixture
 def stop_during(declare):
     """Lets a consumer give back while its first `record` is in `first_call`. Later calls begin with `later_call`."""
 
     @contextmanager
-    def stop(first_call, later_call=lambda: None):
+    def stop(first_call, later_call=lambda: None, **options):
         has_begun = threading.Event()
 
         def record(pairs):
@@ -37,7 +43,7 @@ def stop_during(declare):
             act()
             routes.record(pairs)
 
-        declare("outside", record=record)
+        declare("outside", record=record, **options)
         host = Host(Mode.WORKER)
         (group,) = groups(["outside"], 1, host)
         (consumer,) = group.consumers
@@ -67,6 +73,32 @@ def test_a_slow_statement_does_not_keep_the_worker_from_giving_back(send, stop_d
     with stop_during(wait_for_the_database, lambda: connection.cursor().execute("SELECT pg_sleep(30)")):
         assert "statement timeout" in DeadLetter.objects.get().reason
         assert (effects(), Delivery.objects.count()) == ([], 0)
+
+
+def test_an_effect_that_may_repeat_is_given_back_if_its_result_cannot_be_recorded(send, stop_during, declare):
+    ids = send("a", type_="do_outside")
+    with stop_during(wait_for_the_database, give_up_on_a_lock, may_repeat=True):
+        assert (effects(), DeadLetter.objects.count(), Delivery.objects.get().receive_count) == ([], 0, 0)
+    declare("outside", record=routes.record)
+    drain()
+    assert (effects(), DeadLetter.objects.count(), Delivery.objects.count()) == (ids, 0, 0)
+
+
+def test_another_effect_becomes_a_dead_letter_if_its_result_cannot_be_recorded(send, stop_during):
+    send("a", type_="do_outside")
+    with stop_during(wait_for_the_database, give_up_on_a_lock):
+        assert DeadLetter.objects.get().reason.startswith("The effect was performed")
+
+
+def test_an_effect_that_may_repeat_becomes_a_dead_letter_if_the_watchdog_finds_its_record_hung(
+    send, stop_during, monkeypatch
+):
+    monkeypatch.setattr(Activity, "find_hung", lambda activity: activity.event_id)
+    send("a", type_="do_outside")
+    may_return = threading.Event()
+    with stop_during(lambda: may_return.wait(PATIENCE_SECONDS), may_repeat=True):
+        may_return.set()
+        assert (DeadLetter.objects.get().error_class, Delivery.objects.count()) == ("StoppedError", 0)
 
 
 def test_a_record_that_hangs_is_not_called_again(send, stop_during):
