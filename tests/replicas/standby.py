@@ -89,11 +89,15 @@ class Standby(Cluster):
             yield there
 
     def ask(self, sql: str) -> Any:
-        """Returns the first value. Repeats a query that replay has cancelled, which concerns the catalog as well."""
+        """Returns the first value. Asks again if replay has cancelled the query, or the start of its session."""
         while True:
-            with self.connect() as there, suppress(psycopg.errors.SerializationFailure):
-                row = there.execute(sql).fetchone()
-                return row[0] if row else None
+            try:
+                with self.connect() as there:
+                    row = there.execute(sql).fetchone()
+                    return row[0] if row else None
+            except psycopg.OperationalError as error:
+                if "conflict with recovery" not in str(error):  # a failed connection has no SQLSTATE
+                    raise
 
     def delay(self, how_long: str) -> None:
         """From now on commits are replayed so much later."""
