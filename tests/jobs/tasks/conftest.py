@@ -21,9 +21,9 @@ def _tasks(queue_db: None, settings: Any) -> Iterator[None]:
     settings.TASKS = examples.TASKS
     load_routes.cache_clear()
     ensure_subscriptions()
+    examples.calls.clear()  # tests in other folders call these tasks too
     yield
     examples.broken.clear()
-    examples.calls.clear()
     del settings.TASKS
     load_routes.cache_clear()
 
