@@ -17,7 +17,7 @@ from jobs.queue.batches import Batch, Scan
 from jobs.worker.partitions import PartitionTracker
 from tests.jobs.conftest import effects, make_visible, rows
 from tests.jobs.consumers import make_consumer, partition, turn
-from tests.jobs.sessions import Open, elsewhere
+from tests.jobs.sessions import Elsewhere, Open, elsewhere
 from tests.model import redriving
 from tests.model.stage import (
     a_turn_stalled_after_its_snapshot,
@@ -34,6 +34,8 @@ from tests.model.stage import (
     transient,
     wait_until,
 )
+
+BUSY_SERVER_DEADLINE = 300.0  # transaction ids are shared with the tests in other processes
 
 
 def _take(name: str, *, batch: int = 20) -> Batch:
@@ -193,25 +195,51 @@ def the_newest_transaction_is_not_overtaken_when_it_drew_its_id_first() -> None:
     """Two transactions begin, and the second one draws its id first. The first one draws the next id and commits.
 
     The newest transaction runs, but no snapshot's xmax is above it until a newer one has ended. Other transactions on
-    the server can prevent this situation, so the test tries several times.
+    the server can prevent this situation, so the test tries until it has seen it.
     """
     with elsewhere() as one, elsewhere() as another:
-        for _ in range(20):
-            partitions = PartitionTracker()
-            older = Open(one, lambda: rows("SELECT pg_current_xact_id()::text"))
-            newest = Open(another, lambda: send("k", type_="thing.happened"))
-            one.run(
-                lambda: publish([NewMessage("thing.happened", "other", {})])
-            )  # without a savepoint, which would start another transaction
-            older.end()
-            turn("strict", partitions=partitions)
-            send("other", type_="thing.happened")
-            turn("strict", partitions=partitions)
-            newest.end()
-            send("k", type_="thing.happened")
-            for _ in range(4):
-                turn("strict", partitions=partitions)
+        wait_until(lambda: _tempt_to_overtake_the_newest(one, another), "a quiet moment", seconds=BUSY_SERVER_DEADLINE)
     _promise_order("k")
+
+
+def _tempt_to_overtake_the_newest(one: Elsewhere, another: Elsewhere) -> bool:
+    """Returns whether the first scan's xmax was not above the newest transaction, and the second scan's xmin was it."""
+    partitions = PartitionTracker()
+    older = Open(one, lambda: rows("SELECT pg_current_xact_id()::text"))
+    newest = Open(another, lambda: send("k", type_="thing.happened"))
+    # Without a savepoint, which would start another transaction.
+    one.run(lambda: publish([NewMessage("thing.happened", "other", {})]))
+    older.end()
+    xmax_after_scans = []
+
+    def note_xmax(execute: Callable[..., Any], sql: str, *rest: Any) -> Any:
+        result = execute(sql, *rest)
+        if sql == batches.TAKE:
+            xmax_after_scans.append(one.run(lambda: _snapshot("xmax")))
+        return result
+
+    with connection.execute_wrapper(note_xmax):
+        turn("strict", partitions=partitions)
+    ((newest_id,),) = another.run(lambda: rows("SELECT pg_current_xact_id()::text::bigint"))
+    was_quiet = xmax_after_scans[0] <= newest_id
+    if was_quiet:
+        _wait_until_oldest(newest_id)
+    send("other", type_="thing.happened")
+    turn("strict", partitions=partitions)
+    newest.end()
+    send("k", type_="thing.happened")
+    for _ in range(4):
+        turn("strict", partitions=partitions)
+    return was_quiet
+
+
+def _snapshot(bound: str) -> int:
+    """Returns the xmin or xmax of a new snapshot."""
+    return rows(f"SELECT pg_snapshot_{bound}(pg_current_snapshot())::text::bigint")[0][0]
+
+
+def _wait_until_oldest(transaction_id: int) -> None:
+    wait_until(lambda: _snapshot("xmin") == transaction_id, "older transactions to end", seconds=BUSY_SERVER_DEADLINE)
 
 
 def a_publisher_that_begins_between_lock_and_scan_is_not_overtaken() -> None:
@@ -228,8 +256,7 @@ def a_publisher_that_begins_between_lock_and_scan_is_not_overtaken() -> None:
         with connection.execute_wrapper(publish_before_the_scan):
             turn("strict", partitions=partitions)
         ((late,),) = one.run(lambda: rows("SELECT pg_current_xact_id()::text::bigint"))
-        oldest = "SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint"
-        wait_until(lambda: rows(oldest) == [(late,)], "older transactions to end")
+        _wait_until_oldest(late)
         send("other", type_="thing.happened")
         turn("strict", partitions=partitions)
         opened[0].end()

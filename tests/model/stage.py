@@ -120,8 +120,8 @@ def database_time() -> Any:
     return rows("SELECT clock_timestamp()")[0][0]
 
 
-def wait_until(condition: Callable[[], bool], what: str) -> None:
-    end = time.monotonic() + DEADLINE
+def wait_until(condition: Callable[[], bool], what: str, *, seconds: float = DEADLINE) -> None:
+    end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
             raise TimeoutError(f"waited in vain for {what}")
