@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
 from typing import Any
 from uuid import uuid4
 
@@ -308,7 +307,7 @@ MUTATIONS = [
         edit_sql(
             leases,
             "visible_at <= clock_timestamp()\n",
-            f"visible_at <= timestamptz '{datetime.now(UTC) + timedelta(hours=1)}'\n",
+            "visible_at <= clock_timestamp() + interval '1 hour'\n",
             "CLAIM",
         ),
     ),
