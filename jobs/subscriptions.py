@@ -60,7 +60,7 @@ class External:
     # How many effects may start per second, over all workers and subscriptions with this breaker. None: no limit.
     per_second: float | None = None
     on_failure: OnFailure | None = None
-    # Performing an effect again does no harm. A stopping worker then gives back what it cannot record.
+    # Whether it is safe to repeat an effect. If so, a stopping worker gives back one whose result it cannot record.
     may_repeat: bool = False
 
     def __post_init__(self) -> None:

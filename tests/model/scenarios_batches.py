@@ -198,12 +198,12 @@ def the_newest_transaction_is_not_overtaken_when_it_drew_its_id_first() -> None:
     the server can prevent this situation, so the test tries until it has seen it.
     """
     with elsewhere() as one, elsewhere() as another:
-        wait_until(lambda: _tempt_to_overtake_the_newest(one, another), "a quiet moment", seconds=BUSY_SERVER_DEADLINE)
+        wait_until(lambda: _race_the_newest_transaction(one, another), "a quiet moment", seconds=BUSY_SERVER_DEADLINE)
     _promise_order("k")
 
 
-def _tempt_to_overtake_the_newest(one: Elsewhere, another: Elsewhere) -> bool:
-    """Returns whether the first scan's xmax was not above the newest transaction, and the second scan's xmin was it."""
+def _race_the_newest_transaction(one: Elsewhere, another: Elsewhere) -> bool:
+    """Runs the race once. Returns False if a newer transaction ended before the first scan and spoiled it."""
     partitions = PartitionTracker()
     older = Open(one, lambda: rows("SELECT pg_current_xact_id()::text"))
     newest = Open(another, lambda: send("k", type_="thing.happened"))
