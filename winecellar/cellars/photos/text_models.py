@@ -7,7 +7,6 @@ label, and it downloads models that it misses.
 from __future__ import annotations
 
 from importlib.metadata import distribution
-from pathlib import Path
 from typing import Any
 
 import cv2
@@ -15,7 +14,7 @@ import numpy as np
 import onnxruntime
 from PIL import Image
 
-DETECTOR, RECOGNIZER = "*_det_*.onnx", "*_rec_*.onnx"  # as in PP-OCRv6_det_small.onnx
+DETECTOR, RECOGNIZER = "PP-OCRv6_det_small.onnx", "PP-OCRv6_rec_small.onnx"  # pyproject.toml pins their version
 GRID = 32  # the detector's sides are multiples of this
 MEAN, DEVIATION = (0.485, 0.456, 0.406), (0.229, 0.224, 0.225)  # of its training pictures
 TEXT_FROM = 0.2  # low, since ornate letters are marked faintly. What is no text turns out illegible
@@ -63,10 +62,10 @@ class TextModels:
         return text.strip(), float(likelihoods.max(axis=1)[begins_letter].mean())
 
 
-def _load(pattern: str) -> Any:
+def _load(name: str) -> Any:
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = 1
-    (path,) = Path(str(distribution("rapidocr").locate_file("rapidocr/models"))).glob(pattern)
+    path = distribution("rapidocr").locate_file(f"rapidocr/models/{name}")
     return onnxruntime.InferenceSession(str(path), options, providers=["CPUExecutionProvider"])
 
 
