@@ -5,7 +5,7 @@ from datetime import timedelta
 from typing import Any
 
 import pytest
-from django.core.management import call_command
+from django.core.management import CommandError, call_command
 
 from jobs.incidents import monitor
 from jobs.lib import database
@@ -13,6 +13,7 @@ from jobs.models import Incident
 from jobs.models.schedule import JobRun, ScheduledJob
 from tests.cast import wine
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, offered
+from winecellar.cellars import valuation
 from winecellar.cellars.models import Valuation
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.promise]
@@ -48,6 +49,28 @@ def test_running_a_night_again_changes_nothing() -> None:
     for _ in range(2):
         call_command("run_job", "value-cellars", "--for", str(NIGHT), stdout=io.StringIO())
     assert Valuation.objects.count() == 1
+
+
+def test_the_command_values_a_night_as_a_run_of_the_job() -> None:
+    offered("100.00")
+    bottle(wine(), quantity=2)
+    call_command("value_cellars", "--for", str(NIGHT), stdout=io.StringIO())
+    assert str(Valuation.objects.get(day=NIGHT).value) == "200.00"
+    assert JobRun.objects.get().scheduled_for == SLOT
+
+
+def test_the_command_refuses_while_the_job_holds_its_lock(monkeypatch: pytest.MonkeyPatch) -> None:
+    refusals = []
+
+    def start_another(**_: Any) -> None:
+        with pytest.raises(CommandError) as refusal:
+            call_command("value_cellars")
+        refusals.append(str(refusal.value))
+
+    monkeypatch.setattr(valuation, "value_cellars", start_another)
+    call_command("run_job", "value-cellars", stdout=io.StringIO())
+    assert len(refusals) == 1
+    assert refusals[0].startswith("value-cellars is already running")
 
 
 def test_an_alarm_opens_if_no_night_is_valued_for_26_hours(monkeypatch: pytest.MonkeyPatch) -> None:

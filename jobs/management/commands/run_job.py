@@ -18,6 +18,9 @@ class Command(ProcessCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("name", help="the name of the job")
+        self.add_slot_arguments(parser)
+
+    def add_slot_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument(
             "--for",
             dest="slot",
