@@ -21,6 +21,7 @@ from winecellar.config import (
     derived,
     email_url,
     environment,
+    mailers,
     parsers,
     payments_url,
     published_key,
@@ -675,10 +676,19 @@ MAIL_RATE_LIMIT = env.decimal(
     "MAIL_RATE_LIMIT", default=0.0 if "EMAIL_URL" in env.problems else email_url.rate_limit(EMAIL_URL)
 )
 DIGEST_OPTIONS = _mail["DIGEST_OPTIONS"]  # provider API fields used only for the weekly email
-EMAIL_BACKEND, ANYMAIL = _mail["EMAIL_BACKEND"], _mail["ANYMAIL"]
-EMAIL_HOST, EMAIL_PORT = _mail.get("EMAIL_HOST", "localhost"), _mail.get("EMAIL_PORT", 25)
-EMAIL_HOST_USER, EMAIL_HOST_PASSWORD = _mail.get("EMAIL_HOST_USER", ""), _mail.get("EMAIL_HOST_PASSWORD", "")
-EMAIL_USE_TLS, EMAIL_USE_SSL = _mail.get("EMAIL_USE_TLS", False), _mail.get("EMAIL_USE_SSL", False)
+ANYMAIL = _mail["ANYMAIL"]
+# Django's EMAIL_… settings for that provider. From Django 6.1 on, config/mailers.py turns them into MAILERS.
+MAIL_PROVIDER = {
+    "EMAIL_BACKEND": _mail["EMAIL_BACKEND"],
+    "EMAIL_HOST": _mail.get("EMAIL_HOST", "localhost"),
+    "EMAIL_PORT": _mail.get("EMAIL_PORT", 25),
+    "EMAIL_HOST_USER": _mail.get("EMAIL_HOST_USER", ""),
+    "EMAIL_HOST_PASSWORD": _mail.get("EMAIL_HOST_PASSWORD", ""),
+    "EMAIL_USE_TLS": _mail.get("EMAIL_USE_TLS", False),
+    "EMAIL_USE_SSL": _mail.get("EMAIL_USE_SSL", False),
+}
+if not mailers.HAS_MAILERS:
+    globals().update(MAIL_PROVIDER)
 # Authenticates the provider's bounce and complaint webhooks. Resend: its whsec_… secret. Postmark: the user:password in
 # the webhook URL. Without it, all of these webhooks are rejected.
 MAIL_WEBHOOK_SECRET = env.text("MAIL_WEBHOOK_SECRET", default="")
@@ -747,7 +757,6 @@ DATA_UPLOAD_MAX_MEMORY_SIZE: int = _derived["DATA_UPLOAD_MAX_MEMORY_SIZE"]
 # Page requests, including files, are limited to DATA_UPLOAD_MAX_MEMORY_SIZE. These pages allow more for authorised
 # users. The proxy's limits in docs/sizing.md must match.
 UPLOAD_LIMITS: dict[str, int] = _derived["UPLOAD_LIMITS"]
-EMAIL_TIMEOUT: float = _derived["EMAIL_TIMEOUT"]
 DEFAULT_FROM_EMAIL: str = _derived["DEFAULT_FROM_EMAIL"]
 SERVER_EMAIL: str = _derived["SERVER_EMAIL"]
 CSRF_TRUSTED_ORIGINS: list[str] = _derived["CSRF_TRUSTED_ORIGINS"]

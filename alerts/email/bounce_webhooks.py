@@ -23,6 +23,7 @@ from django.views.decorators.csrf import csrf_exempt
 
 from alerts.email import suppressions
 from alerts.models import Suppression
+from jobs.email.provider import backend_path
 from jobs.errors import PermanentError
 from jobs.lib import webhook_signatures
 from jobs.lib.webhook_signatures import SignatureError, Signed, TimestampError
@@ -81,7 +82,7 @@ class BounceWebhook(AnymailCoreWebhookView):
 
     @method_decorator(csrf_exempt)
     def dispatch(self, request: HttpRequest, *args: Any, **options: Any) -> Any:
-        if not settings.MAIL_WEBHOOK_SECRET or self.esp_name not in settings.EMAIL_BACKEND:
+        if not settings.MAIL_WEBHOOK_SECRET or self.esp_name not in backend_path():
             raise Http404("This provider is not configured, or its webhook secret is not")
         return super().dispatch(request, *args, **options)
 

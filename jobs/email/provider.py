@@ -21,6 +21,13 @@ def create_backend() -> BaseEmailBackend:
     return backend
 
 
+def backend_path() -> str:
+    """Returns the dotted path of the class that `create_backend` uses, without importing it."""
+    if hasattr(mail, "mailers") and hasattr(settings, "MAILERS"):
+        return str(settings.MAILERS["default"].get("BACKEND", "django.core.mail.backends.smtp.EmailBackend"))
+    return str(settings.EMAIL_BACKEND)
+
+
 def check_provider() -> None:
     """Raises an error unless an HTTP provider answers, or a mail server accepts our login. Sends no email."""
     backend: Any = create_backend()

@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import pytest
 from django.conf import settings
 
 from jobs import default_settings
@@ -71,13 +72,37 @@ def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(
         "DATABASE_SESSION": {"tcp_keepalives_idle": 60},
         "DATA_UPLOAD_MAX_MEMORY_SIZE": 18_000_000,
         "DEFAULT_FROM_EMAIL": "me@cellar.example",
-        "EMAIL_TIMEOUT": 3,
         "SECRET_KEY": "of the module",
         "SECRET_KEY_FALLBACKS": [],
         "SERVER_EMAIL": "root@cellar.example",
         "UPLOAD_LIMITS": {"cellar-import": 50_000_000, "photo-new": 20_000_000, "admin:pricing_cataloguefile_add": 7},
     }
     assert not (tmp_path / "data").exists(), "a site with a key of its own makes none"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("override", "expected"),
+    [
+        ("MAIL_TIMEOUT = timedelta(seconds=3)", "SmtpBackend mail.example 587 me secret True 3.0"),
+        ("EMAIL_HOST, EMAIL_TIMEOUT = 'own.example', 7", "SmtpBackend own.example 587 me secret True 7"),
+        (
+            "EMAIL_BACKEND = 'django.core.mail.backends.smtp.EmailBackend'",
+            "EmailBackend mail.example 587 me secret True 10.0",
+        ),
+    ],
+)
+def test_a_module_changes_parts_of_the_email_url(
+    override: str, expected: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("EMAIL_URL", "smtp://me:secret@mail.example:587/?tls=true")
+    (tmp_path / "mine.py").write_text(f"from winecellar.settings import *\nSECRET_KEY = 'mine'\n{override}")
+    code = (
+        "from jobs.email.provider import create_backend; b = create_backend();"
+        "print(type(b).__name__, b.host, b.port, b.username, b.password, b.use_tls, b.timeout)"
+    )
+    done = manage("shell", "-v0", "-c", code, "--settings", "mine", f"--pythonpath={tmp_path}", folder=tmp_path)
+    assert done.stdout.strip() == expected, done.stderr
 
 
 def test_a_module_that_does_not_exist_is_named_in_a_line(tmp_path: Path) -> None:

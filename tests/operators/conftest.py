@@ -3,8 +3,8 @@ from django.core.cache import cache
 from django.test import Client
 
 from tests import cast
+from tests.mailers import use_email_url
 from winecellar.accounts.models import User
-from winecellar.config import email_url
 
 
 @pytest.fixture(autouse=True)
@@ -15,7 +15,8 @@ def _nothing_counted(transactional_db):
 
 @pytest.fixture
 def no_provider(settings):
-    settings.EMAIL_URL, settings.EMAIL_BACKEND = "", email_url.MAILBOX
+    settings.EMAIL_URL = ""
+    use_email_url(settings, settings.EMAIL_URL)
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ from django.utils import timezone
 from jobs.worker.worker import drain
 from tests import cast
 from tests.browser.site import free_port
+from tests.mailers import use_email_url
 from tests.pricing.test_admin import staff
 from winecellar.accounts import personal_data, unsent_emails
 from winecellar.accounts.models import UnsentEmail, User
@@ -100,8 +101,9 @@ def test_an_email_under_a_replaced_key_is_explained(operator, settings):
 def test_the_test_email_says_what_became_of_it(operator, settings):
     assert "was not sent, because this site has no email provider" in operator.post("/mailbox", follow=True).text
     assert UnsentEmail.objects.get().subject == "Test email from Winecellar"
-    settings.EMAIL_URL, settings.EMAIL_BACKEND = "memorymail://", "django.core.mail.backends.locmem.EmailBackend"
+    settings.EMAIL_URL = "memorymail://"
+    use_email_url(settings, settings.EMAIL_URL)
     assert "one for development" in operator.post("/mailbox", follow=True).text
-    settings.EMAIL_URL, settings.EMAIL_BACKEND = "smtp://127.0.0.1", "jobs.email.backends.SmtpBackend"
-    settings.EMAIL_HOST, settings.EMAIL_PORT = "127.0.0.1", free_port()
+    settings.EMAIL_URL = f"smtp://127.0.0.1:{free_port()}"
+    use_email_url(settings, settings.EMAIL_URL)
     assert "could not be sent. The email provider cannot be reached" in operator.post("/mailbox", follow=True).text

@@ -110,12 +110,9 @@ class PersonAdmin(UserAdmin):  # type: ignore[type-arg]
                 address = services.set_address(user=obj, email=obj.email)
                 get_adapter().send_confirmation_link(request, address)
 
-    def get_actions(self, request: HttpRequest) -> Any:
-        """Leaves out deleting many people at once, so that operators look at each person whom they erase."""
-        return {name: action for name, action in super().get_actions(request).items() if name != "delete_selected"}
-
     def has_delete_permission(self, request: HttpRequest, obj: Any = None) -> bool:
-        if obj is not None and (obj.is_staff or not can_change(request, obj)):
+        """Refuses deleting many people at once, so that operators look at each person whom they erase."""
+        if obj is None or obj.is_staff or not can_change(request, obj):
             return False
         return super().has_delete_permission(request, obj)
 

@@ -7,6 +7,8 @@ from urllib.parse import urlsplit
 from django.conf import settings
 from django.core.checks import CheckMessage, Error, Tags, Warning, register
 
+from jobs.email.provider import backend_path, create_backend
+
 BACKENDS_WITHOUT_DELIVERY = ("console", "locmem", "dummy", "filebased")
 LOCAL_HOSTS = {"127.0.0.1", "localhost", "::1"}
 
@@ -24,13 +26,7 @@ def check_email_encryption(**_: Any) -> Iterable[CheckMessage]:
                 hint="Remove tls=false. It is meant for test servers on this machine.",
                 id="jobs.E016",
             )
-    plain = not (settings.EMAIL_USE_TLS or settings.EMAIL_USE_SSL)
-    if (
-        "Smtp" in settings.EMAIL_BACKEND
-        and plain
-        and settings.EMAIL_HOST_PASSWORD
-        and settings.EMAIL_HOST not in LOCAL_HOSTS
-    ):
+    if "Smtp" in backend_path() and _reveals_password(create_backend()):
         yield Error(
             "EMAIL_URL has no TLS, so the password would be sent unencrypted.",
             hint="Use smtp://user:password@host:587/?tls=true or smtp+ssl://user:password@host:465.",
@@ -38,9 +34,14 @@ def check_email_encryption(**_: Any) -> Iterable[CheckMessage]:
         )
 
 
+def _reveals_password(server: Any) -> bool:
+    is_encrypted = server.use_tls or server.use_ssl
+    return bool(server.password) and not is_encrypted and server.host not in LOCAL_HOSTS
+
+
 @register()
 def check_email_webhook_secret(**_: Any) -> Iterable[CheckMessage]:
-    secret, backend = settings.MAIL_WEBHOOK_SECRET, settings.EMAIL_BACKEND
+    secret, backend = settings.MAIL_WEBHOOK_SECRET, backend_path()
     if secret and "Postmark" in backend and ":" not in secret:
         yield Error("MAIL_WEBHOOK_SECRET must be user:password, as in the URL of the webhook.", id="jobs.E017")
     if secret and "Resend" in backend and not secret.startswith("whsec_"):
@@ -51,7 +52,7 @@ def check_email_webhook_secret(**_: Any) -> Iterable[CheckMessage]:
 
 @register(Tags.security, deploy=True)
 def check_email_delivery(**_: Any) -> Iterable[CheckMessage]:
-    if not settings.EMAIL_URL or any(f".{name}." in settings.EMAIL_BACKEND for name in BACKENDS_WITHOUT_DELIVERY):
+    if not settings.EMAIL_URL or any(f".{name}." in backend_path() for name in BACKENDS_WITHOUT_DELIVERY):
         yield Error(
             "EMAIL_URL is not set, so no emails can be sent.",
             hint="Set it to smtp://user:password@host:587/?tls=true, resend://key@ or postmark://token@.",

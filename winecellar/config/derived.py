@@ -52,7 +52,6 @@ def derive(settings: Mapping[str, Any]) -> dict[str, Any]:
             "photo-new": PHOTO_MAX_BYTES,
             "admin:pricing_cataloguefile_add": settings["CATALOGUE_MAX_BYTES"],
         },
-        "EMAIL_TIMEOUT": mail_seconds,
         "ANYMAIL": {"REQUESTS_TIMEOUT": mail_seconds},
         "DEFAULT_FROM_EMAIL": settings["MAIL_FROM"],
         "SERVER_EMAIL": settings["MAIL_FROM"],

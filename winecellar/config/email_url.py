@@ -17,6 +17,8 @@ from urllib.parse import parse_qs, unquote, urlsplit
 
 import environ
 
+from winecellar.config.mailers import SMTP_BACKEND
+
 # By scheme: the backend, anymail's settings for the key and the URL, and the provider's host.
 PROVIDERS = {
     "resend": ("jobs.email.backends.ResendBackend", "RESEND_API_KEY", "RESEND_API_URL", "api.resend.com"),
@@ -31,7 +33,7 @@ PROVIDERS = {
 RATE_LIMITS = {"resend": 2.0}
 EXAMPLE = "smtp://user:password@mail.example:587/?tls=true"
 MAILBOX = "winecellar.accounts.unsent_emails.MailboxBackend"
-SMTP = {"django.core.mail.backends.smtp.EmailBackend": "jobs.email.backends.SmtpBackend"}
+SMTP = {"django.core.mail.backends.smtp.EmailBackend": SMTP_BACKEND}
 
 
 def rate_limit(url: str) -> float:

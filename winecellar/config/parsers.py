@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import logging
 import re
-from email.utils import parseaddr
+from email import policy
+from email.errors import InvalidHeaderDefect
 from pathlib import Path
 from urllib.parse import urlsplit
-
-from django.core.mail.message import sanitize_address
 
 from jobs.lib.webhook_signatures import read_secret
 
@@ -39,13 +38,21 @@ def parse_http_url(url: str) -> str:
 
 def parse_email_address(text: str) -> str:
     """Accepts “Name <address>”, and a name without a domain, which a mail server on this machine may know."""
-    try:
-        is_valid = not text or " " not in parseaddr(sanitize_address(text, "utf-8"))[1]
-    except (ValueError, TypeError):  # TypeError: “Name <>”
-        is_valid = False
-    if not is_valid:
+    if text and not _is_one_address(text):
         raise ValueError("Must be one email address.")
     return text
+
+
+def _is_one_address(text: str) -> bool:
+    try:
+        header = policy.default.header_store_parse("Sender", text)[1]
+        mailbox = header.address.username
+    except (ValueError, IndexError, AttributeError):  # the parser raises the last two for some fragments
+        return False
+    has_faults = any(isinstance(defect, InvalidHeaderDefect) for defect in header.defects)
+    is_local = "@" not in text
+    is_list = header.groups[0].display_name is not None or text.rstrip().endswith(",")
+    return bool(mailbox) and not is_list and " " not in mailbox and (is_local or not has_faults)
 
 
 def parse_email_addresses(addresses: list[str]) -> list[str]:

@@ -7,6 +7,7 @@ from django.contrib import messages
 from django.core.mail import EmailMultiAlternatives
 from django.http import HttpRequest
 
+from jobs.email.provider import backend_path
 from jobs.email.transport import send_email
 from jobs.errors import PermanentError, TransientError
 from winecellar.accounts.emails import compose
@@ -26,7 +27,7 @@ def send_test_email(request: HttpRequest) -> bool:
         return False
     if not settings.EMAIL_URL:
         messages.info(request, labels.TEST_STORED)
-    elif any(f".{name}." in settings.EMAIL_BACKEND for name in BACKENDS_WITHOUT_DELIVERY):
+    elif any(f".{name}." in backend_path() for name in BACKENDS_WITHOUT_DELIVERY):
         messages.info(request, labels.TEST_NOT_DELIVERED)
     else:
         messages.success(request, labels.TEST_SENT.format(email=address))

@@ -6,19 +6,21 @@ import smtplib
 import socket
 from collections.abc import Iterator
 from email.utils import parseaddr
+from typing import cast
 from urllib.parse import urlsplit
 
 from django.conf import settings
-from django.core.mail import get_connection
+from django.core.mail.backends.smtp import EmailBackend as SmtpBackend
 from django.db import Error, connections
 
+from jobs.email.provider import backend_path, create_backend
 from jobs.lib.database import describe_error, is_unavailable
 from jobs.lib.tls import trusting_context
 from winecellar.config import email_url
+from winecellar.config.mailers import SMTP_BACKEND
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 
 DEFAULT_DOMAIN = "winecellar.example"  # in MAIL_FROM, unless it is set
-SMTP_BACKEND = "jobs.email.backends.SmtpBackend"
 
 
 def check_email() -> Iterator[Finding]:
@@ -26,14 +28,14 @@ def check_email() -> Iterator[Finding]:
     api = next((url for name, url in settings.ANYMAIL.items() if name.endswith("_API_URL")), None)
     if settings.PRODUCTION:
         yield from _check_sender()
-    if not settings.EMAIL_URL or (settings.EMAIL_BACKEND != SMTP_BACKEND and not api):
+    if not settings.EMAIL_URL or (backend_path() != SMTP_BACKEND and not api):
         if settings.PRODUCTION:
             remedy = f"Set it, for example EMAIL_URL={email_url.EXAMPLE} (docs/mail.md)."
             yield fail("mail", "EMAIL_URL names no mail server or provider, so no alert emails are sent.", remedy)
         else:
             yield ok("mail", "not sent, which is fine in development")
         return
-    host = urlsplit(api).hostname if api else settings.EMAIL_HOST
+    host = urlsplit(api).hostname if api else _mail_server().host
     try:
         _connect_to_api(api) if api else _connect_to_mail_server()
     except smtplib.SMTPAuthenticationError:
@@ -58,8 +60,12 @@ def _check_sender() -> Iterator[Finding]:
         yield ok("mail-from", address)
 
 
+def _mail_server() -> SmtpBackend:
+    return cast(SmtpBackend, create_backend())
+
+
 def _connect_to_mail_server() -> None:
-    server = get_connection(fail_silently=False)
+    server = _mail_server()
     server.open()
     server.close()
 
