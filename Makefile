@@ -12,8 +12,8 @@ endif
 BIN    := $(VENV)/bin
 STAMP  := $(VENV)/.installed
 DEMO   := $(VENV)/.installed-demo
-# At most this many test processes, each with a database of its own. Some tests wait, so two cores keep four busy.
-JOBS   ?= 4
+# So many test processes, each with a database of its own.
+JOBS   ?= 3
 # Let processes share bytecode. Otherwise each one would recompile all libraries.
 unexport PYTHONDONTWRITEBYTECODE
 # Where .ci/install unpacks promtool.
@@ -56,10 +56,10 @@ demo-incident: $(DEMO)  ## replay the incident with 341 dead letters, from alarm
 RUN_TESTS = JOBS=$(JOBS) ONLY="$(ONLY)" $(BIN)/python -m tests.run
 
 test: $(STAMP)  ## run all checks and the quick tests; SUITE=ci adds those of CI, ONLY=pricing runs one area, PG=16 and DJANGO=6.1 use those versions
-	@SUITE=$(or $(SUITE),test) TURN=$(TURN) $(RUN_TESTS)
+	@SUITE=$(or $(SUITE),test) $(RUN_TESTS)
 
-soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area, TURN=0 one of 7 shares
-	@SUITE=soak MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) TURN=$(TURN) $(RUN_TESTS)
+soak: $(STAMP)  ## run the long tests for MINUTES=30, shuffled by SEED=1; ONLY=chaos runs one area
+	@SUITE=soak MINUTES=$(or $(MINUTES),30) SEED=$(or $(SEED),1) $(RUN_TESTS)
 
 test-all: $(STAMP)  ## run everything on Django 5.2 and 6.1, or on DJANGO= alone, without a deadline; a skip fails
 ifeq ($(DJANGO),)

@@ -11,42 +11,20 @@ import pytest
 from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
 
-from tests import offline, soak
+from tests import offline, soak, time_limits
 
-pytest_plugins = ["tests.outcomes"]
-# No time limits, which a busy machine would exceed.
+pytest_plugins = ["tests.suites", "tests.outcomes"]
+# No time limits, which a busy machine would exceed. Only the long tests try other examples in each run.
 hypothesis_settings.register_profile(
-    "tests", max_examples=soak.number(30, 200), deadline=None, suppress_health_check=[HealthCheck.too_slow]
+    "tests",
+    max_examples=soak.number(30, 200),
+    derandomize=not soak.SOAK,
+    deadline=None,
+    suppress_health_check=[HealthCheck.too_slow],
 )
 hypothesis_settings.load_profile("tests")
 offline.refuse_other_hosts()
 gc.disable()  # until all tests are collected: it would take a quarter of that time
-
-# Folders whose tests share a server, a browser or a build. One process runs all of them.
-SHARED = ("browser", "replicas", "hosts", "benchmarks", "package")
-# Folders whose tests take minutes each, and go to any process.
-SPREAD = ("debian",)
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> Any:
-    """Distributes files, or whole folders, among the processes. (Groups of xdist 3.8 do not work with pytest 9.)"""
-    from xdist.scheduler import LoadScopeScheduling
-
-    class ByFile(LoadScopeScheduling):
-        def _split_scope(self, nodeid: str) -> str:
-            folder = soak.folder_of(nodeid)
-            if folder in SHARED:
-                return folder
-            return nodeid if folder in SPREAD else nodeid.partition("::")[0]
-
-    return ByFile(config, log)
-
-
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    selected = soak.select(items)
-    config.hook.pytest_deselected(items=list(set(items) - set(selected)))
-    items[:] = selected
 
 
 def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
@@ -54,10 +32,9 @@ def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
     return argname if isinstance(val, bytes) and b"\0" in val else None
 
 
-def pytest_runtest_setup(item: pytest.Item) -> None:
+def pytest_runtest_setup() -> None:
     from jobs.lib.database import outage
 
-    soak.skip_unless_due(item)
     outage.forget()  # or the next request would look whether it is over
 
 
@@ -83,6 +60,17 @@ def _quick_to_begin() -> Iterator[None]:
     from django.test import override_settings
 
     with override_settings(PASSWORD_HASHERS=["tests.hashers.FastHasher"], WHITENOISE_AUTOREFRESH=True):
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _long_time_limits() -> Iterator[None]:
+    from django.test import override_settings
+
+    limits = {
+        name: value for name, value in vars(time_limits).items() if name.isupper() and isinstance(value, timedelta)
+    }
+    with override_settings(**limits):
         yield
 
 

@@ -25,6 +25,7 @@ from tests.accounts.conftest import PASSWORD, mails
 from tests.cast import ADDRESS, alert, merchant, person, price, wine, with_app
 from tests.pages.html import Page
 from tests.purchases.cast import buyer, stock
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.accounts import personal_data
 from winecellar.accounts.models import AccountMail, Session, User
 from winecellar.accounts.personal_data.tables import exported_relations
@@ -35,7 +36,6 @@ from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.selectors import get_checkout
 
 pytestmark = pytest.mark.django_db(transaction=True)
-WAIT_TIMEOUT = 30
 
 
 def page(response: Any) -> Page:

@@ -16,6 +16,7 @@ from jobs.lib.webhook_signatures import Signed, read_secret, sign
 from jobs.models import DeadLetter
 from jobs.worker.worker import drain
 from tests.cast import alert, person, price
+from tests.mailers import use_email_backend
 from tests.pages.html import Page
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -26,7 +27,7 @@ BASIC = "postmark:a-long-password"
 @pytest.fixture(autouse=True)
 def _resend(settings: Any) -> Iterator[None]:
     mail.outbox = []
-    settings.EMAIL_BACKEND = "jobs.email.backends.ResendBackend"
+    use_email_backend(settings, "jobs.email.backends.ResendBackend")
     settings.MAIL_WEBHOOK_SECRET = SECRET
     return
 
@@ -106,7 +107,7 @@ def test_only_permanent_bounces_and_complaints_suppress_an_address(
 
 def test_a_suppressed_address_gets_no_email_until_its_owner_lifts_it(settings: Any, as_alice: Client) -> None:
     assert report(to="Alice@Winecellar.example").status_code == 200
-    settings.EMAIL_BACKEND = "django.core.mail.backends.locmem.EmailBackend"
+    use_email_backend(settings, "django.core.mail.backends.locmem.EmailBackend")
     alert("160.00")
     alert("160.00", owner="bob")
     price("154.00")
@@ -127,7 +128,7 @@ def test_a_suppressed_address_gets_no_email_until_its_owner_lifts_it(settings: A
 def test_a_new_address_is_not_suppressed(settings: Any) -> None:
     price_alert = alert("160.00")
     report()
-    settings.EMAIL_BACKEND = "django.core.mail.backends.locmem.EmailBackend"
+    use_email_backend(settings, "django.core.mail.backends.locmem.EmailBackend")
     type(price_alert.user).objects.filter(pk=price_alert.user_id).update(email="alice@elsewhere.example")
     price("154.00")
     drain()
@@ -200,7 +201,7 @@ def test_postmark_signs_in_with_a_password_and_soft_bounces_suppress_nothing(
     settings: Any, kind: str, stops: bool
 ) -> None:
     """Anymail calls Postmark's soft bounces bounced, too."""
-    settings.EMAIL_BACKEND = "jobs.email.backends.PostmarkBackend"
+    use_email_backend(settings, "jobs.email.backends.PostmarkBackend")
     settings.MAIL_WEBHOOK_SECRET = BASIC
     person()
     record = "SpamComplaint" if kind == "SpamComplaint" else "Bounce"

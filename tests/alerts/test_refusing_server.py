@@ -20,8 +20,8 @@ from jobs.worker import external_consumer
 from jobs.worker.worker import drain
 from tests.alerts.outage import let_pass
 from tests.cast import alert, person, price, wine
+from tests.mailers import use_email_url
 from winecellar.accounts.models import AccountMail
-from winecellar.config import email_url
 
 pytestmark = pytest.mark.django_db(transaction=True)
 READERS = ["ann", "ben", "cat", "dan", "eve"]
@@ -57,8 +57,7 @@ def server(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[MailServe
     handler = MailServer()
     controller = Controller(handler, hostname="127.0.0.1", port=port, server_hostname="mail", ready_timeout=60)
     controller.start()
-    for name, value in email_url.read(f"smtp://127.0.0.1:{port}", timeout=60).items():
-        setattr(settings, name, value)
+    use_email_url(settings, f"smtp://127.0.0.1:{port}")
     settings.WORKER_POLL_INTERVAL = timedelta(milliseconds=1)  # consumers read the breaker at every poll
     monkeypatch.setattr(external_consumer, "BREAKER_POLL_SECONDS", 0.001)
     monkeypatch.setattr(transport, "_rejections", transport._Rejections())

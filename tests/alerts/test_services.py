@@ -17,8 +17,7 @@ from alerts.services import AlertRequest
 from jobs.models import LoggedMessage
 from pricing.models import Offer, Wine
 from tests.cast import NOW, alert, merchant, person, price, wine
-
-DEADLINE = 10  # seconds after which a thread that should have moved on has failed
+from tests.time_limits import WAIT_TIMEOUT
 
 
 def create_alert(threshold: str = "150.00", **fields: Any) -> Alert:
@@ -295,11 +294,11 @@ def test_requests_for_a_check_wait_for_the_lock_on_the_wine(act: str) -> None:
         with transaction.atomic():
             Wine.objects.select_for_update(no_key=True).get(pk="wn_4417")
             held.set()
-            assert release.wait(DEADLINE)
+            assert release.wait(WAIT_TIMEOUT)
 
     holder = in_thread(hold)
     try:
-        assert held.wait(DEADLINE)
+        assert held.wait(WAIT_TIMEOUT)
         with connection.cursor() as cursor:
             cursor.execute("SET lock_timeout = '100ms'")
         with pytest.raises(OperationalError, match="lock timeout"):
@@ -307,7 +306,7 @@ def test_requests_for_a_check_wait_for_the_lock_on_the_wine(act: str) -> None:
         assert published_checks() == []
     finally:
         release.set()
-        holder.join(DEADLINE)
+        holder.join(WAIT_TIMEOUT)
         with connection.cursor() as cursor:
             cursor.execute("RESET lock_timeout")
     actions[act]()
@@ -329,15 +328,15 @@ def test_creating_does_not_wait_for_readers_of_the_wine_nor_block_new_offers() -
             done.set()
 
         thread = in_thread(offer)
-        assert done.wait(DEADLINE)
-        thread.join(DEADLINE)
+        assert done.wait(WAIT_TIMEOUT)
+        thread.join(WAIT_TIMEOUT)
 
 
 @pytest.mark.django_db(transaction=True)
 def test_the_limit_holds_when_one_person_creates_many_at_once(settings: Any) -> None:
     settings.ALERTS_PER_USER = 3
     user, bottles = person(), [wine(str(number)) for number in range(8)]
-    together = threading.Barrier(len(bottles), timeout=DEADLINE)
+    together = threading.Barrier(len(bottles), timeout=WAIT_TIMEOUT)
     refused: list[str] = []
 
     def create(bottle: Wine) -> None:
@@ -349,7 +348,7 @@ def test_the_limit_holds_when_one_person_creates_many_at_once(settings: Any) -> 
 
     threads = [in_thread(lambda bottle=bottle: create(bottle)) for bottle in bottles]  # type: ignore[misc]
     for thread in threads:
-        thread.join(DEADLINE)
+        thread.join(WAIT_TIMEOUT)
     assert Alert.objects.count() == 3
     assert len(refused) == 5
     assert len(published_checks()) == 3
@@ -358,7 +357,7 @@ def test_the_limit_holds_when_one_person_creates_many_at_once(settings: Any) -> 
 @pytest.mark.django_db(transaction=True)
 def test_a_double_click_makes_one_alert() -> None:
     user, bottle = person(), wine()
-    together = threading.Barrier(4, timeout=DEADLINE)
+    together = threading.Barrier(4, timeout=WAIT_TIMEOUT)
     outcomes: list[str] = []
 
     def create() -> None:
@@ -371,7 +370,7 @@ def test_a_double_click_makes_one_alert() -> None:
 
     threads = [in_thread(create) for _ in range(4)]
     for thread in threads:
-        thread.join(DEADLINE)
+        thread.join(WAIT_TIMEOUT)
     made = Alert.objects.get()
     assert sorted(outcomes) == sorted(["created", *[str(made.pk)] * 3])
     assert len(published_checks()) == 1

@@ -21,8 +21,8 @@ from jobs.worker import external_consumer
 from jobs.worker.worker import drain
 from tests import certificates
 from tests.alerts.outage import mails_to_send, wait_for_end, waiting
+from tests.mailers import use_email_url
 from tests.processes.conftest import wait_until
-from winecellar.config import email_url
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
 
@@ -102,8 +102,7 @@ class Smtp(Server):
 def server(request: pytest.FixtureRequest, tmp_path: Path, settings: Any, monkeypatch: Any) -> Iterator[Resend | Smtp]:
     """The settings send mails there, by its name, and its authority is trusted."""
     made: Resend | Smtp = request.param(tmp_path)
-    for name, value in email_url.read(made.url, timeout=5.0).items():
-        setattr(settings, name, value)
+    use_email_url(settings, made.url)
     settings.WORKER_POLL_INTERVAL = timedelta(milliseconds=1)  # consumers read the breaker at every poll
     monkeypatch.setattr(external_consumer, "BREAKER_POLL_SECONDS", 0.001)
     for variable in ("SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"):

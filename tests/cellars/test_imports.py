@@ -16,6 +16,7 @@ from pricing.names.listed import MatchedBy
 from tests.cast import wine
 from tests.cellars.cast import SLOT, bottle, cellar
 from tests.cellars.exports import BOTTLES, CONSUMED, INVENTORY, LIST, NOTES, PURCHASE, inventory, tabs
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.cellars import imports, selectors, services
 from winecellar.cellars.files import own_format
 from winecellar.cellars.files.parsed_rows import UnreadableCellarFileError
@@ -401,7 +402,7 @@ def test_eight_confirmations_at_once_write_once() -> None:
 
     def confirm(import_id: int) -> None:
         try:
-            barrier.wait(10)
+            barrier.wait(WAIT_TIMEOUT)
             imports.apply(cellar=mine, import_id=import_id, now=SLOT)
         except Exception as error:
             failures.append(error)

@@ -12,6 +12,7 @@ from django.db import connection
 from pricing.names.listed import MatchedBy
 from tests.cast import person, wine
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.cellars import services
 from winecellar.cellars.models import Bottle, Cellar, Consumption
 
@@ -133,7 +134,7 @@ def test_concurrent_requests_cannot_consume_more_bottles_than_exist() -> None:
 
     def drink() -> None:
         try:
-            barrier.wait(10)
+            barrier.wait(WAIT_TIMEOUT)
             consume(one, 1)
         except services.CellarRefusedError as error:
             refused.append(error)

@@ -17,6 +17,7 @@ from django.utils import timezone
 from jobs.apps import sync_after_migrate
 from jobs.models import Delivery, Incident, Process, Subscription
 from tests.deployment.conftest import CLOSED_PORT, PREFIX, As
+from tests.mailers import use_email_url
 from winecellar.deployment import doctor
 from winecellar.deployment.database_roles import Role, role_name
 from winecellar.deployment.doctor import database, environment, queue, run_checks, schema, services
@@ -343,11 +344,9 @@ def test_overdue_messages_and_open_incidents_are_reported(well: None) -> None:
     assert (finding.level, finding.message) == (FindingLevel.WARN, "queue-late, price-history: 3 wait")
 
 
-@pytest.mark.parametrize("url", [None, f"http://127.0.0.1:{CLOSED_PORT}/"], ids=["mail server", "API"])
-def test_an_unreachable_email_provider_is_reported(settings: Any, url: str | None) -> None:
-    settings.EMAIL_BACKEND = services.SMTP_BACKEND if url is None else "jobs.email.backends.ResendBackend"
-    settings.EMAIL_HOST, settings.EMAIL_PORT = "127.0.0.1", CLOSED_PORT
-    settings.ANYMAIL = {"RESEND_API_URL": url} if url else {}
+@pytest.mark.parametrize("url", ["smtp://127.0.0.1:{port}", "resend://re_key@127.0.0.1:{port}/?tls=false"])
+def test_an_unreachable_email_provider_is_reported(settings: Any, url: str) -> None:
+    use_email_url(settings, url.format(port=CLOSED_PORT))
     assert_names(services.check_email, FindingLevel.FAIL, "127.0.0.1 cannot be reached")
 
 

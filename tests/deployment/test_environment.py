@@ -173,8 +173,11 @@ def test_links_and_the_second_factor_follow_the_address_in_use(at_home, variable
 
 
 def test_emails_go_to_the_mailbox_unless_a_url_is_set(at_home: Any) -> None:
-    assert at_home()["EMAIL_BACKEND"].endswith(".MailboxBackend")
-    assert at_home(EMAIL_URL="consolemail://")["EMAIL_BACKEND"] == "django.core.mail.backends.console.EmailBackend"
+    assert at_home()["MAIL_PROVIDER"]["EMAIL_BACKEND"].endswith(".MailboxBackend")
+    assert (
+        at_home(EMAIL_URL="consolemail://")["MAIL_PROVIDER"]["EMAIL_BACKEND"]
+        == "django.core.mail.backends.console.EmailBackend"
+    )
 
 
 def test_the_published_key_as_a_fallback_decrypts_and_verifies_nothing(deploy: Any, settings: Any) -> None:

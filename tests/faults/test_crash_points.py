@@ -27,6 +27,7 @@ from pricing.models import Offer, PriceHistory
 from tests.cast import alert, merchant, price, wine
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
+from tests.mailers import use_email_backend
 from tests.soak import SOAK
 
 pytestmark = [
@@ -40,7 +41,7 @@ pytestmark = [
 
 @pytest.fixture(autouse=True)
 def _mail(tmp_path: Path, settings: Any) -> Iterator[None]:
-    settings.EMAIL_BACKEND = mail_server.BACKEND
+    use_email_backend(settings, mail_server.BACKEND)
     mail_server.begin(tmp_path / "accepted")
     yield
     mail_server.begin(None)

@@ -27,6 +27,7 @@ from tests.faults import mail_server, subjects
 from tests.faults.crash import Points, sweep
 from tests.faults.rows import SavedRows
 from tests.faults.subjects import NEW_KEY, SUBJECTS, Subject
+from tests.mailers import use_email_backend
 from winecellar.demo.stubs.shops import LocalShop
 
 pytestmark = [
@@ -41,6 +42,7 @@ ELSEWHERE = {
 # These write nothing, or nothing of their own.
 EXEMPT = {
     "command run_worker": "writes what its routes write",
+    "command value_cellars": "is run_job with the name of a job",
     "command status": "only reads",
     "command read_label": "only reads",
     "command doctor": "only reads",
@@ -82,7 +84,7 @@ class Inline:
 def _one_thread(tmp_path: Path, settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setattr(external_executor, "EffectThreads", Inline)
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
-    settings.EMAIL_BACKEND = mail_server.BACKEND
+    use_email_backend(settings, mail_server.BACKEND)
     settings.SECRET_KEY, settings.SECRET_KEY_FALLBACKS = NEW_KEY, [settings.SECRET_KEY]
     mail_server.begin(tmp_path / "accepted")
     monkeypatch.setattr(redrive, "BATCH_INTERVAL", timedelta(0))

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import fields, replace
-from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -29,6 +28,7 @@ from pricing.names.listed import ListedPrice, read_listing
 from tests import cast
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
+from tests.mailers import use_email_backend
 from tests.purchases.cast import (
     at_once,
     buy,
@@ -63,9 +63,7 @@ pytestmark = [
 
 @pytest.fixture(autouse=True)
 def _world(transactional_db: None, tmp_path: Path, settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    settings.EMAIL_BACKEND = mail_server.BACKEND
-    # The provider never hangs here. A response that comes too late on a slow machine would add points.
-    settings.PAYMENT_TIMEOUT = timedelta(seconds=30)
+    use_email_backend(settings, mail_server.BACKEND)
     mail_server.begin(tmp_path / "accepted")
     # One effect at a time and one partition, so that each run meets the same points in the same order.
     Subscription.objects.filter(name__startswith="purchase-").update(partitions=1)

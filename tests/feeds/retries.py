@@ -5,7 +5,8 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-DEADLINE = 90.0
+from tests.time_limits import WAIT_TIMEOUT
+
 PAUSE = 0.1
 Answer = TypeVar("Answer")
 
@@ -14,7 +15,7 @@ def until_taken(
     send: Callable[[], Answer], status: Callable[[Answer], int], asks_to_wait: Callable[[Answer], str | None]
 ) -> Answer:
     """The first answer that is not 503. Each 503 must say when to come again."""
-    deadline = time.monotonic() + DEADLINE
+    deadline = time.monotonic() + WAIT_TIMEOUT
     while True:
         answer = send()
         if status(answer) != 503:

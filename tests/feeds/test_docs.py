@@ -12,6 +12,7 @@ from pricing.feeds.errors import ERROR_CODES
 from pricing.following.shops.shopify import webhook as shopify
 from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.listings.services import KeptReason
+from winecellar import settings as defaults
 
 GUIDE = (settings.BASE_DIR / "docs" / "feeds.md").read_text()
 SHOP_GUIDE = (settings.BASE_DIR / "docs" / "shop-systems.md").read_text()
@@ -39,7 +40,7 @@ def test_the_guide_has_the_numbers_of_the_settings():
         f"its first {settings.FEED_RAW_BODY_BYTES:,} bytes",
         f"keep the body for {settings.FEED_RAW_BODY_RETENTION.days} days",
         f"at most {LARGEST_PRICE} (in other money than dollars, {LARGEST_NATIVE_PRICE})",
-        f"up to {settings.FEED_LOCK_TIMEOUT.seconds} seconds",
+        f"up to {defaults.FEED_LOCK_TIMEOUT.seconds} seconds",
         f"at most {settings.FEED_REQUESTS_PER_MINUTE:,} requests in a minute",
         f"within {['zero', 'one', 'two', 'three', 'four', 'five'][settings.ALERT_PROMISE.seconds // 60]} minutes",
     ):

@@ -16,7 +16,8 @@ from tests import cast
 from tests.cast import NOW
 from tests.feeds.conftest import Feed, nothing_written, observation, refusal
 from tests.pricing.observed import published
-from tests.pricing.test_order import DEADLINE, until, waiting_for_a_lock
+from tests.pricing.test_order import until, waiting_for_a_lock
+from tests.time_limits import WAIT_TIMEOUT
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -109,7 +110,7 @@ class Twin(threading.Thread):
         self.arguments = (merchant, key, body)
         self.reserved, self.may_end = threading.Event(), threading.Event()
         self.start()
-        assert self.reserved.wait(DEADLINE)
+        assert self.reserved.wait(WAIT_TIMEOUT)
 
     def run(self):
         merchant, key, body = self.arguments
@@ -118,14 +119,14 @@ class Twin(threading.Thread):
         try:
             with open_request(request, [ObservationBatch(key=key)]) as opened:
                 self.reserved.set()
-                assert self.may_end.wait(DEADLINE)
+                assert self.may_end.wait(WAIT_TIMEOUT)
                 outbox.publish_with(opened.reservation.answer_writes([answer]), [])
         finally:
             connection.close()
 
     def end(self):
         self.may_end.set()
-        self.join(DEADLINE)
+        self.join(WAIT_TIMEOUT)
         assert not self.is_alive()
 
 
@@ -137,7 +138,7 @@ def test_a_concurrent_duplicate_waits_and_gets_the_same_response(feed, merchant,
     ender = threading.Thread(target=lambda: (until_in_thread(), twin.end()))
     ender.start()
     response = feed.post(BODY, Idempotency_Key="d-1")
-    ender.join(DEADLINE)
+    ender.join(WAIT_TIMEOUT)
     assert (response.status_code, response.json()["duplicate"]) == (202, True)
     assert published() == []  # the twin's work published nothing, and neither did the request
 
@@ -158,7 +159,7 @@ def test_a_request_that_waits_for_its_id_has_not_locked_its_wine_yet(feed, merch
     other = threading.Thread(target=try_the_wine)
     other.start()
     assert feed.post(BODY, Idempotency_Key="d-1").status_code == 202
-    other.join(DEADLINE)
+    other.join(WAIT_TIMEOUT)
     assert unlocked == [wine]
 
 
@@ -188,16 +189,16 @@ def test_a_request_whose_wine_stays_locked_is_a_503(feed, wine, settings):
             with transaction.atomic():
                 type(wine).objects.select_for_update(no_key=True).get(pk=wine.pk)
                 locked.set()
-                assert done.wait(DEADLINE)
+                assert done.wait(WAIT_TIMEOUT)
         finally:
             connection.close()
 
     holder = threading.Thread(target=hold, daemon=True)
     holder.start()
-    assert locked.wait(DEADLINE)
+    assert locked.wait(WAIT_TIMEOUT)
     response = feed.post(observation(), Idempotency_Key="d-1")
     done.set()
-    holder.join(DEADLINE)
+    holder.join(WAIT_TIMEOUT)
     assert refusal(response)[:2] == (503, "unavailable")
     assert nothing_written()
     assert feed.post(observation(), Idempotency_Key="d-1").status_code == 202

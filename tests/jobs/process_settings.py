@@ -3,6 +3,9 @@
 from winecellar.settings import *  # noqa: F403
 from winecellar.settings import env, timedelta
 
+# isort: split
+from tests.time_limits import *  # noqa: F403
+
 QUEUE_ROUTES = "tests.jobs.routes"
 VISIBILITY_TIMEOUT = timedelta(seconds=env.decimal("TEST_LEASE", default=2.0))
 HANDLER_TIME_LIMIT = 0.75 * VISIBILITY_TIMEOUT

@@ -9,7 +9,8 @@ from typing import Any, TypeVar
 
 from django.db import connection, transaction
 
-DEADLINE = 20.0
+from tests.time_limits import WAIT_TIMEOUT
+
 Answer = TypeVar("Answer")
 
 
@@ -23,10 +24,10 @@ class Elsewhere:
         return self._thread.submit(act)
 
     def run(self, act: Callable[[], Answer]) -> Answer:
-        return self.start(act).result(DEADLINE)
+        return self.start(act).result(WAIT_TIMEOUT)
 
     def close(self) -> None:
-        self._thread.submit(_close_connection).result(DEADLINE)
+        self._thread.submit(_close_connection).result(WAIT_TIMEOUT)
         self._thread.shutdown()
 
 

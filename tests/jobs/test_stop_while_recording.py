@@ -16,13 +16,12 @@ from jobs.worker.watchdog import Activity
 from jobs.worker.worker import drain
 from tests.jobs import routes
 from tests.jobs.conftest import effects
-
-PATIENCE_SECONDS = 60
+from tests.time_limits import WAIT_TIMEOUT
 
 
 def wait_for_the_database():
     """Waits as for an answer that never comes, until the connection is cut."""
-    select.select([connection.connection.fileno()], [], [], PATIENCE_SECONDS)
+    select.select([connection.connection.fileno()], [], [], WAIT_TIMEOUT)
 
 
 def give_up_on_a_lock():
@@ -50,7 +49,7 @@ def stop_during(declare):
         thread = threading.Thread(target=consumers.run, args=(consumer, host))
         thread.start()
         try:
-            assert has_begun.wait(PATIENCE_SECONDS)
+            assert has_begun.wait(WAIT_TIMEOUT)
         finally:
             host.stopping.set()
             host.grace_over.set()
@@ -96,7 +95,7 @@ def test_an_effect_that_may_repeat_becomes_a_dead_letter_if_the_watchdog_finds_i
     monkeypatch.setattr(Activity, "find_hung", lambda activity: activity.event_id)
     send("a", type_="do_outside")
     may_return = threading.Event()
-    with stop_during(lambda: may_return.wait(PATIENCE_SECONDS), may_repeat=True):
+    with stop_during(lambda: may_return.wait(WAIT_TIMEOUT), may_repeat=True):
         may_return.set()
         assert (DeadLetter.objects.get().error_class, Delivery.objects.count()) == ("StoppedError", 0)
 
@@ -104,7 +103,7 @@ def test_an_effect_that_may_repeat_becomes_a_dead_letter_if_the_watchdog_finds_i
 def test_a_record_that_hangs_is_not_called_again(send, stop_during):
     send("a", type_="do_outside")
     may_return = threading.Event()
-    with stop_during(lambda: may_return.wait(PATIENCE_SECONDS)):
+    with stop_during(lambda: may_return.wait(WAIT_TIMEOUT)):
         may_return.set()
         assert DeadLetter.objects.get().error_class == "StoppedError"
         assert (effects(), Delivery.objects.count()) == ([], 0)

@@ -21,6 +21,7 @@ from jobs.outbox import publish
 from jobs.queue import notifications, ready
 from jobs.queue.declared import ensure_subscriptions
 from tests.processes.conftest import ROOT, database_url
+from tests.time_limits import WAIT_TIMEOUT
 
 
 @pytest.fixture
@@ -52,7 +53,7 @@ def heard(session: psycopg.Connection, *, seconds: float) -> list[str]:
 def test_a_commit_is_announced_with_the_partitions_it_wrote(ears: psycopg.Connection) -> None:
     with transaction.atomic():
         publish([NewMessage("thing.happened", "a", {"seq": 1})])
-    (payload,) = heard(ears, seconds=10)
+    (payload,) = heard(ears, seconds=WAIT_TIMEOUT)
     assert len(notifications._parse(payload)) == 2, "one partition of each of its two subscriptions"
 
 
@@ -71,7 +72,7 @@ def test_a_process_that_publishes_and_ends_notifies_the_workers(ears: psycopg.Co
         "DJANGO_SETTINGS_MODULE": "winecellar.settings",
     }
     subprocess.run([sys.executable, "-c", program], env={**os.environ, **environment}, cwd=ROOT, check=True, timeout=60)
-    assert heard(ears, seconds=10), "and not only by luck: its last thread ends with it"
+    assert heard(ears, seconds=WAIT_TIMEOUT), "and not only by luck: its last thread ends with it"
 
 
 def test_what_was_rolled_back_is_not_announced(ears: psycopg.Connection) -> None:
@@ -80,7 +81,7 @@ def test_what_was_rolled_back_is_not_announced(ears: psycopg.Connection) -> None
         raise RuntimeError
     with transaction.atomic():
         publish([NewMessage("do_loosely", "a", {"seq": 2})])
-    announced = [notifications._parse(payload) for payload in heard(ears, seconds=10)]
+    announced = [notifications._parse(payload) for payload in heard(ears, seconds=WAIT_TIMEOUT)]
     assert [len(partitions) for partitions in announced] == [1], "only the second transaction"
 
 
@@ -88,13 +89,13 @@ def test_messages_that_arrive_during_a_pause_share_one_notification(
     ears: psycopg.Connection, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = threading.Event()
-    monkeypatch.setattr("jobs.queue.notifications.time.sleep", lambda seconds: held.wait(10))
+    monkeypatch.setattr("jobs.queue.notifications.time.sleep", lambda seconds: held.wait(WAIT_TIMEOUT))
     notifications._notifier.notify([(1, 0)])
-    assert heard(ears, seconds=10) == ["1:0"]
+    assert heard(ears, seconds=WAIT_TIMEOUT) == ["1:0"]
     for part in range(50):
         notifications._notifier.notify([(2, part)])
     held.set()
-    payloads = heard(ears, seconds=10)
+    payloads = heard(ears, seconds=WAIT_TIMEOUT)
     assert len(payloads) == 1
     assert notifications._parse(payloads[0]) == {(2, part) for part in range(50)}
 
@@ -109,9 +110,9 @@ def test_a_process_keeps_no_connection_for_notifications_while_it_is_quiet(
     monkeypatch.setattr(notifications, "QUIET_SECONDS", 3_600)
     monkeypatch.setattr(notifications, "IDLE_SECONDS", 0.01)
     notifications.notify_workers([(1, 0)])
-    assert (heard(ears, seconds=10), sessions) == (["1:0"], [])
+    assert (heard(ears, seconds=WAIT_TIMEOUT), sessions) == (["1:0"], [])
     notifications.notify_workers([(2, 0)])
-    assert heard(ears, seconds=10) == ["2:0"]
+    assert heard(ears, seconds=WAIT_TIMEOUT) == ["2:0"]
     until(lambda: sessions[0].closed)
 
 

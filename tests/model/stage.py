@@ -23,8 +23,7 @@ from tests.jobs.consumers import partition, turn
 from tests.jobs.routes import record_effects
 from tests.jobs.sessions import Answer, elsewhere
 from tests.model.planting import replace_text
-
-DEADLINE = 20.0
+from tests.time_limits import WAIT_TIMEOUT
 
 
 def check_promise(kept: object, rule: str) -> None:
@@ -120,7 +119,7 @@ def database_time() -> Any:
     return rows("SELECT clock_timestamp()")[0][0]
 
 
-def wait_until(condition: Callable[[], bool], what: str, *, seconds: float = DEADLINE) -> None:
+def wait_until(condition: Callable[[], bool], what: str, *, seconds: float = WAIT_TIMEOUT) -> None:
     end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
@@ -152,7 +151,7 @@ def a_turn_stalled_after_its_snapshot(name: str) -> Iterator[Callable[[], int]]:
         def go_on() -> int:
             with connection.cursor() as cursor:
                 cursor.execute("SELECT pg_advisory_unlock(%s)", [GATE])
-            return stalled.result(DEADLINE)
+            return stalled.result(WAIT_TIMEOUT)
 
         try:
             yield go_on

@@ -19,6 +19,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
+from tests.repo.files import project_files
 from winecellar import embedded_postgres
 from winecellar.demo.runner import startup
 
@@ -112,9 +113,7 @@ def _link(source: Path, target: Path, left_out: set[str]) -> None:
 
 
 def test_the_wheel_contains_all_files_of_the_packages_and_the_runbooks_and_no_tests(wheel: Path) -> None:
-    command = ["git", "ls-files", "--cached", "--others", "--exclude-standard", *SOURCES, "docs/runbooks"]
-    listed = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout.split()
-    there = [name for name in listed if (ROOT / name).exists()]
+    there = project_files(*SOURCES, "docs/runbooks")
     with zipfile.ZipFile(wheel) as archive:
         packed = {name for name in archive.namelist() if ".dist-info/" not in name}
     for_queue_alone = {"jobs/LICENSE", "jobs/README.md", "jobs/pyproject.toml"}

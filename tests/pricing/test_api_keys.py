@@ -16,7 +16,8 @@ from pricing.feeds.errors import FeedError
 from pricing.models import FeedKey
 from tests import cast
 from tests.cast import NOW
-from tests.pricing.test_order import DEADLINE, until, waiting_for_a_lock
+from tests.pricing.test_order import until, waiting_for_a_lock
+from tests.time_limits import WAIT_TIMEOUT
 
 pytestmark = pytest.mark.django_db
 DAY = timedelta(days=1)
@@ -155,7 +156,7 @@ def test_two_people_creating_keys_at_once_cannot_exceed_the_limit(merchant):
             with transaction.atomic():
                 make(merchant)
                 made.set()
-                assert may_commit.wait(DEADLINE)
+                assert may_commit.wait(WAIT_TIMEOUT)
         finally:
             connection.close()
 
@@ -169,12 +170,12 @@ def test_two_people_creating_keys_at_once_cannot_exceed_the_limit(merchant):
 
     people = [threading.Thread(target=first, daemon=True), threading.Thread(target=second, daemon=True)]
     people[0].start()
-    assert made.wait(DEADLINE)
+    assert made.wait(WAIT_TIMEOUT)
     people[1].start()
     until(lambda: waiting_for_a_lock() == 1, "the second person to wait for the first")
     may_commit.set()
     for person in people:
-        person.join(DEADLINE)
+        person.join(WAIT_TIMEOUT)
     assert len(refusals) == 1
     assert FeedKey.objects.count() == 2
 

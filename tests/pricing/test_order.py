@@ -14,13 +14,13 @@ from pricing.offers.services import record_observations
 from tests import cast
 from tests.cast import NOW
 from tests.pricing.observed import published, seen
+from tests.time_limits import WAIT_TIMEOUT
 
 pytestmark = pytest.mark.django_db(transaction=True)
-DEADLINE = 20.0
 
 
 def until(condition: Callable[[], bool], what: str) -> None:
-    end = time.monotonic() + DEADLINE
+    end = time.monotonic() + WAIT_TIMEOUT
     while not condition():
         assert time.monotonic() < end, f"waited in vain for: {what}"
         time.sleep(0.01)
@@ -51,7 +51,7 @@ class Writer(threading.Thread):
                     merchant=self.merchant, observations=self.observations, attributes={}, now=NOW + timedelta(days=1)
                 )
                 self.recorded.set()
-                assert self.may_commit.wait(DEADLINE)
+                assert self.may_commit.wait(WAIT_TIMEOUT)
         except BaseException as error:
             self.failure = error
         finally:
@@ -59,7 +59,7 @@ class Writer(threading.Thread):
 
     def finish(self) -> None:
         self.may_commit.set()
-        self.join(DEADLINE)
+        self.join(WAIT_TIMEOUT)
         assert not self.is_alive()
         if self.failure:
             raise self.failure
@@ -67,7 +67,7 @@ class Writer(threading.Thread):
 
 def test_the_second_writer_of_a_wine_draws_its_message_id_after_the_first_has_committed(merchant, wine):
     first = Writer(merchant, seen("189.00"))
-    assert first.recorded.wait(DEADLINE)
+    assert first.recorded.wait(WAIT_TIMEOUT)
     second = Writer(cast.merchant("083", "Merchant Y"), seen("150.00"))
     until(lambda: waiting_for_a_lock() == 1, "the second writer to wait for the wine")
     assert not second.recorded.is_set()
@@ -78,7 +78,7 @@ def test_the_second_writer_of_a_wine_draws_its_message_id_after_the_first_has_co
 
 def test_the_second_writer_of_an_offer_sees_what_the_first_committed_while_it_waited(merchant, wine):
     first = Writer(merchant, seen("189.00"))
-    assert first.recorded.wait(DEADLINE)
+    assert first.recorded.wait(WAIT_TIMEOUT)
     second = Writer(merchant, seen("150.00", NOW + timedelta(minutes=1)))
     until(lambda: waiting_for_a_lock() == 1, "the second writer to wait for the wine")
     first.finish()
@@ -90,9 +90,9 @@ def test_the_second_writer_of_an_offer_sees_what_the_first_committed_while_it_wa
 def test_writers_of_different_wines_do_not_wait_for_each_other(merchant, wine):
     cast.wine("1")
     first = Writer(merchant, seen("189.00"))
-    assert first.recorded.wait(DEADLINE)
+    assert first.recorded.wait(WAIT_TIMEOUT)
     second = Writer(merchant, seen("150.00", wine_id="wn_1"))
-    assert second.recorded.wait(DEADLINE)
+    assert second.recorded.wait(WAIT_TIMEOUT)
     second.finish()
     first.finish()
     assert len(published()) == 2

@@ -17,10 +17,10 @@ from django.db import connection
 from tests import loaded
 from tests.jobs.conftest import queue_db, send
 from tests.loaded import ForkedProcess
+from tests.time_limits import WAIT_TIMEOUT
 
 __all__ = ["queue_db", "send"]
 ROOT = Path(__file__).resolve().parents[2]
-WAIT_TIMEOUT = 120.0  # seconds until a test fails, enough for a busy machine
 
 
 def database_url() -> str:

@@ -63,7 +63,7 @@ def address() -> str:
 
 def answers(address: str) -> bool:
     with suppress(OSError):
-        return bool(urllib.request.urlopen(f"http://{address}/readyz", timeout=10).status == 200)
+        return bool(urllib.request.urlopen(f"http://{address}/readyz", timeout=WAIT_TIMEOUT).status == 200)
     return False
 
 
@@ -191,6 +191,7 @@ SUPERVISED = """
 import os, signal, sys, time
 import django
 django.setup()
+from tests.time_limits import WAIT_TIMEOUT
 from jobs.processes.supervisor import Program, Supervisor
 
 def program(name):

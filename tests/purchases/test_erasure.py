@@ -19,6 +19,7 @@ from jobs.scheduler.job import load_schedule
 from jobs.worker.worker import drain
 from tests.cast import person
 from tests.purchases.cast import buy, buyer, check_books, later, state_of, stock, upkeep_now, work
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.accounts.personal_data import erase_account
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
@@ -31,7 +32,6 @@ from winecellar.purchases.services import BuyRefusedError
 from winecellar.purchases.state_machine import ENDED, NEEDS_OPERATOR, Event, PurchaseState
 
 pytestmark = pytest.mark.django_db(transaction=True)
-WAIT_TIMEOUT = 30
 ADDRESS = "alice@winecellar.example"
 
 

@@ -98,7 +98,7 @@ def test_the_checks_find_incomplete_settings(settings: Any, monkeypatch: pytest.
     assert [ids(check()) for check in everything] == [[], [], [], []]
     settings.PAYMENTS = payments_url.read("stripe://sk@pay.example/?tls=false")
     settings.PAYMENTS_WEBHOOK_SECRET = ""
-    settings.PAYMENT_TIMEOUT = timedelta(seconds=16)
+    settings.PAYMENT_TIMEOUT = settings.EXTERNAL_TIME_LIMIT / 4 + timedelta(seconds=1)
     monkeypatch.setattr(state_machine, "SAGA", (state_machine.RESERVE, state_machine.NOTIFY, state_machine.CHARGE))
     assert [ids(check()) for check in everything] == [
         ["purchases.E001"],

@@ -27,6 +27,7 @@ from tests.purchases.cast import (
     work,
     work_until_taken,
 )
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.demo.stubs.payments_api import PaymentServer
 from winecellar.demo.stubs.scripts import PaymentScript
 from winecellar.purchases import scheduled_jobs, services, transitions
@@ -39,9 +40,9 @@ from winecellar.purchases.state_machine import Event, PurchaseState
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
-@pytest.fixture(autouse=True)
-def _quick(settings: Any) -> None:
-    settings.PAYMENT_TIMEOUT = timedelta(seconds=0.5)
+def shorten_timeout_if_it_hangs(settings: Any, behaviour: str) -> None:
+    if "hang" in behaviour:
+        settings.PAYMENT_TIMEOUT = timedelta(seconds=0.5)
 
 
 def kinds(provider: PaymentServer) -> list[str]:
@@ -87,8 +88,9 @@ def test_a_declined_card_releases_the_bottles_and_the_buyer_is_told_why(provider
 )
 @pytest.mark.parametrize("request_kind", ["open", "confirm", "look"])
 def test_a_payment_without_an_answer_is_looked_up_and_never_charged_twice(
-    provider: PaymentServer, lost: str, request_kind: str
+    provider: PaymentServer, lost: str, request_kind: str, settings: Any
 ) -> None:
+    shorten_timeout_if_it_hangs(settings, lost)
     item = stock(12)
     first = "confirm: taken-reset; " if request_kind == "look" else ""
     provider.script = PaymentScript(f"{first}{request_kind}: {lost}")
@@ -115,9 +117,8 @@ def test_a_stored_500_is_retried_with_the_next_key(provider: PaymentServer) -> N
 
 
 @pytest.mark.parametrize("request_kind", ["open", "confirm"])
-def test_purchases_recover_after_many_stored_500s(provider: PaymentServer, settings: Any, request_kind: str) -> None:
+def test_purchases_recover_after_many_stored_500s(provider: PaymentServer, request_kind: str) -> None:
     """Each 500 uses up a key for a day. The next unused key is always found, in the same order."""
-    settings.PAYMENT_TIMEOUT = timedelta(seconds=10)  # enough to try all keys on a busy machine
     item = stock(12)
     provider.script = PaymentScript(f"{request_kind}: 500*45")  # the first attempt gets one, the ninth gets nine
     purchase = buy(buyer(provider), item)
@@ -219,7 +220,8 @@ def test_a_late_charge_is_sold_if_bottles_are_left_and_refunded_otherwise(
 
 @pytest.mark.cases(3)
 @pytest.mark.parametrize("lost", ["hang:1", "taken-hang:1", "reset", "taken-reset", "500", "taken-error", "pending"])
-def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer, lost: str) -> None:
+def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer, lost: str, settings: Any) -> None:
+    shorten_timeout_if_it_hangs(settings, lost)
     item = stock(1)
     provider.script = PaymentScript(f"confirm: taken-reset; refund: {lost}")
     purchase = buy(buyer(provider), item)
@@ -383,7 +385,7 @@ def test_the_simulated_provider_ignores_incomplete_requests(provider: PaymentSer
     item = stock(1)
     purchase = buy(buyer(provider), item)
     head = f"POST /v1/payment_intents HTTP/1.1\r\nHost: x\r\nIdempotency-Key: {purchase.reference}-open\r\n"
-    with socket.create_connection(("127.0.0.1", provider.port), timeout=10) as dying:
+    with socket.create_connection(("127.0.0.1", provider.port), timeout=WAIT_TIMEOUT) as dying:
         dying.sendall(f"{head}Authorization: Bearer sk_x\r\nContent-Length: 400\r\n\r\namount=154".encode())
         dying.shutdown(socket.SHUT_WR)
         assert dying.recv(1) == b""

@@ -54,7 +54,6 @@ def replica(server: Standby, transactional_db: None, settings: Any) -> Iterator[
     settings.REPLICAS = {ALIAS: connections.settings[ALIAS]}
     settings.REPLICA_MARK_INTERVAL = timedelta(0)
     settings.REPLICA_MAX_LAG = timedelta(hours=1)
-    settings.REPLICA_ANSWER_TIME = timedelta(seconds=5)  # two busy cores are no broken replica
     settings.DATABASE_ROUTERS = ["winecellar.replicas.router.ReplicaRouter"]
     middleware.get_replicas.cache_clear()
     fill_cellar()

@@ -1,19 +1,18 @@
 """The manual agrees with the code: its settings, commands, files and links."""
 
 import re
-import subprocess
 from pathlib import Path
 
 import pytest
 from django.core.management import get_commands
 
 from tests.repo import settings_page
+from tests.repo.files import project_files
 from tests.repo.settings_page import PAGE, ROOT
 
 
 def tracked(*patterns: str) -> list[Path]:
-    names = subprocess.run(["git", "ls-files", *patterns], cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    return [ROOT / name for name in names.splitlines() if "/migrations/" not in name and (ROOT / name).exists()]
+    return [ROOT / name for name in project_files(*patterns) if "/migrations/" not in name]
 
 
 PAGES = tracked("*.md")

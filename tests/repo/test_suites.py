@@ -9,28 +9,28 @@ from pathlib import Path
 
 import pytest
 
-from tests.soak import TURNS, turn_of
-
+pytestmark = pytest.mark.slow
 ROOT = Path(__file__).parents[2]
-CONFTEST = """
-from tests import soak
-
-pytest_plugins = ["tests.outcomes"]
-
-def pytest_collection_modifyitems(items):
-    items[:] = soak.select(items)
-
-def pytest_runtest_setup(item):
-    soak.skip_unless_due(item)
-"""
+CONFTEST = 'pytest_plugins = ["tests.suites", "tests.outcomes"]'
 PASSING = """
 from pytest import mark
 
 def test_quick(): pass
 
+@mark.slow
+def test_slow(): pass
+
 @mark.cases(1)
 @mark.parametrize("number", [1, 2])
 def test_cases(number): pass
+
+@mark.cases(1)
+@mark.processes
+@mark.parametrize("number", [1, 2])
+def test_servers(number): pass
+
+@mark.sampled
+def test_sampled(): pass
 
 @mark.soak
 @mark.promise
@@ -56,12 +56,12 @@ def test_optional(): skip("needs a newer server")
 """
 
 
-def run(folder: Path, source: str, **environment: str) -> str:
+def run(folder: Path, source: str, *arguments: str, **environment: str) -> str:
     (folder / "area").mkdir(exist_ok=True)
     (folder / "conftest.py").write_text(CONFTEST)
     (folder / "area/test_it.py").write_text(source)
     environment |= {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PATH": os.environ["PATH"]}
-    command = [sys.executable, "-m", "pytest", "-v", "--disable-warnings"]
+    command = [sys.executable, "-m", "pytest", "-v", "--disable-warnings", *arguments]
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False).stdout
 
 
@@ -72,22 +72,29 @@ def with_outcome(outcome: str, output: str) -> list[str]:
 @pytest.mark.parametrize(
     ("suite", "expected"),
     [
-        ("test", ["quick", "cases"]),
-        ("ci", ["quick", "cases", "cases", "promise"]),
-        ("soak", ["cases", "cases", "promise", "long", "longest"]),
-        ("all", ["longest", "quick", "cases", "cases", "promise", "long"]),
+        ("test", "quick cases servers sampled"),
+        ("ci", "quick slow cases cases servers sampled promise"),
+        ("soak", "servers sampled promise long longest"),
+        ("all", "quick slow cases cases servers servers sampled promise long longest"),
     ],
 )
-def test_each_suite_has_its_tests(tmp_path: Path, suite: str, expected: list[str]) -> None:
-    assert with_outcome("PASSED", run(tmp_path, PASSING, SUITE=suite)) == expected
+def test_each_suite_has_its_tests(tmp_path: Path, suite: str, expected: str) -> None:
+    assert with_outcome("PASSED", run(tmp_path, PASSING, SUITE=suite)) == expected.split()
 
 
-@pytest.mark.parametrize(("suite", "name"), [("soak", "long"), ("ci", "longest")])
-def test_a_long_test_runs_in_its_turn_and_is_named_in_the_others(tmp_path: Path, suite: str, name: str) -> None:
-    test_id = f"area/test_it.py::test_{name}"
-    a_week_later = turn_of(test_id) + TURNS
-    assert name in with_outcome("PASSED", run(tmp_path, PASSING, SUITE=suite, TURN=str(a_week_later)))
-    assert f"another turn: {test_id}\n" in run(tmp_path, PASSING, SUITE=suite, TURN=str(a_week_later + 1))
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        ([], "quick cases servers sampled"),
+        (["area"], "quick slow cases cases servers sampled"),
+        (["area/test_it.py::test_longest"], "longest"),
+        (["area/test_it.py::test_servers"], "servers servers"),
+        (["-m", "slow"], "slow cases"),
+        (["-m", "soak"], "servers promise long longest"),
+    ],
+)
+def test_plain_pytest_runs_what_is_asked_for(tmp_path: Path, arguments: list[str], expected: str) -> None:
+    assert with_outcome("PASSED", run(tmp_path, PASSING, *arguments)) == expected.split()
 
 
 def test_a_test_that_cannot_end_in_time_does_not_start_and_is_named(tmp_path: Path) -> None:

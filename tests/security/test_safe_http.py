@@ -10,6 +10,7 @@ from django.test import override_settings
 from jobs.lib.http.client import NoAnswerError
 from security.safe_http import RefusedAddressError, get, is_public, post, read_url
 from tests.alerts.receiver import Behaviour, answers, breaks_off, drips, receiving, refuse_to_connect, resolve_to
+from tests.time_limits import WAIT_TIMEOUT
 
 PRIVATE = [
     *("127.0.0.1", "127.1.2.3", "0.0.0.0", "10.0.0.1", "172.16.0.1", "192.168.1.1", "100.64.0.1", "169.254.169.254"),
@@ -80,14 +81,14 @@ def test_a_host_with_any_private_address_is_not_connected_to(
     resolve_to(monkeypatch, *addresses)
     refuse_to_connect(monkeypatch)
     with pytest.raises(RefusedAddressError):
-        post("https://rebound.example/", b"{}", {}, seconds=2)
+        post("https://rebound.example/", b"{}", {}, seconds=WAIT_TIMEOUT)
 
 
 @pytest.mark.parametrize("url", ["https://2130706433/", "https://0x7f.1/", "https://127.1/", "https://localhost/"])
 def test_other_notations_of_loopback_are_refused(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
     refuse_to_connect(monkeypatch)
     with pytest.raises((RefusedAddressError, NoAnswerError)) as refused:
-        post(url, b"{}", {}, seconds=2)
+        post(url, b"{}", {}, seconds=WAIT_TIMEOUT)
     assert "public" in str(refused.value) or "not known" in str(refused.value)
 
 
@@ -97,7 +98,7 @@ def test_the_checked_address_is_connected_to_without_a_second_lookup(
     """A second answer of the name server would be the attacker's chance."""
     with receiving(tmp_path, monkeypatch) as receiver:
         asked = resolve_to(monkeypatch, "127.0.0.1")
-        answer = post(receiver.url, b'{"a":1}', {"X-Ours": "1"}, seconds=5)
+        answer = post(receiver.url, b'{"a":1}', {"X-Ours": "1"}, seconds=WAIT_TIMEOUT)
         assert answer.status == 204
         assert asked == ["hooks.test"]
         ((line, headers, body),) = receiver.requests
@@ -108,21 +109,21 @@ def test_the_checked_address_is_connected_to_without_a_second_lookup(
 
 def test_redirects_are_not_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with receiving(tmp_path, monkeypatch, answers(302, "Location: https://127.0.0.1/admin")) as receiver:
-        assert post(receiver.url, b"{}", {}, seconds=5).status == 302
+        assert post(receiver.url, b"{}", {}, seconds=WAIT_TIMEOUT).status == 302
         assert receiver.connections == 1
 
 
 def test_a_certificate_for_another_name_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with receiving(tmp_path, monkeypatch) as receiver:
         with pytest.raises(NoAnswerError, match="certificate is not valid"):
-            post(f"https://other.test:{receiver.port}/", b"{}", {}, seconds=5)
+            post(f"https://other.test:{receiver.port}/", b"{}", {}, seconds=WAIT_TIMEOUT)
         assert not receiver.requests
 
 
 def test_proxy_settings_are_ignored(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with socket.create_server(("127.0.0.1", 0)) as proxy, receiving(tmp_path, monkeypatch) as receiver:
         monkeypatch.setenv("HTTPS_PROXY", f"http://127.0.0.1:{proxy.getsockname()[1]}")
-        assert post(receiver.url, b"{}", {}, seconds=5).status == 204
+        assert post(receiver.url, b"{}", {}, seconds=WAIT_TIMEOUT).status == 204
 
 
 def test_a_slow_response_ends_at_the_time_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -140,7 +141,7 @@ def test_a_silent_tls_handshake_ends_at_the_time_limit() -> None:
 
 def test_an_incomplete_response_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with receiving(tmp_path, monkeypatch, breaks_off) as receiver, pytest.raises(NoAnswerError):
-        post(receiver.url, b"{}", {}, seconds=5)
+        post(receiver.url, b"{}", {}, seconds=WAIT_TIMEOUT)
 
 
 @pytest.mark.parametrize(
@@ -157,7 +158,7 @@ def test_retry_after_is_seconds_or_a_date(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, header: str, seconds: float
 ) -> None:
     with receiving(tmp_path, monkeypatch, answers(503, f"Retry-After: {header}")) as receiver:
-        answer = post(receiver.url, b"{}", {}, seconds=5)
+        answer = post(receiver.url, b"{}", {}, seconds=WAIT_TIMEOUT)
     assert (answer.status, answer.retry_after) == (503, seconds)
 
 
@@ -168,9 +169,9 @@ def answering(body: bytes, *headers: str) -> Behaviour:
 
 def test_a_download_is_read_up_to_its_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with receiving(tmp_path, monkeypatch, answering(b"12345")) as receiver:
-        assert get(receiver.url, {}, seconds=5, max_bytes=5).body == b"12345"
+        assert get(receiver.url, {}, seconds=WAIT_TIMEOUT, max_bytes=5).body == b"12345"
         with pytest.raises(NoAnswerError, match="longer than 4 bytes"):
-            get(receiver.url, {}, seconds=5, max_bytes=4)
+            get(receiver.url, {}, seconds=WAIT_TIMEOUT, max_bytes=4)
 
 
 def test_a_download_that_breaks_off_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -178,16 +179,16 @@ def test_a_download_that_breaks_off_is_an_error(tmp_path: Path, monkeypatch: pyt
         receiving(tmp_path, monkeypatch, answering(b"123", "Content-Length: 5")) as receiver,
         pytest.raises(NoAnswerError, match="connection was lost"),
     ):
-        get(receiver.url, {}, seconds=5, max_bytes=100)
+        get(receiver.url, {}, seconds=WAIT_TIMEOUT, max_bytes=100)
 
 
 def test_only_the_named_server_is_allowed_in_spite_of_its_address() -> None:
     with socket.create_server(("127.0.0.1", 0)) as named, socket.create_server(("127.0.0.1", 0)) as other:
         with override_settings(ALLOWED_PRIVATE_SERVERS=[f"127.0.0.1:{named.getsockname()[1]}"]):
             with pytest.raises(RefusedAddressError):
-                get(f"http://127.0.0.1:{other.getsockname()[1]}/", {}, seconds=5, max_bytes=5)
+                get(f"http://127.0.0.1:{other.getsockname()[1]}/", {}, seconds=WAIT_TIMEOUT, max_bytes=5)
             with pytest.raises(RefusedAddressError):
-                get(f"http://localhost:{other.getsockname()[1]}/", {}, seconds=5, max_bytes=5)
+                get(f"http://localhost:{other.getsockname()[1]}/", {}, seconds=WAIT_TIMEOUT, max_bytes=5)
         other.setblocking(False)
         with pytest.raises(BlockingIOError):  # nobody has connected
             other.accept()

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from tests.time_limits import WAIT_TIMEOUT
 from winecellar.demo.stubs.scripts import EmailScript
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle, demo_bottles
 
@@ -23,7 +24,7 @@ def shop(request: pytest.FixtureRequest) -> Iterator[LocalShop]:
 
 def ask(shop: LocalShop, path: str, **headers: str) -> Any:
     request = urllib.request.Request(f"{shop.address}{path}", headers=headers)
-    with urllib.request.urlopen(request, timeout=10) as response:
+    with urllib.request.urlopen(request, timeout=WAIT_TIMEOUT) as response:
         return json.load(response) if "json" in response.headers["Content-Type"] else response.read().decode()
 
 
@@ -52,7 +53,7 @@ def test_woocommerce_has_minor_units_and_lists_variations_apart(shop: LocalShop)
 
 @pytest.mark.parametrize("shop", ["feed"], indirect=True)
 def test_an_unchanged_feed_is_not_sent_again(shop: LocalShop) -> None:
-    with urllib.request.urlopen(f"{shop.address}/google.xml", timeout=10) as response:
+    with urllib.request.urlopen(f"{shop.address}/google.xml", timeout=WAIT_TIMEOUT) as response:
         etag = response.headers["ETag"]
     with pytest.raises(urllib.error.HTTPError, match="304"):
         ask(shop, "/google.xml", **{"If-None-Match": etag})

@@ -1,7 +1,6 @@
 """A provider on this machine that behaves as a test says, and a mail to hand it."""
 
 from collections.abc import Callable, Iterator
-from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -9,13 +8,12 @@ import pytest
 from django.core.mail import EmailMultiAlternatives
 
 from jobs.email import transport
-from winecellar.config import email_url
+from tests.mailers import use_email_url
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
 
 Provider = Callable[..., EmailApiServer]
 TIMEOUT = 0.6  # for servers that hang
-PATIENT = 60.0  # for those that answer, however busy this machine is
 
 
 @pytest.fixture
@@ -27,10 +25,8 @@ def provider(tmp_path: Path, settings: Any) -> Iterator[Provider]:
         server = EmailApiServer(0, AcceptedEmails(tmp_path / "taken.jsonl"), EmailScript(script)).start()
         servers.append(server)
         url = f"resend://re_key@127.0.0.1:{server.port}/?tls=false"
-        timeout = TIMEOUT if "hang" in script or "drip" in script else PATIENT
-        for name, value in email_url.read(url, timeout=timeout).items():
-            setattr(settings, name, value)
-        settings.MAIL_TIMEOUT = timedelta(seconds=timeout)
+        timeout = TIMEOUT if "hang" in script or "drip" in script else None
+        use_email_url(settings, url, timeout=timeout)
         return server
 
     yield start

@@ -15,8 +15,9 @@ from jobs.email.provider import check_provider
 from jobs.errors import AwayError
 from jobs.incidents.emails import compose_email
 from jobs.models import Incident
-from tests.jobs.email.conftest import PATIENT, mail
-from winecellar.config import email_url
+from tests.jobs.email.conftest import mail
+from tests.mailers import use_email_backend, use_email_url
+from tests.time_limits import WAIT_TIMEOUT
 
 LINK = "https://cellar.example/unsubscribe/alert-1000012-345_0123456789abcdef." + "Signature_-" * 4
 LONG_DOMAIN = "notifications.the-cellar-of-a-merchant-with-a-long-name.example"
@@ -38,12 +39,16 @@ def mail_server(settings: Any) -> Iterator[StartServer]:
         with socket.create_server(("127.0.0.1", 0)) as probe:
             port = probe.getsockname()[1]
         server = Controller(
-            Handler(), hostname="127.0.0.1", port=port, server_hostname="mail.example", ready_timeout=PATIENT, **options
+            Handler(),
+            hostname="127.0.0.1",
+            port=port,
+            server_hostname="mail.example",
+            ready_timeout=WAIT_TIMEOUT,
+            **options,
         )
         server.start()
         servers.append(server)
-        for name, value in email_url.read(url.format(address=f"127.0.0.1:{port}"), timeout=PATIENT).items():
-            setattr(settings, name, value)
+        use_email_url(settings, url.format(address=f"127.0.0.1:{port}"))
         return received
 
     yield start
@@ -85,15 +90,14 @@ def test_long_message_ids_of_a_thread_arrive_unencoded(mail_server: StartServer,
 
 
 def test_the_link_is_unencoded_with_djangos_own_backends_too(settings: Any, capsys: pytest.CaptureFixture[str]) -> None:
-    settings.EMAIL_BACKEND = "django.core.mail.backends.console.EmailBackend"
+    use_email_backend(settings, "django.core.mail.backends.console.EmailBackend")
     with_link().send()
     assert header(capsys.readouterr().out.encode(), "List-Unsubscribe") == f"<{LINK}>"
 
 
 @pytest.mark.parametrize("url", ["resend://re_key@", "postmark://token@"])
 def test_a_providers_api_gets_the_link_as_plain_text(url: str, settings: Any) -> None:
-    for name, value in email_url.read(url, timeout=PATIENT).items():
-        setattr(settings, name, value)
+    use_email_url(settings, url)
     backend: Any = transport.create_backend()
     request = backend.build_message_payload(with_link(), backend.send_defaults).serialize_data()
     assert f'"<{LINK}>"' in request

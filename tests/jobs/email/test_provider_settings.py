@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 from jobs.checks import email
+from tests.mailers import use_email_url
 from winecellar.config import checks
 from winecellar.config.email_url import rate_limit, read
 
@@ -103,8 +104,7 @@ def test_a_provider_without_its_key_is_refused_in_words(url: str) -> None:
     ],
 )
 def test_incomplete_email_settings_are_reported(settings: Any, url: str, secret: str, ids: set[str]) -> None:
-    for name, value in read(url, timeout=10).items():
-        setattr(settings, name, value)
+    use_email_url(settings, url)
     settings.EMAIL_URL, settings.MAIL_WEBHOOK_SECRET = url, secret
     found = [
         *email.check_email_timeout(),

@@ -15,8 +15,9 @@ from jobs.email import transport
 from jobs.email.provider_errors import SenderRejectedError, UnclearRefusalError
 from jobs.email.transport import send_email
 from jobs.errors import AwayError, PermanentError, RejectedError, UnknownOutcomeError
-from tests.jobs.email.conftest import PATIENT, TIMEOUT, Provider, mail
-from winecellar.config import email_url
+from tests.jobs.email.conftest import TIMEOUT, Provider, mail
+from tests.mailers import use_email_url
+from tests.time_limits import WAIT_TIMEOUT
 
 
 @pytest.fixture
@@ -194,10 +195,9 @@ def smtp(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
     def start(**replies: bytes | None) -> Server:
         server = Server(**replies)
         servers.append(server)
-        timeout = TIMEOUT if {None, b"drip", b"slow"} & set(replies.values()) else PATIENT
-        for name, value in email_url.read(f"smtp://127.0.0.1:{server.port}", timeout=timeout).items():
-            setattr(settings, name, value)
-        settings.MAIL_TIMEOUT = settings.MAIL_VERDICT_TIMEOUT = timedelta(seconds=timeout)
+        timeout = TIMEOUT if {None, b"drip", b"slow"} & set(replies.values()) else WAIT_TIMEOUT
+        use_email_url(settings, f"smtp://127.0.0.1:{server.port}", timeout=timeout)
+        settings.MAIL_VERDICT_TIMEOUT = timedelta(seconds=timeout)
         return server
 
     yield start
@@ -254,7 +254,7 @@ def test_once_the_server_has_taken_it_nothing_that_follows_makes_it_a_failure(sm
 
 def test_a_mail_server_that_offers_no_tls_gets_no_mail_where_it_was_asked_for(smtp: Any, settings: Any) -> None:
     server = smtp()
-    settings.EMAIL_USE_TLS = True
+    use_email_url(settings, f"smtp://127.0.0.1:{server.port}/?tls=true")
     with pytest.raises(AwayError, match="does not offer STARTTLS"):
         send_email(mail())
     assert server.taken == 0

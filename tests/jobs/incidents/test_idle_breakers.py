@@ -14,7 +14,7 @@ from jobs.models import Breaker
 from tests.jobs.conftest import declare
 from tests.jobs.email.conftest import provider
 from tests.jobs.email.test_transport import smtp
-from winecellar.config import email_url
+from tests.mailers import use_email_url
 
 __all__ = ["declare", "provider", "smtp"]
 
@@ -31,8 +31,7 @@ def outage(site, declare):
 def use_closed_port(settings, url):
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
-    for name, value in email_url.read(url.format(port=port), timeout=60).items():
-        setattr(settings, name, value)
+    use_email_url(settings, url.format(port=port))
 
 
 def is_open():

@@ -2,6 +2,9 @@
 
 from winecellar.settings import *  # noqa: F403
 
+# isort: split
+from tests.time_limits import *  # noqa: F403
+
 SCHEDULE = "tests.jobs.scheduler.under_test"
 SCHEDULER_POLL_INTERVAL = timedelta(milliseconds=200)  # noqa: F405
 SCHEDULE_RETRY_BASE = timedelta(milliseconds=50)  # noqa: F405

@@ -16,11 +16,12 @@ from jobs.tasks import CancelOutcome, cancel, store
 from jobs.testing import run_pending
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible
-from tests.jobs.sessions import DEADLINE, Open, elsewhere, waits_for_a_lock
+from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import write, write_atomic
 from tests.jobs.tasks.test_failures import both_kinds, state
 from tests.processes.conftest import wait_until
+from tests.time_limits import WAIT_TIMEOUT
 
 NEVER_RAN = ("FAILED", 0, [TaskCancelledError])
 
@@ -124,9 +125,9 @@ def test_a_batch_that_meets_an_open_cancellation_leaves_the_task_out() -> None:
     with elsewhere() as operator, elsewhere() as worker:
         cancelling = Open(operator, lambda: cancel(result.id))
         draining = worker.start(drain)
-        wait_until(waits_for_a_lock, seconds=DEADLINE)
+        wait_until(waits_for_a_lock, seconds=WAIT_TIMEOUT)
         cancelling.end()
-        draining.result(DEADLINE)
+        draining.result(WAIT_TIMEOUT)
     assert (examples.calls, state(result)) == (["b"], NEVER_RAN)
 
 
@@ -138,9 +139,9 @@ def test_cancelling_waits_for_the_batch_of_an_atomic_task(commits: bool, outcome
     with elsewhere() as worker, elsewhere() as operator:
         batch = Open(worker, run_pending)
         cancelling = operator.start(lambda: cancel(result.id))
-        wait_until(waits_for_a_lock, seconds=DEADLINE)
+        wait_until(waits_for_a_lock, seconds=WAIT_TIMEOUT)
         batch.end(commit=commits)
-        assert cancelling.result(DEADLINE) is outcome
+        assert cancelling.result(WAIT_TIMEOUT) is outcome
     drain()
     assert (state(result), effects()) == ((("SUCCESSFUL", 1, []), ["a"]) if commits else (NEVER_RAN, []))
 

@@ -12,11 +12,12 @@ from jobs.tasks import cancel
 from jobs.testing import run_job, run_pending
 from jobs.worker.worker import drain
 from tests.jobs.conftest import make_visible
-from tests.jobs.sessions import DEADLINE, Open, elsewhere, waits_for_a_lock
+from tests.jobs.sessions import Open, elsewhere, waits_for_a_lock
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import count_effects, count_effects_atomic, greet, write
 from tests.jobs.tasks.test_failures import state
 from tests.processes.conftest import wait_until
+from tests.time_limits import WAIT_TIMEOUT
 
 both_kinds = pytest.mark.parametrize("unique", [count_effects, count_effects_atomic], ids=lambda unique: unique.name)
 
@@ -58,9 +59,9 @@ def test_two_transactions_at_once_enqueue_one_task(unique: Any, commits: bool, h
     with elsewhere() as alice, elsewhere() as bob:
         first = Open(alice, lambda: results.append(unique.enqueue("a")))
         enqueuing = bob.start(lambda: unique.enqueue("a"))
-        wait_until(lambda: waits_for_a_lock() or enqueuing.done(), seconds=DEADLINE)
+        wait_until(lambda: waits_for_a_lock() or enqueuing.done(), seconds=WAIT_TIMEOUT)
         first.end(commit=commits)
-        second = enqueuing.result(DEADLINE)
+        second = enqueuing.result(WAIT_TIMEOUT)
     assert (second.id == results[0].id) is commits
     assert Delivery.objects.get().event_id == second.id
 
@@ -126,10 +127,10 @@ def test_a_retry_does_not_collide_with_a_task_that_was_enqueued_during_the_attem
     first = examples.fail_once.enqueue(str(file))
     with elsewhere() as worker:
         draining = worker.start(drain)
-        wait_until(lambda: state(first)[0] == "RUNNING", seconds=DEADLINE)
+        wait_until(lambda: state(first)[0] == "RUNNING", seconds=WAIT_TIMEOUT)
         second = examples.fail_once.using(run_after=timezone.now() + timedelta(days=1)).enqueue(str(file))
         file.touch()
-        draining.result(DEADLINE)
+        draining.result(WAIT_TIMEOUT)
     assert examples.fail_once.enqueue(str(file)).id == second.id != first.id
     for _ in range(2):
         run_pending(delayed=True, raise_errors=False)
