@@ -22,6 +22,8 @@ from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, PRICE_DIGITS, t
 from pricing.shopper import Shopper
 
 OFFER_FACTS = "The terms of the offer, and the merchant's own amount if the price is converted."
+# In `Alert.vintage_name`. Older rows have the wine's name there, which means the same.
+ANY_VINTAGE = "any"
 
 
 class LiveAlerts(models.Manager["Alert"]):
@@ -115,8 +117,6 @@ class Alert(models.Model):
                 fields=["wine", "merchant", "low_days"],
                 condition=Q(target__isnull=True, deleted_at__isnull=True),
             ),
-            # Remove after 0.3.0: 0.2.0 finds the alerts for any vintage by their name.
-            models.Index(name="alerts_alert_vintage_name", fields=["vintage_name"], condition=~Q(vintage_name="")),
             # Matching finds the alerts for any vintage.
             models.Index(name="alerts_alert_any_vintage", fields=["wine"], condition=~Q(vintage_name="")),
             # Matching finds the currencies in use.

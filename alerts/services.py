@@ -22,7 +22,7 @@ from django.db.models import Q, QuerySet
 from alerts import labels
 from alerts.alert_offers import AlertOffers
 from alerts.events import ALERT_CREATED
-from alerts.models import Alert
+from alerts.models import ANY_VINTAGE, Alert
 from alerts.shoppers import find_country
 from alerts.twins import with_twins
 from jobs.messages import NewMessage
@@ -32,7 +32,7 @@ from pricing.models import Merchant, Wine
 from pricing.money import CENT
 from pricing.offers.selectors import load_offers
 from pricing.shopper import Shopper
-from pricing.vintages import find_other_vintages, vintage_name
+from pricing.vintages import find_other_vintages
 
 # The columns that tell two alerts of a person on a wine apart, besides the currency.
 CONDITION = ("kind", "target", "low_days", "merchant", "includes_untaxed", "includes_cases")
@@ -79,7 +79,7 @@ def create_alert(*, user: AbstractBaseUser, wine: Wine, alert_request: AlertRequ
         if wine.retired_at:
             raise AlertRefusedError(labels.WINE_RETIRED)
         price = _current_price(user.pk, wine, alert_request)
-        columns = _columns(wine, alert_request, price)
+        columns = _columns(alert_request, price)
         _refuse_duplicate(user.pk, wine.pk, alert_request.currency, columns)
         _refuse_too_many(user.pk)
         alert = Alert.objects.create(
@@ -136,7 +136,7 @@ def _change(alert: Alert, alert_request: AlertRequest, now: datetime) -> None:
         if keeps_target
         else _current_price(stored.user_id, wine, replace(alert_request, currency=stored.currency))
     )
-    columns = _columns(wine, alert_request, price, is_target=keeps_target)
+    columns = _columns(alert_request, price, is_target=keeps_target)
     _refuse_duplicate(stored.user_id, stored.wine_id, stored.currency, columns, except_id=stored.pk)
     is_changed = any(columns[name] != getattr(stored, name) for name in CONDITION)
     was_expired = stored.expires_at is not None and stored.expires_at <= now
@@ -331,9 +331,7 @@ def _current_price(user_id: int, wine: Wine, wanted: AlertRequest) -> Decimal | 
     return best.price if best else None
 
 
-def _columns(
-    wine: Wine, alert_request: AlertRequest, price: Decimal | None, *, is_target: bool = False
-) -> dict[str, object]:
+def _columns(alert_request: AlertRequest, price: Decimal | None, *, is_target: bool = False) -> dict[str, object]:
     """Returns the column values for a request. With `is_target`, `price` is the target of an unchanged percentage."""
     columns: dict[str, object] = {
         "kind": alert_request.kind,
@@ -343,7 +341,7 @@ def _columns(
         "merchant": alert_request.merchant,
         "includes_untaxed": alert_request.includes_untaxed,
         "includes_cases": alert_request.includes_cases,
-        "vintage_name": vintage_name(wine) if alert_request.any_vintage else "",
+        "vintage_name": ANY_VINTAGE if alert_request.any_vintage else "",
         "name": alert_request.name,
         "expires_at": alert_request.expires_at,
     }

@@ -37,7 +37,7 @@ def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) ->
 
     `is_narrow`: the wines were asked for by vintage, size, price or shop, so no other member may replace them.
     """
-    by_id = Wine.objects.defer("names").in_bulk(wine_ids)
+    by_id = Wine.objects.in_bulk(wine_ids)
     first_of_family: dict[UUID | str, Wine] = {}
     for wine in filter(None, map(by_id.get, wine_ids)):
         first_of_family.setdefault(wine.family_id or wine.pk, wine)

@@ -9,20 +9,11 @@ from uuid import UUID
 from django.db.models import F, QuerySet
 
 from pricing.models import IN_CATALOGUE, Wine
-from pricing.names.details import comparable
-
-
-def vintage_name(wine: Wine) -> str:
-    """Returns what an alert for any vintage stores.
-
-    Remove after 0.3.0: 0.2.0 finds such alerts by this name. For us it is only a flag.
-    """
-    return comparable(wine.name)
 
 
 def members_of(family_ids: Collection[UUID | None]) -> QuerySet[Wine]:
     """Returns the wines of these families, the newest vintage first, and the smaller size."""
-    members = Wine.objects.filter(IN_CATALOGUE, family_id__in=[id_ for id_ in family_ids if id_]).defer("names")
+    members = Wine.objects.filter(IN_CATALOGUE, family_id__in=[id_ for id_ in family_ids if id_])
     return members.order_by(F("vintage").desc(nulls_last=True), "vintage_unknown", "size_ml", "pk")
 
 

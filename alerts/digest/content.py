@@ -67,7 +67,7 @@ class NearTarget:
 class CellarChange:
     """The value of a cellar, and what it was `before` the week's price changes.
 
-    Summaries from 0.2.0 have the whole value of a week before, and are not `by_prices`.
+    Older summaries have the whole value of a week before, and are not `by_prices`.
     """
 
     currency: str
@@ -126,7 +126,7 @@ def select_content(
 def to_json(week: Week) -> dict[str, Any]:
     """Returns the week as JSON values, with amounts as strings."""
     stored = {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
-    # Apart from their lines, in which 0.2.0 accepts no new key.
+    # The stored form has these two beside the lines and the cellar. Older summaries lack them.
     stored["titles"] = {str(line["alert_id"]): line.pop("title") for line in stored["fired"]}
     if stored["cellar"]:
         stored["by_prices"] = stored["cellar"].pop("by_prices")

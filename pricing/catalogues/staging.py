@@ -36,8 +36,8 @@ WHERE l.merchant_id = %(merchant)s AND l.in_file
   AND NOT EXISTS (SELECT FROM {table} s WHERE s.source_id = l.source_id)
 """
 # Missing listings whose wine the file still has, if its ID or the other one's was made from a name: a further lot (see
-# readers/duplicates.py), a row whose ID was damaged or repaired, or one that 0.2.0 read without its case or its ditto
-# mark.
+# readers/duplicates.py), a row whose ID was damaged or repaired, or one that was stored without its case or with its
+# ditto mark.
 GONE_LOTS = """
 SELECT l.source_id FROM pricing_listing l
 WHERE l.merchant_id = %(merchant)s AND l.in_file

@@ -308,7 +308,7 @@ def _lock_listed_wines(listings: Iterable[Listing], before: Mapping[str, ColumnV
 
 def _lock_wines(wine_ids: Iterable[str | None]) -> dict[str, Wine]:
     rows = Wine.objects.select_for_update(no_key=True).filter(pk__any_of={id_ for id_ in wine_ids if id_})
-    return {wine.pk: wine for wine in rows.order_by("id").defer("names")}
+    return {wine.pk: wine for wine in rows.order_by("id")}
 
 
 def _matched_by_person(listings: Mapping[str, ColumnValues]) -> dict[str, ColumnValues]:

@@ -101,7 +101,7 @@ REVOKE EXECUTE ON FUNCTION pricing_stage_create(text), pricing_stage_finish(text
 UNDO_STAGES = """
 DROP FUNCTION pricing_stage_drop(text);
 DROP FUNCTION pricing_stage_finish(text);
-DROP FUNCTION pricing_stage_create(text);
+DROP FUNCTION IF EXISTS pricing_stage_create(text);
 DROP FUNCTION pricing_stage_checked(text);
 """
 
@@ -129,7 +129,7 @@ BEGIN
     WHERE w.id = of_wine AND w.retired_at IS NULL;
 END $$;
 """
-UNDO_LOOK = "DROP FUNCTION pricing_look(text, text, text);"
+UNDO_LOOK = "DROP FUNCTION IF EXISTS pricing_look(text, text, text);"
 
 
 class Migration(migrations.Migration):

@@ -369,7 +369,7 @@ class Migration(migrations.Migration):
             name="price_band",
             field=models.PositiveSmallIntegerField(db_default=17, editable=False),
         ),
-        migrations.RunSQL(LOOKUP, "DROP FUNCTION pricing_lookup(text, text, text);"),
+        migrations.RunSQL(LOOKUP, "DROP FUNCTION IF EXISTS pricing_lookup(text, text, text);"),
         migrations.RunSQL(STAGE, "DROP FUNCTION pricing_stage_create(text, text[]);"),
         migrations.RunSQL(PRICE_BAND, UNDO_PRICE_BAND),
     ]

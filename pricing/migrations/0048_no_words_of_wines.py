@@ -10,6 +10,5 @@ class Migration(migrations.Migration):
 
     operations = [
         RemoveIndexConcurrently("wine", "pricing_wine_by_words"),
-        # Remove after 0.3.0, in a new migration: the column, which 0.2.0 reads, and the function pricing_wine_words.
         migrations.SeparateDatabaseAndState(state_operations=[migrations.RemoveField("wine", "words")]),
     ]

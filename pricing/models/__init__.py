@@ -1,10 +1,9 @@
 """Defines wines and merchants. The other modules of this package have the remaining tables of the app."""
 
 from django.contrib.postgres.fields import ArrayField
-from django.contrib.postgres.indexes import GinIndex
 from django.core.validators import MinValueValidator
 from django.db import models
-from django.db.models import F, Func, Q
+from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing import labels
@@ -239,17 +238,10 @@ class Wine(models.Model):
     matched_version = models.IntegerField(db_default=0, editable=False)
     # The vintages and sizes of one wine share it. NULL until `describe()` has looked for them.
     family_id = models.UUIDField(null=True, editable=False)
-    # Remove after 0.3.0: 0.2.0 finds the vintages of a wine by its names, with and without producer and region.
-    names = models.GeneratedField(
-        expression=Func(F("name"), F("producer"), F("region"), function="pricing_wine_names"),
-        output_field=ArrayField(models.TextField()),
-        db_persist=True,
-    )
 
     class Meta:
         ordering = ("name", "vintage")
         indexes = (
-            GinIndex(name="pricing_wine_by_names", fields=["names"]),
             models.Index(name="pricing_wine_by_gtin", fields=["gtin"], condition=~Q(gtin="")),
             models.Index(name="pricing_wine_by_lwin", fields=["lwin"], condition=~Q(lwin="")),
             models.Index(name="pricing_wine_by_vintage", fields=["vintage"]),

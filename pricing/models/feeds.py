@@ -158,10 +158,7 @@ class ShopRhythm(models.Model):
 class RefusedRequests(models.Model):
     """Counts the requests of a merchant that the API has refused since it last accepted one."""
 
-    # Remove after 0.3.0: db_constraint=False, since 0.2.0 deletes merchants without knowing this table.
-    merchant = models.OneToOneField(
-        "pricing.Merchant", on_delete=models.CASCADE, primary_key=True, related_name="+", db_constraint=False
-    )
+    merchant = models.OneToOneField("pricing.Merchant", on_delete=models.CASCADE, primary_key=True, related_name="+")
     count = models.PositiveBigIntegerField()
     since = models.DateTimeField()
     last_at = models.DateTimeField()

@@ -251,9 +251,9 @@ def test_digests_have_their_own_subscription() -> None:
     assert list(Delivery.objects.values_list("subscription__name", flat=True)) == ["digest-delivery"]
 
 
-def test_a_summary_of_the_last_release_does_not_call_its_change_one_of_prices() -> None:
+def test_an_older_summary_does_not_call_its_change_one_of_prices() -> None:
     stored = content.to_json(content.Week(cellar=content.CellarChange("EUR", Decimal(1200), Decimal(1000))))
-    assert set(stored["cellar"]) == {"currency", "value", "before"}  # all that 0.2.0 accepts
+    assert set(stored["cellar"]) == {"currency", "value", "before"}  # the stored form
     assert content.from_json(stored).cellar.by_prices
     del stored["by_prices"]
     assert not content.from_json(stored).cellar.by_prices

@@ -403,8 +403,15 @@ def test_other_grapes_are_a_difference():
 def test_grapes_that_the_owner_changed_are_kept_unless_they_accept_those_of_the_file():
     bring(valued("", grapes="Cinsault"))
     edit("Musar", grapes="Carignan")
+    assert offered(look(valued("", grapes="Cinsault"))) == []
+    assert [is_selected for *_, is_selected in offered(look(valued("", grapes="Grenache")))] == [False]
+
+
+def test_changed_grapes_are_also_kept_in_a_row_that_does_not_remember_those_of_the_file():
+    bring(valued("", grapes="Cinsault"))
+    edit("Musar", grapes="Carignan")
+    Bottle.objects.update(file_values={})
     assert [is_selected for *_, is_selected in offered(look(valued("", grapes="Cinsault")))] == [False]
-    assert held("file_values") == [("Musar", 6, {})], "0.2.0 fails on a field that it does not know"
 
 
 def test_bottles_are_found_again_when_a_namesake_changes_their_name():

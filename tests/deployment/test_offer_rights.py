@@ -1,4 +1,4 @@
-"""The previous release uses the partitions of offers by their own names, so their rights must stay."""
+"""Released programs use the partitions of offers by their own names, so their rights must stay."""
 
 import os
 import subprocess

@@ -37,7 +37,7 @@ def test_emails_chats_and_summaries_have_the_title():
     sell("c", {"Lestage 2016": 89})
     [fired] = load_fired_alerts(Notification.objects.all(), now=timezone.now()).values()
     stored = content.to_json(fired.add_to(content.Week()))
-    assert "title" not in stored["fired"][0]  # 0.2.0 could not read it
+    assert "title" not in stored["fired"][0]  # the stored form has it beside the lines
     assert [(line.merchant, line.title) for line in content.from_json(stored).fired] == [("Shop c", "“Lestage 2016”")]
 
 

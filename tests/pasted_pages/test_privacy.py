@@ -39,7 +39,6 @@ from pricing.models import (
 )
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceObservation
-from pricing.vintages import vintage_name
 from tests import cast
 from tests.pasted_pages.markup import offer, show
 from tests.pasted_pages.user import follow_page, next_day, paste, signed_in, text_of, work
@@ -70,7 +69,7 @@ def readers(emails):
 def test_a_strangers_page_reaches_nobody_else(site):
     cast.price("189.00")
     cast.alert("160")
-    cast.alert("60", owner="charlie", vintage_name=vintage_name(cast.wine()))
+    cast.alert("60", owner="charlie", vintage_name="any")
     bob, alice = signed_in("bob"), signed_in()
     follow_page(bob, show(site, offer("49"), name=MONTROSE, path="/a", gtin13="4006381333931"), target="120")
     follow_page(bob, show(site, offer("49"), name="Château Montrose 2011", path="/b"), target="10")

@@ -5,9 +5,7 @@ from django.db import connection
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from pricing.models import Wine
 from pricing.names.details import ABBREVIATED, comparable
-from tests import cast
 
 WORDS = [
     *ABBREVIATED,
@@ -49,10 +47,3 @@ def test_sql_and_python_normalize_names_alike(words, more):
 @pytest.mark.parametrize("word", sorted(ABBREVIATED))
 def test_sql_and_python_have_the_same_abbreviations(word):
     assert in_sql(f"{word} Montrose") == comparable(f"{word} Montrose")
-
-
-@pytest.mark.django_db
-def test_the_generated_names_have_the_producer_and_region_or_not():
-    cast.wine(name="La Dame", producer="Ch. Montrose", region="St-Estèphe")
-    names = {"la dame", "chateau montrose la dame", "la dame chateau montrose"}
-    assert set(Wine.objects.get().names) == names | {f"{name} saint estephe" for name in names}

@@ -14,13 +14,14 @@ from jobs.messages import NewMessage
 from jobs.outbox import publish
 from tests import cast
 from tests.jobs.dead_letters.conftest import make_dead_letter
+from tests.released import RELEASES
 from tests.released.test_interface import load_project, uses_old_names
 from winecellar.accounts.personal_data.erasing import erase_account
 from winecellar.deployment.models import Erasure
 
 LOADERS = (hooks.load_dead_letter_hooks, hooks.load_event_history_hooks)
 pytestmark = [uses_old_names, pytest.mark.promise]
-SETTINGS = {"2be6da4": ["CASE_FILES", "JOURNEYS"], "beb14174": ["HOOKS"], "df7fc0de": ["HOOKS"]}
+SETTINGS = {release: ["HOOKS"] for release in RELEASES} | {"2be6da4": ["CASE_FILES", "JOURNEYS"]}
 
 
 @pytest.fixture(params=SETTINGS)

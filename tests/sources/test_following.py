@@ -62,8 +62,8 @@ def test_a_shop_is_followed_by_its_address(open_shop: OpenShop, system: str, pat
     source = preview(shop.address + path)
     assert source.kind == kind
     assert source.preview is not None
-    counts = {name: source.preview[name] for name in ("products", "prices", "sold_out", "known", "currencies")}
-    assert counts == {"products": 3, "prices": 3, "sold_out": 1, "known": 2, "currencies": {"USD": 3}}
+    counts = {name: source.preview[name] for name in ("products", "sold_out", "known", "currencies")}
+    assert counts == {"products": 3, "sold_out": 1, "known": 2, "currencies": {"USD": 3}}
     assert prices() == {}, "a preview publishes nothing"
     assert follow(shop.address + path).succeeded_at
     assert prices() == {"wn_1": "20.00", "wn_3": "20.00"}

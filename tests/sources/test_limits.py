@@ -102,7 +102,7 @@ def test_a_shop_that_refuses_each_request_once_is_read_to_its_end_and_sends_noth
     paths = ["/robots.txt", *site.answers]
     site.first = {path: [refusal(status)] for path in paths}
     source = wait_to_the_end(preview(address))
-    assert (source.error, source.preview["prices"]) == ("", 3)
+    assert (source.error, source.preview["products"]) == ("", 3)
     asked = [path for path in site.paths if path in paths]
     assert asked[::2] == asked[1::2], "a refused request is the next one"
     assert max(map(site.paths.count, site.paths)) == 2
@@ -185,7 +185,7 @@ def test_a_check_whose_worker_dies_continues_with_the_same_page(site, monkeypatc
         dying.setattr(downloader, "download_document", die_at_the_third)
         check_source(source.pk)
     site.requests.clear()
-    assert check(source).preview["prices"] == 3
+    assert check(source).preview["products"] == 3
     assert site.paths == [SHOPIFY_PAGE.format(3), SHOPIFY_PAGE.format(4), "/meta.json"]
 
 
@@ -206,13 +206,13 @@ def test_a_damaged_page_is_not_kept_for_the_next_check(site):
 def test_a_shop_is_read_although_it_never_sends_its_meta_file(site):
     address = shopify_without_cookies(site)
     site.answers["/meta.json"] = refusal()
-    assert wait_to_the_end(preview(address)).preview["prices"] == 3
+    assert wait_to_the_end(preview(address)).preview["products"] == 3
 
 
 def test_a_shop_is_read_although_it_never_sends_one_product_page(site):
     address = sitemap(site)
     site.answers["/w2"] = refusal()
-    assert wait_to_the_end(preview(address)).preview["prices"] == 2
+    assert wait_to_the_end(preview(address)).preview["products"] == 2
 
 
 @pytest.mark.parametrize(
@@ -332,7 +332,7 @@ def test_a_worker_continues_when_the_command_is_stopped(site, monkeypatch):
     site.first[SHOPIFY_PAGE.format(3)] = [refusal()]
     with pytest.raises(CommandError, match="A worker reads the rest"):
         call_command("follow_shop", shopify(site), "--yes", stdout=StringIO())
-    assert after_the_wait(PriceSource.objects.get()).preview["prices"] == 3
+    assert after_the_wait(PriceSource.objects.get()).preview["products"] == 3
 
 
 def test_the_command_says_that_a_worker_has_taken_the_import(site, monkeypatch):

@@ -50,8 +50,8 @@ def test_a_followed_shop_adds_its_wines(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, CLEAR, KNOWN, GLASS, UNCLEAR, CRISTAL)
     found = preview(shop).preview
     assert found is not None
-    counts = {name: found[name] for name in ("products", "wines", "known", "new", "unclear")}
-    assert counts == {"products": 5, "wines": 4, "known": 1, "new": 2, "unclear": 1}
+    counts = {name: found[name] for name in ("products", "not_wine", "known", "new", "unclear")}
+    assert counts == {"products": 5, "not_wine": 1, "known": 1, "new": 2, "unclear": 1}
     assert names() == ["Ch. Montrose 2016"], "a preview adds nothing"
     source = follow(shop)
     assert names() == ["Barolo Monprivato 2016", "Ch. Montrose 2016", "Cristal 2015"]

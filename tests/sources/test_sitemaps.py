@@ -357,7 +357,7 @@ def test_a_price_that_its_page_shows_without_tax_is_listed_so(site):
     site.shows("/w1", product("Cuvée 1 2019", offer("20.00"), body="<p>20,00 € HT"))
     check(source)
     assert AnyOffer.objects.get(merchant=source.merchant).tax == "excluded"
-    assert "tax" not in SitemapPage.objects.get().products[0], "0.2.0 can still read it"
+    assert "tax" not in SitemapPage.objects.get().products[0], "the stored form has it in another column"
 
 
 def test_no_pages_are_saved_for_a_preview_that_was_discarded_meanwhile():

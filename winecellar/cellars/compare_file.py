@@ -202,7 +202,7 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
             new, before = _complete_window(new, old), _complete_window(before, old)
         if new in (old, before):
             continue
-        # Remove after 0.3.0: 0.2.0 keeps us from remembering whether the owner changed the grapes.
+        # In older rows, `file_values` lacks the grapes even if the owner has changed them.
         may_be_edited = not row.in_file or (names == GRAPES and row.changed_at)
         if old != before or (any(old) and may_be_edited):
             reason: Doubt | None = Doubt.EDITED

@@ -1,8 +1,8 @@
 """Keeps the facts of bottles up to date: colour, origin, grapes, drinking window and search words.
 
 They are a cache, so that pages can filter and sort large cellars in SQL. A trigger deletes a bottle's facts when its
-texts or notes change, also if 0.2.0 changes them, and whoever reads facts first calls `describe_cellars`. So code that
-changes a bottle need not know of them. If facts come to depend on another column, add it to that trigger.
+texts or notes change, and whoever reads facts first calls `describe_cellars`. So code that changes a bottle need not
+know of them. If facts come to depend on another column, add it to that trigger.
 """
 
 from __future__ import annotations

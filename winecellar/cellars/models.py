@@ -69,7 +69,7 @@ class Cellar(models.Model):
 def author_field() -> "models.ForeignKey[Author | None, Author | None]":
     """Returns the key to who wrote a row's note and rating. It is empty until a cellar is shared.
 
-    It has no constraint, so that 0.2.0 can erase an author. A key that is left over finds no name.
+    It has no constraint: stored rows can have the key of an erased author, which finds no name.
     """
     return models.ForeignKey(
         Author, on_delete=models.SET_NULL, null=True, blank=True, related_name="+", db_constraint=False, db_index=False
@@ -267,7 +267,7 @@ class Bottle(models.Model):
 class BottleFacts(models.Model):
     """What is known about a row of bottles from its owner, its wine and its name. A cache that facts.py writes."""
 
-    # The migration adds a constraint that cascades in Postgres, since 0.2.0 deletes bottles without knowing this table.
+    # The migration adds the constraint, with ON DELETE CASCADE.
     bottle = models.OneToOneField(
         Bottle, on_delete=models.CASCADE, primary_key=True, related_name="facts", db_constraint=False
     )

@@ -300,9 +300,7 @@ def _save(bottle: Bottle, now: datetime, **fields: Any) -> Bottle:
     if bottle.changed_at is None:
         bottle.file_values = {}
     for name, value in fields.items():
-        # Remove after 0.3.0, here and in compare_file.py: 0.2.0 fails on grapes in `file_values`.
-        is_remembered = name in BottleDetails._fields and name != "grapes"
-        if bottle.file_values is not None and is_remembered and value != getattr(bottle, name):
+        if bottle.file_values is not None and name in BottleDetails._fields and value != getattr(bottle, name):
             bottle.file_values.setdefault(name, getattr(bottle, name))
         setattr(bottle, name, value)
     bottle.changed_at = now

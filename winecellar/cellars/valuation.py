@@ -146,7 +146,7 @@ RATES = "(SELECT %(rates)s::jsonb AS rates) night"
 # With a range of cellars and one aggregate over one join, the planner estimates the rows well. OFFSET 0 makes it
 # calculate each line before it sorts them, so that they fit into memory.
 # `price_change` compares each wine's price with its own of the night before, so a bottle that has only just been added
-# or matched is no gain. Lines store an imported value as a price paid with a date, since 0.2.0 knows no other source.
+# or matched is no gain. In stored lines, a price paid that has a date is an imported value.
 VALUE_CELLARS = f"""
 WITH cellar AS MATERIALIZED (
     SELECT id, currency, scales_by_size, (rates ->> currency)::numeric AS per_usd,

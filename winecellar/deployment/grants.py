@@ -42,10 +42,6 @@ SELECT relname FROM pg_class
 WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'm') AND NOT {IS_MONTH} ORDER BY 1
 """  # noqa: S608
 MONTHS = f"SELECT relname FROM pg_class WHERE {IS_MONTH}"  # noqa: S608
-# Remove after 0.3.0: `migrate` and `make_roles` of 0.2.0 would revoke the rights on all partitions, and so on its own
-# offers. They change no rights if this function is missing, which only the first 0.1.0 called.
-# Sites without roles keep it, since `restore` of 0.2.0 needs it.
-OLD_STAGING_FUNCTION = "pricing_stage_create(text)"
 # Workers record their current messages there with setval.
 ATTEMPT_SEQUENCES = r"SELECT relname FROM pg_class WHERE relkind = 'S' AND relname LIKE 'jobs\_attempt\_%'"
 # Sequences of a column change their owner with the table.
@@ -110,7 +106,6 @@ def grant_rights(prefix: str, *, only_add_to: Collection[str] = ()) -> None:
         for function, roles in OWNERS_FUNCTIONS.items():
             for role in roles:
                 _run(f"GRANT EXECUTE ON FUNCTION {function} TO {{}}", role_name(prefix, role))
-        execute(f"DROP FUNCTION IF EXISTS {OLD_STAGING_FUNCTION}")
 
 
 _tables_before_migrate: set[str] = set()

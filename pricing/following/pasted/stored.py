@@ -22,7 +22,7 @@ def dump(value: Reading | Pin | PageBottle) -> Json:
 
 
 def _move_canonical_url(reading: Json) -> None:
-    """Stores it beside the product, since 0.2.0 fails on a product with another key."""
+    """Moves it beside the product, where the stored form has it."""
     if (url := reading["product"].pop("canonical_url")) is not None:
         reading["canonical_url"] = url
 

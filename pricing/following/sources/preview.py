@@ -50,9 +50,6 @@ def summarize(file: CatalogueFile) -> dict[str, Any]:
         "rejected": dict(rejected.most_common(REASONS)),
         "unreadable": reader.unread + sum(count for _, count in rejected.most_common()[REASONS:]),
         **_count_outcomes(prices, found),
-        # Remove after 0.3.0: 0.2.0 shows these two.
-        "wines": sum(each.is_wine for each in found.values()),
-        "prices": sum(each.price is not None for each in prices),
         "examples": [
             {
                 "title": each.listed.title,

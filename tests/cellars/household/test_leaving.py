@@ -143,8 +143,8 @@ def link_in_reset(user: User) -> str:
     return re.findall(r"/new-password/\S+", str(mail_to(user.email).body))[0]
 
 
-def erase_as_previous_release(user: User) -> None:
-    """0.2.0 deletes the rows of the tables that it knows."""
+def erase_by_sql(user: User) -> None:
+    """Leaves the tables of households to the constraints."""
     with transaction.atomic(), connection.cursor() as cursor:
         cursor.execute(
             "DELETE FROM cellars_bottle USING cellars_cellar c WHERE cellar_id = c.id AND owner_id = %s", [user.pk]
@@ -155,18 +155,18 @@ def erase_as_previous_release(user: User) -> None:
         cursor.execute("DELETE FROM accounts_user WHERE id = %s", [user.pk])
 
 
-def test_the_previous_release_erases_a_member_and_then_the_owner(alice: Client) -> None:
+def test_postgres_deletes_the_household_rows_of_a_user_and_their_notes_stay_readable(alice: Client) -> None:
     post(member(), "/cellar/add/other", **DETAILS, note="A present")
     link()
-    erase_as_previous_release(person("bob"))
+    erase_by_sql(person("bob"))
     assert "Note A present" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
-    erase_as_previous_release(person())
+    erase_by_sql(person())
     assert [model for model in (User, Author, Invitation, Membership) if model.objects.exists()] == []
 
 
-def test_the_previous_release_cannot_erase_an_owner_with_the_bottles_of_members() -> None:
+def test_postgres_refuses_to_delete_a_cellar_that_has_members() -> None:
     bottle(name="Pommard")
     bob = member()
     with pytest.raises(IntegrityError):
-        erase_as_previous_release(person())
+        erase_by_sql(person())
     assert "Pommard" in get(bob, "/cellar")

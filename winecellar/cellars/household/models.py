@@ -1,7 +1,6 @@
 """Stores who shares a cellar, the names that they chose, and open invitations.
 
-Where a key has no constraint here, the migration adds it with ON DELETE CASCADE, since 0.2.0 erases accounts without
-knowing these tables.
+Where a key has no constraint here, the migration adds it with ON DELETE CASCADE.
 """
 
 from django.conf import settings
@@ -16,7 +15,7 @@ class Membership(models.Model):
     user = models.OneToOneField(
         settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+", db_constraint=False
     )
-    # With an ordinary constraint, so that 0.2.0 cannot erase the owner together with the members' bottles.
+    # With an ordinary constraint, so that Postgres refuses to delete a cellar that still has members.
     cellar = models.ForeignKey("cellars.Cellar", on_delete=models.CASCADE, related_name="memberships")
     joined_at = models.DateTimeField()
 

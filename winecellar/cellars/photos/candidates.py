@@ -77,7 +77,7 @@ def _search_barcode(barcode: str) -> list[str]:
 
 
 def _load_wines(wine_ids: Sequence[str]) -> list[LabelCandidate]:
-    by_id = Wine.objects.filter(IN_CATALOGUE).defer("names").in_bulk(wine_ids)
+    by_id = Wine.objects.filter(IN_CATALOGUE).in_bulk(wine_ids)
     return [
         LabelCandidate(wine.name, wine.producer, wine.region, str(wine.family_id or wine.pk), wine_id=wine.pk)
         for wine in filter(None, map(by_id.get, wine_ids))

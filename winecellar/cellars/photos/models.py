@@ -1,6 +1,6 @@
 """Stores photos of labels for a short time, and those that are kept as the pictures of bottles.
 
-The migration adds the keys' constraints with ON DELETE CASCADE, since 0.2.0 deletes rows without knowing these tables.
+The migration adds the keys' constraints with ON DELETE CASCADE.
 """
 
 from django.conf import settings

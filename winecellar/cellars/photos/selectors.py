@@ -83,7 +83,7 @@ def list_label_wines(
 
     `is_by_barcode`: the first wine has the photo's barcode, which tells its size.
     """
-    wines = Wine.objects.filter(IN_CATALOGUE).defer("names").in_bulk(wine_ids)
+    wines = Wine.objects.filter(IN_CATALOGUE).in_bulk(wine_ids)
     members = list(members_of({wine.family_id for wine in wines.values()}).filter(vintage=vintage)) if vintage else []
     exact = {}
     for wine in wines.values():
@@ -107,7 +107,7 @@ def _list_held(cellar: Cellar, wines: Sequence[Wine], unlisted: Sequence[Bottle]
     families = [wine.family_id for wine in wines if wine.family_id]
     is_match = Q(wine__in=wines) | Q(wine__family_id__in=families) | Q(family_id__in=families)
     is_match |= Q(name__in=[bottle.name for bottle in unlisted])
-    bottles = cellar.bottles.filter(is_match, quantity__gt=0).select_related("wine").defer("wine__names")
+    bottles = cellar.bottles.filter(is_match, quantity__gt=0).select_related("wine")
     return sorted(bottles.order_by("vintage", "pk"), key=lambda bottle: bottle.vintage != vintage)
 
 

@@ -52,7 +52,7 @@ def list_matched_wines(import_: Import) -> MatchedWines:
     wine_ids = {wine_id for _, wine_id in links} | {guess[-1] for guess in import_.guesses}
     suggestions = import_.report.get("suggestions", ())
     wine_ids.update(wine_id for *_, found in suggestions for wine_id in found)
-    wines = Wine.objects.defer("names").in_bulk(wine_ids) if wine_ids else {}
+    wines = Wine.objects.in_bulk(wine_ids) if wine_ids else {}
     return MatchedWines(
         [(name, wines[wine_id]) for name, wine_id in sorted(links) if wine_id in wines],
         [

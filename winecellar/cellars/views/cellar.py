@@ -42,7 +42,7 @@ class ShownBottles(NamedTuple):
 @own_cellar
 @require_safe
 def cellar_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    if list(request.GET) == ["days"]:  # the chart was on this page in 0.2.0
+    if list(request.GET) == ["days"]:  # a released address of the chart
         return redirect(reverse("cellar-value", query={"days": get_query_text(request, "days")}))
     now = timezone.localtime()
     describe_cellars([cellar.pk])

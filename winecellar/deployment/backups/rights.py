@@ -11,7 +11,7 @@ from psycopg import sql
 from jobs.lib.database import execute, fetch_tuples, fetch_value
 from winecellar.deployment.backups.programs import BackupError
 from winecellar.deployment.database_roles import Role, role_name
-from winecellar.deployment.grants import OLD_STAGING_FUNCTION, OWNERS_FUNCTIONS, grant_rights
+from winecellar.deployment.grants import OWNERS_FUNCTIONS, grant_rights
 
 # Of an empty database: the owner role if make_roles has run there, else the database's owner if we can act as it.
 OWNER = """
@@ -69,8 +69,6 @@ def apply_rights(rights: SiteRights) -> None:
     """Must run on the migrated database, as the owner or a superuser."""
     with transaction.atomic():
         execute(f"REVOKE EXECUTE ON FUNCTION {', '.join(PRIVATE_FUNCTIONS)} FROM PUBLIC")
-        if fetch_value("SELECT to_regprocedure(%s)", [OLD_STAGING_FUNCTION]):
-            execute(f"REVOKE EXECUTE ON FUNCTION {OLD_STAGING_FUNCTION} FROM PUBLIC")
         execute(sql.SQL("REVOKE UPDATE, DELETE, TRUNCATE ON jobs_audit FROM {}").format(sql.Identifier(rights.owner)))
         existing = {(name, columns) for name, columns, _, _ in fetch_tuples(OBJECTS, {})}
         for name, columns, right, role in rights.grants:

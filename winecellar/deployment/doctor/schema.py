@@ -19,8 +19,8 @@ TRIGGERS = {
     "jobs_tally_updated": ("jobs_deadletter", False),
     "jobs_tally_deleted": ("jobs_deadletter", False),
 }
-# Remove after 0.3.0: the entry, with its column. No model has it, but 0.2.0 reads it.
-KEPT_COLUMNS = {"pricing_wine": {"words"}}
+# Remove after 0.4.0: 0.3.0 reads this column, which no model has. Drop it, and the function pricing_wine_names.
+KEPT_COLUMNS = {"pricing_wine": {"names"}}
 
 # Visible are those of the schemas in the role's search_path, if it may use them.
 TABLES_SCHEMA = """
@@ -139,7 +139,7 @@ def check_triggers() -> Iterator[Finding]:
             remedy = f"Run ALTER TABLE {table} ENABLE {'ALWAYS ' if always else ''}TRIGGER {name};"
             if enabled is None:
                 message = f"The trigger {name} on {table} is missing."
-                remedy = "Create it again with the SQL of manage.py sqlmigrate jobs 0008."
+                remedy = "Create it again with the SQL of manage.py sqlmigrate jobs 0001."
             yield fail("triggers", f"{message} {effect}", remedy)
     if not has_problem:
         yield ok("triggers", "all exist and are enabled")

@@ -32,7 +32,7 @@ _LAST_WORD = re.compile(r" (?=\S+$)")
 def find_wines(wine_ids: Collection[str]) -> list[Wine]:
     """Returns those of the wines that never had keys, and whose names have terms."""
     old = Wine.objects.filter(pk__any_of=wine_ids, keys_version=0, retired_at=None).order_by("created_at", "pk")
-    return [wine for wine in old.defer("names") if _bare_name(wine.name) != wine.name]
+    return [wine for wine in old if _bare_name(wine.name) != wine.name]
 
 
 def correct(wine: Wine, known: KnownWines, now: datetime) -> None:

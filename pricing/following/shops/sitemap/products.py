@@ -52,7 +52,7 @@ def load_listings(products: list[dict[str, Any]], taxes: dict[str, str] | None) 
 
 
 def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
-    """Returns the columns of a SitemapPage. The taxes are apart, since 0.2.0 fails on a product with another key."""
+    """Returns the columns of a SitemapPage. The taxes have their own, which is NULL in older rows."""
     products = [asdict(listing) for listing in listings]
     taxes = {product["name"]: product.pop("tax") for product in products}
     return {"products": products, "taxes": taxes}

@@ -49,7 +49,7 @@ def load_stored_wines(wine_ids: Collection[str]) -> list[StoredWine]:
         listings[listing.wine_id].append(listing)
     entries = LogEntry.objects.filter(content_type__app_label="pricing", content_type__model="wine")
     edited = set(entries.filter(object_id__in=wine_ids).order_by().values_list("object_id", flat=True))
-    wines = Wine.objects.filter(IN_CATALOGUE, pk__any_of=wine_ids).defer("names").order_by("pk")
+    wines = Wine.objects.filter(IN_CATALOGUE, pk__any_of=wine_ids).order_by("pk")
     offers = AnyOffer.objects.filter(wine__pk__any_of=wine_ids).values_list("wine", "merchant")
     listed = {(listing.wine_id, listing.merchant_id) for of_wine in listings.values() for listing in of_wine}
     sent_by_id = {wine_id for wine_id, _ in set(offers) - listed}
