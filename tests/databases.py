@@ -1,4 +1,4 @@
-"""Creates databases with all tables. It copies them from one that is migrated once, since migrating takes ten seconds.
+"""Creates databases with all tables. It copies them from one that is migrated once, since migrating is slow.
 
 `create` copies it on the tests' server, `restore` to another server.
 """
@@ -16,6 +16,7 @@ from urllib.parse import urlsplit, urlunsplit
 import psycopg
 from django.db.migrations.loader import MigrationLoader
 
+from jobs.lib import squashed_migrations
 from tests import loaded
 from winecellar import embedded_postgres
 
@@ -80,5 +81,6 @@ def migrated() -> str:
 def digest() -> str:
     """Returns a value that changes with every migration."""
     modules = {type(each).__module__ for each in MigrationLoader(None).disk_migrations.values()}
+    modules.add(squashed_migrations.__name__)
     files = [Path(str(sys.modules[module].__file__)).read_bytes() for module in sorted(modules)]
     return hashlib.sha256(b"".join(files)).hexdigest()[:12]

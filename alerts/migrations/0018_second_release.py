@@ -4,8 +4,10 @@ import django.db.models.functions.datetime
 from django.conf import settings
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
 
-class Migration(migrations.Migration):
+
+class Migration(SquashedMigration):
     replaces = [
         ("alerts", "0009_paused_feed"),
         ("alerts", "0010_rechecks"),

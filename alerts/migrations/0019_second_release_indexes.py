@@ -3,8 +3,10 @@
 from django.contrib.postgres.operations import AddIndexConcurrently
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
 
-class Migration(migrations.Migration):
+
+class Migration(SquashedMigration):
     atomic = False
     replaces = [("alerts", "0011_recheck_index"), ("alerts", "0019_last_delivery_at")]
     dependencies = [("alerts", "0018_second_release")]

@@ -6,6 +6,6 @@ from django.db import migrations
 
 class Migration(migrations.Migration):
     atomic = False
-    dependencies = [("alerts", "0023_only_stored_emails")]
+    dependencies = [("alerts", "0023_third_release")]
 
     operations = [RemoveIndexConcurrently("alert", "alerts_alert_vintage_name")]

@@ -4,6 +4,8 @@ import django.contrib.postgres.fields
 import django.db.models.functions.datetime
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 # What Django's schema editor cannot express: a partitioned log, and a delivery table tuned for churn.
 LOG_AND_QUEUE = """
 CREATE SEQUENCE jobs_message_id;
@@ -233,7 +235,7 @@ STORAGE = "ALTER TABLE {} SET (fillfactor = 60, autovacuum_vacuum_scale_factor =
 OFTEN_UPDATED = ("jobs_minute", "jobs_occurrence", "jobs_census", "jobs_sampler", "jobs_process")
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     initial = True
     replaces = [
         ("jobs", "0001_initial"),

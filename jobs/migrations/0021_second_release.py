@@ -2,6 +2,8 @@
 
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 # Makes and drops months of the message log without blocking publishers. A lock that is not free within half a second
 # is given up, since everyone who comes later would wait behind it. So a `pg_dump` delays a month, but no publisher.
 MONTHS = """
@@ -100,7 +102,7 @@ END $$;
 """
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     replaces = [
         ("jobs", "0013_pace"),
         ("jobs", "0014_months_without_waiting"),

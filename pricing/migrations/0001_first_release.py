@@ -6,6 +6,8 @@ import django.contrib.postgres.search
 import django.db.models.functions.datetime
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 # titles.comparable and matching.Candidate.names, as they are in Python. Bodies of this form are bound to what they call
 # when they are made, so that a restored dump has them whatever its search path. For the letters see folding.py.
 NAMES = r"""
@@ -132,7 +134,7 @@ END $$;
 UNDO_LOOK = "DROP FUNCTION IF EXISTS pricing_look(text, text, text);"
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     initial = True
     replaces = [
         ("pricing", "0001_initial"),

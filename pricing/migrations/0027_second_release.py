@@ -5,6 +5,8 @@ import datetime
 import django.db.models.functions.datetime
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 # As pricing_look of the first release, with the links.
 LOOKUP = """
 CREATE FUNCTION pricing_lookup(
@@ -70,7 +72,7 @@ DROP FUNCTION pricing_price_band(numeric);
 """
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     replaces = [
         ("pricing", "0014_file_problems"),
         ("pricing", "0015_shops"),

@@ -3,6 +3,8 @@
 from django.contrib.postgres.operations import AddIndexConcurrently
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 # Fills in the price bands, a thousand wines at a time.
 # The lock is that of a rebuild (pricing/search/index.py): without it, updates of the same wines could deadlock.
 FILL = """
@@ -26,7 +28,7 @@ END $$
 """
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     atomic = False
     replaces = [("pricing", "0025_price_band_index"), ("pricing", "0028_field_names")]
     dependencies = [("pricing", "0027_second_release")]

@@ -20,7 +20,7 @@ FIELD = models.OneToOneField("pricing.merchant", models.CASCADE, primary_key=Tru
 
 
 class Migration(migrations.Migration):
-    dependencies = [("pricing", "0059_keys_of_wine")]
+    dependencies = [("pricing", "0059_fourth_release")]
 
     operations = [
         migrations.RunSQL(

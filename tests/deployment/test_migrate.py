@@ -118,10 +118,13 @@ def test_a_migration_that_lost_a_deadlock_is_tried_again(run: Callable[..., str]
         drop()
 
 
-def test_a_database_between_two_releases_is_refused_with_the_remedy() -> None:
+@pytest.mark.parametrize(
+    ("first_missing", "squash"), [("0020", "0027_second_release"), ("0050", "0059_fourth_release")]
+)
+def test_a_database_between_two_releases_is_refused_with_the_remedy(first_missing: str, squash: str) -> None:
     with transaction.atomic(), connection.cursor() as cursor:
-        cursor.execute("DELETE FROM django_migrations WHERE app = 'pricing' AND name >= '0020'")
-        with pytest.raises(CommandError, match=r"pricing\.0027_second_release.*with the second 0.1.0"):
+        cursor.execute("DELETE FROM django_migrations WHERE app = 'pricing' AND name >= %s", [first_missing])
+        with pytest.raises(CommandError, match=rf"pricing\.{squash}.*with the release that began the upgrade"):
             call_command("migrate", skip_checks=True, verbosity=0)
         transaction.set_rollback(True)
 

@@ -25,7 +25,7 @@ import pytest
 from django.db import connection
 
 from tests.processes.conftest import ROOT, WAIT_TIMEOUT, database_url, wait_until
-from tests.released import unpack_previous_release
+from tests.released import PREVIOUS_RELEASE, dumps, unpack_previous_release
 from winecellar.demo.traffic import FeedClient
 from winecellar.demo.traffic.client import SentPrice, write_body
 
@@ -185,8 +185,7 @@ def releases(url: str, tmp_path: Path) -> Iterator[tuple[Release, Release]]:
 
 def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple[Release, Release], url: str) -> None:
     before, after = releases
-    before.manage("migrate", "-v", "0")
-    before.manage("load_demo_catalogue")
+    dumps.restore(PREVIOUS_RELEASE, url)
     with psycopg.connect(url, autocommit=True) as database:
         merchant = Merchant(before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines").split()[-1])
         unsold = [wine for (wine,) in database.execute("SELECT id FROM pricing_wine ORDER BY id")]
@@ -216,6 +215,7 @@ def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple
         try:
             keep_selling()
             after.manage("migrate", "-v", "0")
+            before.manage("migrate", "-v", "0")  # as when an old host restarts
             keep_selling()  # the old code alone, on the new schema
             wait_for_history()
             after.work()

@@ -183,9 +183,7 @@ def test_an_unsubscribe_link_of_an_earlier_release_meets_no_account_created_afte
     with lost_in_a_restore():
         lost = person("nora").pk
     with connection.cursor() as cursor:
-        cursor.execute(
-            import_module("winecellar.accounts.migrations.0008_random_ids_and_blocked_mailboxes").SKIP_NUMBERS
-        )
+        cursor.execute(import_module("winecellar.accounts.migrations.0011_third_release").SKIP_NUMBERS)
     person("dora")
     for number in (kept.pk, lost):
         Client().post(f"/unsubscribe/{signer.sign(f'alerts-{number}')}")

@@ -6,6 +6,7 @@ Each folder beside this file is named after the commit of a release and holds wh
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Iterator
 from io import StringIO
 from types import SimpleNamespace
@@ -22,19 +23,21 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert
-from jobs.models import ScheduledJob, Subscription
+from jobs.models import Delivery, ScheduledJob, Subscription, TaskRecord
 from jobs.queue import Partition, batches
 from jobs.scheduler.job import load_schedule
+from jobs.tasks import cancel
 from jobs.testing import run_job, run_pending
 from pricing.corrections.services import undo
 from pricing.history.rebuilding import compare_with_log
 from pricing.models import Correction, DailyPrice, Listing, Offer, PriceHistory, SigningSecret, SpecialOffer, Wine
 from pricing.offers.selectors import load_offers
+from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
 from tests import databases
 from tests.cast import described
 from tests.feeds.server import database_url
-from tests.released import HERE, RELEASES, dumps
+from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH
 from winecellar.cellars import imports
@@ -49,21 +52,9 @@ GROWING = {
     *("jobs_job", "jobs_lock", "jobs_partition", "jobs_subscription"),
 }
 # Columns and tables that an upgrade rewrites on purpose, with the reason.
-REWRITTEN: dict[str, str] = {}
-# Constraints and indexes go by name, since Postgres rewords conditions that it restores. Months of the log come and go.
-SCHEMA = """
-SELECT * FROM (
-    SELECT table_name::text,
-           concat_ws(' ', column_name, udt_name, character_maximum_length, is_nullable, column_default)
-    FROM information_schema.columns WHERE table_schema = current_schema()
-    UNION SELECT conrelid::regclass::text, conname || ' ' || convalidated FROM pg_constraint WHERE contype <> 'n'
-    UNION SELECT tablename, indexname FROM pg_indexes
-    UNION SELECT tgrelid::regclass::text, tgname FROM pg_trigger WHERE NOT tgisinternal
-    UNION SELECT oid::regprocedure::text, prosrc FROM pg_proc WHERE pronamespace = current_schema()::regnamespace
-) AS part (owner, definition) WHERE owner NOT LIKE 'jobs_message_2%'
-"""
+REWRITTEN = {"pricing_wine.words": "dropped: Postgres generated it from the name, producer and region"}
 
-Values = dict[tuple[str, str], Any]
+Values = dict[str, Any]
 
 
 @pytest.fixture(scope="module", params=RELEASES)
@@ -78,7 +69,7 @@ def upgraded(request: pytest.FixtureRequest, django_db_setup: None, django_db_bl
             cursor.execute(f'CREATE DATABASE "{name}"')
         dumps.restore(request.param, url)
         with psycopg.connect(url) as session:
-            before = {column: content(session, *column) for column in columns(session)}
+            before = digest_columns(session)
         connection.close()
         connection.settings_dict["NAME"] = name
         try:
@@ -91,29 +82,26 @@ def upgraded(request: pytest.FixtureRequest, django_db_setup: None, django_db_bl
                 cursor.execute(f'DROP DATABASE "{name}" WITH (FORCE)')
 
 
-def columns(session: psycopg.Connection[Any]) -> list[tuple[str, str]]:
-    found = session.execute(
-        "SELECT table_name, column_name FROM information_schema.columns JOIN pg_class ON relname = table_name"
-        " WHERE table_schema = 'public' AND relkind IN ('r', 'p') AND NOT relispartition"
-    )
-    return [(table, column) for table, column in found if table not in GROWING]
-
-
-def content(session: Any, table: str, column: str) -> Any:
-    """Returns the number of rows and a digest of the column's values."""
-    return session.execute(
-        f'SELECT count(*), md5(string_agg("{column}"::text, \',\' ORDER BY "{column}"::text)) FROM "{table}"'
-    ).fetchone()
+def digest_columns(session: Any) -> Values:
+    """Returns the number of rows and a digest of the values, by `table.column`."""
+    tables = session.execute(
+        "SELECT relname, array_agg(attname::text) FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid"
+        " WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p')"
+        " AND relname NOT LIKE 'jobs_message_%' AND attnum > 0 AND NOT attisdropped GROUP BY 1"
+    ).fetchall()
+    found: Values = {}
+    for table, columns in tables:
+        if table not in GROWING:
+            sums = ", ".join(f'sum(hashtextextended("{column}"::text, 0))' for column in columns)
+            count, *digests = session.execute(f'SELECT count(*), {sums} FROM "{table}"').fetchone()
+            found |= {f"{table}.{column}": (count, digest) for column, digest in zip(columns, digests, strict=True)}
+    return found
 
 
 def test_every_row_and_value_is_still_there(upgraded: Values) -> None:
     with connection.cursor() as cursor:
-        changed = [
-            f"{table}.{column}"
-            for (table, column), before in upgraded.items()
-            if f"{table}.{column}" not in REWRITTEN and content(cursor, table, column) != before
-        ]
-    assert changed == []
+        after = digest_columns(cursor)
+    assert {column for column, before in upgraded.items() if after.get(column) != before} <= REWRITTEN.keys()
 
 
 def test_each_table_has_the_rows_that_the_release_counted(upgraded: Values, request: pytest.FixtureRequest) -> None:
@@ -124,13 +112,24 @@ def test_each_table_has_the_rows_that_the_release_counted(upgraded: Values, requ
     assert {table for table in counted.keys() - GROWING if found[table] != counted[table]} == set()
 
 
-def test_it_has_the_schema_of_a_new_database(upgraded: Values) -> None:
-    name = f"new_{connection.settings_dict['NAME']}"
-    try:
-        with psycopg.connect(databases.create(name)) as new, connection.cursor() as cursor:
-            assert set(cursor.execute(SCHEMA).fetchall()) == set(new.execute(SCHEMA).fetchall())
-    finally:
-        databases.drop(name)
+@pytest.fixture(scope="module")
+def new_database() -> Iterator[psycopg.Connection[Any]]:
+    name = f"new_{os.getpid()}"
+    with psycopg.connect(databases.create(name), autocommit=True) as session:
+        yield session
+    databases.drop(name)
+
+
+def test_it_has_the_schema_of_a_new_database(upgraded: Values, new_database: psycopg.Connection[Any]) -> None:
+    """That includes the names of migrations, so a release finds its own in a new database."""
+    with connection.cursor() as cursor:
+        assert schema.describe_schema(cursor) == schema.describe_schema(new_database)
+
+
+def test_it_has_the_rows_of_a_new_database(upgraded: Values, new_database: psycopg.Connection[Any]) -> None:
+    assert schema.find_filled_tables(new_database) == {"django_migrations", *schema.ROWS}
+    with connection.cursor() as cursor:
+        assert schema.describe_rows(new_database) - schema.describe_rows(cursor) == set()
 
 
 @pytest.mark.parametrize("address", ["/cellar", "/alerts", "/wines", "/account", "/"])
@@ -310,3 +309,31 @@ def test_its_operator_finds_dead_letters_merchants_and_orders(upgraded: Values, 
         page = client.get(address, follow=True)
         assert page.status_code == 200
         assert "login" not in page.request["PATH_INFO"]
+
+
+@pytest.mark.parametrize("upgraded", ["1f610429"], indirect=True)
+def test_its_household_shares_the_cellar_with_its_diary_and_photo(upgraded: Values) -> None:
+    client = Client()
+    client.force_login(User.objects.get(email="alice@mailbox.example"))
+    assert "Dana" in client.get("/cellar/household").content.decode()
+    assert "Apricot and honey" in client.get("/cellar/diary").content.decode()
+    assert client.get("/cellar/bottles/21/large.webp")["Content-Type"] == "image/webp"
+
+
+@pytest.mark.parametrize("upgraded", ["1f610429"], indirect=True)
+def test_its_vintages_stay_together_and_its_alert_covers_the_joined_one(upgraded: Values) -> None:
+    run_job("match-listings")
+    barolo = members_of([Wine.objects.get(pk="wn_1a305cff887f").family_id])
+    assert [(wine.vintage, wine.size_ml) for wine in barolo] == [(2019, 750), (2018, 750), (2018, 1500), (2017, 750)]
+    alert = Alert.objects.get(pk=85)
+    assert alert.any_vintage
+    assert "wn_9a98d857859c" in [wine.pk for wine in find_other_vintages([alert.wine])[alert.wine_id]]
+
+
+@pytest.mark.parametrize("upgraded", ["1f610429"], indirect=True)
+def test_its_tasks_keep_their_priorities_and_can_be_cancelled(upgraded: Values) -> None:
+    waiting = Delivery.objects.filter(subscription__name="tasks-default")
+    assert set(waiting.values_list("priority", "delayed")) == {(50, False), (10, False), (-20, False), (0, True)}
+    for result_id in TaskRecord.objects.filter(status="READY").values_list("pk", flat=True):
+        cancel(result_id)
+    assert not waiting.exists()

@@ -1,64 +1,72 @@
 """No migration holds up, or breaks, what is running: each is read by squawk, which knows what Postgres locks for what.
 
-An app's first migration is not looked at: it runs on empty tables. A migration that must do what a rule
-forbids says so, and why it may: a line `# squawk: the-rule: why` in its file.
+Initial and squashed migrations are not looked at: they run on empty tables, or after an old release has stopped. A
+migration that must do what a rule forbids says so, and why it may: a line `# squawk: the-rule: why` in its file.
 """
 
+import inspect
 import re
-from io import StringIO
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from django.apps import apps
 from django.conf import settings
 from django.contrib.postgres.operations import AddIndexConcurrently
-from django.core.management import call_command
-from django.db.migrations import RunSQL
+from django.db import connection
+from django.db.migrations import Migration, RunSQL
+from django.db.migrations.executor import MigrationExecutor
 from django.db.migrations.loader import MigrationLoader
+from django.db.migrations.state import ProjectState
 
+from tests.released import PREVIOUS_RELEASE, dumps
 from tests.repo.squawk import complaints
 
 ROOT = Path(settings.BASE_DIR)
 ALLOWED = re.compile(r"^# squawk: (?P<rule>[a-z-]+): (?P<why>.{10,})$", re.MULTILINE)
 
 
-def since_the_first_release() -> list[tuple[str, str]]:
-    loader = MigrationLoader(None)
-    ours = {
-        app.label
-        for app in apps.get_app_configs()
-        if Path(app.path).is_relative_to(ROOT) and "site-packages" not in app.path
-    }
-    return sorted(key for key, each in loader.disk_migrations.items() if key[0] in ours and not each.initial)
+def can_run_on_a_live_site(migration: Migration) -> bool:
+    folder = Path(apps.get_app_config(migration.app_label).path)
+    is_ours = folder.is_relative_to(ROOT) and "site-packages" not in folder.parts
+    return is_ours and not migration.initial and not migration.replaces
 
 
-def sql_of(app: str, name: str) -> str:
-    out = StringIO()
-    call_command("sqlmigrate", app, name, stdout=out, no_color=True)
-    return out.getvalue()
-
-
-def source_of(app: str, name: str) -> str:
-    return (Path(apps.get_app_config(app).path) / "migrations" / f"{name}.py").read_text()
+def collect_sql() -> Iterator[tuple[Migration, str]]:
+    """Yields those migrations with their SQL. `sqlmigrate` would build all models again for each of them."""
+    executor = MigrationExecutor(connection)
+    state = ProjectState(real_apps=executor.loader.unmigrated_apps)
+    for migration, _ in executor.migration_plan(executor.loader.graph.leaf_nodes(), clean_start=True):
+        if not can_run_on_a_live_site(migration):
+            state = migration.mutate_state(ProjectState(state.models, state.real_apps), preserve=False)
+            continue
+        with connection.schema_editor(collect_sql=True, atomic=migration.atomic) as editor:
+            state = migration.apply(state, editor, collect_sql=True)
+        statements = ["BEGIN;", *editor.collected_sql, "COMMIT;"] if migration.atomic else editor.collected_sql
+        yield migration, "\n".join(statements)
 
 
 @pytest.mark.django_db(transaction=True)  # an index that is made concurrently is made outside of one
-def test_no_migration_since_the_first_release_holds_up_or_breaks_what_is_running() -> None:
+def test_no_migration_holds_up_or_breaks_the_previous_release() -> None:
     found = []
-    for app, name in since_the_first_release():
-        allowed = {match["rule"] for match in ALLOWED.finditer(source_of(app, name))}
-        found += [f"{app}.{name}: {each}" for each in complaints(sql_of(app, name)) if each.rule not in allowed]
+    for migration, sql in collect_sql():
+        allowed = {match["rule"] for match in ALLOWED.finditer(inspect.getsource(inspect.getmodule(migration)))}
+        found += [f"{migration}: {each}" for each in complaints(sql) if each.rule not in allowed]
     assert found == []
 
 
 def test_a_migration_that_makes_an_index_beside_others_can_be_tried_again() -> None:
     """One that has waited too long for a transaction leaves an invalid index of that name."""
-    migrations = MigrationLoader(None).disk_migrations
-    for key in since_the_first_release():
-        operations = migrations[key].operations
-        statements = [each.sql for each in operations if isinstance(each, RunSQL)]
-        for name in (each.index.name for each in operations if isinstance(each, AddIndexConcurrently)):
-            assert f"DROP INDEX CONCURRENTLY IF EXISTS {name}" in statements, key
+    for migration in filter(can_run_on_a_live_site, MigrationLoader(None).disk_migrations.values()):
+        statements = [each.sql for each in migration.operations if isinstance(each, RunSQL)]
+        for name in (each.index.name for each in migration.operations if isinstance(each, AddIndexConcurrently)):
+            assert f"DROP INDEX CONCURRENTLY IF EXISTS {name}" in statements, migration
+
+
+def test_only_released_migrations_are_squashed() -> None:
+    """Squashed ones lock their tables, and are not checked. The previous release must have applied them already."""
+    released = dumps.list_migrations(PREVIOUS_RELEASE)
+    assert {key for squash in MigrationLoader(None).replacements.values() for key in squash.replaces} <= released
 
 
 @pytest.mark.parametrize(

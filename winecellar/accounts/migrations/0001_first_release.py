@@ -5,8 +5,10 @@ import django.db.models.functions.text
 from django.conf import settings
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
 
-class Migration(migrations.Migration):
+
+class Migration(SquashedMigration):
     initial = True
     replaces = [("accounts", "0001_initial"), ("accounts", "0002_sign_up")]
     dependencies = [("auth", "0012_alter_user_first_name_max_length")]

@@ -2,6 +2,8 @@
 
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
+
 # Sessions are stored under a hash of the browser's key. The first release must find those that begin while it still
 # runs, so for a day they are written as it writes them. A database without people has no earlier release.
 HASHED_SESSIONS = """
@@ -40,7 +42,7 @@ WHERE kind.id = entry.content_type_id AND kind.app_label = 'accounts' AND kind.m
 """
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     replaces = [
         ("accounts", "0003_hashed_sessions"),
         ("accounts", "0004_admin_log"),

@@ -5,8 +5,10 @@ import django.db.models.functions.datetime
 from django.conf import settings
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
 
-class Migration(migrations.Migration):
+
+class Migration(SquashedMigration):
     initial = True
     replaces = [("cellars", "0001_cellars")]
     dependencies = [("pricing", "0001_first_release"), migrations.swappable_dependency(settings.AUTH_USER_MODEL)]

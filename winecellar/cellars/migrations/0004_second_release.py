@@ -1,11 +1,11 @@
 """Adds what the second release needs. The first one can still run on the result."""
 
-# squawk: changing-column-type: Postgres neither rewrites nor reads a table whose varchar only becomes longer
-
 from django.db import migrations, models
 
+from jobs.lib.squashed_migrations import SquashedMigration
 
-class Migration(migrations.Migration):
+
+class Migration(SquashedMigration):
     replaces = [("cellars", "0002_files_as_saved"), ("cellars", "0003_texts"), ("cellars", "0004_history")]
     dependencies = [("cellars", "0001_first_release")]
     operations = [

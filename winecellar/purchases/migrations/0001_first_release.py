@@ -6,6 +6,7 @@ from django.conf import settings
 from django.db import migrations, models
 
 import winecellar.purchases.models
+from jobs.lib.squashed_migrations import SquashedMigration
 
 # What happened to a purchase, and what money moved, is never rewritten: also not by the table's owner, nor under
 # session_replication_role = replica. (TRUNCATE is left to the tests; no role that serves requests has it.)
@@ -28,7 +29,7 @@ DROP FUNCTION purchases_append_only();
 """
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     initial = True
     replaces = [("purchases", "0001_purchases")]
     dependencies = [("pricing", "0001_first_release"), migrations.swappable_dependency(settings.AUTH_USER_MODEL)]

@@ -1,10 +1,9 @@
 """Adds what the second release needs. The first one can still run on the result."""
 
-# squawk: ban-drop-constraint: a total may have shipping costs now; releases without them keep to the new constraint
-
 import django.db.models.expressions
-from django.contrib.postgres.operations import AddConstraintNotValid
 from django.db import migrations, models
+
+from jobs.lib.squashed_migrations import SquashedMigration
 
 # Lets the provider's fee be filled in once it is known. Everything else of a row of money stays as it was written.
 LATE_FEE = """
@@ -46,7 +45,7 @@ def rename_permissions(apps, schema_editor):
         permissions.filter(content_type__app_label="purchases", codename=codename).update(name=name)
 
 
-class Migration(migrations.Migration):
+class Migration(SquashedMigration):
     replaces = [
         ("purchases", "0002_leaving"),
         ("purchases", "0004_disputes"),
@@ -166,7 +165,7 @@ class Migration(migrations.Migration):
             model_name="purchase",
             name="purchases_purchase_amount",
         ),
-        AddConstraintNotValid(
+        migrations.AddConstraint(
             model_name="purchase",
             constraint=models.CheckConstraint(
                 condition=models.Q(

@@ -4,7 +4,7 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-    dependencies = [("purchases", "0016_alarm_indexes")]
+    dependencies = [("purchases", "0016_third_release")]
     operations = [
         migrations.AddField(
             model_name="purchase",
