@@ -78,8 +78,16 @@ def rows_of(database: str, table: str) -> Counter[str]:
 
 
 def test_the_copy_has_every_row_with_its_generated_columns(dump: Path) -> None:
-    tables = {table for (table,) in query(SOURCE, TABLES)} - OF_MIGRATE
+    tables = {table for (table,) in query(SOURCE, TABLES)} - OF_MIGRATE - {"cellars_bottlefacts"}
     assert [table for table in tables if rows_of(COPY, table) != rows_of(SOURCE, table)] == []
+
+
+def test_the_copy_has_the_cached_facts_of_bottles_unless_loading_their_diary_has_dropped_them(dump: Path) -> None:
+    facts = """
+    SELECT * FROM cellars_bottlefacts facts
+    WHERE NOT EXISTS (SELECT FROM cellars_consumption WHERE bottle_id = facts.bottle_id) ORDER BY bottle_id
+    """
+    assert query(COPY, facts) == query(SOURCE, facts) != []
 
 
 def test_new_rows_of_the_copy_get_ids_that_no_loaded_row_has(dump: Path) -> None:
