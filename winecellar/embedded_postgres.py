@@ -3,6 +3,8 @@
 There is one server per data directory. The first process that needs it starts it, and all processes share it. It is
 never started when DATABASE_URL names another server. Called by cli.py, wsgi.py and the tests.
 
+Guarantee: it starts whatever lock files a power cut has left, and removes them only if no Postgres runs on its folder.
+
 `python -m winecellar.embedded_postgres start|stop|status|url` does the same by hand, as does `winecellar postgres …`.
 """
 
@@ -29,12 +31,18 @@ from urllib.parse import quote
 
 import platformdirs
 
+from winecellar.postgres_processes import has_server_processes, is_server_process
+
 ROOT = Path(__file__).resolve().parent.parent
 SUPERUSER = "postgres"
 MAX_SOCKET_DIR = 90  # characters: a Unix socket's path has at most 107 on Linux, with "/.s.PGSQL.5432"
 # Postgres refuses to run as root, so root starts it as the first of these users that exists.
 UNPRIVILEGED = ("postgres", "nobody")
-START_SECONDS = 60
+START_SECONDS = 60  # for a server that does not answer at all, and for stopping
+RECOVERY_SECONDS = 3600  # for one that is starting: after a power cut it replays its WAL, perhaps from a slow disk
+POLL_SECONDS = 0.2
+ACCEPTING, REJECTING = 0, 1  # exit codes of pg_isready; a server rejects connections while it starts or stops
+MAX_LOG_BYTES = 5_000_000  # for the log, and again for its older part
 FOLDER_IN_WHEEL = {18: "pginstall18", 16: "pginstall"}
 
 # Tuned for a queue on a small machine. fsync and synchronous_commit stay on, since a 202 means that a price is stored.
@@ -98,6 +106,10 @@ class Cluster:
         return self.data / "server.log"
 
     @property
+    def pid_file(self) -> Path:
+        return self.data / "postmaster.pid"
+
+    @property
     def bin(self) -> Path:
         """Returns the folder of this version's programs. Raises NotInstalledError.
 
@@ -125,30 +137,23 @@ class Cluster:
         return f"postgres://{role}@/{database}?host={quote(str(self.socket_dir))}"
 
     def is_running(self) -> bool:
-        if not (self.data / "postmaster.pid").exists():
-            return False
-        done = subprocess.run(
-            [self.bin / "pg_isready", "-q", "-h", str(self.socket_dir)], stdin=subprocess.DEVNULL, check=False
-        )
-        return done.returncode == 0
+        return self.pid_file.exists() and self._ping() == ACCEPTING
 
     def has_process(self) -> bool:
         """Returns whether the server's main process exists, also while it recovers. Cheaper than `is_running`."""
-        try:
-            pid = int((self.data / "postmaster.pid").read_text().partition("\n")[0])
-            os.kill(pid, 0)
-        except (OSError, ValueError):
-            return False
-        return True
+        pid = self._read_pid()
+        return pid is not None and is_server_process(pid, self.data, if_unknown=True)
 
     def start(self) -> bool:
-        """Starts the server unless it is running. Returns whether this call started it."""
+        """Starts the server unless it is running, and waits until it is ready. Returns whether this call started it."""
+        self.trim_log()
         if self.is_running():
             return False
         _ = self.bin  # raises before anything is written
         with self._locked():
-            if self.is_running():
+            if self._wait_for_running_server():
                 return False
+            self._remove_lock_files()
             if not (self.data / "PG_VERSION").exists():
                 self._initialise()
             self._write_settings()
@@ -158,10 +163,29 @@ class Cluster:
 
     def stop(self, mode: str = "fast") -> None:
         """Stops the server if it is running. `mode` is pg_ctl's: smart, fast or immediate."""
-        if (self.data / "postmaster.pid").exists():
-            with self._locked():
+        if not self.pid_file.exists():
+            return
+        with self._locked():
+            if self.has_process():  # pg_ctl signals whichever process the file names
                 self._prepare_for_other_user(self.data)
                 self._pg_ctl("stop", "-m", mode, check=False)
+
+    def trim_log(self) -> None:
+        """Empties a log that has grown too long, and keeps its end as server.log.1. Call it regularly.
+
+        The server appends to the file that it has opened, so renaming that would not help.
+        """
+        with suppress(OSError):  # there is no log yet, it is not ours, or the disk is full
+            if self.log.stat().st_size <= MAX_LOG_BYTES:
+                return
+            with self.log.open("r+b") as log:
+                fcntl.flock(log, fcntl.LOCK_EX)
+                if log.seek(0, os.SEEK_END) <= MAX_LOG_BYTES:  # another process was first
+                    return
+                log.seek(-MAX_LOG_BYTES, os.SEEK_END)
+                end = log.read()
+                log.truncate(0)  # first, to make room on a full disk
+                self.log.with_suffix(".log.1").write_bytes(end[-MAX_LOG_BYTES:])
 
     def ensure_database(self, database: str = "winecellar") -> None:
         import psycopg
@@ -180,13 +204,49 @@ class Cluster:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield
 
+    def _ping(self) -> int:
+        command = [self.bin / "pg_isready", "-q", "-h", str(self.socket_dir)]
+        return subprocess.run(command, stdin=subprocess.DEVNULL, check=False).returncode
+
+    def _read_pid(self) -> int | None:
+        try:
+            # A server in single-user mode writes its ID with a minus sign.
+            return abs(int(self.pid_file.read_text().partition("\n")[0])) or None
+        except (OSError, ValueError):
+            return None
+
+    def _wait_for_running_server(self) -> bool:
+        """Waits for a server that is starting or stopping. Returns True once it is ready, False once it is gone."""
+        began_at = answered_at = time.monotonic()
+        while (answer := self._ping()) != ACCEPTING:
+            now = time.monotonic()
+            if answer == REJECTING:
+                answered_at = now
+            elif not (self.has_process() or has_server_processes(self.data)):
+                return False
+            if now - answered_at > START_SECONDS or now - began_at > RECOVERY_SECONDS:
+                raise RuntimeError(f"Postgres runs in {self.data}, but accepts no connections. Its log is {self.log}.")
+            time.sleep(POLL_SECONDS)
+        return True
+
+    def _remove_lock_files(self) -> None:
+        """Removes what a server that no longer runs has left. Call it only then.
+
+        Postgres refuses to start if such a file is empty, or if any program of its user has that process ID by now.
+        """
+        for path in (self.pid_file, *self.socket_dir.glob(".s.PGSQL.*")):
+            path.unlink(missing_ok=True)
+
     def _initialise(self) -> None:
-        self._prepare_for_other_user(self.data)
-        shutil.rmtree(self.data, ignore_errors=True)
-        self.data.mkdir(mode=0o700)
-        self._prepare_for_other_user(self.data)
+        """Fills another folder and renames it, so that a power cut leaves no half of a data directory."""
+        new = self.data.with_name(f".{self.data.name}.new")
+        shutil.rmtree(new, ignore_errors=True)
+        self._prepare_for_other_user(new)
         # C.UTF-8 is fast, handles non-ASCII text, and is the same on every machine.
-        self._run("initdb", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8", "-U", SUPERUSER, "-D", self.data)
+        self._run("initdb", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8", "-U", SUPERUSER, "-D", new)
+        shutil.rmtree(self.data, ignore_errors=True)
+        new.rename(self.data)
+        _save_names_to_disk(self.data.parent)
 
     def _write_settings(self) -> None:
         text = "".join(f"{key} = {value}\n" for key, value in SETTINGS.items())
@@ -195,7 +255,8 @@ class Cluster:
         path.chmod(0o644)
 
     def _pg_ctl(self, action: str, *arguments: str, check: bool = True) -> None:
-        self._run("pg_ctl", "-s", "-w", "-t", str(START_SECONDS), "-D", self.data, action, *arguments, check=check)
+        seconds = RECOVERY_SECONDS if action == "start" else START_SECONDS
+        self._run("pg_ctl", "-s", "-w", "-t", str(seconds), "-D", self.data, action, *arguments, check=check)
 
     def _run(self, program: str, *arguments: str | Path, check: bool = True) -> None:
         user = _server_user()
@@ -215,7 +276,7 @@ class Cluster:
             )
             if check and done.returncode:
                 output.seek(0)
-                tail = self.log.read_text()[-2000:] if self.log.exists() else ""
+                tail = self.log.read_text(errors="replace")[-2000:] if self.log.exists() else ""
                 raise RuntimeError(f"{program} failed ({done.returncode}):\n{output.read()}{tail}")
 
     def _prepare_for_other_user(self, folder: Path) -> None:
@@ -229,6 +290,14 @@ class Cluster:
                 if not parent.stat().st_mode & stat.S_IXOTH:
                     parent.chmod(parent.stat().st_mode | stat.S_IXOTH)
         os.chown(folder, user.pw_uid, user.pw_gid)
+
+
+def _save_names_to_disk(folder: Path) -> None:
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
 
 
 def _server_user() -> pwd.struct_passwd | None:
