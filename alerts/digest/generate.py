@@ -1,7 +1,8 @@
 """Creates the weekly digests (the job `weekly-digest`) and daily summaries of alerts (the job `daily-summaries`).
 
 Guarantees one digest for each person and week, saved together with the command that sends it. Works through people in
-chunks, each with a fixed number of queries, and continues an interrupted run after the last saved chunk.
+chunks, each with a fixed number of queries and a bounded number of alerts, and continues an interrupted run after the
+last saved chunk.
 """
 
 from __future__ import annotations
@@ -9,14 +10,14 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
-from datetime import date, datetime
+from datetime import date, datetime, time
 from decimal import Decimal
 from typing import Any
 from zoneinfo import ZoneInfo
 
 from django.conf import settings
 from django.contrib.auth import get_user_model
-from django.db.models import Q
+from django.db.models import Max, Q, QuerySet
 from django.utils import timezone
 
 from alerts.alert_offers import AlertOffers
@@ -26,11 +27,14 @@ from alerts.email.eligibility import gets_alert_emails, gets_digests
 from alerts.events import SEND_DIGEST_EMAIL
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.messages import NewMessage
+from jobs.models import JobRun
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
+from jobs.scheduler.rules import SlotOutcome
 from pricing.times import WEEK
 
 SUMMARY_HOUR, MONDAY = 8, 0
+ROWS_AT_ONCE = 2_500  # alerts in a chunk, and notifications; each takes over 10 kB with its wine and offers
 CellarValue = tuple[str, Decimal, Decimal | None]  # currency, value, and value a week ago
 LoadCellarValues = Callable[..., Mapping[int, CellarValue]]  # takes user ids and `on`, a day
 LoadDrinkReminders = Callable[
@@ -73,6 +77,8 @@ def make_digests(
             chunk = list(people.filter(pk__gt=week.done_to).values_list("pk", flat=True)[: settings.DIGEST_CHUNK])
             if not chunk:
                 return created
+            chunk = _shorten(chunk, _select_alerts(), owner="user")
+            chunk = _shorten(chunk, _select_notifications(slot), owner="alert__user")
             users = list(people.filter(gets_digests(), pk__in=chunk).values_list("pk", flat=True))
             created += _create_digests(
                 users, monday=monday, slot=slot, cellar_values=cellar_values, drinks=drinks(users), now=now
@@ -80,6 +86,23 @@ def make_digests(
             DigestWeek.objects.filter(pk=monday).update(done_to=chunk[-1])
         done += len(chunk)
         progress(done, max(total, done), digests=created)
+
+
+def _select_alerts() -> QuerySet[Alert]:
+    return Alert.live.exclude(state=Alert.State.PAUSED)
+
+
+def _select_notifications(slot: datetime) -> QuerySet[Notification]:
+    return Notification.objects.filter(Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED), created_at__lt=slot)
+
+
+def _shorten(user_ids: list[int], rows: QuerySet[Any], *, owner: str) -> list[int]:
+    """Returns the first of these ascending ids that own at most ROWS_AT_ONCE of the rows together, and at least one."""
+    owners = rows.filter(**{f"{owner}__in": user_ids}).order_by(f"{owner}_id").values_list(owner, flat=True)
+    first_too_many = owners[ROWS_AT_ONCE : ROWS_AT_ONCE + 1].first()
+    if first_too_many is None:
+        return user_ids
+    return [pk for pk in user_ids if pk < first_too_many] or user_ids[:1]
 
 
 def _create_digests(
@@ -92,13 +115,11 @@ def _create_digests(
     now: datetime,
 ) -> int:
     alerts: dict[int, list[Alert]] = defaultdict(list)
-    active = Alert.live.filter(user__in=user_ids).exclude(state=Alert.State.PAUSED)
-    for alert in active.select_related("wine").order_by("user_id", "pk"):
+    for alert in _select_alerts().filter(user__in=user_ids).select_related("wine").order_by("user_id", "pk"):
         alerts[alert.user_id].append(alert)
     every_alert = [alert for of_user in alerts.values() for alert in of_user]
     offers = AlertOffers(every_alert, earlier=slot - WEEK)
-    of_week = Q(created_at__gte=slot - WEEK) | Q(state=COLLECTED)
-    notifications = Notification.objects.filter(of_week, alert__user__in=user_ids, created_at__lt=slot)
+    notifications = _select_notifications(slot).filter(alert__user__in=user_ids)
     fired, values = load_fired_alerts(notifications, now=now), cellar_values(user_ids, on=monday)
     weeks = {
         pk: _make_content(alerts[pk], offers, fired.get(pk, FiredAlerts()), values.get(pk), drinks.get(pk, ()))
@@ -114,17 +135,21 @@ def _create_digests(
 
 
 def run_daily(run: Run) -> None:
-    """Creates the summaries of people who get them daily, and for whom it is 8 AM. Runs each hour.
+    """Creates the summaries of people who get them daily, at the first run from 8 AM of their day. Runs each hour.
 
     Their own time zones decide which day it is. On Mondays the weekly digest has the alerts of those who get it.
     """
     daily = get_user_model().objects.filter(
         gets_alert_emails(), email_preference__frequency=EmailPreference.Frequency.DAILY
     )
+    completed = JobRun.objects.filter(job=run.job, outcome=SlotOutcome.RAN, scheduled_for__lt=run.scheduled_for)
+    previous_slot = completed.aggregate(last=Max("scheduled_for"))["last"]
     zones: dict[date, list[str]] = defaultdict(list)
     for zone in daily.order_by("time_zone").values_list("time_zone", flat=True).distinct():
         local = run.scheduled_for.astimezone(ZoneInfo(zone or "UTC"))
-        if local.hour == SUMMARY_HOUR:
+        due_at = datetime.combine(local.date(), time(SUMMARY_HOUR), local.tzinfo)
+        # Alerts that fire after the first run wait for the next morning, also if there was nothing to send today.
+        if due_at <= local and (previous_slot is None or previous_slot < due_at):
             zones[local.date()].append(zone)
     created = 0
     for day, due in zones.items():
@@ -133,6 +158,7 @@ def run_daily(run: Run) -> None:
             people = people.exclude(gets_digests())
         last = 0
         while chunk := list(people.filter(pk__gt=last).values_list("pk", flat=True)[: settings.DIGEST_CHUNK]):
+            chunk = _shorten(chunk, Notification.objects.filter(state=COLLECTED), owner="alert__user")
             with run.fenced():
                 created += create_summaries(chunk, day=day, now=timezone.now())
             last = chunk[-1]

@@ -49,6 +49,8 @@ def subscriber(frequency: str = "daily", zone: str = "UTC", name: str = "alice")
 class DailyRun:
     """What the job uses of its run."""
 
+    job = "daily-summaries"
+
     def __init__(self, scheduled_for: datetime) -> None:
         self.scheduled_for = scheduled_for
 
