@@ -12,7 +12,7 @@ from typing import Any
 QUEUE_ROUTES = ""  # the module that defines ROUTES, the list of subscriptions
 SCHEDULE = ""  # the module that defines SCHEDULE, the list of scheduled jobs
 BUILT_IN_SCHEDULE = "jobs.scheduled_jobs"  # the same for the app's own jobs; if it is empty, nothing is ever purged
-HOOKS = ""  # the module with the project's optional hooks: DEAD_LETTERS, EVENT_HISTORY and HEALTH_CHECKS
+HOOKS = ""  # the module with the project's optional hooks: DEAD_LETTERS, EVENT_HISTORY, HEALTH_CHECKS, MAY_BE_OFF
 ALARM_JUDGES = ""  # the released way to add health checks: the module that defines JUDGES
 CASE_FILES = ""  # the released way to replace DEAD_LETTERS: the module that defines CASE_FILES
 JOURNEYS = ""  # the released way to replace EVENT_HISTORY: the module that defines JOURNEYS
@@ -28,7 +28,7 @@ MAX_RECEIVES = 5
 # Before receive n + 1 a message waits a random time in [0, base * 2**(n-1)]: up to 1, 2, 4, 8 s.
 RETRY_BACKOFF_BASE = timedelta(seconds=1)
 # How long the ledger remembers processed events. It has to cover all retries (5 x 30 s) and routine redrives (five
-# business days).
+# business days). Downtimes do not count.
 LEDGER_RETENTION = timedelta(days=7)
 # How long the result of a finished task is kept. That of a failed one also stays as long as its dead letter.
 TASK_RESULT_RETENTION = timedelta(days=7)
@@ -75,13 +75,14 @@ BREAKER_MEMORY = timedelta(minutes=2)  # a failure is forgotten if no other foll
 # attempts, and its end is noticed within a minute.
 BREAKER_FIRST_WAIT = timedelta(seconds=5)
 BREAKER_LONGEST_WAIT = timedelta(minutes=1)  # between two probes
-# Until a message is this old, attempts made while the other service is unavailable do not count towards MAX_RECEIVES.
+# Until we have tried a message for this long, attempts that find the other service unavailable do not count towards
+# MAX_RECEIVES. Time in which the site was off is not part of it.
 OUTAGE_RETRY_PERIOD = timedelta(days=1)
 OUTAGE_LONGEST_WAIT = timedelta(minutes=5)  # between two attempts of such a message
 
 # --- Dead letters ---------------------------------------------------------------------------------------------------
 
-# How long dead letters are kept: five business days to decide, and room for a holiday.
+# How long dead letters are kept: five business days to decide, and room for a holiday. Downtimes do not count.
 DEAD_LETTER_RETENTION = timedelta(days=14)
 DEAD_LETTER_WARN_EXPIRY = timedelta(days=2)  # warn this long before a dead letter is deleted
 DEAD_LETTER_WARN_AFTER = timedelta(minutes=5)  # warn if a dead letter has waited this long
@@ -128,7 +129,7 @@ MONITOR_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everyth
 WORKER_MISSING_AFTER = timedelta(seconds=30)  # alarm if no worker runs for this long; longer than a restart
 PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent for this long counts as missing
 DATABASE_OUTAGE_AFTER = timedelta(minutes=1)  # longer than a failover
-SITE_OFF_AFTER = timedelta(minutes=10)  # if nothing ran for this long, one email says so; longer than an upgrade
+SITE_OFF_AFTER = timedelta(minutes=10)  # if nothing ran for this long, the site was off; longer than an upgrade
 SITE_CATCH_UP_TIME = timedelta(minutes=30)  # for this long afterwards, late messages and jobs send no further email
 INCIDENT_CLOSES_AFTER = timedelta(minutes=5)  # so that a flapping condition is a single incident
 INCIDENT_REMINDER_AFTER = timedelta(hours=1)  # for urgent incidents; repeats after 2, 4, 8 hours and so on

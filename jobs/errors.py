@@ -24,8 +24,8 @@ class TransientError(Exception):
 class AwayError(TransientError):
     """The other service is unavailable or refuses our credentials.
 
-    The message is not charged with a receive until it is older than settings.OUTAGE_RETRY_PERIOD. The failure counts
-    for the circuit breaker, unless only this message's destination is unavailable (`whole` is false).
+    The message is not charged with a receive until we have tried it for settings.OUTAGE_RETRY_PERIOD. The failure
+    counts for the circuit breaker, unless only this message's destination is unavailable (`whole` is false).
     """
 
     whole = True

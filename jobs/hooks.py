@@ -1,7 +1,8 @@
 """Loads what the product adds to the queue's pages, commands and checks.
 
 The setting HOOKS names a module. Its DEAD_LETTERS and EVENT_HISTORY are the classes below, and its HEALTH_CHECKS are
-described in jobs/incidents/alarms.py. Each is optional.
+described in jobs/incidents/alarms.py. MAY_BE_OFF = True says that people switch the site off, so that its downtimes
+notify nobody. Each is optional.
 """
 
 from __future__ import annotations

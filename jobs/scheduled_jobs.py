@@ -10,6 +10,7 @@ from typing import TypeVar
 from django.db import OperationalError
 
 from jobs.conf import settings
+from jobs.dead_letters import expiry
 from jobs.incidents import downtime, monitor, notifications
 from jobs.incidents import store as incidents_store
 from jobs.lib import database
@@ -33,7 +34,7 @@ NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
 
 def purge_ledger(run: Run) -> None:
     """Deletes records of processed messages that can no longer be delivered again, and their past deliveries."""
-    before = database.now() - settings.LEDGER_RETENTION
+    before = expiry.ledger_start(database.now())
     chunks = Chunks(run)
     chunks.repeat(lambda: retention.purge_ledger(before, batch=BATCH), of="ledger rows removed")
     chunks.repeat(lambda: retention.purge_past_deliveries(before, batch=BATCH), of="retries removed")
@@ -50,7 +51,7 @@ def purge_task_results(run: Run) -> None:
 
 def purge_dead_letters(run: Run) -> None:
     """Deletes expired dead letters. An alarm has announced it days before."""
-    before = database.now() - settings.DEAD_LETTER_RETENTION
+    before = expiry.dead_letters_start(database.now())
     Chunks(run).repeat(lambda: retention.purge_dead_letters(before, batch=BATCH), of="dead letters removed")
 
 

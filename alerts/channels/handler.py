@@ -28,6 +28,7 @@ from alerts.channels.retry import (
     ChannelRetryLimits,
     DeliveryEnd,
     DeliveryRetry,
+    DeliveryTimes,
     decide_next,
 )
 from alerts.email.attempts import begin_attempts
@@ -36,6 +37,8 @@ from alerts.events import delivery_command
 from alerts.matching.price_check import PRICE_FIELDS, check_prices
 from alerts.models import Channel, ChannelDelivery, Notification
 from jobs.email.provider_errors import GATEWAY_LOST_ANSWER
+from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
+from jobs.incidents.running_time import read_downtimes
 from jobs.lib import tracing
 from jobs.lib.http.client import NoAnswerError
 from jobs.lib.unique_names import unique_name
@@ -272,6 +275,8 @@ def _push(task: PushMessage) -> ChannelResult:
 
 def record(results: Sequence[tuple[Message, ChannelResult | None]]) -> None:
     """Saves the results, and publishes retries in the transaction that acknowledges the attempts."""
+    has_failures = any(outcome and outcome.result is AttemptResult.FAILED for _, outcome in results)
+    downtimes = read_downtimes() if has_failures else NO_DOWNTIMES
     now = timezone.now()
     channel_ids = {message.number("channel_id") for message, _ in results}
     locked = Channel.objects.filter(pk__in=channel_ids).select_for_update(no_key=True).order_by("pk")
@@ -290,11 +295,25 @@ def record(results: Sequence[tuple[Message, ChannelResult | None]]) -> None:
         if outcome is None:
             _settle(delivery, State.UNWANTED, now)
         else:
-            _apply(delivery, channel, outcome, message, now)
+            _apply(delivery, channel, outcome, message, _measure_times(delivery, downtimes, now), now)
+
+
+def _measure_times(delivery: ChannelDelivery, downtimes: Downtimes, now: datetime) -> DeliveryTimes:
+    back_for = now - downtimes.back_at if downtimes.back_at else timedelta.max
+    return DeliveryTimes(
+        running=downtimes.running_time(delivery.created_at, now),
+        off=downtimes.time_off(delivery.created_at, now),
+        waking=back_for if back_for < settings.SITE_CATCH_UP_TIME else None,
+    )
 
 
 def _apply(
-    delivery: ChannelDelivery, channel: Channel, outcome: ChannelResult, message: Message, now: datetime
+    delivery: ChannelDelivery,
+    channel: Channel,
+    outcome: ChannelResult,
+    message: Message,
+    times: DeliveryTimes,
+    now: datetime,
 ) -> None:
     pause = (channel.retry_at - now).total_seconds() if channel.retry_at else 0.0
     next_step = decide_next(
@@ -304,6 +323,7 @@ def _apply(
         wait=max(pause, 0.0),
         limits=_retry_limits(is_test=delivery.notification_id is None),
         uniform=random.uniform,
+        times=times,
     )
     delivery.answer = outcome.message[:120]
     if outcome.result is AttemptResult.FAILED and not outcome.may_have_happened and delivery.open_attempts:

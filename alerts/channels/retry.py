@@ -1,6 +1,7 @@
 """Decides what follows an attempt to deliver on a channel. Pure functions.
 
-A person's broken receiver is not our failure: it never causes a dead letter or an alarm.
+A person's broken receiver is not our failure: it never causes a dead letter or an alarm. Nor is our downtime
+their failure: a delivery is tried for as long as its delays add up to, however long the site was off meanwhile.
 """
 
 from __future__ import annotations
@@ -48,7 +49,7 @@ class DeliveryEnd:
 class DeliveryRetry:
     """The decision to try a delivery again.
 
-    `delay` is in seconds. A postponed delivery does not count as an attempt.
+    `delay` is in seconds. A postponed delivery does not count as an attempt, nor does one just after a downtime.
     """
 
     delay: float
@@ -72,6 +73,21 @@ class ChannelRetryLimits:
     give_ups: int
 
 
+@dataclass(frozen=True, slots=True)
+class DeliveryTimes:
+    """For how long the site was `running` and `off` since a delivery was created.
+
+    `waking`: for how long the site has been back, if that is so short that it may have no network yet.
+    """
+
+    running: timedelta = timedelta(0)
+    off: timedelta = timedelta(0)
+    waking: timedelta | None = None
+
+
+ALWAYS_ON = DeliveryTimes()
+
+
 def decide_next(
     outcome: ChannelResult,
     *,
@@ -80,6 +96,7 @@ def decide_next(
     wait: float,
     limits: ChannelRetryLimits,
     uniform: Callable[[float, float], float],
+    times: DeliveryTimes = ALWAYS_ON,
 ) -> DeliveryEnd | DeliveryRetry:
     """Decides after an attempt. `tries` are the earlier attempts.
 
@@ -96,10 +113,23 @@ def decide_next(
         case AttemptResult.POSTPONED:
             # Spread, so that the postponed deliveries do not all arrive with the first retry.
             return DeliveryRetry(wait + uniform(1.0, 10.0), counts=False)
-    if tries >= len(limits.delays):
+    asks_for_pause = outcome.retry_after or outcome.is_rate_limit
+    if times.waking is not None and limits.delays and not asks_for_pause:
+        # As long as the site has been back, so the waits double.
+        return DeliveryRetry(max(times.waking, limits.delays[0]).total_seconds(), counts=False)
+    next_delay = _find_delay(tries, limits.delays, times)
+    if next_delay is None:
         is_failing = not outcome.is_rate_limit and given_up + 1 >= limits.give_ups
         reason = FAILING.format(count=given_up + 1, error=outcome.message) if is_failing else ""
         return DeliveryEnd(is_delivered=False, off_because=reason)
-    delay = limits.delays[tries].total_seconds()
+    delay = next_delay.total_seconds()
     retry_after = min(outcome.retry_after, limits.longest_wait.total_seconds())
     return DeliveryRetry(max(retry_after, uniform(delay, 1.5 * delay)))
+
+
+def _find_delay(tries: int, delays: Sequence[timedelta], times: DeliveryTimes) -> timedelta | None:
+    """Returns the wait before the next attempt, or None. After the last delay, makes up for what downtimes took."""
+    if tries < len(delays):
+        return delays[tries]
+    owed = min(sum(delays, timedelta(0)) - times.running, times.off)
+    return min(owed, delays[-1]) if owed > timedelta(0) else None

@@ -14,7 +14,7 @@ from typing import Any
 
 from jobs import labels
 from jobs.conf import settings
-from jobs.dead_letters import store
+from jobs.dead_letters import expiry, store
 from jobs.dead_letters.filters import Selection, normalize_reason
 from jobs.errors import PermanentError
 from jobs.hooks import DeadLetterMessage, ReadaptError, load_dead_letter_hooks
@@ -128,21 +128,16 @@ class DryRun:
             self.would_pass += 1
 
 
-def ledger_start(now: datetime) -> datetime:
-    """Returns the time before which the ledger has forgotten which messages were applied."""
-    return now - settings.LEDGER_RETENTION
-
-
 def check_selection(selection: Selection, *, kind: DeadLetterDecision, now: datetime) -> DryRun:
     """Checks the undecided dead letters of a selection, at most DEAD_LETTER_BATCH of them."""
-    result = DryRun(kind.value)
+    result, ledger_start = DryRun(kind.value), expiry.ledger_start(now)
     for batch in store.iterate_messages(selection):
         dead_letters = batch[: settings.DEAD_LETTER_BATCH - result.total]
         for dead_letter, check in zip(dead_letters, check_messages(dead_letters, kind=kind), strict=True):
             result.add(dead_letter, check)
         result.in_ledger += store.count_processed(dead_letters)
         result.superseded += len(load_dead_letter_hooks().superseded(dead_letters))
-        result.old += sum(dead_letter.published_at < ledger_start(now) for dead_letter in dead_letters)
+        result.old += sum(dead_letter.published_at < ledger_start for dead_letter in dead_letters)
         if result.total == settings.DEAD_LETTER_BATCH:
             break
     result.other_subscriptions = store.other_subscriptions(selection)

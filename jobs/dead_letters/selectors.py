@@ -20,7 +20,7 @@ from django.db.models.fields.json import KeyTextTransform
 from django.db.models.functions import Cast
 
 from jobs.conf import settings
-from jobs.dead_letters import dry_run, store
+from jobs.dead_letters import expiry, store
 from jobs.dead_letters.filters import Selection, siblings
 from jobs.dead_letters.schema_diff import FieldDifference, compare_with_schema, format_value
 from jobs.hooks import RawSource, load_dead_letter_hooks
@@ -80,8 +80,8 @@ def load_details(dead_letter: DeadLetter, *, now: datetime) -> DeadLetterReport:
         siblings_open=count_open,
         siblings_here=count_here,
         is_superseded=dead_letter.waits_from is not None and bool(hooks.superseded([message])),
-        is_old=dead_letter.published_at < dry_run.ledger_start(now),
-        removed_at=dead_letter.dead_lettered_at + settings.DEAD_LETTER_RETENTION,
+        is_old=dead_letter.published_at < expiry.ledger_start(now),
+        removed_at=expiry.removal_time(dead_letter.dead_lettered_at),
     )
 
 

@@ -21,7 +21,7 @@ from django.db import transaction
 
 from jobs import labels
 from jobs.conf import settings
-from jobs.dead_letters import dry_run, store
+from jobs.dead_letters import dry_run, expiry, store
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.redrive import command
 from jobs.hooks import load_dead_letter_hooks
@@ -141,7 +141,7 @@ def _check_wake_at(wake_at: datetime, selection: Selection, now: datetime) -> No
     if wake_at <= now:
         raise ActionRefusedError(f"wake_at: {utc(wake_at)} has passed. Choose a time in the future.")
     if oldest := store.oldest_time(selection):
-        removed_at = oldest + settings.DEAD_LETTER_RETENTION
+        removed_at = expiry.removal_time(oldest)
         latest = removed_at - settings.DEAD_LETTER_WARN_EXPIRY
         if wake_at > latest:
             raise ActionRefusedError(
@@ -205,7 +205,7 @@ def redrive(
         ids, result.check = result.ids, check
         if not ids:
             return result
-        if not told and (old := store.count_published_before(_select(ids), dry_run.ledger_start(now))):
+        if not told and (old := store.count_published_before(_select(ids), expiry.ledger_start(now))):
             raise ConfirmationNeededError(old)
         run = result.redrive = Redrive.objects.create(
             kind=kind.value,

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 
 from jobs.conf import settings
-from jobs.incidents.downtime import find_last_outage
-from jobs.incidents.rules import JobFacts, RunFacts
+from jobs.incidents.rules import Downtimes, JobFacts, RunFacts
+from jobs.incidents.running_time import read_downtimes
 from jobs.lib.database import fetch_all
 from jobs.scheduler import cron
 from jobs.scheduler.job import Job
@@ -46,7 +46,7 @@ WHERE j.retired_at IS NULL
 def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
     """Yields the state of each job that the database knows."""
     rows = {row.name: row for row in fetch_all(READ_JOBS)}
-    outage = find_last_outage()
+    downtimes = read_downtimes()
     for job in jobs:
         if (row := rows.get(job.name)) is None:
             continue
@@ -66,12 +66,14 @@ def read_job_facts(jobs: Iterable[Job], now: datetime) -> Iterator[JobFacts]:
             samples=row.samples,
             unnoticed=expected if expected > row.noted_until else None,
             task_id=row.task_id or "",
-            excused_until=_excused_until(job, row.ran_at or row.first_seen_at, *outage) if outage else None,
+            excused_until=_excused_until(job, row.ran_at or row.first_seen_at, downtimes),
+            downtimes=downtimes,
         )
 
 
-def _excused_until(job: Job, ran_at: datetime, off_since: datetime, back_at: datetime) -> datetime | None:
-    """Returns when a job that was in time until an outage has had its first chance to complete after it."""
-    if not off_since - job.heartbeat <= ran_at < back_at:
+def _excused_until(job: Job, ran_at: datetime, downtimes: Downtimes) -> datetime | None:
+    """Returns when a job that was in time until the last outage has had its first chance to complete after it."""
+    back_at = downtimes.back_at
+    if back_at is None or ran_at >= back_at or downtimes.running_time(ran_at, back_at) > job.heartbeat:
         return None
     return (back_at if job.catch_up.most else cron.next_slot(job.cron, back_at, job.zone_name)) + job.time_limit

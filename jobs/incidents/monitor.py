@@ -40,6 +40,7 @@ from jobs.incidents.downtime import notice_downtime
 from jobs.incidents.idle_breakers import list_providers, probe_idle_breakers
 from jobs.incidents.job_facts import read_job_facts
 from jobs.incidents.runbooks import all_alarms, product_checks
+from jobs.incidents.running_time import read_downtimes
 from jobs.lib import database, healthchecks_ping
 from jobs.lib.database import (
     connection_is_lost,
@@ -247,13 +248,15 @@ def _describe_backlog(now: datetime) -> str:
 def _check_dead_letters(now: datetime) -> Iterable[Condition]:
     word = load_dead_letter_hooks().origin_word
     undecided = counting.count_undecided(now)
-    causes = counting.find_main_causes(now) if undecided else {}
+    if not undecided:
+        return []
+    causes = counting.find_main_causes(now)
     waiting = []
     for row in undecided:
         group = rules.WaitingDeadLetters(*row)
         origin, error = causes.get(group.subscription, ("", ""))
         waiting.append(replace(group, origin=f"{word} {origin}" if origin else "", error=error))
-    return rules.check_dead_letters(waiting, now, settings)
+    return rules.check_dead_letters(waiting, now, settings, read_downtimes())
 
 
 def check_queue_metrics(metrics: QueueSnapshot) -> Iterable[Condition]:
@@ -268,5 +271,5 @@ def check_queue_metrics(metrics: QueueSnapshot) -> Iterable[Condition]:
     yield from rules.check_queue(metrics.subscriptions, metrics.now, settings)
     if metrics.is_sampled:
         histories = {subscription.name: subscription.arrivals for subscription in metrics.subscriptions}
-        yield from rules.check_arrivals(histories, metrics.now, settings, slot=ARRIVAL_SLOT)
+        yield from rules.check_arrivals(histories, metrics.now, settings, slot=ARRIVAL_SLOT, downtimes=read_downtimes())
     yield from rules.check_unsubscribed_types(metrics.unsubscribed)

@@ -17,8 +17,10 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from jobs.conf import settings
+from jobs.hooks import load_declaration
 from jobs.incidents.alarms import SITE_WAS_OFF
 from jobs.incidents.emails import compose_email
+from jobs.incidents.running_time import read_downtimes
 from jobs.incidents.webhook import post_webhook
 from jobs.lib.database import in_transaction, time_limited
 from jobs.models import Incident, IncidentNotification
@@ -41,7 +43,14 @@ def create_notifications(incident: Incident, change: Change) -> None:
     )
 
 
+def is_expected(incident: Incident) -> bool:
+    """Returns whether this is the downtime of a site that people switch off, as its hook MAY_BE_OFF says."""
+    return incident.alarm == SITE_WAS_OFF and bool(load_declaration("HOOKS", "MAY_BE_OFF", False))
+
+
 def _is_wanted(incident: Incident, change: Change, channel: Channel) -> bool:
+    if is_expected(incident):
+        return False
     if incident.cause_id:  # only the cause notifies, but a webhook that saw this one open must also see it close
         return (
             channel == Channel.WEBHOOK and incident.notifications.filter(change=Change.OPENED, channel=channel).exists()
@@ -55,15 +64,19 @@ def _is_wanted(incident: Incident, change: Change, channel: Channel) -> bool:
 
 
 def remind(incident: Incident, now: datetime) -> None:
-    """Repeats the email about an urgent incident that nobody has acknowledged, after 1, 2, 4, 8 … hours."""
+    """Repeats the email about an urgent incident that nobody has acknowledged, after 1, 2, 4, 8 … hours.
+
+    Only hours in which the site ran count.
+    """
     if incident.severity != Incident.Severity.PAGE or incident.acknowledged_at or incident.cause_id:
         return
     assert incident.opened_at
-    age = now - incident.opened_at
+    downtimes = read_downtimes()
+    age = downtimes.running_time(incident.opened_at, now)
     if age < settings.INCIDENT_REMINDER_AFTER:
         return
     last = incident.notifications.filter(change=Change.REMINDER).first()
-    if last and age < 2 * (last.at - incident.opened_at):
+    if last and age < 2 * downtimes.running_time(incident.opened_at, last.at):
         return
     incident.notifications.filter(change=Change.REMINDER).delete()
     if settings.ALARM_MAIL_TO:

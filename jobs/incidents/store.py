@@ -94,15 +94,25 @@ class _Evaluation:
 
     def _find_root(self, condition: Condition) -> Incident | None:
         """Returns the incident that explains the condition and is not explained itself."""
-        root, cause = None, find_cause(condition, self._incidents.values(), all_alarms())
+        root, cause = None, self._find_cause(condition)
         while cause is not None:
             root, found = cause, self._found.get((cause.alarm, cause.subject))
-            cause = (
-                find_cause(found, self._incidents.values(), all_alarms())
-                if found
-                else self._find_unclosed(cause.cause_id)
-            )
+            cause = self._find_cause(found) if found else self._find_unclosed(cause.cause_id)
         return root
+
+    def _find_cause(self, condition: Condition) -> Incident | None:
+        """A downtime explains nothing that people know of already, or they would be notified of it anew afterwards."""
+        others = list(self._incidents.values())
+        if self._is_reported(self._incidents[condition.alarm, condition.subject]):
+            others = [other for other in others if other.alarm != SITE_WAS_OFF]
+        return find_cause(condition, others, all_alarms())
+
+    def _is_reported(self, incident: Incident) -> bool:
+        """Returns whether an incident is open by itself, or as a part of one that is no downtime."""
+        if incident.cause_id is None:
+            return incident.opened_at is not None
+        cause = self._find_unclosed(incident.cause_id)
+        return cause is not None and cause.alarm != SITE_WAS_OFF
 
     def _find_unclosed(self, incident_id: int | None) -> Incident | None:
         return next((i for i in self._incidents.values() if i.pk == incident_id and not i.closed_at), None)
@@ -138,11 +148,15 @@ class _Evaluation:
         return any(self._incidents[key].cause_id == leader.pk for key in self._found if key[0] == leader.alarm)
 
     def _catches_up(self, incident: Incident) -> bool:
-        """Returns whether the site was off, and still has time to work off the consequences."""
+        """Returns whether the site was off, and still has time to work off the consequences.
+
+        A downtime of which nobody is notified takes all that time, since some consequences show only after minutes.
+        """
         if incident.alarm != SITE_WAS_OFF or not incident.opened_at:
             return False
         holds_until = incident.opened_at + settings.SITE_CATCH_UP_TIME - self._closes_after
-        return incident.pk in self._explaining and self._now <= holds_until
+        is_needed = incident.pk in self._explaining or notifications.is_expected(incident)
+        return is_needed and self._now <= holds_until
 
     def _has_undecided(self, incident: Incident) -> bool:
         """Returns whether dead letters are left. Those that a redrive has left out raise no alarm for some minutes."""
@@ -235,7 +249,8 @@ def add_downtime(downtime: Condition, *, now: datetime) -> None:
     incident.opened_at = now
     incident.save()
     notifications.create_notifications(incident, Change.OPENED)
-    log.warning("incident.opened", alarm=incident.alarm, subject=incident.subject, summary=incident.summary)
+    report = log.info if notifications.is_expected(incident) else log.warning
+    report("incident.opened", alarm=incident.alarm, subject=incident.subject, summary=incident.summary)
 
 
 def wait_for_evaluation() -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
@@ -67,6 +68,17 @@ def put_back(
             "token": held.token,
         },
     )
+
+
+FIRST_RECEIVED = """
+SELECT first_received_at FROM jobs_delivery WHERE subscription_id = %(subscription)s AND part = %(part)s AND id = %(id)s
+"""
+
+
+def find_first_receive(partition: Partition, message: Message) -> datetime | None:
+    """Returns when a delivery was first tried, if that is recorded yet. A redrive makes a new delivery."""
+    rows = fetch_tuples(FIRST_RECEIVED, {**partition._asdict(), "id": message.id})
+    return next((first_received_at for (first_received_at,) in rows), None)
 
 
 COUNT_REJECTED = """

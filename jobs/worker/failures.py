@@ -8,6 +8,7 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from datetime import datetime, timedelta
 
 import structlog
 from django.db import transaction
@@ -16,6 +17,7 @@ from jobs.conf import settings
 from jobs.dead_letters.filters import fingerprint
 from jobs.errors import AwayError, LeaseLostError, PostponedError, RejectedError, StoppedError, ThrottledError
 from jobs.hooks import origin_of
+from jobs.incidents.running_time import read_downtimes_of_subscription
 from jobs.lib import database, tracing
 from jobs.messages import Message, NewMessage, is_task, task_name
 from jobs.metrics.counters import worker_counters
@@ -55,12 +57,15 @@ def decide(route: Route, message: Message, error: BaseException, *, tries: int) 
     )
 
 
-def _wait_uncharged(message: Message, error: BaseException, until_probe: float) -> Retry | None:
-    """Returns how a message waits if the other side has failed, not the message, and it is young enough for that."""
+def _wait_uncharged(
+    held: HeldDeliveries, route: Route, message: Message, error: BaseException, until_probe: float
+) -> Retry | None:
+    """Returns how a message waits if the other side has failed, not the message, unless we have tried long enough."""
     if not isinstance(error, AwayError | ThrottledError):
         return None
-    age = database.now() - message.published_at
-    if age > settings.OUTAGE_RETRY_PERIOD:
+    now, patience = database.now(), settings.OUTAGE_RETRY_PERIOD
+    age = now - message.published_at
+    if age > patience and _time_tried(held, route, message, now) >= patience:  # the age needs no query
         return None
     if isinstance(error, ThrottledError):
         return retries.retry_after_pause(retry_after=shortest_wait(error), uniform=random.uniform)
@@ -71,6 +76,12 @@ def _wait_uncharged(message: Message, error: BaseException, until_probe: float) 
         longest=settings.OUTAGE_LONGEST_WAIT.total_seconds(),
         uniform=random.uniform,
     )
+
+
+def _time_tried(held: HeldDeliveries, route: Route, message: Message, now: datetime) -> timedelta:
+    """Returns the time since the delivery's first attempt, without the periods in which no worker could try it."""
+    first_received_at = settle.find_first_receive(held.partition, message) or now
+    return read_downtimes_of_subscription(route.name).running_time(first_received_at, now)
 
 
 def settle_failure(
@@ -84,7 +95,7 @@ def settle_failure(
     if isinstance(error, PostponedError):
         give_back(held, route, message, error, delay=POSTPONED_SECONDS)
         return False
-    uncharged_retry = _wait_uncharged(message, error, until_probe)
+    uncharged_retry = _wait_uncharged(held, route, message, error, until_probe)
     decision = uncharged_retry or decide(route, message, error, tries=message.receive_count)
     kind = classify(error)
     details = {"subscription": route.name, **_log_fields(message, error)}

@@ -221,7 +221,7 @@ def test_emails_are_dead_lettered_after_a_day_of_outage(provider: Provider, sett
     mails_to_send(1)
     day_old = timezone.now() - settings.OUTAGE_RETRY_PERIOD - timedelta(minutes=1)
     with connection.cursor() as cursor:
-        cursor.execute("UPDATE jobs_delivery SET published_at = %s", [day_old])
+        cursor.execute("UPDATE jobs_delivery SET published_at = %s, first_received_at = %s", [day_old, day_old])
         cursor.execute("UPDATE jobs_message SET published_at = %s WHERE type = 'send_alert_email'", [day_old])
     assert LoggedMessage.objects.filter(type="send_alert_email", published_at=day_old).exists()
     provider.error = TimeoutError()

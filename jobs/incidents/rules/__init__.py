@@ -9,6 +9,7 @@ says nothing without a rate.
 from jobs.incidents.rules.causes import find_cause, group_conditions
 from jobs.incidents.rules.database import check_database, describe_outage
 from jobs.incidents.rules.dead_letters import WaitingDeadLetters, check_dead_letters
+from jobs.incidents.rules.downtimes import Downtimes
 from jobs.incidents.rules.lifecycle import IncidentStep, next_step
 from jobs.incidents.rules.processes import WORKER_SILENT_AFTER, check_coverage, check_processes, describe_downtime
 from jobs.incidents.rules.providers import RejectedMessages, check_breakers
@@ -17,6 +18,7 @@ from jobs.incidents.rules.schedule import JobFacts, RunFacts, check_job
 
 __all__ = [
     "WORKER_SILENT_AFTER",
+    "Downtimes",
     "IncidentStep",
     "JobFacts",
     "RejectedMessages",

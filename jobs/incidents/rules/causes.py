@@ -43,7 +43,12 @@ def _explains(other: Condition | Incident, found: Condition, alarms: Mapping[str
 
 
 def _follows_from_downtime(found: Condition, alarm: Alarm | None) -> bool:
-    """Returns True for warnings, and for what a missing worker or scheduler explains, unless it is about the set-up."""
+    """Returns True for warnings, and for what a missing worker or scheduler explains, unless it is about the set-up.
+
+    A computer may also wake before its network, and with a transaction that was open when it fell asleep.
+    """
+    if found.alarm in {"provider-away", "horizon-held"}:
+        return True
     if found.alarm in {*DATABASE_ALARMS, "check-failing", "subscription-unserved"}:
         return False
     causes = alarm.symptom_of if alarm else ()

@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
 
 from jobs.incidents.alarms import Condition, condition
+from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
 from jobs.lib.time_format import span, utc
 
 if TYPE_CHECKING:
@@ -33,7 +34,7 @@ class WaitingDeadLetters:
 
 
 def check_dead_letters(
-    waiting: Iterable[WaitingDeadLetters], now: datetime, settings: LazySettings
+    waiting: Iterable[WaitingDeadLetters], now: datetime, settings: LazySettings, downtimes: Downtimes = NO_DOWNTIMES
 ) -> Iterator[Condition]:
     """Finds undecided and expiring dead letters. Failures of one sender in several subscriptions are one problem."""
     waiting = list(waiting)
@@ -43,11 +44,11 @@ def check_dead_letters(
             by_origin.setdefault(group.origin, []).append(group)
     shared = {origin: found for origin, found in by_origin.items() if len(found) > 1}
     for origin, found in shared.items():
-        yield from _check_undecided(origin, found, now, settings)
+        yield from _check_undecided(origin, found, now, settings, downtimes)
     for group in waiting:
-        for condition_ in _check_undecided(group.subscription, [group], now, settings):
+        for condition_ in _check_undecided(group.subscription, [group], now, settings, downtimes):
             yield replace(condition_, depends_on=frozenset({group.origin} & shared.keys()))
-        expires_at = group.first_to_expire + settings.DEAD_LETTER_RETENTION
+        expires_at = downtimes.after(group.first_to_expire, settings.DEAD_LETTER_RETENTION)
         if expires_at - now < settings.DEAD_LETTER_WARN_EXPIRY:
             summary = (
                 f"The oldest undecided dead letter will be deleted on {utc(expires_at)}. Decide about it before then."
@@ -56,7 +57,7 @@ def check_dead_letters(
 
 
 def _check_undecided(
-    subject: str, waiting: Sequence[WaitingDeadLetters], now: datetime, settings: LazySettings
+    subject: str, waiting: Sequence[WaitingDeadLetters], now: datetime, settings: LazySettings, downtimes: Downtimes
 ) -> Iterator[Condition]:
     times = [group.oldest for group in waiting if group.oldest is not None]
     if not times:
@@ -76,11 +77,13 @@ def _check_undecided(
         if group.error:
             subscriptions.setdefault(group.error, []).append(group.subscription)
     details = "\n".join(f"{', '.join(names)}: {error}" for error, names in subscriptions.items())
-    if age >= settings.DEAD_LETTER_WARN_AFTER:
+    time_to_decide = downtimes.running_time(oldest, now)
+    if time_to_decide >= settings.DEAD_LETTER_WARN_AFTER:
         yield condition("dead-letters-waiting", subject, summary, details=details, since=oldest)
-    if age > settings.DEAD_LETTER_PAGE_AFTER:
+    if time_to_decide > settings.DEAD_LETTER_PAGE_AFTER:
         yield condition("dead-letters-undecided", subject, summary, details=details, since=oldest)
-    if business_days(oldest, now) > days:
+    days_off = sum(business_days(*period) for period in downtimes.between(oldest, now))
+    if business_days(oldest, now) - days_off > days:
         overdue = f"{summary} The limit is {days:g} business days."
         yield condition("dead-letters-overdue", subject, overdue, details=details, since=oldest)
 

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from jobs.incidents.alarms import WORKER, Condition, condition
+from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
 from jobs.lib.time_format import span, utc
 from jobs.metrics.calculations import GROWING, ArrivalHistory, PartitionMetrics, SubscriptionMetrics
 
@@ -112,7 +113,12 @@ def _partition_name(subscription: SubscriptionMetrics, partition: PartitionMetri
 
 
 def check_arrivals(
-    histories: Mapping[str, ArrivalHistory | None], now: datetime, settings: LazySettings, *, slot: timedelta
+    histories: Mapping[str, ArrivalHistory | None],
+    now: datetime,
+    settings: LazySettings,
+    *,
+    slot: timedelta,
+    downtimes: Downtimes = NO_DOWNTIMES,
 ) -> Iterator[Condition]:
     """Finds subscriptions whose messages stopped coming: an empty queue looks healthy in every other metric.
 
@@ -121,7 +127,7 @@ def check_arrivals(
     for name, history in histories.items():
         if history is None or history.slots < MIN_ARRIVAL_SLOTS:
             continue
-        silence = now - history.last - slot
+        silence = downtimes.running_time(history.last, now) - slot
         if silence > max(settings.ARRIVALS_SILENT_AFTER, settings.ARRIVALS_SILENT_FACTOR * history.longest_gap):
             summary = (
                 f"No message has arrived for {span(silence)}. The longest pause on the day before was"

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from jobs.incidents.alarms import SCHEDULER, Condition, condition
+from jobs.incidents.rules.downtimes import NO_DOWNTIMES, Downtimes
 from jobs.lib.time_format import span, utc
 from jobs.scheduler.rules import SlotOrigin, SlotOutcome
 
@@ -55,6 +56,7 @@ class JobFacts:
     unnoticed: datetime | None
     excused_until: datetime | None = None
     task_id: str = ""
+    downtimes: Downtimes = NO_DOWNTIMES
 
 
 def check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator[Condition]:
@@ -74,7 +76,7 @@ def _check_job(job: JobFacts, now: datetime, settings: LazySettings) -> Iterator
             summary += f" It has been paused since {utc(job.paused_at)}."
         yield condition("job-overdue", job.name, summary)
     if job.running:
-        running_for = now - job.running.started_at
+        running_for = job.downtimes.running_time(job.running.started_at, now)
         if reason := _why_stuck(job, running_for, now, settings):
             summary = f"The run that started at {utc(job.running.started_at)} has not ended. {reason}"
             yield condition("job-stuck", job.name, summary)
@@ -102,7 +104,7 @@ def _why_slow(job: JobFacts, now: datetime, settings: LazySettings) -> str:
     if job.usual is None or job.samples < MIN_RUNS:
         return ""
     limit = max(job.usual * settings.SLOW_RUN_FACTOR, settings.SLOW_RUN_FLOOR)
-    running, last = job.running, job.last
+    running, last = (_unless_disturbed(run, job.downtimes, settings) for run in (job.running, job.last))
     if running and now - running.started_at > limit:
         took = span(now - running.started_at)
         return f"The run of {utc(running.scheduled_for)} has taken {took} so far. It usually takes {span(job.usual)}."
@@ -111,3 +113,10 @@ def _why_slow(job: JobFacts, now: datetime, settings: LazySettings) -> str:
     if last and last.outcome == "ran" and last.duration and last.duration > limit:
         return f"The run of {utc(last.scheduled_for)} took {span(last.duration)}. It usually takes {span(job.usual)}."
     return ""
+
+
+def _unless_disturbed(run: RunFacts | None, downtimes: Downtimes, settings: LazySettings) -> RunFacts | None:
+    """Returns None for a run during which the computer may have slept, or had everything to catch up at once."""
+    if run and downtimes.back_at and run.started_at < downtimes.back_at + settings.SITE_CATCH_UP_TIME:
+        return None
+    return run

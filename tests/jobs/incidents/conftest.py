@@ -60,6 +60,7 @@ def site(
     assert not Incident.objects.exists()
     assert not IncidentNotification.objects.exists()
     made = WatchedSite()
+    monkeypatch.setattr(f"{settings.HOOKS}.MAY_BE_OFF", False, raising=False)  # a server
     monkeypatch.setattr(monitor, "load_schedule", dict)
     monkeypatch.setattr(monitor, "last_heartbeats", made.last_heartbeats)
     return made

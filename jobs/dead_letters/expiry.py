@@ -1,0 +1,29 @@
+"""Says when dead letters and the ledger expire. Only time in which the site ran counts, so a holiday deletes none."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from jobs.conf import settings
+from jobs.incidents.running_time import read_downtimes
+
+
+def removal_time(dead_lettered_at: datetime) -> datetime:
+    """Returns when a dead letter is deleted, if the site stays on."""
+    return read_downtimes().after(dead_lettered_at, settings.DEAD_LETTER_RETENTION)
+
+
+def dead_letters_start(now: datetime) -> datetime:
+    """Returns the time before which dead letters have expired."""
+    return _start(now, settings.DEAD_LETTER_RETENTION)
+
+
+def ledger_start(now: datetime) -> datetime:
+    """Returns the time before which the ledger has forgotten which messages were applied."""
+    return _start(now, settings.LEDGER_RETENTION)
+
+
+def _start(now: datetime, retention: timedelta) -> datetime:
+    """Downtimes keep nothing for longer than the message log, without which a message cannot be sent again."""
+    earliest = now - max(retention, settings.MESSAGE_RETENTION)
+    return max(read_downtimes().before(now, retention), earliest)
