@@ -103,7 +103,7 @@ ADDRESS_WORKS_TOO_SOON = (
 # Why a notification was not sent.
 PRICE_BY_THEN = "By then the price was {price}."
 NEWER_PRICE_BY_THEN = "There was a newer price by then."
-OUT_OF_STOCK_BY_THEN = "It was out of stock by then."
+OUT_OF_STOCK_BY_THEN = "It was no longer on offer by then."
 
 # Results of attempts to deliver to a channel.
 DELIVERY_POSTPONED = "Waiting, because the last notification could not be delivered."
@@ -300,9 +300,14 @@ def headline(notification: Notification, *, wine: str | None = None) -> str:
 
 
 def push_text(notification: Notification) -> str:
-    """Returns what follows the headline in a chat: the shop's title, and the link."""
-    title = notification.facts.title
-    return f"Shop’s title: {title}\n{wine_url(notification)}" if title else wine_url(notification)
+    """Returns what follows the headline in a chat: the shop's title, the age of an old price, and the link."""
+    facts = notification.facts
+    lines = (
+        facts.title and f"Shop’s title: {facts.title}",
+        facts.last_seen_on and f"Last seen: {format_date(facts.last_seen_on)}",
+        wine_url(notification),
+    )
+    return "\n".join(line for line in lines if line)
 
 
 def alert_subject(notification: Notification) -> str:
@@ -379,6 +384,7 @@ def offer_rows(notification: Notification) -> list[tuple[str, str]]:
         ("Your price", target and format_money(target, currency)),
         ("Record low", _record_low(facts)),
         ("Since", email_time(notification.occurred_at, notification.alert.user.time_zone)),
+        ("Last seen", facts.last_seen_on and format_date(facts.last_seen_on)),
     )
     return [(name, text) for name, text in rows if text]
 

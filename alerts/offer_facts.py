@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import Any, NamedTuple
 
 from pricing.money.conversion import Converted, CurrencyAmount
-from pricing.offers.labels import describe_terms
+from pricing.offers.labels import describe_last_seen, describe_terms
 from pricing.terms import PLAIN
 
 
@@ -26,7 +26,8 @@ class OfferFacts(NamedTuple):
 
     The originals are those of the price, of the offer's price before it, and of the alert's last price. `rate_day` is
     the date of the exchange rate. `case_price` is in the merchant's currency. `low_rank` compares the price with those
-    of the `recorded_days` before it. `title` is the merchant's, in quotes.
+    of the `recorded_days` before it. `title` is the merchant's, in quotes. `last_seen_on` is set if the offer had not
+    been confirmed for days.
     """
 
     terms: str = PLAIN
@@ -41,10 +42,15 @@ class OfferFacts(NamedTuple):
     low_rank: str = LowRank.UNKNOWN
     recorded_days: int = 0
     title: str = ""
+    last_seen_on: date | None = None
 
     @property
     def terms_label(self) -> str:
         return describe_terms(self.terms, is_untaxed=self.is_untaxed)
+
+    @property
+    def last_seen_label(self) -> str:
+        return describe_last_seen(self.last_seen_on)
 
     def to_json(self) -> dict[str, Any] | None:
         """Returns the facts that are known, or None without any."""
@@ -58,8 +64,8 @@ class OfferFacts(NamedTuple):
             for name, value in known.items()
             if isinstance(value, list)
         }
-        day = {"rate_day": date.fromisoformat(known["rate_day"])} if "rate_day" in known else {}
-        return cls(**known | amounts | day)
+        days = {name: date.fromisoformat(known[name]) for name in ("rate_day", "last_seen_on") if name in known}
+        return cls(**known | amounts | days)
 
 
 NO_FACTS = OfferFacts()

@@ -3,9 +3,9 @@
 An armed alert fires when a current price meets it. A fired alert arms again once no offer meets it any more, because
 the price rose or the offer ended. It sends another email only after the price has fallen by a further step. So does an
 armed alert within the cooldown after its last email. There is no email for a price that is no longer current, for a
-drop that only the exchange rate caused, or for an offer that returns at the price that was last emailed. Every decision
-has a reason for the owner: a sentence, or what emails say about the price, such as “below your price”. Reasons speak of
-alerts and not of emails, which may still wait for the provider.
+drop that only the exchange rate caused, for an offer that returns at the price that was last emailed, or for one that
+we only could not confirm for a while. Every decision has a reason for the owner: a sentence, or what emails say about
+the price, such as “below your price”. Reasons speak of alerts and not of emails, which may still wait for the provider.
 """
 
 from __future__ import annotations
@@ -76,6 +76,7 @@ class AlertSnapshot:
     includes_cases: bool = False
     any_vintage: bool = False
     country: str = ""  # the owner's, where it matters
+    created_at: datetime | None = None  # where it matters: after an offer lapsed
     alert_ids: list[int] = field(default_factory=list)
 
     @property
@@ -140,6 +141,8 @@ NOT_MET = {
     AlertKind.PERCENT: "Not down by your percentage yet.",
     AlertKind.LOW: "Not a new low right now.",
 }
+LAPSED = "We can no longer confirm the shop’s price."
+CONFIRMED_AGAIN = "The shop’s price is confirmed again."
 BACK_AGAIN = "Back in stock, soon after your last alert. We’ll check again later."
 
 
@@ -170,8 +173,34 @@ def decide_on_offer(
     return _email(_met_reason(alert, offer.price, offer.is_return))
 
 
+def decide_after_lapse(
+    alert: AlertSnapshot, offer: OfferView, *, lapsed_price: Decimal, now: datetime, repeat_rules: RepeatRules
+) -> AlertDecision | None:
+    """Decides about an offer that returns from a lapse, for an alert that is older than the lapse.
+
+    The alert goes on as if the offer had stayed at `lapsed_price` all the time.
+    """
+    if alert.state is AlertState.PENDING or offer.price is None:
+        return None
+    is_cheaper = offer.price < lapsed_price and alert.kind is not AlertKind.BACK
+    if not _had_fired(alert, lapsed_price):
+        is_old_low = alert.kind is AlertKind.LOW and not is_cheaper
+        return None if is_old_low else decide_on_offer(alert, offer, now=now, repeat_rules=repeat_rules)
+    if is_cheaper:
+        return _decide_again(alert, offer, offer.price, now=now, repeat_rules=repeat_rules)
+    if alert.state is AlertState.ARMED and not _has_risen(alert, offer.price):
+        return _no_email(AlertState.FIRED, CONFIRMED_AGAIN, alert.recheck_at)
+    return None
+
+
+def _had_fired(alert: AlertSnapshot, price: Decimal) -> bool:
+    """Returns whether the owner knew of an offer at this price."""
+    was_emailed = alert.last_notified_price is not None and not _has_risen(alert, price)
+    return was_emailed or alert.kind is AlertKind.BACK
+
+
 def decide_on_withdrawal(
-    alert: AlertSnapshot, *, best_price: Decimal | None, is_in_stock: bool = False
+    alert: AlertSnapshot, *, best_price: Decimal | None, is_in_stock: bool = False, is_lapse: bool = False
 ) -> AlertDecision | None:
     """Decides after an offer has ended; `best_price` is the lowest among the alert's other offers.
 
@@ -179,6 +208,8 @@ def decide_on_withdrawal(
     """
     if alert.state is not AlertState.FIRED or not _has_risen(alert, best_price):
         return None
+    if is_lapse:
+        return _arm(LAPSED)
     if alert.target is not None:
         return _arm("No longer available at your price.")
     if best_price is not None:

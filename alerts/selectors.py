@@ -56,6 +56,7 @@ class AlertView:
     status: str
     offer: CurrentOffer | None = None
     has_other_offers: bool = False
+    has_lapsed_offer: bool = False
     spark: Sparkline | None = None
     other_vintages: Sequence[Wine] = ()  # that the alert covers
 
@@ -258,6 +259,7 @@ def _make_views(
                 wine=wine,
                 status=status,
                 offer=offer,
+                has_lapsed_offer=found.offers.last_lapsed(*found.wine_ids(alert)) is not None,
                 has_other_offers=any(
                     not each.withdrawn_at and alert.merchant_id in (None, each.merchant_id)
                     for each in found.offers.of(*found.wine_ids(alert))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import date, datetime
 from decimal import Decimal
 from typing import Any
 
@@ -38,6 +38,12 @@ class StockCount:
 @Callback
 def count_stock(*, merchant_id: str, counts: Mapping[str, StockCount]) -> None:
     """Takes the numbers of bottles in a merchant's feed, by wine. Connected by purchases."""
+    raise NotImplementedError
+
+
+@Callback
+def warn_silent_merchant(*, to: str, name: str, heard_on: date, ends_on: date) -> None:
+    """Queues the email that a merchant's offers are about to end. Connected by accounts."""
     raise NotImplementedError
 
 

@@ -37,6 +37,8 @@ CHECK_SOURCE = "check_source"  # a command: read the price list of a shop that w
 READ_PAGE = "read_page"  # a command: read a product page that a user added for an alert
 
 CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a correction, and has not changed
+# On the events of an offer that lapses, and of its return: when we ended it, by our clock.
+LAPSE_ATTRIBUTE = "lapsed"
 SENT_WINE_ATTRIBUTE = "sent_wine_id"  # on a price that a merchant sent under the ID of a merged wine
 
 LONGEST_ID = 40  # like the columns of wine and merchant ids
@@ -268,6 +270,11 @@ class _EventFields:
         elif value != PRICE_CURRENCY:
             self.errors.append(f"currency {_quote(value)} not {PRICE_CURRENCY}, which the prices are in")
         return PRICE_CURRENCY
+
+
+def lapse_time(attributes: Mapping[str, str]) -> datetime | None:
+    """Returns the time in LAPSE_ATTRIBUTE, or None if the event has nothing to do with a lapse."""
+    return parse_time(attributes[LAPSE_ATTRIBUTE]) if LAPSE_ATTRIBUTE in attributes else None
 
 
 def parse_number(value: Any) -> Decimal | None:

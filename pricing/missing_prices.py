@@ -6,6 +6,7 @@ There is an incident for each way by which prices have stopped. Its subject says
     mch_082 lists    the price lists that a merchant sends, or that an operator imports for it
     mch_082 api      its requests to the feeds API
     mch_082 shopify  the webhooks of its shop system
+    mch_082 silent   all of these: its offers are about to end
 """
 
 from __future__ import annotations
@@ -23,9 +24,12 @@ from django.urls import reverse
 
 from jobs.admin.base import change_url
 from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck, ReplacedAlarms
+from jobs.incidents.rules import Downtimes
+from jobs.incidents.running_time import read_downtimes
 from jobs.lib.time_format import span
-from pricing import labels
+from pricing import labels, lapses
 from pricing.feeds import arrivals
+from pricing.following.sources.retries import has_failed_too_long
 from pricing.models import (
     CatalogueFile,
     CatalogueSettings,
@@ -36,12 +40,13 @@ from pricing.models import (
     ShopRhythm,
     SigningSecret,
 )
+from pricing.regions.dates import format_date
 
 Status = CatalogueFile.Status
 NAME = "prices-missing"
 RELEASED_FOR_SOURCES, RELEASED_FOR_WEBHOOKS = "source-failing", "shop-silent"
 ALARM = Alarm("Prices no longer arrive: {subject}", WARN, "missing-prices")
-SOURCE, LISTS, API = "source", "lists", "api"  # in subjects
+SOURCE, LISTS, API, SILENT = "source", "lists", "api", "silent"  # in subjects
 REGULAR_LISTS = 3  # on this many days, before we expect another
 # Fewer refusals, or those of a shorter time, may be one wrong price or a programmer's experiments.
 REFUSALS, REFUSED_FOR = 3, timedelta(hours=1)
@@ -49,8 +54,13 @@ REFUSALS, REFUSED_FOR = 3, timedelta(hours=1)
 
 def find_missing_prices(now: datetime) -> list[Condition]:
     """Returns one condition for each subject. A refusal explains a silence, so it takes its place."""
-    silences = [*_find_silent_senders(now), *_find_overdue_lists(now)]
-    failures = [*_find_refused_requests(now), *_find_failed_lists(now), *_find_failing_sources(now)]
+    downtimes = read_downtimes()
+    silences = [
+        *_find_silent_senders(now, downtimes),
+        *_find_overdue_lists(now, downtimes),
+        *_find_warned_merchants(now),
+    ]
+    failures = [*_find_refused_requests(now), *_find_failed_lists(now), *_find_failing_sources(now, downtimes)]
     by_subject = {condition.subject: condition for condition in silences + failures}
     return [by_subject[subject] for subject in sorted(by_subject)]
 
@@ -59,14 +69,19 @@ def _condition(merchant: Merchant, way: str, summary: str) -> Condition:
     return Condition(NAME, f"{merchant.pk} {way}", WARN, summary, labels.PRICES_MISSING.format(shop=merchant.name))
 
 
-def _find_silent_senders(now: datetime) -> Iterator[Condition]:
+def _find_silent_senders(now: datetime, downtimes: Downtimes) -> Iterator[Condition]:
     """WooCommerce does not repeat a failed webhook, and both shop systems disable webhooks after several failures."""
     quiet = ShopRhythm.objects.filter(
         last_at__lt=now - settings.SHOP_SILENT_AFTER, last_at__gt=now - settings.SHOP_GONE_AFTER
     )
     for rhythm in quiet.select_related("merchant"):
         pause = max(rhythm.longest, rhythm.longest_before)
-        if not _is_overdue(first_at=rhythm.since, last_at=rhythm.last_at, longest_pause=pause, now=now):
+        if not _is_overdue(
+            first_at=rhythm.since,
+            last_at=rhythm.last_at,
+            longest_pause=pause,
+            silence=downtimes.running_time(rhythm.last_at, now),
+        ):
             continue
         facts = {"shop": rhythm.merchant.name, "duration": span(now - rhythm.last_at), "pause": span(pause)}
         if rhythm.system == arrivals.API:
@@ -76,7 +91,7 @@ def _find_silent_senders(now: datetime) -> Iterator[Condition]:
             yield _condition(rhythm.merchant, rhythm.system, labels.WEBHOOKS_SILENT.format(system=system, **facts))
 
 
-def _find_overdue_lists(now: datetime) -> Iterator[Condition]:
+def _find_overdue_lists(now: datetime, downtimes: Downtimes) -> Iterator[Condition]:
     quiet = _with_last_list(now).filter(
         last_list_at__lt=now - settings.SHOP_SILENT_AFTER, last_list_at__gt=now - settings.SHOP_GONE_AFTER
     )
@@ -91,7 +106,12 @@ def _find_overdue_lists(now: datetime) -> Iterator[Condition]:
         if len({time.date() for time in received}) < REGULAR_LISTS:
             continue
         merchant, pause = merchants[merchant_id], _longest_pause(received)
-        if _is_overdue(first_at=received[0], last_at=received[-1], longest_pause=pause, now=now):
+        if _is_overdue(
+            first_at=received[0],
+            last_at=received[-1],
+            longest_pause=pause,
+            silence=downtimes.running_time(received[-1], now),
+        ):
             duration = span(now - received[-1])
             summary = labels.LISTS_SILENT.format(shop=merchant.name, duration=duration, pause=span(pause))
             yield _condition(merchant, LISTS, summary)
@@ -103,9 +123,18 @@ def _longest_pause(times: Sequence[datetime]) -> timedelta:
     return max(later - earlier for earlier, later in pairwise(times) if later > forgotten_before)
 
 
-def _is_overdue(*, first_at: datetime, last_at: datetime, longest_pause: timedelta, now: datetime) -> bool:
+def _is_overdue(*, first_at: datetime, last_at: datetime, longest_pause: timedelta, silence: timedelta) -> bool:
+    """`silence` is for how long the site has run since `last_at`."""
     is_rhythm_known = last_at - first_at >= settings.SHOP_RHYTHM_KNOWN_AFTER
-    return bool(is_rhythm_known and now - last_at > 2 * longest_pause)
+    return bool(is_rhythm_known and silence > max(2 * longest_pause, settings.SHOP_SILENT_AFTER))
+
+
+def _find_warned_merchants(now: datetime) -> Iterator[Condition]:
+    for merchant in filter(lapses.is_warned, lapses.senders_with_offers().filter(silence_warned_at__isnull=False)):
+        ends_on = format_date(merchant.silence_warned_at + settings.MERCHANT_SILENCE_LIMIT / 2)
+        warning = labels.OFFERS_WILL_END.format(shop=merchant.name, duration=span(now - merchant.heard_at), day=ends_on)
+        advice = labels.MERCHANT_WARNED if merchant.email else labels.MERCHANT_NOT_WARNED
+        yield _condition(merchant, SILENT, f"{warning} {advice}")
 
 
 def _find_refused_requests(now: datetime) -> Iterator[Condition]:
@@ -162,13 +191,16 @@ def _with_last_list(now: datetime) -> QuerySet[Any]:
     )
 
 
-def _find_failing_sources(now: datetime) -> Iterator[Condition]:
+def _find_failing_sources(now: datetime, downtimes: Downtimes) -> Iterator[Condition]:
     sources = PriceSource.objects.exclude(pk__in=PastedPage.objects.all())  # their users are emailed instead
     followed = sources.filter(followed_at__isnull=False, stopped_at=None, paused_at=None)
     failing = followed.annotate(since=Coalesce("succeeded_at", "followed_at")).filter(
         since__lt=now - settings.SOURCE_ALARM_AFTER
     )
     for source in failing.select_related("merchant").defer("cached_pages"):
+        has_run_long = downtimes.running_time(source.since, now) > settings.SOURCE_ALARM_AFTER
+        if not (has_run_long or has_failed_too_long(source, settings.SOURCE_ALARM_AFTER, now=now)):
+            continue
         reason = source.error or labels.NOT_CHECKED
         summary = labels.SOURCE_FAILING.format(address=source.address, duration=span(now - source.since), reason=reason)
         title = labels.PRICES_MISSING.format(shop=source.merchant.name) if source.merchant else labels.RATES_MISSING
@@ -200,7 +232,7 @@ def find_released_name(subject: str) -> tuple[str, str] | None:
     owner, _, way = subject.partition(" ")
     if owner == SOURCE:
         return RELEASED_FOR_SOURCES, way
-    if way in (LISTS, API):
+    if way in (LISTS, API, SILENT):
         return None
     return RELEASED_FOR_WEBHOOKS, subject
 

@@ -100,7 +100,11 @@ class PriceObservation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OfferState:
-    """A merchant's offer of a wine. One with a `withdrawn_at` has ended; its price is the last one."""
+    """A merchant's offer of a wine. One with a `withdrawn_at` has ended; its price is the last one.
+
+    It has either sold out, or lapsed because we could no longer confirm it. `lapsed_at` is when it last lapsed, and
+    stays after its return.
+    """
 
     price_usd: Decimal
     occurred_at: datetime
@@ -111,8 +115,17 @@ class OfferState:
     native_currency: str = ""
     case_price: Decimal | None = None
     withdrawn_at: datetime | None = None
+    lapsed_at: datetime | None = None
     tax: str = TAX_UNKNOWN
     details: Mapping[str, Any] = field(default_factory=dict, hash=False)
+
+    @property
+    def is_lapsed(self) -> bool:
+        return self.withdrawn_at is not None and self.withdrawn_at == self.lapsed_at
+
+    @property
+    def is_sold_out(self) -> bool:
+        return self.withdrawn_at is not None and not self.is_lapsed
 
     @property
     def quoted_price(self) -> tuple[str, Decimal | None]:
@@ -155,7 +168,7 @@ def _decide_withdrawal(observation: PriceObservation, offer: OfferState | None) 
         return PriceVerdict.NOT_OFFERED
     if observation.occurred_at < offer.seen_at:
         return PriceVerdict.STALE
-    return PriceVerdict.UNCHANGED if offer.withdrawn_at else PriceVerdict.WITHDRAWN
+    return PriceVerdict.UNCHANGED if offer.is_sold_out else PriceVerdict.WITHDRAWN
 
 
 def _is_jump(observation: PriceObservation, offer: OfferState, *, factor: Decimal) -> bool:
@@ -177,7 +190,10 @@ def apply_price(
     price: dict[str, Any] = {name: getattr(observation, name) for name in PRICE_FIELDS}
     details = {**(offer.details if offer else {}), **observation.details}
     at = observation.occurred_at
-    return OfferState(occurred_at=at, seen_at=at, event_id=event_id, updated_at=now, details=details, **price)
+    lapsed_at = offer.lapsed_at if offer else None
+    return OfferState(
+        occurred_at=at, seen_at=at, event_id=event_id, updated_at=now, lapsed_at=lapsed_at, details=details, **price
+    )
 
 
 def return_offer(offer: OfferState, observation: PriceObservation, *, event_id: str, now: datetime) -> OfferState:
@@ -208,12 +224,19 @@ def confirm_offer(offer: OfferState, observation: PriceObservation) -> OfferStat
 
 
 def withdraw_offer(offer: OfferState, *, at: datetime, now: datetime) -> OfferState:
-    """Returns the offer as withdrawn since `at`; unchanged if the merchant has confirmed it later than that.
+    """Returns the offer as sold out since `at`; unchanged if the merchant has confirmed it later than that.
 
     Repeating a withdrawal moves `seen_at`, so that a price from between the two is stale.
     """
     if at < offer.seen_at:
         return offer
-    if offer.withdrawn_at is not None:
+    if offer.is_sold_out:
         return replace(offer, seen_at=at)
     return replace(offer, seen_at=at, updated_at=now, withdrawn_at=at)
+
+
+def lapse_offer(offer: OfferState, *, at: datetime, now: datetime) -> OfferState:
+    """Returns the offer as lapsed since `at`; unchanged if it has ended, or was confirmed later than that."""
+    if offer.withdrawn_at or at < offer.seen_at:
+        return offer
+    return replace(offer, seen_at=at, updated_at=now, withdrawn_at=at, lapsed_at=at)

@@ -35,6 +35,7 @@ class ListedWine:
     found_id: str = ""
     vintages: str = ""
     stands_for_all: bool = False
+    lapsed: CurrentOffer | None = None
 
     @property
     def has_untaxed_offer(self) -> bool:
@@ -56,6 +57,7 @@ class WinePrices:
     price_of: Callable[[ObservedPrice], Decimal | None]
     since: datetime
     until: datetime
+    lapsed: CurrentOffer | None = None
 
     @property
     def best(self) -> CurrentOffer | None:
@@ -91,7 +93,7 @@ def price_for_reader(wine: Wine, offers: WineOffers) -> ListedWine:
     reader = current_reader()
     in_stock = offers.in_stock(reader, wine.pk)
     best = next(filter(reader.counts, in_stock), None)
-    return ListedWine(wine, best, offers.earlier_best(reader, wine.pk), in_stock)
+    return ListedWine(wine, best, offers.earlier_best(reader, wine.pk), in_stock, lapsed=offers.last_lapsed(wine.pk))
 
 
 def best_offer(wine_id: str) -> CurrentOffer | None:
@@ -118,6 +120,7 @@ def wine_prices(
         price_of=offers.price_for(shopper, wine_id),
         since=since,
         until=now,
+        lapsed=offers.last_lapsed(wine_id),
     )
 
 

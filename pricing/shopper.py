@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, fields
+from datetime import datetime
 from decimal import Decimal
 from typing import NamedTuple
 
@@ -34,6 +35,7 @@ class OfferConditions:
     tax: str = TAX_UNKNOWN
     is_untaxed: bool = False
     case_price: Decimal | None = None
+    seen_at: datetime | None = None  # when the merchant last confirmed the offer
 
     @property
     def key(self) -> OfferKey:

@@ -4,6 +4,7 @@ SETTINGS = {
     "CATALOGUE_ORDER_PATIENCE": "CATALOGUE_ORDER_TIMEOUT",
     "PAYMENT_PATIENCE": "PAYMENT_ESCALATE_AFTER",
     "PAYMENT_ASK_AGAIN": "PAYMENT_POLL_INTERVAL",
+    "VALUATION_OFFER_FRESH": "MERCHANT_SILENCE_LIMIT",
     "PURCHASE_MOST_BOTTLES": "PURCHASE_MAX_BOTTLES",
 }
 # These named the site's own modules by default. HOOKS has their content, so these values count as not set.

@@ -13,6 +13,7 @@ from alerts import scheduled_jobs as alerts_scheduled_jobs
 from alerts.digest import generate
 from alerts.pages import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
+from pricing import lapses
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs
 from pricing.feeds import idempotency, raw_requests
 from pricing.following.sources import scheduled_jobs as sources_scheduled_jobs
@@ -98,6 +99,9 @@ SCHEDULE = [
     # Queues checks of the shops that we follow, each on its own schedule.
     Job("due-sources", "*/5 * * * *", sources_scheduled_jobs.queue_due_sources,
         heartbeat=HOUR, time_limit=4 * MINUTE),
+    # Ends the offers of unreadable shops and silent merchants.
+    Job("unconfirmed-offers", "35 * * * *", lapses.end_unconfirmed_offers,
+        heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Deletes pictures that no wine uses any more.
     Job("unused-pictures", "15 4 * * *", pictures_scheduled_jobs.delete_unused_pictures,
         heartbeat=NIGHTLY, time_limit=30 * MINUTE),

@@ -152,6 +152,8 @@ SHOP_RHYTHM_KNOWN_AFTER = timedelta(days=7)
 SHOP_SILENT_AFTER = timedelta(days=1)  # a shorter silence raises no alarm, however busy the shop is
 # A longer silence raises no alarm; by then operators know that the merchant has left.
 SHOP_GONE_AFTER = timedelta(days=90)
+# The offers of a merchant that sends nothing for this long end. It is warned after half of this time.
+MERCHANT_SILENCE_LIMIT = timedelta(days=60)
 
 # --- Catalogue files (see docs/catalogues.md) ------------------------------------------------------------------
 
@@ -217,6 +219,7 @@ SITEMAP_MAX_PAGES = 100_000
 SITEMAP_CHECK = (50, timedelta(minutes=5))  # the most pages and time of one check, so that other shops get a turn
 SITEMAP_SAMPLE = (30, timedelta(minutes=2))  # the same for a preview, for which an operator waits
 SOURCE_ALARM_AFTER = timedelta(days=3)  # without a complete list; a shop may be closed for a weekend
+SOURCE_GRACE_PERIOD = timedelta(days=7)  # if we try a shop in vain for this long, its offers end
 SOURCE_PREVIEW_RETENTION = timedelta(days=7)  # for shops that were previewed but never followed
 # If robots.txt blocks us for this long, on several different days, it is deliberate and we withdraw the offers.
 ROBOTS_GRACE_PERIOD = timedelta(days=3)
@@ -225,7 +228,7 @@ UNCLEAR_LISTING_RETENTION = timedelta(days=30)  # after the shop stops offering 
 PAGES_AT_ONCE = 4
 PAGE_TIME_LIMIT = timedelta(minutes=5)  # includes redirects and the pause after robots.txt
 PAGE_PRICE_FACTOR = Decimal(4)  # a price this far from the confirmed one, or from all other shops', is not trusted
-PAGE_GRACE_PERIOD = timedelta(days=7)  # if a page fails for this long, the bottle counts as sold out
+PAGE_GRACE_PERIOD = timedelta(days=7)  # if we try a page in vain for this long, its offers end
 PAGE_MISSING_NOTICE = timedelta(days=14)  # the user gets an email when a bottle has been missing for this long
 
 # --- Alerts ---------------------------------------------------------------------------------------------------
@@ -278,8 +281,6 @@ DIGEST_LINES = 5  # rows per table in a digest, to keep it a quick read
 
 # --- Cellars --------------------------------------------------------------------------------------------------
 
-# An offer that its merchant has not confirmed for this long counts as a last known price, not a current one.
-VALUATION_OFFER_FRESH = timedelta(days=30)
 # How long nightly valuation lines and prices are kept. “Since yesterday” needs two nights, and investigating an odd
 # value needs a week. Totals are kept forever.
 VALUATION_DETAIL_RETENTION = timedelta(days=8)

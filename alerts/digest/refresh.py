@@ -20,8 +20,10 @@ from alerts.digest import content
 from alerts.labels import chosen_price, one_line
 from alerts.matching.price_check import check_prices, find_met
 from alerts.models import Alert, Digest, Notification
+from alerts.offer_facts import OfferFacts
 from pricing.history.price_drops import has_dropped
 from pricing.money.conversion import original_of
+from pricing.offers.selectors import CurrentOffer
 
 COLLECTED = Notification.State.COLLECTED
 
@@ -64,7 +66,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
                 row.price,
                 chosen_price(row),
                 merchant,
-                row.facts.terms_label,
+                _describe_conditions(row.facts),
                 row.facts.title,
             )
             of_person.alerts.append(alert)
@@ -131,7 +133,7 @@ def find_drop(alert: Alert, offers: AlertOffers, *, before: Decimal | None) -> c
         return None
     name, merchant = one_line(str(offers.wine_of(alert, best))), one_line(best.merchant_name)
     return content.DigestDrop(
-        best.wine_id, name, before, best.price, merchant, alert.currency, best.terms_label, alert.pk
+        best.wine_id, name, before, best.price, merchant, alert.currency, _describe_conditions(best), alert.pk
     )
 
 
@@ -141,4 +143,9 @@ def find_close(alert: Alert, offers: AlertOffers) -> content.NearTarget | None:
     if alert.state != Alert.State.ARMED or alert.target is None or best is None:
         return None
     name = one_line(str(offers.wine_of(alert, best)))
-    return content.NearTarget(alert.pk, name, alert.currency, best.price, alert.target, best.terms_label)
+    return content.NearTarget(alert.pk, name, alert.currency, best.price, alert.target, _describe_conditions(best))
+
+
+def _describe_conditions(offer: CurrentOffer | OfferFacts) -> str:
+    """Returns what follows a price, such as “in bond, last seen 24 Nov 2026”."""
+    return ", ".join(filter(None, (offer.terms_label, offer.last_seen_label)))

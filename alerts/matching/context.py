@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 
 from django.conf import settings
 from django.db.backends.utils import CursorWrapper
+from django.utils import timezone
 
 from alerts.matching.last_prices import LAST_PRICES, fetch_last_prices
 from alerts.matching.lows import LowQuestion, Lows
@@ -31,6 +32,7 @@ from pricing.currencies.display_currency import latest_converter
 from pricing.events import PriceChanged
 from pricing.listings.shop_titles import load_titles
 from pricing.money.conversion import Converted, CurrencyAmount, stated_price
+from pricing.offers.labels import last_seen_day
 from pricing.offers.store import SHOP_OFFERS
 from pricing.price_rules import OfferState
 from pricing.shopper import CONDITIONS, OfferConditions, OfferKey, Shopper, assumed_conditions
@@ -232,6 +234,7 @@ class MatchingContext:
                 old_original=original(old_price),
                 case_price=self._case_price(conditions, current, stated),
                 rate_day=price.rate.day if isinstance(price, Converted) and price.rate else None,
+                last_seen_on=last_seen_day(conditions.seen_at, now=timezone.now()) if conditions.seen_at else None,
             ),
         )
 

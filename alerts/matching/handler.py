@@ -34,6 +34,7 @@ from alerts.rules import (
     DecisionOutcome,
     OfferView,
     RepeatRules,
+    decide_after_lapse,
     decide_first_check,
     decide_on_offer,
     decide_on_withdrawal,
@@ -42,7 +43,7 @@ from alerts.shoppers import Vintages, find_countries
 from jobs.lib.database import pipelined
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message
-from pricing.events import CORRECTION_ATTRIBUTE, WINE_CORRECTED, PriceChanged
+from pricing.events import CORRECTION_ATTRIBUTE, WINE_CORRECTED, PriceChanged, lapse_time
 from pricing.money.conversion import CurrencyAmount, original_of, stated_price
 
 NO_OFFER = OfferView(price=None, is_current=False, best_price=None)
@@ -99,6 +100,8 @@ def _match_alerts(
     events: Sequence[Event], vintages: Vintages, attributes: Mapping[str, Mapping[str, str]], *, now: datetime
 ) -> None:
     context = load_context(events, vintages)
+    for each in context.events:
+        each.lapse_time = lapse_time(attributes.get(each.event.event_id, {}))
     repeat_rules = load_repeat_rules()
     alert_ids = find_alerts(
         lowest_prices=context.lowest_new_prices(),
@@ -119,10 +122,12 @@ def _match_chunk(
     decided = find_decided(alert_ids, context.decided_events)
     last_emails = _load_last_emails(rows, context)
     countries = find_countries(alert_ids, context.conditions.values())
-    differences = _differences(alert_ids, context, decided, last_emails, countries)
+    newer = _find_newer_than_lapses(alert_ids, context)
+    differences = _differences(alert_ids, context, decided, last_emails, countries, newer)
     alerts = []
     for alert in group_alerts(rows, differences):
         alert.country = countries.get(alert.first_id, "")
+        alert.created_at = newer.get(alert.first_id)
         events = context.events_for(alert)
         if decided_ids := decided.get(alert.first_id):
             events = [replayed for replayed in events if replayed.event.event_id not in decided_ids]
@@ -152,8 +157,18 @@ def _decide(
             decision = decide_first_check(alert, offer, now=writer.now, repeat_rules=repeat_rules, is_in_stock=in_stock)
         elif event.is_withdrawal:
             best_price = offer.best_price if offer else None
-            decision = decide_on_withdrawal(alert, best_price=best_price, is_in_stock=context.has_offers(event, alert))
-        elif offer is not None and not event.has_price_event:
+            decision = decide_on_withdrawal(
+                alert,
+                best_price=best_price,
+                is_in_stock=context.has_offers(event, alert),
+                is_lapse=event.lapse_time is not None,
+            )
+        elif offer is None or event.has_price_event:
+            continue
+        elif event.before and _knew_before_lapse(alert, event):
+            price = context.price(event.before, alert.currency)
+            decision = decide_after_lapse(alert, offer, lapsed_price=price, now=writer.now, repeat_rules=repeat_rules)
+        else:
             is_repeated = event.is_return and offer.price and last_email == _last_email(offer, alert.currency)
             seen = replace(offer, was_emailed=True) if is_repeated else offer
             decision = decide_on_offer(alert, seen, now=writer.now, repeat_rules=repeat_rules)
@@ -163,6 +178,19 @@ def _decide(
         writer.add(alert, event, decision, offer)
         if decision.outcome is DecisionOutcome.EMAILED and offer.price is not None:
             last_email = _last_email(offer, alert.currency)
+
+
+def _knew_before_lapse(alert: AlertSnapshot, event: EventContext) -> bool:
+    """Returns whether an offer returns from a lapse that began after the alert was created."""
+    return event.lapse_time is not None and (alert.created_at is None or alert.created_at < event.lapse_time)
+
+
+def _find_newer_than_lapses(alert_ids: Sequence[int], context: MatchingContext) -> dict[int, datetime]:
+    """Returns when alerts were created, if that was during a lapse that ends. Without one, it makes no query."""
+    times = [each.lapse_time for each in context.events if each.lapse_time and not each.is_withdrawal]
+    if not times:
+        return {}
+    return dict(Alert.objects.filter(pk__in=alert_ids, created_at__gte=min(times)).values_list("pk", "created_at"))
 
 
 def _last_email(offer: OfferView, currency: str) -> LastEmail:

@@ -145,7 +145,10 @@ def parse_event(message: Message) -> Event:
 
 @dataclass
 class EventContext:
-    """An event with the wine's offers after it. `before` and `after` are the offer that it is about, with its `key`."""
+    """An event with the wine's offers after it. `before` and `after` are the offer that it is about, with its `key`.
+
+    `lapse_time` is set if the offer lapses with this event, or returns from a lapse.
+    """
 
     event: Event
     position: int
@@ -153,6 +156,7 @@ class EventContext:
     before: OfferState | None = None
     after: OfferState | None = None
     key: OfferKey = NO_KEY
+    lapse_time: datetime | None = None
 
     @property
     def is_return(self) -> bool:

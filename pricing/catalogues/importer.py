@@ -376,7 +376,7 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
     """Reports the next absent listings, and withdraws them if the merchant's settings require it.
 
     If the file has rows without a readable ID, any absent listing may be one of them, so they are only reported. A
-    listing of a shop that we follow has to be absent twice: its pages may change while we read them.
+    listing of a shop that we follow stops counting at once, but has sold out only when it is absent twice.
     """
     assert file.settings is not None
     policy = file.settings["absent"]
@@ -386,7 +386,13 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
         if not file.nameless:
             gone = source_ids
             if "source" in file.settings and not file.is_correction:
-                gone = listings_services.mark_missing(merchant=file.merchant, source_ids=source_ids, at=file.as_of)
+                gone = listings_services.mark_missing(
+                    merchant=file.merchant,
+                    source_ids=source_ids,
+                    at=row_time(file.as_of, file.rows + 1),
+                    attributes={"catalogue_file": str(file.pk)},
+                    now=now,
+                )
             withdraws = policy == CatalogueSettings.Absent.WITHDRAW or file.is_correction
             reason = ABSENT_REASON if withdraws else None
             file.withdrawn += _remove(file, gone, reason, now)

@@ -233,7 +233,9 @@ class ShopMove:
 
         # An offer that sold out in March ends in May, if the history has a price from May.
         if offer.withdrawn_at:
+            is_lapsed = offer.withdrawn_at == offer.lapsed_at
             offer.withdrawn_at = max(offer.withdrawn_at, last_event_at)
+            offer.lapsed_at = offer.withdrawn_at if is_lapsed else offer.lapsed_at
             offer.seen_at = max(offer.seen_at, last_event_at)
             offer.save(force_insert=True)
             return []

@@ -48,6 +48,11 @@ class FetchError(Exception):
         return 200 < self.status < 500 and self.status not in (401, 402, 403, 408, 451, *BUSY) and not self.retry_after
 
     @property
+    def is_unreachable(self) -> bool:
+        """Returns whether nothing answered, which may as well be the fault of our own network."""
+        return isinstance(self.__cause__, NoAnswerError) and not isinstance(self, OversizedError)
+
+    @property
     def is_refusal(self) -> bool:
         """Returns whether the site asks us to come back later."""
         return _is_refusal(self.status, self.retry_after)

@@ -39,6 +39,7 @@ from pricing.offers.services import ObservationResult, record_observations
 from pricing.price_rules import PriceObservation
 
 P = ParamSpec("P")
+MISSING_REASON = "missing from the shop’s list"
 
 
 class KeptReason(StrEnum):
@@ -151,15 +152,23 @@ def record_prices(
     return results + [ListingResult(source_id, None, KeptReason.GONE) for source_id in gone]
 
 
-def mark_missing(*, merchant: Merchant, source_ids: Sequence[str], at: datetime) -> list[str]:
-    """Marks listings that a followed shop does not list. Returns those that were missing at the last check too."""
+def mark_missing(
+    *, merchant: Merchant, source_ids: Sequence[str], at: datetime, attributes: Mapping[str, str], now: datetime
+) -> list[str]:
+    """Marks listings that a followed shop does not list. Returns those that were missing at the last check too.
+
+    The offers of the others lapse: a shop's pages may change while we read them, so we do not know that they sold out.
+    """
     with transaction.atomic():
         rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
         listings = list(rows.filter(merchant=merchant, source_id__any_of=source_ids))
         new = [listing for listing in listings if listing.missing_since is None]
         for listing in new:
             listing.missing_since, listing.details_digest, listing.price_digest = at, None, None
+            state.remove_price(listing, at)
         state.save(new)
+        ended = _find_without_price(new, at, MISSING_REASON)
+        wine_offers.end_offers(merchant, ended, _lock_listed_wines(new, {}), attributes, now, is_lapse=True)
     return [listing.source_id for listing in listings if listing not in new]
 
 
@@ -171,6 +180,7 @@ def remove_from_file(
     at: datetime,
     attributes: Mapping[str, str],
     now: datetime,
+    is_lapse: bool = False,
 ) -> list[str]:
     """Marks listings as no longer in the merchant's file. With a `withdrawal_reason` they also lose their price.
 
@@ -188,12 +198,14 @@ def remove_from_file(
         if not withdrawal_reason:
             return []
         wines = _lock_listed_wines(listings, {})
-        ended = [
-            EndedListing(listing.wine_id, listing.terms, at, withdrawal_reason)
-            for listing in listings
-            if listing.wine_id and listing.price is None
-        ]
-        return wine_offers.end_offers(merchant, ended, wines, attributes, now)
+        ended = _find_without_price(listings, at, withdrawal_reason)
+        return wine_offers.end_offers(merchant, ended, wines, attributes, now, is_lapse=is_lapse)
+
+
+def _find_without_price(listings: Iterable[Listing], at: datetime, reason: str) -> list[EndedListing]:
+    return [
+        EndedListing(each.wine_id, each.terms, at, reason) for each in listings if each.wine_id and each.price is None
+    ]
 
 
 def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingResult:

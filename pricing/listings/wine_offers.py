@@ -137,6 +137,8 @@ def end_offers(
     wines: Mapping[str, Wine],
     attributes: Mapping[str, str],
     now: datetime,
+    *,
+    is_lapse: bool = False,
 ) -> list[str]:
     """Withdraws the offers without another listing; the others get the price of the cheapest one that is left.
 
@@ -159,7 +161,14 @@ def end_offers(
     withdrawn: list[str] = []
     for (since, reason, terms), gone in sorted(withdrawals.items()):
         withdrawn += withdraw_offers(
-            merchant=merchant, wine_ids=gone, terms=terms, at=since, why=reason, now=now, attributes=attributes
+            merchant=merchant,
+            wine_ids=gone,
+            terms=terms,
+            at=since,
+            why=reason,
+            now=now,
+            attributes=attributes,
+            is_lapse=is_lapse,
         )
     record_observations(merchant=merchant, observations=observations, attributes=attributes, now=now)
     return withdrawn

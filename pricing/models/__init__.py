@@ -129,6 +129,9 @@ class Merchant(models.Model):
     )
     name = models.CharField(max_length=120, unique=True)
     website = models.URLField(blank=True)
+    email = models.EmailField(
+        blank=True, default="", db_default="", help_text="Gets a warning before the offers of a silent merchant end."
+    )
     currency = models.CharField(
         max_length=3,
         blank=True,
@@ -166,6 +169,7 @@ class Merchant(models.Model):
         help_text="If this is off, only wines that we know get the merchant's prices. An operator matches the rest.",
     )
     created_at = models.DateTimeField(db_default=Now())
+    silence_warned_at = models.DateTimeField(null=True, editable=False)
 
     class Meta:
         ordering = ("name",)

@@ -34,6 +34,9 @@ class BaseOffer(OfferDetails):
     withdrawn_at = models.DateTimeField(
         null=True, blank=True, help_text="When the wine went out of stock. The offer keeps its last price."
     )
+    lapsed_at = models.DateTimeField(
+        null=True, blank=True, help_text="When it last ended because we could no longer confirm it."
+    )
     tax = tax_field("Whether the price includes tax. Empty if unknown.")
 
     class Meta:

@@ -11,6 +11,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from django.db import router
+from django.utils import timezone
 
 from jobs.lib.database import fetch_all
 from pricing.currencies.display_currency import latest_converter
@@ -23,7 +24,7 @@ from pricing.offers.store import SHOP_OFFERS
 from pricing.shopper import CONDITIONS, OfferConditions, Shopper, assumed_conditions
 
 # The price that each `offer` had at `earlier`, if it was in stock then. An offer that has not changed since had its
-# price already: the history may not have it yet.
+# price already: the history may not have it yet. An offer that has returned from a lapse has kept its price meanwhile.
 EARLIER_PRICE = """LATERAL (
     SELECT offer.price_usd, offer.native_price, offer.native_currency
     WHERE offer.occurred_at <= %(earlier)s AND (offer.withdrawn_at <= %(earlier)s) IS NOT TRUE
@@ -31,7 +32,8 @@ EARLIER_PRICE = """LATERAL (
     (SELECT price_usd, native_price, coalesce(native_currency, '') FROM pricing_pricehistory history
      WHERE offer.occurred_at > %(earlier)s AND history.wine_id = offer.wine_id AND observed_at <= %(earlier)s
        AND history.merchant_id = offer.merchant_id AND history.terms = offer.terms AND NOT late
-       AND (SELECT change.price_usd IS NULL FROM pricing_availability change
+       AND (SELECT change.price_usd IS NULL AND change.observed_at IS DISTINCT FROM offer.lapsed_at
+            FROM pricing_availability change
             WHERE change.wine_id = offer.wine_id AND change.merchant_id = offer.merchant_id
               AND change.terms = offer.terms AND change.observed_at <= %(earlier)s
             ORDER BY change.observed_at DESC, change.id DESC LIMIT 1) IS NOT TRUE
@@ -49,7 +51,8 @@ FIRST_PRICE = """LATERAL (
 # In SQL, because Django needs longer to build this query than Postgres to run it, and most pages do.
 OFFERS = f"""
 SELECT wine_id, {", ".join(CONDITIONS)}, website,
-       offer.price_usd, offer.native_price, offer.native_currency, occurred_at, seen_at, withdrawn_at,
+       offer.price_usd, offer.native_price, offer.native_currency, occurred_at, withdrawn_at,
+       coalesce(withdrawn_at = lapsed_at, false) AS is_lapsed,
        earlier.price_usd AS earlier_usd, earlier.native_price AS earlier_native,
        earlier.native_currency AS earlier_currency,
        first.observed_at AS first_at, first.price_usd AS first_usd, first.native_price AS first_native,
@@ -76,6 +79,7 @@ class CurrentOffer(OfferConditions):
     first: ObservedPrice | None = None
     seen_at: datetime
     withdrawn_at: datetime | None = None
+    is_lapsed: bool = False  # it has ended because we could no longer confirm it
     url: str = ""
     details: Mapping[str, Any] = field(default_factory=dict, hash=False)
 
@@ -87,6 +91,11 @@ class CurrentOffer(OfferConditions):
     @property
     def terms_label(self) -> str:
         return labels.describe_terms(self.terms, is_untaxed=self.is_untaxed)
+
+    @property
+    def last_seen_label(self) -> str:
+        """Returns “last seen 24 Nov 2026”, or "" if the offer was confirmed recently."""
+        return labels.describe_last_seen(labels.last_seen_day(self.seen_at, now=timezone.now()))
 
     @property
     def tax_label(self) -> str:
@@ -111,6 +120,11 @@ class WineOffers:
         priced = (self.priced(offer, shopper.currency) for offer in self.of(*wine_ids) if not offer.withdrawn_at)
         return sorted(priced, key=lambda offer: (offer.price, offer.terms != ""))
 
+    def last_lapsed(self, *wine_ids: str) -> CurrentOffer | None:
+        """Returns the lapsed offer that we saw last. With one, we cannot say that the wines are out of stock."""
+        lapsed = [offer for offer in self.of(*wine_ids) if offer.is_lapsed]
+        return max(lapsed, key=lambda offer: offer.seen_at, default=None)
+
     def priced(self, offer: CurrentOffer, currency: str) -> CurrentOffer:
         if offer.stated.currency == currency:
             return offer
@@ -124,9 +138,9 @@ class WineOffers:
         """Returns the shopper's best price at the earlier time, by today's rates.
 
         A wine that had none then starts at the lowest of its offers' first prices, once one of them has changed. So a
-        cheaper shop that we have only begun to follow is no change.
+        cheaper shop that we have only begun to follow is no change. Nor is one that we can no longer read.
         """
-        offers = [offer for offer in self.of(*wine_ids) if shopper.counts(offer)]
+        offers = [offer for offer in self.of(*wine_ids) if shopper.counts(offer) and not offer.is_lapsed]
         prices = [offer.earlier for offer in offers if offer.earlier]
         if not prices and any(offer.first and stated_price(offer.first) != offer.stated for offer in offers):
             prices = [offer.first or offer.current for offer in offers if offer.first or not offer.withdrawn_at]
@@ -177,8 +191,8 @@ def _current_offer(row: Any, earlier_at: datetime | None) -> CurrentOffer:
         current=current,
         earlier=earlier,
         first=first,
-        seen_at=row.seen_at,
         withdrawn_at=row.withdrawn_at,
+        is_lapsed=row.is_lapsed,
         url=row.url or row.website,
         details={name: getattr(row, name) for name in OFFER_DETAILS},
     )

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from decimal import Decimal
 
 from django.conf import settings
@@ -23,6 +23,7 @@ from pricing.callbacks import StockCount
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.events import (
+    LAPSE_ATTRIBUTE,
     LATE_PRICE_OBSERVED,
     NO_ATTRIBUTES,
     OFFER_RETURNED,
@@ -35,8 +36,10 @@ from pricing.models import HeldPrice, Merchant, Wine
 from pricing.offers.store import LockedOffers, lock_offers, offers_write, read_offers, write_held_prices
 from pricing.price_rules import PRICE_FIELDS, OfferState, PriceObservation, PriceVerdict, WineTerms
 from pricing.terms import PLAIN, Terms
+from pricing.times import format_time
 
 WITHDRAWN_BY_MERCHANT = "no longer offered"  # `why` in the event
+INSTANT = timedelta(microseconds=1)
 NO_RATE_REASON = "There is no exchange rate for {currency} on that day. The price is published when the rate is loaded."
 JUMP_REASON = "The price is at least {factor} times higher or lower than the last one."
 
@@ -147,23 +150,42 @@ def withdraw_offers(
     now: datetime,
     attributes: Mapping[str, str] = NO_ATTRIBUTES,
     terms: str | None = PLAIN,
+    is_lapse: bool = False,
 ) -> list[str]:
     """Withdraws a merchant's offers of these wines since `at`, and returns the wine of each that has ended now.
 
     `terms` is the key of the offers' terms, or None for any. `why` is shown to people. An offer that the merchant
-    has confirmed since stays.
+    has confirmed since stays. `is_lapse`: we do not know whether the wines have sold out.
     """
     with transaction.atomic(savepoint=False):
-        # The same locks in the same order as record_observations, but retired wines can be withdrawn too.
-        rows = Wine.objects.select_for_update(no_key=True).filter(pk__in=set(wine_ids)).order_by("id")
-        rows = rows.only("id", "name", "vintage", "vintage_unknown", "visibility")
-        wine_names = {wine.pk: wine.name_in_events for wine in rows}
-        offers = read_offers(merchant, list(wine_names))
-        changes = OfferChanges(merchant, wine_names, offers, now)
-        chosen = [key for key in sorted(offers) if terms in (None, key[1])]
-        withdrawn = [key[0] for key in chosen if changes.withdraw(key, at, why, attributes)]
+        changes = _lock_for_withdrawal(merchant, wine_ids, now)
+        end = changes.lapse if is_lapse else changes.withdraw
+        chosen = [key for key in sorted(changes.offers) if terms in (None, key[1])]
+        withdrawn = [key[0] for key in chosen if end(key, at, why, attributes)]
         changes.write()
     return withdrawn
+
+
+def lapse_offers(*, merchant: Merchant, wine_ids: Iterable[str], seen_before: datetime, why: str, now: datetime) -> int:
+    """Ends a merchant's offers of these wines that were last confirmed before a time. Returns their number.
+
+    Each ends just after its last confirmation, since we know nothing of the time since.
+    """
+    with transaction.atomic(savepoint=False):
+        changes = _lock_for_withdrawal(merchant, wine_ids, now)
+        for key, offer in sorted(changes.offers.items()):
+            if offer.seen_at < seen_before:
+                changes.lapse(key, offer.seen_at + INSTANT, why, NO_ATTRIBUTES)
+        changes.write()
+    return len(changes.changed)
+
+
+def _lock_for_withdrawal(merchant: Merchant, wine_ids: Iterable[str], now: datetime) -> OfferChanges:
+    """Takes the same locks in the same order as record_observations, but also those of retired and private wines."""
+    rows = Wine.objects.select_for_update(no_key=True).filter(pk__in=set(wine_ids)).order_by("id")
+    rows = rows.only("id", "name", "vintage", "vintage_unknown", "visibility")
+    wine_names = {wine.pk: wine.name_in_events for wine in rows}
+    return OfferChanges(merchant, wine_names, read_offers(merchant, list(wine_names)), now)
 
 
 def _refuse_unknown_wines(observations: Sequence[PriceObservation], wine_names: Mapping[str, str]) -> None:
@@ -173,6 +195,10 @@ def _refuse_unknown_wines(observations: Sequence[PriceObservation], wine_names: 
             unknown.setdefault(observation.wine_id, index)
     if unknown:
         raise UnknownWineError(index=min(unknown.values()), wine_ids=list(unknown))
+
+
+def _with_lapse(attributes: Mapping[str, str], at: datetime) -> dict[str, str]:
+    return {**attributes, LAPSE_ATTRIBUTE: format_time(at)}
 
 
 def price_event(
@@ -228,6 +254,8 @@ class OfferChanges:
         if not observation.tax and self.merchant.tax and not Terms.parse(observation.terms).basis:
             observation = replace(observation, tax=self.merchant.tax)
         verdict = price_rules.decide(observation, offer, hold_factor=self.hold_factor)
+        if offer and offer.is_lapsed and verdict in (PriceVerdict.APPLIED, PriceVerdict.RETURNED):
+            attributes = _with_lapse(attributes, offer.updated_at or self.now)
         event_id = None
         if observation.withdrawn:
             if offer:
@@ -253,12 +281,12 @@ class OfferChanges:
 
     def withdraw(self, key: WineTerms, at: datetime, why: str, attributes: Mapping[str, str]) -> str | None:
         """Withdraws an offer since `at`. Returns the event's id, or None if that changes nothing for consumers."""
-        offer = self.offers[key]
-        withdrawn = price_rules.withdraw_offer(offer, at=at, now=self.now)
-        self._set_offer(key, withdrawn)
-        if offer.withdrawn_at or not withdrawn.withdrawn_at:
-            return None
-        return self._publish_availability(OFFER_WITHDRAWN, key, offer, at, attributes, why=why)
+        return self._end(key, price_rules.withdraw_offer(self.offers[key], at=at, now=self.now), why, attributes)
+
+    def lapse(self, key: WineTerms, at: datetime, why: str, attributes: Mapping[str, str]) -> str | None:
+        """Like `withdraw`, for an offer that we can no longer confirm."""
+        lapsed = price_rules.lapse_offer(self.offers[key], at=at, now=self.now)
+        return self._end(key, lapsed, why, _with_lapse(attributes, self.now))
 
     def write(self, *, also: Sequence[Write] = ()) -> None:
         """Writes everything in the caller's transaction. One statement has the offers, their events and `also`."""
@@ -270,6 +298,13 @@ class OfferChanges:
         outbox.publish_with(writes, self.messages)
         if self.stock_counts:  # stock is locked after the offers
             callbacks.count_stock(merchant_id=self.merchant.pk, counts=self.stock_counts)
+
+    def _end(self, key: WineTerms, ended: OfferState, why: str, attributes: Mapping[str, str]) -> str | None:
+        offer = self.offers[key]
+        self._set_offer(key, ended)
+        if ended.withdrawn_at in (None, offer.withdrawn_at):
+            return None
+        return self._publish_availability(OFFER_WITHDRAWN, key, offer, ended.seen_at, attributes, why=why)
 
     def _set_offer(self, key: WineTerms, offer: OfferState) -> None:
         if offer != self.offers.get(key):

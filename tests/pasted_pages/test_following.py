@@ -202,8 +202,15 @@ def test_a_shop_that_is_down_keeps_its_price_for_a_while(client, site, settings)
     follow_page(client, show(site, offer()))
     site.shows("/figeac", status=500)
     assert (next_day(), in_stock()) == ([], [154])
-    PriceSource.objects.update(succeeded_at=timezone.now() - settings.PAGE_GRACE_PERIOD)
+    long_ago = timezone.now() - 2 * settings.PAGE_GRACE_PERIOD
+    PriceSource.objects.update(succeeded_at=long_ago)
+    Offer.objects.update(occurred_at=long_ago, seen_at=long_ago)
+    assert (next_day(), in_stock()) == ([], [154]), "we have not tried meanwhile"
+    PriceSource.objects.update(failures=20)
     assert (next_day(), in_stock()) == ([], [])
+    assert Offer.objects.get().lapsed_at == Offer.objects.get().withdrawn_at
+    show(site, offer())
+    assert (next_day(), in_stock()) == ([], [154])
 
 
 def test_a_page_that_robots_txt_forbids_for_days_is_no_longer_read(client, site):

@@ -7,9 +7,11 @@ class AccountsConfig(AppConfig):
     verbose_name = "People"
 
     def ready(self) -> None:
-        from winecellar.accounts import checks, security_log  # noqa: F401  # importing checks registers them
+        from pricing import callbacks as pricing_callbacks
+        from winecellar.accounts import checks, security_log, services  # noqa: F401  # importing checks registers them
 
         security_log.connect()
+        pricing_callbacks.warn_silent_merchant.connect(services.warn_silent_merchant)
 
 
 class OperatorAdminConfig(admin_apps.AdminConfig):

@@ -83,6 +83,7 @@ PAGES = {
     "wines": "wines",
     "channels": "notification-settings",
     "household": "household",
+    "feeds": "feeds-described",
 }
 
 CONFIRM_ADDRESS = AccountEmail(
@@ -186,6 +187,14 @@ NOTICES = {
         button="Reset password",
         link="reset",
         footer="Not you? Reset your password now. That cancels the change and signs everyone else out.",
+    ),
+    "merchant_silent": AccountEmail(
+        subject="Your prices on Winecellar are about to expire",
+        text="We haven’t received any prices from {name} since {heard_on}. To keep your offers on Winecellar, send "
+        "us a price or your price list before {ends_on}. An unchanged price is enough.",
+        button="How to send prices",
+        link="feeds",
+        footer="If you already send prices, check that your key is still valid and that your webhooks are turned on.",
     ),
     "channel_added": AccountEmail(
         subject="New channel for your alerts",

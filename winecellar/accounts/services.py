@@ -7,7 +7,7 @@ other rows in the order of their ids.
 from __future__ import annotations
 
 from collections.abc import Collection
-from datetime import datetime
+from datetime import date, datetime
 
 from allauth.account.adapter import get_adapter
 from allauth.account.models import EmailAddress
@@ -19,6 +19,7 @@ from jobs.dead_letters.store import write_audit
 from jobs.lib import deprecation
 from jobs.messages import NewMessage
 from jobs.outbox import publish
+from pricing.regions.dates import format_date
 from security.encryption import seal
 from winecellar.accounts import callbacks, mailboxes
 from winecellar.accounts.emails import ComposedEmail, compose, is_confirmed
@@ -90,6 +91,14 @@ def notify_of_missing_bottle(*, user_id: int, wine: str, host: str, reason: str)
     user = User.objects.only("email").get(pk=user_id)
     email = compose("bottle_missing", {"wine": wine, "host": host, "reason": reason})
     queue_email(to=user.email, user=user, email=email, now=timezone.now())
+
+
+def warn_silent_merchant(*, to: str, name: str, heard_on: date, ends_on: date) -> None:
+    """Emails a merchant that its offers end unless it sends a price."""
+    email = compose(
+        "merchant_silent", {"name": name, "heard_on": format_date(heard_on), "ends_on": format_date(ends_on)}
+    )
+    queue_email(to=to, user=None, email=email, now=timezone.now())
 
 
 def queue_email(*, to: str, user: User | None, email: ComposedEmail, now: datetime) -> AccountMail | None:

@@ -1,6 +1,7 @@
 """Reads a page when a user pastes it and then once a day, and records the prices of the bottles followed on it.
 
-A bottle that cannot be found counts as sold out, and its page is still read.
+A bottle that cannot be found counts as sold out, and its page is still read. If the page cannot be read for
+PAGE_GRACE_PERIOD, its offers lapse.
 """
 
 from __future__ import annotations
@@ -24,11 +25,14 @@ from pricing.following.product_pages.product import PageTooComplexError, Unreada
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.sources import services as sources
 from pricing.following.sources import waiting
+from pricing.following.sources.retries import has_failed_too_long
 from pricing.models import FollowedBottle, PastedPage
+from pricing.offers.services import lapse_offers
 
 log = structlog.get_logger(__name__)
 
 GONE = (404, 410)
+UNREADABLE = "the page could not be read"  # `why` in the event
 
 
 def read_page(source_id: int) -> timedelta | None:
@@ -51,8 +55,7 @@ def read_page(source_id: int) -> timedelta | None:
             return wait
         with transaction.atomic():
             sources.save_failure(source, str(error), error if isinstance(error, FetchError) else None)
-            if _ends_offers(source, error):
-                _record(source, str(error))
+            _end_offers_after(source, error)
         return None
     now = timezone.now()
     with transaction.atomic():
@@ -99,13 +102,26 @@ def _download(source: PastedPage) -> tuple[Reading, str]:
     return Reading(page.url, product), page.etag
 
 
-def _ends_offers(source: PastedPage, error: FetchError | UnreadablePageError) -> bool:
+def _end_offers_after(source: PastedPage, error: FetchError | UnreadablePageError) -> None:
     """A page that shows something else ends them at once. One “not found” may be a mistake, and a shop may be down."""
-    if isinstance(error, UnreadablePageError) and not isinstance(error, PageTooComplexError):
-        return True
-    if isinstance(error, FetchError) and error.status in GONE and source.failures:
-        return True
-    return source.succeeded_at is not None and source.succeeded_at < timezone.now() - settings.PAGE_GRACE_PERIOD
+    shows_something_else = isinstance(error, UnreadablePageError) and not isinstance(error, PageTooComplexError)
+    is_gone = isinstance(error, FetchError) and error.status in GONE and source.failures > 0
+    source.failures += 1
+    if shows_something_else or is_gone:
+        _record(source, str(error))
+    elif has_failed_too_long(source, settings.PAGE_GRACE_PERIOD, now=timezone.now()):
+        _lapse(source, str(error))
+
+
+def _lapse(source: PastedPage, reason: str) -> None:
+    with suppress(PastedPage.DoesNotExist):  # deleted during the download
+        source, now = services.lock_page(source.pk), timezone.now()
+        wines = [prices.wine_of(followed) for followed in source.bottles.select_related("private_wine")]
+        if source.merchant:
+            wine_ids, seen_before = [wine.pk for wine in wines if wine], now - settings.PAGE_GRACE_PERIOD
+            lapse_offers(merchant=source.merchant, wine_ids=wine_ids, seen_before=seen_before, why=UNREADABLE, now=now)
+        source.bottles.filter(missing_since=None).update(missing_since=now)
+        source.bottles.update(missing_reason=reason)
 
 
 def _record(source: PastedPage, found: Reading | str) -> None:

@@ -214,7 +214,7 @@ def _sends_price_lists(merchant: Merchant) -> bool:
 
 
 def _end_offers(source: PriceSource, now: datetime) -> timedelta | None:
-    """Marks what a shop listed as out of stock after we have stopped following it, unless it has sent newer prices.
+    """Ends the offers that a shop listed after we have stopped following it, unless it has sent newer prices.
 
     Returns how long to wait if its last list is still being imported.
     """
@@ -236,4 +236,5 @@ def _end_offers(source: PriceSource, now: datetime) -> timedelta | None:
                 at=row_time(file.as_of, file.rows + 1),
                 attributes={},
                 now=now,
+                is_lapse=True,
             )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 import re
-from datetime import datetime, timedelta
+from datetime import datetime
 from urllib.parse import urlsplit
 
 import structlog
@@ -26,6 +26,7 @@ from pricing.following.shops.folders import are_separate
 from pricing.following.shops.price_lists import NoPriceListError, PriceList, ShopFacts
 from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.sources import shop_facts
+from pricing.following.sources.retries import retry_delay
 from pricing.models import CatalogueFile, CatalogueSettings, Listing, Merchant, PastedPage, PriceSource
 from pricing.names.bottle_sizes import BOTTLE_ML
 from security import safe_http
@@ -75,13 +76,6 @@ def check_command(source: PriceSource) -> NewMessage:
 def next_check_at(source: PriceSource, now: datetime) -> datetime:
     """Returns when a source is due after a success. Jitter spreads the checks of sources that were added together."""
     return now + source.every * random.uniform(0.9, 1.1)  # noqa: S311
-
-
-def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
-    """Returns how long to wait after a failure: longer after each one, and at least as long as the shop asks."""
-    delays = settings.SOURCE_RETRY_DELAYS
-    delay = max(delays[min(source.failures, len(delays) - 1)], timedelta(seconds=error.retry_after if error else 0))
-    return delay * random.uniform(1.0, 1.2)  # noqa: S311
 
 
 def save_failure(source: PriceSource, reason: str, error: FetchError | None = None) -> None:
@@ -206,7 +200,7 @@ def remove(*, source: PriceSource, now: datetime) -> None:
 
 
 def stop(*, source: PriceSource, now: datetime, reason: str = "") -> None:
-    """Stops following a shop or page. A worker then marks its offers as out of stock.
+    """Stops following a shop or page. A worker then ends its offers.
 
     Without a `reason` it is an operator's decision, which no user undoes by pasting the page again.
     """

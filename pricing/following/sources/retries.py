@@ -1,0 +1,41 @@
+"""Decides when a source that has failed is tried again, and for how long we have tried it."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from django.conf import settings
+
+from pricing.fetching.client import FetchError
+from pricing.models import PriceSource
+
+# Before SOURCE_RETRY_DELAYS, if nothing answered: a computer that has just woken up may not have its network yet.
+RECONNECT_DELAYS = (timedelta(minutes=2), timedelta(minutes=10))
+
+
+def retry_delay(source: PriceSource, error: FetchError | None) -> timedelta:
+    """Returns how long to wait after a failure: longer after each one, and at least as long as the shop asks."""
+    is_unreachable = error is not None and error.is_unreachable
+    delays = _all_delays() if is_unreachable else settings.SOURCE_RETRY_DELAYS
+    delay = max(_delay_after(source.failures, delays), timedelta(seconds=error.retry_after if error else 0))
+    return delay * random.uniform(1.0, 1.2)  # noqa: S311
+
+
+def has_failed_too_long(source: PriceSource, period: timedelta, *, now: datetime) -> bool:
+    """Returns whether a source has failed for this long, and as often as it would have on a site that is always on.
+
+    So a holiday counts against no shop, and a site that runs for an hour a day still notices a dead one.
+    """
+    since = source.succeeded_at or source.followed_at
+    waits = [_delay_after(earlier, _all_delays()) for earlier in range(source.failures - 1)]
+    return since is not None and now - since >= period and sum(waits, timedelta(0)) >= period
+
+
+def _all_delays() -> Sequence[timedelta]:
+    return (*RECONNECT_DELAYS, *settings.SOURCE_RETRY_DELAYS)
+
+
+def _delay_after(earlier_failures: int, delays: Sequence[timedelta]) -> timedelta:
+    return delays[min(earlier_failures, len(delays) - 1)]

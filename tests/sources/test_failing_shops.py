@@ -1,0 +1,59 @@
+"""What becomes of the offers of a followed shop that fails, or leaves a listing out."""
+
+from datetime import timedelta
+
+import pytest
+from django.db.models import F
+from django.utils import timezone
+
+from jobs.testing import run_job
+from pricing.feeds.arrivals import record_arrival
+from pricing.models import AnyOffer, PriceSource
+from tests.sources.following import check, follow, quoted
+from winecellar.demo.stubs.scripts import EmailScript
+
+pytestmark = pytest.mark.django_db(transaction=True)
+MONTH = timedelta(days=30)
+
+
+def count_lapsed():
+    return AnyOffer.objects.filter(withdrawn_at=F("lapsed_at")).count()
+
+
+@pytest.mark.parametrize(("script", "minutes"), [("reset*9", 2), ("500*9", 60)])
+def test_only_a_failed_connection_is_retried_within_minutes(open_shop, script, minutes):
+    shop = open_shop(count=1)
+    source = follow(shop)
+    shop.script = EmailScript(script)
+    source = check(source)
+    assert 1 <= (source.due_at - source.checked_at) / timedelta(minutes=minutes) <= 1.2
+
+
+def test_a_shop_that_keeps_failing_loses_its_offers_unless_it_is_paused_or_sends_its_changes(open_shop):
+    source = follow(open_shop(count=1))
+    AnyOffer.objects.update(seen_at=F("seen_at") - MONTH, occurred_at=F("occurred_at") - MONTH)
+    PriceSource.objects.update(succeeded_at=F("succeeded_at") - MONTH, failures=30, paused_at=timezone.now())
+    run_job("unconfirmed-offers")
+    assert count_lapsed() == 0
+
+    PriceSource.objects.update(paused_at=None)
+    record_arrival(merchant=source.merchant, system="shopify", now=timezone.now())
+    run_job("unconfirmed-offers")
+    assert count_lapsed() == 0
+
+    source.merchant.shoprhythm_set.all().delete()
+    run_job("unconfirmed-offers")
+    assert (count_lapsed(), quoted()) == (1, {})
+
+    check(source)
+    assert (count_lapsed(), list(quoted().values())) == (0, ["20.00 USD"])
+
+
+def test_a_missing_listing_stops_counting_at_once_and_has_sold_out_the_second_time(open_shop):
+    shop = open_shop(count=5)
+    source = follow(shop)
+    shop.bottles.pop()
+    check(source)
+    assert (len(quoted()), count_lapsed()) == (4, 1)
+    check(source)
+    assert (len(quoted()), count_lapsed()) == (4, 0)
