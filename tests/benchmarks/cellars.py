@@ -28,7 +28,7 @@ SHORTEST_BURST_SECONDS = 20.0  # about twenty emails
 FORGET_NIGHT = f"""
 TRUNCATE cellars_valuation, cellars_valuationlines;
 DELETE FROM cellars_night WHERE day = date '{SLOT}';
-DELETE FROM cellars_nightprice WHERE day = date '{SLOT}';
+DELETE FROM cellars_frozenprice WHERE day = date '{SLOT}';
 """
 CHECKSUMS = """
 SELECT count(*), sum(value), sum(bottles), sum(without_value),
@@ -95,7 +95,7 @@ def checksums() -> tuple[Any, ...]:
 
 
 def _forget_night() -> None:
-    for statement in (FORGET_NIGHT, "VACUUM cellars_nightprice", "CHECKPOINT"):
+    for statement in (FORGET_NIGHT, "VACUUM cellars_frozenprice", "CHECKPOINT"):
         server.execute(statement, site.DATABASE)
 
 

@@ -1,6 +1,7 @@
 """Values all cellars with one statement: the two baselines of the nightly valuation.
 
-Neither has chunks or locks, stores prices, knows withdrawn or untaxed offers, or compares with the night before.
+Neither has chunks or locks, stores prices, knows untaxed offers or where shops deliver, or compares with the night
+before.
 """
 
 from tests.benchmarks.cellars_fill import SLOT
@@ -9,7 +10,7 @@ from tests.benchmarks.cellars_fill import SLOT
 PLAIN = f"""
 WITH price AS MATERIALIZED (
     SELECT o.wine_id, w.size_ml,
-           min(price_usd) FILTER (WHERE seen_at >= timestamptz '{SLOT}' - interval '30 days') AS offer_usd,
+           min(price_usd) FILTER (WHERE withdrawn_at IS NULL) AS offer_usd,
            (array_agg(price_usd ORDER BY seen_at DESC, price_usd))[1] AS last_usd, max(seen_at)::date AS last_seen_on
     FROM pricing_offer o JOIN pricing_wine w ON w.id = o.wine_id WHERE occurred_at <= '{SLOT}' GROUP BY 1, 2
 ), valued AS MATERIALIZED (
@@ -51,7 +52,7 @@ WITH price AS (
            CASE WHEN offer_usd IS NULL THEN last_seen_on END AS last_seen_on
     FROM (
         SELECT o.wine_id, min(w.size_ml) AS size_ml,
-               min(price_usd) FILTER (WHERE seen_at >= timestamptz '{SLOT}' - interval '30 days') AS offer_usd,
+               min(price_usd) FILTER (WHERE withdrawn_at IS NULL) AS offer_usd,
                (array_agg(price_usd ORDER BY seen_at DESC, price_usd))[1] AS last_usd,
                max(seen_at)::date AS last_seen_on
         FROM pricing_offer o JOIN pricing_wine w ON w.id = o.wine_id WHERE occurred_at <= '{SLOT}' GROUP BY 1

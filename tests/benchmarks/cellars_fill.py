@@ -35,8 +35,10 @@ WHERE n % 20 <> 0;
 INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (date '{slot}' - 1, timestamptz '{slot}' - interval '1 day', '{{"USD": "1", "EUR": "0.81", "GBP": "0.63"}}',
         now(), 0);
-INSERT INTO cellars_nightprice (day, wine_id, size_ml, offer_usd)
-SELECT date '{slot}' - 1, wine_id, 750, min(price_usd) + 1 FROM pricing_offer GROUP BY wine_id;
+INSERT INTO cellars_frozenprice (day, wine_id, country, includes_untaxed, size_ml, usd, currency, merchant_id,
+                                 lapsed_merchant_ids)
+SELECT DISTINCT ON (wine_id) date '{slot}' - 1, wine_id, '', false, 750, price_usd + 1, 'USD', merchant_id, '{{}}'
+FROM pricing_offer ORDER BY wine_id, price_usd;
 """
 CELLARS = """
 WITH owner AS (

@@ -19,7 +19,7 @@ from tests.cellars.cast import NIGHT, SLOT, bottle, cellar, history, offered, un
 from tests.cellars.reference import ShopPrice, Valuer
 from winecellar.cellars import selectors
 from winecellar.cellars import valuation as nightly
-from winecellar.cellars.models import Night, NightPrice, Valuation, ValuationLines
+from winecellar.cellars.models import FrozenPrice, Night, Valuation, ValuationLines
 from winecellar.cellars.selectors import valuations
 from winecellar.cellars.valuation_rules import Source
 from winecellar.cellars.value_changes import ValuationLine
@@ -72,13 +72,13 @@ def test_a_wine_first_offered_after_the_slot_has_no_offer_that_night() -> None:
     assert lines()[mine.pk].source is Source.PAID
 
 
-def test_an_offer_that_nobody_confirmed_for_long_counts_as_the_last_one_known_with_its_day() -> None:
+def test_an_offer_counts_however_old_it_is_until_its_source_ends_it() -> None:
     offered("99.00", hours=24 * 50, seen=24 * 40)
     offered("120.00", by=merchant("083", "La Cave"), hours=24 * 50, seen=24 * 35)
     mine = bottle(wine())
     value()
     line = lines()[mine.pk]
-    assert (line.unit_value, line.source, line.seen_on) == (D("120.00"), Source.LAST_OFFER, NIGHT - timedelta(days=35))
+    assert (line.unit_value, line.source, line.seen_on) == (D("99.00"), Source.OFFER, None)
 
 
 def test_a_withdrawn_offer_counts_as_the_last_one_known_from_the_day_it_went() -> None:
@@ -184,6 +184,7 @@ def test_sql_and_python_valuations_agree_on_every_kind_of_bottle(rated: dict[str
     offered("133.37", of=fresh)
     offered("0.01", of=magnum)
     offered("71.05", of=old, hours=24 * 90, seen=24 * 45)
+    Offer.objects.filter(wine=old).update(withdrawn_at=SLOT - timedelta(days=45))
     asked = {
         fresh.pk: ShopPrice(D("133.37"), 750),
         magnum.pk: ShopPrice(D("0.01"), 1500),
@@ -306,7 +307,7 @@ def test_lines_and_prices_of_old_nights_go_and_totals_stay(settings: LazySetting
         value(SLOT + timedelta(days=day))
     oldest = NIGHT + timedelta(days=9) - settings.VALUATION_DETAIL_RETENTION
     assert {row.day for row in ValuationLines.objects.all()} == {oldest + timedelta(days=n) for n in range(9)}
-    assert min(NightPrice.objects.values_list("day", flat=True)) == oldest
+    assert min(FrozenPrice.objects.values_list("day", flat=True)) == oldest
     assert Valuation.objects.count() == 50
     assert Night.objects.count() == 10
 

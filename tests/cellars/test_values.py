@@ -23,7 +23,7 @@ EUROS, UNSCALED = {"currency": "EUR"}, {"scales_by_size": False}
 OWN, PAID, FILE = {"own_value": "90"}, {"paid": "60", "paid_currency": "EUR"}, {"imported_value": "70"}
 OLD_FILE = FILE | {"imported_value_on": NIGHT - 100 * DAY}
 MAGNUM, HALF = {"size_ml": 1500}, {"size_ml": 375}
-TODAY, LONG_AGO = 0, 45  # days since a shop last confirmed its price
+TODAY, LONG_AGO = 0, 45  # days since a shop last had the wine
 
 
 @pytest.fixture(autouse=True)
@@ -67,6 +67,7 @@ def test_the_first_source_that_has_a_value_counts(settings, price, known, amount
     mine = cellar(**settings)
     if price:
         offered(price[0], hours=24 * 200, seen=24 * price[1])
+        Offer.objects.update(withdrawn_at=SLOT - price[1] * DAY if price[1] else None)
     bottle(wine(), **known)
     (line,) = selectors.list_values(mine, now=SLOT)
     assert (line.unit_value, line.source) == (amount and D(amount), source)

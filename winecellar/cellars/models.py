@@ -341,7 +341,7 @@ class Night(models.Model):
 
 
 class NightPrice(models.Model):
-    """The price of a wine on a night: of the best current offer, or of the last known one."""
+    """Remove after 0.4.0: 0.3.0 keeps the prices of a night here. We only delete old rows."""
 
     pk = models.CompositePrimaryKey("day", "wine_id")
     day = models.DateField()
@@ -367,8 +367,31 @@ class NightPrice(models.Model):
         return f"{self.wine_id} {self.day}"
 
 
+class FrozenPrice(models.Model):
+    """The price of a wine on a night for some owners: of their best current offer, or of the last known one."""
+
+    pk = models.CompositePrimaryKey("day", "wine_id", "country", "includes_untaxed")
+    day = models.DateField()
+    # Without a constraint, which would lock and check each wine each night.
+    wine = models.ForeignKey(Wine, on_delete=models.DO_NOTHING, related_name="+", db_constraint=False, db_index=False)
+    country = models.CharField(max_length=2, help_text="Where the owners get their deliveries. Empty for anywhere.")
+    includes_untaxed = models.BooleanField(help_text="Whether prices without tax count for the owners.")
+    size_ml = models.PositiveIntegerField()
+    usd = models.DecimalField(max_digits=EXACT_DIGITS, decimal_places=EXACT_DECIMALS)
+    currency = models.CharField(max_length=3, help_text="In which the shop stated the price.")
+    last_seen_on = models.DateField(null=True, help_text="Set if the offer had ended.")
+    merchant_id = models.CharField(max_length=40)
+    lapsed_merchant_ids = ArrayField(models.CharField(max_length=40), help_text="Whose offers of the wine had lapsed.")
+    previous_share = models.FloatField(
+        null=True, help_text="The price of the night before, divided by this one. Null unless the market explains it."
+    )
+
+    def __str__(self) -> str:
+        return f"{self.wine_id} {self.day}"
+
+
 class Valuation(models.Model):
-    """The value of a cellar on a day. Never changed."""
+    """The value of a cellar on a day. Only `price_change` can change, if the night before it is valued later."""
 
     cellar = models.ForeignKey(Cellar, on_delete=models.CASCADE, related_name="valuations", db_index=False)
     day = models.DateField()

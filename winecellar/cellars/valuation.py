@@ -1,7 +1,8 @@
 """Values all cellars each night, by the prices and exchange rates at 02:00 UTC. Only this module writes valuations.
 
 Prices and rates are frozen before the first cellar, and each cellar gets at most one valuation a day. A run that was
-interrupted continues where it stopped, and one that lost its lock writes nothing more.
+interrupted continues where it stopped, and one that lost its lock writes nothing more. Nights can be valued in any
+order: a night between two others corrects the price changes of the later one.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import asdict, dataclass
-from datetime import date, datetime
+from datetime import datetime
 from typing import Any
 
 from django.conf import settings
@@ -18,10 +19,10 @@ from django.utils import timezone
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
 from jobs.scheduler.job import Run
-from pricing.offers.store import SHOP_OFFERS
-from winecellar.cellars.models import Cellar, Night
+from winecellar.cellars.models import Cellar, FrozenPrice, Night
+from winecellar.cellars.night_prices import compare_prices, freeze_prices
 from winecellar.cellars.selectors import rates_on
-from winecellar.cellars.valuation_rules import JOIN_VALUE, Source
+from winecellar.cellars.valuation_rules import JOIN_SHOPPER, JOIN_VALUE, Source, countries_of_zones, dump_rates
 
 Fenced = Callable[[], AbstractContextManager[Any]]
 Progress = Callable[..., object]
@@ -52,22 +53,22 @@ def value_cellars(*, slot: datetime, fenced: Fenced, progress: Progress, now: da
     `fenced` opens the transaction of each chunk, and raises if this run may no longer write. After each chunk,
     `progress(done, total, **counts)` is called.
     """
-    day, totals = slot.date(), ValuationTotals()
+    totals = ValuationTotals()
     with fenced():
-        _freeze_prices(day, slot, now)
-    night = Night.objects.get(pk=day)
+        night = _freeze_night(slot, now)
+        previous, following = _compare_with_neighbours(night)
     # An interrupted run may have valued some already.
     done = Cellar.objects.filter(pk__lte=night.valued_to).count()
     cellar_count = Cellar.objects.count()
     while True:
         with fenced():
-            chunk_size, chunk = _value_chunk(night, now)
+            chunk_size, chunk = _value_chunk(night, previous, following, now)
         if not chunk_size:
             break
         done, totals = done + chunk_size, totals + chunk
         progress(done, max(cellar_count, done), **asdict(totals))
     with fenced():
-        _purge_details(day - settings.VALUATION_DETAIL_RETENTION)
+        _purge_details(night, previous)
     return totals
 
 
@@ -76,61 +77,28 @@ INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (%(day)s, %(slot)s, %(rates)s::jsonb, %(now)s, 0)
 ON CONFLICT (day) DO NOTHING
 """
-PREVIOUS_NIGHT = "SELECT day, rates FROM cellars_night WHERE day < %(day)s ORDER BY day DESC LIMIT 1"
-# Each offer's price as of the slot: its own, or from the price history if it is newer. Prices in other currencies are
-# converted at this night's rate. `ended_at` is set if the price was withdrawn by then, which the offer shows, or the
-# availability history if the offer came back since. Wines without a current offer keep their last one. Prices without
-# tax count only if a wine has no others.
-FREEZE_PRICES = f"""
-WITH rate AS MATERIALIZED (
-    SELECT key AS currency, value::numeric AS per_usd
-    FROM cellars_night, LATERAL jsonb_each_text(rates) WHERE day = %(day)s
-), price AS (
-    SELECT wine_id, merchant_id, terms, is_untaxed, price_usd, native_price, native_currency,
-           least(seen_at, %(slot)s) AS seen_at, CASE WHEN withdrawn_at <= %(slot)s THEN withdrawn_at END AS ended_at
-    FROM {SHOP_OFFERS} o WHERE occurred_at <= %(slot)s
-    UNION ALL
-    SELECT o.wine_id, o.merchant_id, o.terms, is_untaxed, past.*, %(slot)s, NULL
-    FROM {SHOP_OFFERS} o CROSS JOIN LATERAL (
-        SELECT h.price_usd, h.native_price, h.native_currency FROM pricing_pricehistory h
-        WHERE h.wine_id = o.wine_id AND h.merchant_id = o.merchant_id AND h.terms = o.terms AND NOT h.late
-          AND h.observed_at <= %(slot)s
-        ORDER BY h.observed_at DESC, h.id DESC LIMIT 1
-    ) past
-    WHERE o.occurred_at > %(slot)s
-), offer AS (
-    SELECT price.wine_id, coalesce(round(native_price / per_usd, 8), price_usd) AS usd,
-           coalesce(currency, 'USD') AS currency,
-           coalesce(price.ended_at, availability.ended_at, seen_at) AS last_at,
-           price.ended_at IS NULL AND availability.ended_at IS NULL AND seen_at >= %(fresh_since)s AS is_current,
-           is_untaxed = bool_and(is_untaxed) OVER (PARTITION BY price.wine_id) AS counts
-    FROM price LEFT JOIN rate ON currency = native_currency LEFT JOIN LATERAL (
-        SELECT CASE WHEN a.price_usd IS NULL THEN a.observed_at END AS ended_at FROM pricing_availability a
-        WHERE a.wine_id = price.wine_id AND a.merchant_id = price.merchant_id AND a.terms = price.terms
-          AND a.observed_at <= %(slot)s
-        ORDER BY a.observed_at DESC, a.id DESC LIMIT 1
-    ) availability ON true
-), previous_price AS (
-    SELECT wine_id, size_ml, coalesce(offer_usd, last_usd) AS previous_usd FROM cellars_nightprice
-    WHERE day = (SELECT day FROM ({PREVIOUS_NIGHT}) previous)
-)
-INSERT INTO cellars_nightprice (day, wine_id, size_ml, currency, offer_usd, last_usd, last_seen_on, previous_share)
-SELECT DISTINCT ON (wine_id) %(day)s, wine_id, size_ml, currency, CASE WHEN is_current THEN usd END,
-       CASE WHEN NOT is_current THEN usd END, CASE WHEN NOT is_current THEN last_at::date END,
-       previous_usd::float8 / nullif(usd, 0)::float8
-FROM offer JOIN pricing_wine wine ON wine.id = offer.wine_id LEFT JOIN previous_price USING (wine_id, size_ml)
-WHERE counts
-ORDER BY wine_id, is_current DESC, CASE WHEN NOT is_current THEN last_at END DESC, usd, currency
-"""  # noqa: S608  (constants)
 
 
-def _freeze_prices(day: date, slot: datetime, now: datetime) -> None:
+def _freeze_night(slot: datetime, now: datetime) -> Night:
     """Stores the night's rates and prices, unless an earlier run did."""
-    rates = {currency: f"{rate:f}" for currency, rate in rates_on(day).items()}
-    if execute(FREEZE_NIGHT, {"day": day, "slot": slot, "rates": dumps(rates), "now": now}):
-        execute(FREEZE_PRICES, {"day": day, "slot": slot, "fresh_since": slot - settings.VALUATION_OFFER_FRESH})
-        # Without statistics the planner expects one row for a new day, and a chunk takes half a minute.
-        execute("SELECT jobs_analyze('{cellars_nightprice}')")
+    day = slot.date()
+    execute(FREEZE_NIGHT, {"day": day, "slot": slot, "rates": dump_rates(rates_on(day)), "now": now})
+    night = Night.objects.get(pk=day)
+    freeze_prices(night)
+    return night
+
+
+def _compare_with_neighbours(night: Night) -> tuple[Night | None, Night | None]:
+    """Compares the night's prices with those of the nights before and after it, and returns these nights."""
+    previous = Night.objects.filter(day__lt=night.day).order_by("day").last()
+    following = Night.objects.filter(day__gt=night.day).order_by("day").first()
+    if following and not FrozenPrice.objects.filter(day=following.day).exists():
+        return None, None  # too old to be corrected, so it keeps the price changes of this night
+    if previous:
+        compare_prices(earlier=previous.day, later=night.day)
+    if following:
+        compare_prices(earlier=night.day, later=following.day)
+    return previous, following
 
 
 # Claims the next cellars by moving `valued_to` over them. A concurrent run of the same night waits for the row lock.
@@ -143,26 +111,27 @@ RETURNING (SELECT valued_to FROM progress), valued_to, (SELECT count(*) FROM nex
 """
 # A constant. As a column, the rates of all currencies would be unpacked or hashed again for each bottle.
 RATES = "(SELECT %(rates)s::jsonb AS rates) night"
+CELLARS = f"""
+SELECT c.id, c.currency, scales_by_size, shopper.*, (rates ->> c.currency)::numeric AS per_usd,
+       (%(previous_rates)s::jsonb ->> c.currency)::float8 / (rates ->> c.currency)::float8 AS previous_rate_share
+FROM cellars_cellar c {JOIN_SHOPPER} CROSS JOIN {RATES}
+WHERE c.id > %(after)s AND c.id <= %(last)s AND rates ->> c.currency IS NOT NULL
+"""  # noqa: S608  (constants)
+JOIN_PRICE = """
+LEFT JOIN cellars_frozenprice p
+       ON (p.day, p.wine_id, p.country, p.includes_untaxed) = (%(day)s, b.wine_id, c.country, c.includes_untaxed)
+"""
 # With a range of cellars and one aggregate over one join, the planner estimates the rows well. OFFSET 0 makes it
 # calculate each line before it sorts them, so that they fit into memory.
 # `price_change` compares each wine's price with its own of the night before, so a bottle that has only just been added
 # or matched is no gain. In stored lines, a price paid that has a date is an imported value.
 VALUE_CELLARS = f"""
-WITH cellar AS MATERIALIZED (
-    SELECT id, currency, scales_by_size, (rates ->> currency)::numeric AS per_usd,
-           (SELECT (previous.rates ->> c.currency)::float8 FROM ({PREVIOUS_NIGHT}) previous)
-           / (rates ->> currency)::float8 AS previous_rate_share
-    FROM cellars_cellar c CROSS JOIN {RATES}
-    WHERE id > %(after)s AND id <= %(last)s AND rates ->> currency IS NOT NULL
-), price AS (
-    SELECT wine_id, size_ml, coalesce(offer_usd, last_usd) AS usd, currency, last_seen_on, previous_share
-    FROM cellars_nightprice WHERE day = %(day)s
-), line AS (
+WITH cellar AS MATERIALIZED ({CELLARS}), line AS (
     SELECT c.id AS cellar_id, b.id AS bottle_id, b.quantity, unit, value.source, seen_on, stated_currency,
            CASE WHEN is_shop THEN 1 - p.previous_share * previous_rate_share END AS gained_share
     FROM cellar c CROSS JOIN {RATES}
     LEFT JOIN cellars_bottle b ON b.cellar_id = c.id AND b.quantity > 0
-    LEFT JOIN price p ON p.wine_id = b.wine_id
+    {JOIN_PRICE}
     {JOIN_VALUE}
     OFFSET 0
 ), valued AS MATERIALIZED (
@@ -189,24 +158,49 @@ WITH cellar AS MATERIALIZED (
 )
 SELECT count(*), coalesce(sum(bottles), 0), coalesce(sum(without_value), 0) FROM valued
 """  # noqa: S608  (constants)
+# Calculates `price_change` again from a night's stored lines, after the night before it has been valued.
+CORRECT_PRICE_CHANGES = f"""
+UPDATE cellars_valuation v SET price_change = (
+    SELECT coalesce(sum((1 - p.previous_share * previous_rate_share) * line.quantity * line.unit), 0)
+    FROM unnest(lines.bottle_ids, lines.quantities, lines.unit_values, lines.sources)
+         AS line (bottle_id, quantity, unit, source)
+    JOIN cellars_bottle b ON b.id = line.bottle_id
+    {JOIN_PRICE}
+    WHERE line.source IN ({Source.OFFER}, {Source.LAST_OFFER})
+)
+FROM ({CELLARS}) c JOIN cellars_valuationlines lines ON lines.cellar_id = c.id AND lines.day = %(day)s
+WHERE v.cellar_id = c.id AND v.day = %(day)s AND v.currency = c.currency
+"""  # noqa: S608  (constants)
 # Enough memory to join a chunk's bottles without temporary files. Sequential scans look cheaper while there are few
 # bottles, but the cost of a night would grow with the square of their number. For JIT, see database.USE_INDEXES.
 CHUNK_SETTINGS = "SET LOCAL work_mem = '32MB'; SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
 
 
-def _value_chunk(night: Night, now: datetime) -> tuple[int, ValuationTotals]:
+def _value_chunk(
+    night: Night, previous: Night | None, following: Night | None, now: datetime
+) -> tuple[int, ValuationTotals]:
     """Values the next cellars. Returns how many there were, 0 at the end, and the totals of those valued."""
     claimed = fetch_tuples(NEXT_CELLARS, {"day": night.day, "chunk": settings.VALUATION_CHUNK})
     if not claimed:
         return 0, ValuationTotals()
     [(after, last, chunk_size)] = claimed
     execute(CHUNK_SETTINGS)
-    parameters = {"day": night.day, "rates": dumps(night.rates), "after": after, "last": last, "now": now}
-    [(cellars, bottles, without_value)] = fetch_tuples(VALUE_CELLARS, parameters)
+    chunk = {"after": after, "last": last, "zones": countries_of_zones(), "now": now}
+    [(cellars, bottles, without_value)] = fetch_tuples(VALUE_CELLARS, chunk | _night_parameters(night, previous))
+    if following:
+        execute(CORRECT_PRICE_CHANGES, chunk | _night_parameters(following, night))
     return chunk_size, ValuationTotals(cellars, int(bottles), int(without_value))
 
 
-def _purge_details(before: date) -> None:
-    """Deletes the lines and prices of old nights. Their totals stay."""
-    for table in ("cellars_valuationlines", "cellars_nightprice"):
-        execute(f"DELETE FROM {table} WHERE day < %s", [before])  # noqa: S608  # constant names
+def _night_parameters(night: Night, previous: Night | None) -> dict[str, Any]:
+    return {"day": night.day, "rates": dumps(night.rates), "previous_rates": dumps(previous.rates if previous else {})}
+
+
+def _purge_details(night: Night, previous: Night | None) -> None:
+    """Deletes the lines and prices of old nights. Their totals stay.
+
+    The previous night keeps them however old it is, since the nights after it may still be caught up.
+    """
+    oldest = min(night.day - settings.VALUATION_DETAIL_RETENTION, previous.day if previous else night.day)
+    for table in ("cellars_valuationlines", "cellars_frozenprice", "cellars_nightprice"):
+        execute(f"DELETE FROM {table} WHERE day < %s", [oldest])  # noqa: S608  # constant names

@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
+import json
+from collections.abc import Mapping
+from decimal import Decimal
 from enum import IntEnum
+from functools import cache
+from zoneinfo import available_timezones
+
+from pricing.countries import ANYWHERE, country_of_zone
 
 USD = "USD"
 
@@ -38,6 +45,41 @@ def in_cellar_currency(amount: str, currency: str) -> str:
                            ELSE round({amount} * per_usd / (rates ->> {currency})::numeric, 2) END, 0)"""
 
 
+def dump_rates(rates: Mapping[str, Decimal]) -> str:
+    """Returns the units of each currency for one US dollar as JSON, with all their digits."""
+    return json.dumps({currency: f"{rate:f}" for currency, rate in rates.items()})
+
+
+@cache
+def countries_of_zones() -> str:
+    """Returns the country of each time zone as JSON: the parameter `zones` of JOIN_SHOPPER."""
+    return json.dumps({zone: country for zone in available_timezones() if (country := country_of_zone(zone))})
+
+
+# Joins `shopper` to a cellar `c`: which offers count for its owner, as on the pages of wines (`delivery_country`).
+JOIN_SHOPPER = f"""
+LEFT JOIN accounts_user owner ON owner.id = c.owner_id
+CROSS JOIN LATERAL (
+    SELECT coalesce(CASE owner.country WHEN '{ANYWHERE}' THEN '' WHEN '' THEN %(zones)s::jsonb ->> owner.time_zone
+                    ELSE owner.country END, '') AS country,
+           coalesce(owner.includes_untaxed, false) AS includes_untaxed
+) shopper
+"""
+# Orders a wine's offers, so that the first is the best price on its page for the `shopper`. If the page has none, it is
+# the cheapest offer that is not delivered to them, or else the one that ended last. Prices without tax come last.
+BEST_PRICE_FIRST = """
+is_untaxed AND NOT shopper.includes_untaxed,
+ended_at DESC NULLS FIRST,
+shopper.country <> '' AND delivers_to <> '{}' AND shopper.country <> ALL (delivers_to),
+usd, currency, merchant_id
+"""
+# Whether the market explains the difference between a wine's `earlier` price, of a `night`, and a `later` one. It does
+# not if the best shop is another one because we have lost a source, regained it, or begun to follow it.
+IS_SAME_MARKET = """(
+    later.merchant_id = earlier.merchant_id
+    OR NOT ARRAY[earlier.merchant_id, later.merchant_id] && (earlier.lapsed_merchant_ids || later.lapsed_merchant_ids)
+       AND (SELECT created_at <= night.slot FROM pricing_merchant WHERE id = later.merchant_id)
+)"""
 # Joins `value` to a statement with these names:
 #   b, c      a bottle and its cellar
 #   rates     the units of each currency for one US dollar, as JSON; per_usd: that of the cellar's currency

@@ -79,15 +79,23 @@ def explain_change(
     *,
     rate_changes: Mapping[str, Decimal],
     rematched: Collection[int] = (),
+    from_other_shops: Collection[int] = (),
 ) -> ValueChange:
     """Compares two nights in the same currency. `rate_changes` say by what factor each currency's value in it moved.
 
-    `rematched` are the IDs of bottles that have another wine or size by now.
+    `rematched` are the IDs of bottles that have another wine or size by now. `from_other_shops` are those whose price
+    is of another shop, because we have lost or gained a source.
     """
     old = {line.bottle_id: line for line in before}
     new = {line.bottle_id: line for line in after}
     rows = [
-        _compare(old.get(bottle_id), new.get(bottle_id), rate_changes, is_rematched=bottle_id in rematched)
+        _compare(
+            old.get(bottle_id),
+            new.get(bottle_id),
+            rate_changes,
+            is_rematched=bottle_id in rematched,
+            is_from_other_shop=bottle_id in from_other_shops,
+        )
         for bottle_id in sorted(old.keys() | new.keys())
     ]
     return ValueChange(tuple(row for row in rows if row != BottleChange(row.bottle_id)))
@@ -99,6 +107,7 @@ def _compare(
     rate_changes: Mapping[str, Decimal],
     *,
     is_rematched: bool,
+    is_from_other_shop: bool,
 ) -> BottleChange:
     """Splits a row's change by cause. Added and removed bottles count at their value while in the cellar."""
     if before is None:
@@ -114,6 +123,8 @@ def _compare(
         return BottleChange(before.bottle_id, added=added, removed=removed, revalued=difference)
     if is_rematched or not before.source.is_shop or before.unit_value is None:
         return BottleChange(before.bottle_id, added=added, removed=removed, matched=difference)
+    if is_from_other_shop:
+        return BottleChange(before.bottle_id, added=added, removed=removed, revalued=difference)
     # The effect of the exchange rate on an unchanged price; the rest is the change of the price itself.
     rate_change = rate_changes.get(before.currency or after.currency or USD, 1)
     by_rate = ((before.unit_value * rate_change).quantize(CENT, ROUND_HALF_UP) - before.unit_value) * kept

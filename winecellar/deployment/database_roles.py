@@ -119,10 +119,10 @@ RULES = (
     TableRule("accounts_session", "Sessions reveal who is signed in.", worker="SELECT (expire_date), DELETE"),
     TableRule(
         "accounts_user",
-        "Workers only read the columns that emails need.",
+        "Workers only read the columns that emails and valuations need.",
         # Adding an alert locks the row, which requires the right to update some column.
-        worker="SELECT (id, email, name, is_active, time_zone, currency, country, region, random_id),"
-        " UPDATE (currency)",
+        worker="SELECT (id, email, name, is_active, time_zone, currency, country, region, random_id,"
+        " includes_untaxed), UPDATE (currency)",
     ),
     TableRule(
         "django_admin_log",
@@ -130,7 +130,12 @@ RULES = (
         worker="SELECT (content_type_id, object_id)",
     ),
     TableRule("django_session|auth_.*|accounts_user_.*", "Workers need no permissions or sessions.", worker=NOTHING),
-    TableRule("cellars_(night|nightprice)", "Only the nightly valuation writes these.", web=READ_ONLY, read=READ_ONLY),
+    TableRule(
+        "cellars_(night|nightprice|frozenprice)",
+        "Only the nightly valuation writes these.",
+        web=READ_ONLY,
+        read=READ_ONLY,
+    ),
     TableRule(
         "cellars_valuation(lines)?",
         "Only the nightly valuation writes these. The web server deletes them when it deletes a cellar.",

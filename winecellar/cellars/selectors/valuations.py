@@ -10,26 +10,34 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from decimal import ROUND_HALF_UP, Decimal
 
-from jobs.lib.database import fetch_tuples
+from jobs.lib.database import fetch_all
 from pricing.money import CENT
 from pricing.money.conversion import Converted
 from winecellar.cellars.models import Bottle, Cellar, Night, Valuation, ValuationLines
 from winecellar.cellars.selectors.cellars import rates_on
-from winecellar.cellars.valuation_rules import USD, Source
+from winecellar.cellars.selectors.values import PRICE_OF_WINE
+from winecellar.cellars.valuation_rules import IS_SAME_MARKET, JOIN_SHOPPER, USD, Source, countries_of_zones, dump_rates
 from winecellar.cellars.value_changes import BottleChange, ValuationLine, ValueChange, explain_change
 
 NO_BOTTLE = 0
-# Finds the bottles to which their present wine and size would have given another value on the night of a valuation.
-FIND_REMATCHED = """
-SELECT line.bottle_id
-FROM cellars_valuation v JOIN cellars_valuationlines lines USING (cellar_id, day),
-     LATERAL unnest(lines.bottle_ids, lines.unit_values) AS line (bottle_id, unit)
-WHERE v.id = %s AND NOT coalesce((
-    SELECT abs(coalesce(p.offer_usd, p.last_usd) * b.size_ml / p.size_ml * v.usd_rate - line.unit) <= 0.01
-    FROM cellars_bottle b JOIN cellars_nightprice p ON p.day = v.day AND p.wine_id = b.wine_id
-    WHERE b.id = line.bottle_id
-), false)
-"""
+# Says of each bottle of a valuation whether its present wine and size would have given it another value that night,
+# and whether the market explains its price since. Neither is known of a night without frozen prices.
+COMPARE_LINES = f"""
+SELECT line.bottle_id,
+       NOT coalesce(abs(earlier.usd * b.size_ml / earlier.size_ml * v.usd_rate - line.unit) <= 0.01, false)
+       AND EXISTS (SELECT FROM cellars_frozenprice WHERE day = v.day) AS is_rematched,
+       coalesce({IS_SAME_MARKET}, false) AND earlier.day IS NOT NULL AS is_same_market
+FROM cellars_valuation v JOIN cellars_valuationlines lines USING (cellar_id, day)
+LEFT JOIN (SELECT day, slot FROM cellars_night) night USING (day)
+JOIN cellars_cellar c ON c.id = v.cellar_id {JOIN_SHOPPER}
+CROSS JOIN (SELECT %(rates)s::jsonb AS rates) rate
+CROSS JOIN LATERAL unnest(lines.bottle_ids, lines.unit_values) AS line (bottle_id, unit)
+JOIN cellars_bottle b ON b.id = line.bottle_id
+LEFT JOIN cellars_frozenprice earlier ON earlier.day = v.day AND earlier.wine_id = b.wine_id
+     AND (earlier.country, earlier.includes_untaxed) = (shopper.country, shopper.includes_untaxed)
+LEFT JOIN LATERAL ({PRICE_OF_WINE}) later ON true
+WHERE v.id = %(valuation)s
+"""  # noqa: S608  (constants)
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,8 +123,15 @@ def compare_with_now(before: Valuation, new: Sequence[ValuationLine], *, now: da
     if (before.bottles and not old) or before.currency not in rates:
         return ValueComparison(before, difference, None)
     rate_changes = _rate_changes(before, rates, {line.currency for line in old})
-    rematched = {bottle_id for (bottle_id,) in fetch_tuples(FIND_REMATCHED, [before.pk])}
-    change = explain_change(old, new, rate_changes=rate_changes, rematched=rematched)
+    parameters = {"valuation": before.pk, "rates": dump_rates(rates), "zones": countries_of_zones()}
+    compared = fetch_all(COMPARE_LINES, parameters)
+    change = explain_change(
+        old,
+        new,
+        rate_changes=rate_changes,
+        rematched={row.bottle_id for row in compared if row.is_rematched},
+        from_other_shops={row.bottle_id for row in compared if not row.is_same_market},
+    )
     if rounding := difference - change.total:  # a converted total is not quite the sum of its converted lines
         change = ValueChange((*change.rows, BottleChange(NO_BOTTLE, rate=rounding)))
     return ValueComparison(before, difference, change)

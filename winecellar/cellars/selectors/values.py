@@ -7,39 +7,43 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Any
 
-from django.conf import settings
-
 from jobs.lib.database import fetch_all
-from jobs.messages import dumps
 from pricing.currencies.display_currency import latest_converter
 from pricing.money.conversion import Converted, CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
 from winecellar.cellars.models import EXACT_DECIMALS, Cellar
 from winecellar.cellars.selectors.cellars import rates_on
-from winecellar.cellars.valuation_rules import JOIN_VALUE, Source
+from winecellar.cellars.valuation_rules import (
+    BEST_PRICE_FIRST,
+    JOIN_SHOPPER,
+    JOIN_VALUE,
+    Source,
+    countries_of_zones,
+    dump_rates,
+)
 from winecellar.cellars.value_changes import ZERO, ValuationLine
 from winecellar.cellars.worth import Worth
 
-# The best current price of a bottle's wine, or else its last known one. Prices without tax count only if the wine has
-# no others. valuation.py has the same rules for a past night.
+# The price of a bottle's wine for the `shopper`, with the columns of FrozenPrice.
 PRICE_OF_WINE = f"""
-SELECT (SELECT size_ml FROM pricing_wine WHERE id = b.wine_id), usd, amount, currency,
-       CASE WHEN NOT is_current THEN (last_at AT TIME ZONE 'UTC')::date END AS last_seen_on
+SELECT (SELECT size_ml FROM pricing_wine WHERE id = b.wine_id), usd, amount, currency, merchant_id,
+       (ended_at AT TIME ZONE 'UTC')::date AS last_seen_on,
+       ARRAY(SELECT merchant_id FROM pricing_anyoffer WHERE wine_id = b.wine_id AND withdrawn_at = lapsed_at)
+       AS lapsed_merchant_ids
 FROM (
     SELECT coalesce(round(native_price / (rates ->> native_currency)::numeric, {EXACT_DECIMALS}), price_usd) AS usd,
            coalesce(native_price, price_usd) AS amount,
            coalesce(nullif(native_currency, ''), 'USD') AS currency,
-           coalesce(withdrawn_at, seen_at) AS last_at,
-           withdrawn_at IS NULL AND seen_at >= %(fresh_since)s AS is_current,
-           is_untaxed
+           withdrawn_at AS ended_at, merchant_id, is_untaxed, delivers_to
     FROM {SHOP_OFFERS} offer WHERE wine_id = b.wine_id
 ) price
-ORDER BY is_untaxed, is_current DESC, CASE WHEN NOT is_current THEN last_at END DESC, usd, currency
+ORDER BY {BEST_PRICE_FIRST}
 LIMIT 1
 """  # noqa: S608  (constants)
 # The bottles with these IDs, or else all that are in the cellar.
 VALUED_BOTTLES = f"""
-FROM (SELECT %(currency)s::text AS currency, %(scales_by_size)s AS scales_by_size) c
+FROM (SELECT %(currency)s::text AS currency, %(scales_by_size)s AS scales_by_size, %(owner)s::bigint AS owner_id) c
+{JOIN_SHOPPER}
 CROSS JOIN (SELECT %(rates)s::jsonb AS rates, %(per_usd)s::numeric AS per_usd) rate
 JOIN cellars_bottle b
   ON b.cellar_id = %(cellar)s AND CASE WHEN %(ids)s::bigint[] IS NULL THEN b.quantity > 0 ELSE b.id = ANY(%(ids)s) END
@@ -100,9 +104,10 @@ def _parameters(cellar: Cellar, now: datetime, ids: Collection[int] | None) -> d
         "ids": None if ids is None else list(ids),
         "currency": cellar.currency,
         "scales_by_size": cellar.scales_by_size,
-        "rates": dumps({currency: f"{rate:f}" for currency, rate in rates.items()}),
+        "rates": dump_rates(rates),
         "per_usd": rates.get(cellar.currency),
-        "fresh_since": now - settings.VALUATION_OFFER_FRESH,
+        "owner": cellar.owner_id,
+        "zones": countries_of_zones(),
     }
 
 
