@@ -205,7 +205,7 @@ class Cluster:
             yield
 
     def _ping(self) -> int:
-        command = [self.bin / "pg_isready", "-q", "-h", str(self.socket_dir)]
+        command = [str(self.bin / "pg_isready"), "-q", "-h", str(self.socket_dir)]
         return subprocess.run(command, stdin=subprocess.DEVNULL, check=False).returncode
 
     def _read_pid(self) -> int | None:
