@@ -31,10 +31,11 @@ from pricing.catalogues.readers.rows import RawRow, RejectedRow
 from pricing.catalogues.report import COUNTS
 from pricing.catalogues.row_interpreter import RowInterpreter, interpret
 from pricing.listings import services as listings_services
+from pricing.listings.same_rows import RowName
 from pricing.listings.services import KeptReason, ListingResult
 from pricing.listings.wine_offers import row_time
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
-from pricing.names.listed import ListedPrice, ListingDetails
+from pricing.names.listed import ListedPrice, ListingDetails, strip_html
 
 log = structlog.get_logger(__name__)
 Status = CatalogueFile.Status
@@ -273,7 +274,7 @@ def _record(
     known_details = listings_services.find_unchanged(file.merchant_id, unchanged)
     prices: list[ListedPrice] = []
     rejected: list[RejectedRow] = []
-    digests = {}
+    digests, row_names = {}, {}
     for row in chunk:
         raw = rows[row.n]
         listed = _interpret(raw, known_details.get(raw.source_id), interpreter, file.as_of)
@@ -283,11 +284,13 @@ def _record(
         else:
             prices.append(listed)
             digests[raw.source_id] = row.digests
+            row_names[raw.source_id] = RowName(strip_html(raw.short_title or raw.title), strip_html(raw.name_details))
     results = listings_services.record_prices(
         merchant=file.merchant,
         prices=prices,
         attributes={"catalogue_file": str(file.pk)},
         digests=digests,
+        row_names=row_names,
         remaining=[each.source_id for each in rejected],
         in_file=partial(staging.find_listed, file.stage),
         is_correction=file.is_correction,

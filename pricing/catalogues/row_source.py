@@ -46,7 +46,7 @@ def file_limits() -> FileLimits:
 def file_settings(stored: CatalogueSettings) -> FileSettings:
     """Converts a merchant's settings for the readers. Raises ValueError, which starts with the name of the field."""
     merchant = stored.merchant
-    same = {each.name for each in fields(FileSettings)} - {"currency", "unsaid_size_ml"}
+    same = {each.name for each in fields(FileSettings)} - {"currency", "unsaid_size_ml", "shop"}
     return FileSettings(
         currency=stored.currency or merchant.currency,
         unsaid_size_ml=merchant.default_size_ml,
@@ -66,6 +66,7 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
     values["encoding"] = encoding_named(charset) or values["encoding"]
     values["open_end"] = values["open_end"] or _has_open_end(stored.merchant_id)
     chosen = values.pop("chosen_columns")
+    del values["shop"]  # the reader takes it from the merchant
     return {
         "file": {**values, "columns": dict(values["columns"])},
         "chosen_columns": chosen,
@@ -95,7 +96,8 @@ class CatalogueReader:
 
     def __init__(self, file: CatalogueFile) -> None:
         assert file.settings is not None  # see snapshot_settings
-        self.settings = FileSettings(**file.settings["file"], chosen_columns=file.settings.get("chosen_columns", {}))
+        chosen = file.settings.get("chosen_columns", {})
+        self.settings = FileSettings(**file.settings["file"], chosen_columns=chosen, shop=file.merchant.name)
         self.rows = self.unread = self.nameless = 0
         self.remarks: list[RejectedRow] = []
         self.problems = Problems(None)

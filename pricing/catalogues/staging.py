@@ -15,7 +15,8 @@ from django.db import connection
 from psycopg import sql
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
-from pricing.catalogues.readers.rows import DERIVED_ID_PREFIX, RawRow
+from pricing.catalogues.readers.rows import RawRow
+from pricing.listings.same_rows import DERIVED_ID_PREFIX
 from pricing.models import CatalogueFile
 from pricing.models.offer_details import OFFER_DETAILS
 

@@ -8,7 +8,7 @@ from typing import BinaryIO
 
 from pricing.catalogues.readers import sections
 from pricing.catalogues.readers.columns import KINDS, NAME_DETAILS, PRODUCER_KINDS, SEVERAL_KINDS, SIDE_FIELDS
-from pricing.catalogues.readers.drink_columns import find_drink_columns, order_categories
+from pricing.catalogues.readers.drink_columns import Categories, find_drink_columns
 from pricing.catalogues.readers.full_names import FullNames
 from pricing.catalogues.readers.lookalikes import Lookalikes
 from pricing.catalogues.readers.name_columns import find_name_columns
@@ -127,8 +127,8 @@ def _describe(columns: Sequence[Column]) -> Iterator[str]:
 
 def _read_rows(sheet: Sheet, columns: Sequence[Column], table: WineTable, lookalikes: Lookalikes) -> None:
     used = {column.kind: column for column in columns if column.kind in WINE_KINDS}
-    names = FullNames(columns, sheet, title_place=used[ColumnKind.TITLE].place)
-    category_places = order_categories(columns, sheet)
+    names = FullNames(columns, title_place=used[ColumnKind.TITLE].place)
+    categories = Categories(columns)
     context = sections.read_heading(sheet.name)
     headings = sections.Sections(context)
     for row in sheet.rows:
@@ -146,9 +146,9 @@ def _read_rows(sheet: Sheet, columns: Sequence[Column], table: WineTable, lookal
             continue
         context = headings.enter() if headings.new else context
         values[ColumnKind.PRODUCER] = producer
-        values[ColumnKind.TITLE] = names.add_details(producer, name, row.cells)
-        colour = "" if values.get(ColumnKind.COLOUR) else context.colour
-        values[ColumnKind.CATEGORY] = ", ".join(filter(None, (colour, *(row.cells[p] for p in category_places))))
+        category = categories.read(row.cells, colour="" if values.get(ColumnKind.COLOUR) else context.colour)
+        values[ColumnKind.CATEGORY] = category
+        values[ColumnKind.TITLE] = names.add_details(name, row.cells, producer=producer, category=category)
         if ColumnKind.SIZE in used:
             values[ColumnKind.SIZE] = used[ColumnKind.SIZE].size(values[ColumnKind.SIZE])
         wine = _add_section({kind: text for kind, text in values.items() if text}, context)

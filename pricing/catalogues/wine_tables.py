@@ -10,13 +10,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import islice
-from pathlib import Path
 from typing import BinaryIO
 
 from django.db import transaction
 
 from pricing import labels
 from pricing.catalogues.readers.options import ColumnKind
+from pricing.catalogues.readers.well_known_wines import STARTER_FILE
 from pricing.catalogues.wine_table_rows import TableRow, read_table
 from pricing.listings import identify, wine_store
 from pricing.models import Merchant
@@ -26,7 +26,6 @@ from pricing.names.listed import ListingDetails, read_listing
 from pricing.names.matching import FoundWine, KnownWine, SoughtWine, describe_listing, find_wine
 from pricing.names.products import is_wine
 
-STARTER_FILE = Path(__file__).with_name("starter_wines.csv")
 ROWS_AT_ONCE = 1_000
 MAX_COUNTRY, MAX_REGION = 80, 120  # characters, as in the table of wines
 _SEVERAL = re.compile(r"[\s,;/]+")

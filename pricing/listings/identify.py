@@ -16,7 +16,8 @@ from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.listings import state, wine_store
-from pricing.listings.known_wines import AliasSource, KnownWines
+from pricing.listings.known_wines import KnownWines
+from pricing.listings.same_rows import Alias, AliasSource, ListedRow, RowName
 from pricing.listings.wines import follow_merges
 from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching
@@ -40,7 +41,10 @@ FindInFile = Callable[[Collection[str]], Collection[str]]
 
 
 class Item(NamedTuple):
-    """A product of the merchant. `before` is what it was when it was matched to the wine `wine_id`, if it was."""
+    """A product of the merchant. `before` is what it was when it was matched to the wine `wine_id`, if it was.
+
+    A row of a price list has a `row_name`, by which it finds the wine that it had in earlier lists.
+    """
 
     source_id: str
     listed: ListingDetails
@@ -49,6 +53,7 @@ class Item(NamedTuple):
     before: Item | None = None
     wine_id: str = ""
     matched_by: str = ""
+    row_name: RowName | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,12 +85,14 @@ class Identifier:
     def identify(self, items: Sequence[Item]) -> list[Identified]:
         products = self._make_products(items)
         sought = [product.description for item, product in zip(items, products, strict=True) if _is_sought(item)]
+        rows = [self._make_row(item, product) for item, product in zip(items, products, strict=True)]
+        sought += [row.short for row in rows if row]
         sent_ids = {item.listed.wine_id for item in items if item.listed.wine_id}
         self._merged = follow_merges(sent_ids) if sent_ids else {}
         self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *(item.wine_id for item in items)})
         self._load_shop_names({item.source_id for item in items})
         # Listings that keep their wine come first, so that a new product of the shop cannot take it.
-        kept = [self._keep(item, product) for item, product in zip(items, products, strict=True)]
+        kept = [self._keep(*each) for each in zip(items, products, rows, strict=True)]
         # Single bottles come first, since their prices tell whether those of cases and boxes are plausible.
         order = sorted(range(len(items)), key=lambda index: items[index].listed.terms.key)
         found = {index: kept[index] or self._find(items[index], products[index]) for index in order}
@@ -130,9 +137,9 @@ class Identifier:
         wine.shop_names[product.source_id] = described.name
         for currency, price in product.prices.items():
             wine.prices.setdefault(currency, []).append(price)
-        aliases = self.known.aliases[wine, source]
+        aliases = self.known.list_aliases(wine, source)
         if len(aliases) < MAX_ALIASES and all(_alias(each) != _alias(described) for each in aliases):
-            aliases.append(described)
+            self.known.aliases[wine].append(Alias(source, described))
             wine.descriptions.append(described)
             self.known.index(wine, described.keys.stored)
             self.changes.aliases.append((wine, source, described))
@@ -158,6 +165,9 @@ class Identifier:
                     product.prices[PRICE_CURRENCY] = float(usd) / item.listed.terms.bottles
         return products
 
+    def _make_row(self, item: Item, product: SoughtWine) -> ListedRow | None:
+        return ListedRow(item.row_name, product, self.merchant.pk) if item.row_name and _is_sought(item) else None
+
     def _load_shop_names(self, changed: Collection[str]) -> None:
         """Loads what else the shop sells as the known wines. Without IDs, a reworded row replaces an older listing."""
         wine_ids = sorted(self.known.by_id.keys() - self._has_shop_names)
@@ -174,8 +184,54 @@ class Identifier:
                 described = replace(wine.descriptions[0], title=title, producer=producer_name, category=category)
                 wine.shop_names[source_id] = described.name
 
-    def _keep(self, item: Item, product: SoughtWine) -> Identified | None:
-        """Returns the wine that a changed listing had before, if it still is that wine."""
+    def _keep(self, item: Item, product: SoughtWine, row: ListedRow | None) -> Identified | None:
+        """Returns the wine that a changed listing, or its row under another ID, had before, if it still is that."""
+        wine = (row and self._find_wine_of_row(item, product, row)) or self._find_wine_of_listing(item, product)
+        if wine is None:
+            return None
+        matched_by = item.matched_by if wine.id == item.wine_id else MatchedBy.NAME.value
+        if row and matched_by != MatchedBy.PERSON:
+            aliases = self.known.aliases[wine]
+            if row.is_misplaced(wine, aliases):
+                return None
+            self.changes.misplaced += [(wine, alias) for alias in row.find_misplaced_others(aliases)]
+        self.note(wine, product)
+        return Identified(wine, matched_by)
+
+    def _find_wine_of_row(self, item: Item, product: SoughtWine, row: ListedRow) -> KnownWine | None:
+        """Returns the wine that these cells had, whatever name and ID we made of them."""
+        wine, before = self.known.by_id.get(item.wine_id), item.before
+        if wine and before and self._is_same_row(item, before, row):
+            is_by_person = item.matched_by == MatchedBy.PERSON
+            if is_by_person or not row.may_be_other_lot_than(wine):
+                return wine
+            return row.choose_by_price([wine, *self._list_remembering(item, product, row, exactly=True)])
+        wines = self._list_remembering(item, product, row, exactly=True)
+        if before is None:
+            wines = wines or self._list_remembering(item, product, row, exactly=False)
+            wines = [each for each in wines if not each.shop_names]  # a further lot is checked like any new listing
+        return row.choose_by_price(wines)
+
+    def _is_same_row(self, item: Item, before: Item, row: ListedRow) -> bool:
+        new, old = item.listed, before.listed
+        if (new.vintage, new.packing, new.wine_id) != (old.vintage, old.packing, old.wine_id):
+            return False
+        return row.may_have_given(self.make_product(before).description)
+
+    def _list_remembering(self, item: Item, product: SoughtWine, row: ListedRow, *, exactly: bool) -> list[KnownWine]:
+        described, terms = product.description, item.listed.terms
+        return [
+            wine
+            for wine in dict.fromkeys((*self.known.near(described), *self.known.near(row.short)))
+            if not wine.is_retired
+            and matching.is_same_bottling(described, wine)
+            and row.is_remembered(self.known.aliases[wine], exactly=exactly)
+            and is_wine(item.listed) is not False
+            and not (terms.key and matching.doubt_price(product, terms, wine))
+        ]
+
+    def _find_wine_of_listing(self, item: Item, product: SoughtWine) -> KnownWine | None:
+        """Returns the wine of a listing that has only been reworded."""
         wine = self.known.by_id.get(item.wine_id)
         if wine is None or item.before is None or item.listed.unclear or matching.find_mismatch(item.listed, wine):
             return None
@@ -188,10 +244,7 @@ class Identifier:
         else:
             by_person = item.matched_by == MatchedBy.PERSON
             is_kept = matching.is_still_same_wine(product, self.make_product(item.before), wine, by_person=by_person)
-        if not is_kept:
-            return None
-        self.note(wine, product)
-        return Identified(wine, item.matched_by)
+        return wine if is_kept else None
 
     def _find(self, item: Item, product: SoughtWine) -> Identified:
         listed = item.listed

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from typing import NamedTuple
 
 from jobs.lib.database import execute, fetch_by_index
 from pricing.constants import PRICE_CURRENCY
+from pricing.listings.same_rows import Alias, AliasSource
 from pricing.names import keys
 from pricing.names.details import Vintage, comparable
 from pricing.names.matching import Description, KnownWine, describe_facts
@@ -49,19 +49,12 @@ INSERT INTO pricing_winekey (key, wine_id) SELECT * FROM unnest(%s::bigint[], %s
 MARK_KEYS = "UPDATE pricing_wine SET keys_version = %s WHERE id = ANY (%s) AND keys_version <> %s"
 
 
-class AliasSource(NamedTuple):
-    """The listing that gave a wine an alias."""
-
-    merchant_id: str
-    source_id: str
-
-
 class KnownWines:
-    """The wines that have been loaded or added so far. `aliases` has those of each wine, by their source."""
+    """The wines that have been loaded or added so far. `aliases` has those of each wine, the oldest first."""
 
     def __init__(self) -> None:
         self.by_id: dict[str, KnownWine] = {}
-        self.aliases: dict[tuple[KnownWine, AliasSource], list[Description]] = defaultdict(list)
+        self.aliases: dict[KnownWine, list[Alias]] = defaultdict(list)
         self._by_key: dict[int, list[KnownWine]] = defaultdict(list)
 
     def load_near(self, descriptions: Collection[Description], *, wine_ids: Iterable[str] = ()) -> None:
@@ -93,10 +86,13 @@ class KnownWines:
             if known := self.by_id.get(wine_id):
                 vintage = None if known.vintage_unknown else Vintage(known.vintage)
                 known.descriptions.append(Description(title, vintage, known.size_ml, *details))
-                self.aliases[known, AliasSource(merchant_id, source_id)].append(known.descriptions[-1])
+                self.aliases[known].append(Alias(AliasSource(merchant_id, source_id), known.descriptions[-1]))
         for wine_id, currency, price in fetch_by_index(LOAD_PRICES, ids):
             if known := self.by_id.get(wine_id):
                 known.prices.setdefault(currency, []).append(price)
+
+    def list_aliases(self, wine: KnownWine, source: AliasSource) -> list[Description]:
+        return [alias.description for alias in self.aliases[wine] if alias.source == source]
 
     def near(self, description: Description) -> Iterator[KnownWine]:
         """Yields each wine that shares a key with the description once."""

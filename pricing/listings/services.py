@@ -23,6 +23,7 @@ from jobs.lib.database import fetch_tuples
 from pricing import labels
 from pricing.constants import CURRENCIES
 from pricing.listings import identify, state, wine_offers, wine_store
+from pricing.listings.same_rows import RowName, may_be_other_lot
 from pricing.listings.state import (
     DETAIL_COLUMNS,
     PRICE_COLUMNS,
@@ -39,6 +40,7 @@ from pricing.offers.services import ObservationResult, record_observations
 from pricing.price_rules import PriceObservation
 
 P = ParamSpec("P")
+BY_MATCHER = (MatchedBy.NAME, MatchedBy.GTIN, MatchedBy.LWIN)
 
 
 class KeptReason(StrEnum):
@@ -92,6 +94,7 @@ def record_prices(
     removed: str | None = None,
     removed_at: datetime | None = None,
     digests: Mapping[str, RowDigests] | None = None,
+    row_names: Mapping[str, RowName] | None = None,
     remaining: Collection[str] = (),
     in_file: identify.FindInFile | None = None,
     is_correction: bool = False,
@@ -101,7 +104,7 @@ def record_prices(
     `prices` has each listing once.
     `removed` is a source ID, or a prefix of several that ends with a slash: the merchant has not sold these listings
     since `removed_at`, except for those in `prices`. Their results follow at the end.
-    `digests` has those of a catalogue file's rows, by source ID.
+    `digests` and `row_names` have those of a catalogue file's rows, by source ID.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
     `in_file` tells which other listings the same catalogue file has.
     `is_correction`: a person says that the earlier data was misread, so neither its wines nor its prices count.
@@ -117,7 +120,9 @@ def record_prices(
         missing = sorted(listings.keys() - {new.source_id for new in prices} - set(remaining))
         gone = [source_id for source_id in missing if state.remove_price(listings[source_id], removed_at or now)]
         matched_before = _matched_by_person(before) if is_correction else before
-        found = _identify(merchant, listings.values(), prices, matched_before, in_file, now)
+        known_rows = {} if is_correction else row_names or {}
+        _unmatch_other_lots((listings[source_id] for source_id in known_rows), before)
+        found = _identify(merchant, listings.values(), prices, matched_before, known_rows, in_file, now)
         wine_offers.separate_untaxed(merchant, listings.values())
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
@@ -315,11 +320,20 @@ def _matched_by_person(listings: Mapping[str, ColumnValues]) -> dict[str, Column
     return {source_id: values for source_id, values in listings.items() if values["matched_by"] == MatchedBy.PERSON}
 
 
+def _unmatch_other_lots(listings: Iterable[Listing], before: Mapping[str, ColumnValues]) -> None:
+    """Has listings identified again, in memory, whose IDs may now be those of other rows with the same cells."""
+    for listing in listings:
+        old_price = before[listing.source_id]["price"]
+        if listing.matched_by in BY_MATCHER and may_be_other_lot(listing.source_id, listing.price, old_price):
+            listing.wine, listing.matched_by = None, ""
+
+
 def _identify(
     merchant: Merchant,
     listings: Iterable[Listing],
     prices: Iterable[ListedPrice],
     before: Mapping[str, ColumnValues],
+    row_names: Mapping[str, RowName],
     in_file: identify.FindInFile | None,
     now: datetime,
 ) -> wine_store.WineChanges:
@@ -334,7 +348,7 @@ def _identify(
     items = []
     for listing in unmatched:
         item, old = identify.item_of(listing), before.get(listing.source_id)
-        item = item._replace(price=item.price or sent.get(item.source_id))
+        item = item._replace(price=item.price or sent.get(item.source_id), row_name=row_names.get(item.source_id))
         if old and old["wine_id"]:
             old_item = identify.Item(
                 item.source_id, listing_details(SimpleNamespace(**old)), old["price"], old["currency"]

@@ -10,10 +10,12 @@ from typing import NamedTuple
 
 from jobs.lib.database import execute, fetch_tuples
 from jobs.messages import dumps
-from pricing.listings.known_wines import AliasSource, save_keys
+from pricing.listings.known_wines import save_keys
+from pricing.listings.same_rows import Alias, AliasSource
 from pricing.listings.wines import publish_described
-from pricing.models import Wine
+from pricing.models import Listing, Wine, WineAlias
 from pricing.names import keys
+from pricing.names.listed import MatchedBy
 from pricing.names.matching import Description, FoundWine, KnownWine, describe_facts
 
 # One JSON parameter each: model instances would take longer than everything else.
@@ -54,6 +56,7 @@ class WineChanges:
     aliases: list[tuple[KnownWine, AliasSource, Description]] = field(default_factory=list)
     near_names: list[NearName] = field(default_factory=list)
     non_vintage: set[KnownWine] = field(default_factory=set)  # whose vintage was not stated until now
+    misplaced: list[tuple[KnownWine, Alias]] = field(default_factory=list)  # of listings with another grape
 
 
 def make_id(described: Description, *more: str) -> str:
@@ -104,6 +107,8 @@ def remember(changes: WineChanges, *, now: datetime) -> None:
     described += changes.new_wines.items()
     save_keys((key, wine.id) for wine, description in described for key in description.keys.stored)
     save_aliases(changes)
+    for wine, alias in changes.misplaced:
+        _forget(wine, alias)
     save_near_names(changes.near_names)
     publish_described({wine.id: wine.full_name for wine, _ in described}, now=now)
 
@@ -117,6 +122,17 @@ def save_near_names(pairs: Sequence[NearName]) -> None:
     if pairs:
         wine_ids, other_ids = [pair.wine.id for pair in pairs], [pair.other.id for pair in pairs]
         execute(INSERT_DUPLICATES, [wine_ids, other_ids, [pair.is_remote for pair in pairs]])
+
+
+def _forget(wine: KnownWine, alias: Alias) -> None:
+    """Deletes a wrong alias, and has its listing identified again with its next price, unless a person matched it."""
+    listings = Listing.objects.filter(wine=wine.id, merchant=alias.source.merchant_id, source_id=alias.source.source_id)
+    if listings.filter(matched_by__in=(MatchedBy.PERSON, MatchedBy.WINE_ID)).exists():
+        return
+    WineAlias.objects.filter(wine=wine.id, title=alias.description.title, **alias.source._asdict()).delete()
+    # Listings are locked before wines, so we must not wait for one. Without its name, its details count as changed.
+    unlocked = list(listings.select_for_update(skip_locked=True).values_list("pk", flat=True))
+    Listing.objects.filter(pk__in=unlocked).update(name="", details_digest=None)
 
 
 def _add_missing_facts(wine: KnownWine, description: Description) -> None:

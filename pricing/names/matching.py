@@ -214,7 +214,7 @@ def _break_tie(product: SoughtWine, tied: list[KnownWine], rating: _Rating) -> K
     are_namesakes = rating.likeness is Likeness.SAME and all(other.facts == first.facts for other in others)
     if not (are_namesakes and rating.has_near_price):
         return None
-    return min(tied, key=lambda wine: _price_factor(product, wine.prices) or math.inf)
+    return min(tied, key=lambda wine: price_factor(product, wine.prices) or math.inf)
 
 
 def keep_colours_apart(product: SoughtWine, wines: list[KnownWine]) -> list[KnownWine]:
@@ -259,7 +259,7 @@ def is_still_same_wine(product: SoughtWine, before: SoughtWine, wine: KnownWine,
         or any(not word.isalpha() for word in new.name.words - old.name.spellings)  # such as several vintages
         or find_packing_words(fold(new.clean_title))  # a size that contradicts the field
     )
-    factor = _price_factor(product, {currency: [price] for currency, price in before.prices.items()})
+    factor = price_factor(product, {currency: [price] for currency, price in before.prices.items()})
     return likeness >= Likeness.RELATED and not is_other_wine and (factor or 1) <= MAX_PRICE_FACTOR_OF_REWORDED
 
 
@@ -269,11 +269,11 @@ def doubt_price(product: SoughtWine, terms: Terms, wine: KnownWine) -> str | Non
     Some shops name the case that a single bottle comes from, and some sell an empty box as a variant of the wine.
     """
     is_lowest = all(price < min(wine.prices.get(code, [math.inf])) for code, price in product.prices.items())
-    factor = _price_factor(product, wine.prices)
+    factor = price_factor(product, wine.prices)
     if not (factor and is_lowest and factor > MAX_PRICE_FACTOR_OF_PACKING):
         return None
     whole = replace(product, prices={code: price * terms.bottles for code, price in product.prices.items()})
-    if (_price_factor(whole, wine.prices) or factor) < factor:
+    if (price_factor(whole, wine.prices) or factor) < factor:
         return labels.CASE_PRICE_UNCLEAR
     return labels.BOX_PRICE_UNCLEAR if terms.gift_box else None
 
@@ -311,7 +311,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
         return _Rating(Likeness.DIFFERENT)
     if code and not all(_is_other_cuvee(described.name, each.name) for each in wine.descriptions):
         likeness = max(likeness, Likeness.LIKELY)
-    factor = _price_factor(product, wine.prices)
+    factor = price_factor(product, wine.prices)
     if likeness is Likeness.RELATED and factor and factor <= MAX_PRICE_FACTOR_OF_RELATED:
         likeness = Likeness.DOUBTFUL
     elif factor and factor > product.price_leeway * _max_price_factor(product, likeness, has_code=bool(code)):
@@ -374,7 +374,7 @@ def _has_other_name_in_shop(product: SoughtWine, wine: KnownWine) -> bool:
     return any(other.spellings != name.spellings or contradict(name, other) for other in others)
 
 
-def _price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float | None:
+def price_factor(product: SoughtWine, prices: dict[str, list[float]]) -> float | None:
     """Returns how many times higher or lower the nearest of the prices is, or None if none can be compared."""
     factors = (
         max(price / other, other / price)

@@ -22,7 +22,7 @@ from pricing.tables.kinds import split_names
 ColumnNames = Mapping[ColumnKind, tuple[str, ...]]
 # These make up the category, in this order.
 SIDE_FIELDS = (ColumnKind.COLOUR, ColumnKind.CATEGORY, ColumnKind.APPELLATION, ColumnKind.REGION, ColumnKind.COUNTRY)
-NAME_DETAILS = (ColumnKind.BRAND, ColumnKind.APPELLATION, ColumnKind.GRAPES, ColumnKind.STYLE)  # see full_names.py
+NAME_DETAILS = (ColumnKind.BRAND, ColumnKind.APPELLATION, ColumnKind.GRAPES, ColumnKind.STYLE)  # see name_details.py
 PRODUCER_KINDS = (ColumnKind.PRODUCER, ColumnKind.PRODUCER_ABOVE)
 STOCK_KINDS = (ColumnKind.AVAILABILITY, ColumnKind.QUANTITY, ColumnKind.CASES)
 IDENTIFYING = (ColumnKind.TITLE, ColumnKind.WINE_ID, ColumnKind.LWIN, ColumnKind.GTIN)

@@ -14,7 +14,7 @@ from operator import itemgetter
 from pricing.catalogues.readers import sections
 from pricing.catalogues.readers.availability import NOT_PUBLISHED, add_cases, add_quantity, is_hidden, is_other_sale
 from pricing.catalogues.readers.columns import IDENTIFYING, KINDS, ColumnNames, kinds_named
-from pricing.catalogues.readers.drink_columns import order_categories
+from pricing.catalogues.readers.drink_columns import Categories
 from pricing.catalogues.readers.full_names import FullNames
 from pricing.catalogues.readers.guesses import guess_columns
 from pricing.catalogues.readers.layout import Layout, read_layout
@@ -63,7 +63,7 @@ class RowBuilder:
         self.places = places = layout.places
         self.price = layout.price
         self.copied = [(name, places[name]) for name in RawRow._fields if name in places and name not in DERIVED]
-        self.names = FullNames(layout.columns, sheet, title_place=places.get(ColumnKind.TITLE))
+        self.names = FullNames(layout.columns, title_place=places.get(ColumnKind.TITLE), shop=settings.shop)
         self.lookalikes = Lookalikes(layout.columns if isinstance(sheet, ScannedSheet) else (), sheet)
         self.pack_place = self.place(ColumnKind.PACK)
         self.unit_place = self.place(ColumnKind.PRICE_PER)
@@ -74,7 +74,7 @@ class RowBuilder:
         self.sale_place = self.place(ColumnKind.SALE_PRICE)
         self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
         self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
-        self.category_places = order_categories(layout.columns, sheet)
+        self.categories = Categories(layout.columns)
         self.may_hide = bool(self.status_places) or ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
         self.size_column = self.column(ColumnKind.SIZE)
         self.has_size_unit = bool(self.size_column.unit)
@@ -138,6 +138,8 @@ class RowBuilder:
             unit = PriceUnit(PER_CASE, unit.pack)
         if unit.per == PER_BOTTLE:
             fields["price_per"] = PER_BOTTLE
+        if self.categories.places:
+            fields["category"] = self.categories.read(cells, colour=fields["category"])
         self._identify_product(fields, cells, unit)
         if cells[self.sale_place]:
             try:
@@ -149,9 +151,6 @@ class RowBuilder:
             fields["availability"] = add_quantity(fields["availability"], quantity)
         if self.may_hide and not self._is_for_sale(cells):
             fields["availability"] = NOT_PUBLISHED
-        if self.category_places:
-            parts = [fields["category"], *(cells[place] for place in self.category_places)]
-            fields["category"] = ", ".join(filter(None, parts))
         if tax := cells[self.tax_place]:
             terms = override(self.context.terms, read_tax_cell(tax, self.terms_of_tax_column))
             fields["tax"], fields["terms"] = to_fields(terms)
@@ -195,18 +194,19 @@ class RowBuilder:
 
     def _identify_product(self, fields: Fields, cells: list[str], unit: PriceUnit) -> None:
         """Completes the fields that say which product it is: title, size, vintage, producer and ID."""
-        producer, name = self.names.read(cells)
-        fields["producer"], fields["title"] = producer, name
+        fields["producer"], fields["title"] = self.names.read(cells)
         if self.has_size_unit:
             fields["size"] = self.size_column.size(fields["size"])
         if self.has_section:
             self._add_section(fields)
         if cells[self.pack_place] or cells[self.measure_place] or unit.per in (PER_CASE, UNCLEAR):
             fields["size"] = self._size_with_pack(fields, cells, unit)
-        if self.derives_ids:  # with all details, since the name only has those that today's other rows make it need
+        if self.derives_ids:  # with all details, also those that the name implies
             fields["source_id"] = _derive_id(fields, [cells[column.place] for column in self.names.details])
         if self.names.details:
-            fields["title"] = self.names.add_details(producer, name, cells)
+            name, producer = fields["title"], fields["producer"]
+            fields["title"] = self.names.add_details(name, cells, producer=producer, category=fields["category"])
+            fields["short_title"], fields["name_details"] = name, self.names.join_details(cells)
 
     def _add_section(self, fields: Fields) -> None:
         """Adds the size, vintage and producer of the section where the row has none."""

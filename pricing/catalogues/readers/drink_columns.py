@@ -33,10 +33,22 @@ def find_drink_columns(columns: list[Column], sheet: Sheet) -> list[Column]:
     return columns
 
 
-def order_categories(columns: Sequence[Column], sheet: Sheet) -> list[int]:
-    """Returns the places of the columns that make up the category. Its first part decides whether a product is wine."""
-    places = [column.place for kind in SIDE_FIELDS for column in columns if column.kind == kind]
-    return sorted(places, key=lambda place: not _names_other_drinks(sheet.values(place)))
+class Categories:
+    """Makes the category of each row from its colour, kind and origin."""
+
+    def __init__(self, columns: Sequence[Column]) -> None:
+        self.places = [column.place for kind in SIDE_FIELDS for column in columns if column.kind == kind]
+        self._kind_places = [column.place for column in columns if column.kind == ColumnKind.CATEGORY]
+
+    def read(self, cells: Sequence[str], *, colour: str) -> str:
+        """`colour` is that of the section. The first part decides whether a product is wine, so “Gin” precedes it."""
+        parts = [colour, *(cells[place] for place in self.places)]
+        for place in self._kind_places:
+            if _read_drink(cells[place]) == OTHER:
+                parts.remove(cells[place])
+                parts.insert(0, cells[place])
+                break
+        return ", ".join(filter(None, parts))
 
 
 def _names_other_drinks(cells: Sequence[str]) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from hashlib import blake2b
 
-from pricing.catalogues.readers.rows import DERIVED_ID_PREFIX, RawRow, RejectedRow, Rows, derive_row_id
+from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_row_id
+from pricing.listings.same_rows import is_derived
 from pricing.tables.limits import FileLimits
 
 BUCKETS = 1 << 16
@@ -69,11 +70,11 @@ class Duplicates:
             if self._has_unique_ids:
                 reason = "An earlier row has the same product ID. Only that row was imported."
                 yield RejectedRow(row.line, "source_id", reason, row.source_id)
-            elif content != first_content or row.source_id.startswith(DERIVED_ID_PREFIX):
+            elif content != first_content or is_derived(row.source_id):
                 yield self._with_free_id(row, content)
 
     def _with_free_id(self, row: RawRow, content: bytes) -> RawRow:
-        if not row.source_id.startswith(DERIVED_ID_PREFIX):
+        if not is_derived(row.source_id):
             row = row._replace(source_id=derive_row_id(row))
             if self._seen.add(row.source_id, content) is None:
                 return row

@@ -1,59 +1,33 @@
-"""Completes the producer and the name of each row from the other columns of its table. Pure.
+"""Completes the producer and the name of each row from its other cells. Pure.
 
-A cuvée always belongs to the name. A brand, grape, appellation or style only does if the name needs it: “Cloudy Bay”
-needs its grape, and “Château Talbot” does not.
+A cuvée always belongs to the name. For a brand, grape, appellation or style, name_details.py decides.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
-from functools import lru_cache
-from zlib import crc32
+from collections.abc import Sequence
 
 from pricing.catalogues.readers.columns import NAME_DETAILS, PRODUCER_KINDS
-from pricing.catalogues.readers.duplicates import DigestMap
+from pricing.catalogues.readers.name_details import MAX_DETAIL_LENGTH, add_detail, has_part
 from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.scanned_sheet import ScannedSheet
-from pricing.names.famous_wines import find_appellation
-from pricing.names.vocabulary import WordKind, list_terms, read_terms, spell_words
-from pricing.names.wine_names import read_wine
+from pricing.names.vocabulary import WordKind, list_terms
+from pricing.tables import kinds
 from pricing.tables.as_above import ProducerAbove
 from pricing.tables.columns import Column
-from pricing.tables.kinds import is_text
-from pricing.tables.sheets import Row, Sheet
-from pricing.text import fold
-
-MAX_DETAIL_LENGTH = 60
-USUAL_SWEETNESS = frozenset({"dry", "brut"})  # most names leave these out
-_SEVERAL = re.compile(r"[,;/&+%]| (?:and|und|et) ")  # a blend, which changes with the vintage
-_PLAIN_KINDS = frozenset(
-    {
-        WordKind.TIER,
-        WordKind.CLASS,
-        WordKind.COLOUR,
-        WordKind.COMMON,
-        WordKind.OPTIONAL,
-        WordKind.FILLER,
-        WordKind.PARTICLE,
-        WordKind.ESTATE,
-    }
-)
-_PLAIN_WORDS = frozenset(word for text, term in read_terms() if term.kind in _PLAIN_KINDS for word in spell_words(text))
+from pricing.tables.headers import read_name
+from pricing.tables.sheets import Row
 
 
 class FullNames:
-    """Give it each heading and each row of a sheet in turn."""
+    """Give it each heading and each row of a sheet in turn. `shop` is the merchant's name."""
 
-    def __init__(self, columns: Sequence[Column], sheet: Sheet, *, title_place: int | None) -> None:
-        self._title_place = title_place
+    def __init__(self, columns: Sequence[Column], *, title_place: int | None, shop: str = "") -> None:
+        self._title_place, self._shop = title_place, shop
         self._producer = next((column for column in columns if column.kind in PRODUCER_KINDS), None)
         self._rests = [column.place for column in columns if column.kind == ColumnKind.TITLE_REST]
         self.details = [column for kind in NAME_DETAILS for column in columns if column.kind == kind]
+        self._taste_places = {column.place for column in self.details if _is_about_taste(column)}
         self._above = ProducerAbove()
-        self._shared: set[tuple[str, int]] = set()  # names that only the cells of a column tell apart, with its place
-        if self.details and isinstance(sheet, ScannedSheet):
-            self._find_shared_names(sheet)
 
     def add_heading(self, row: Row) -> None:
         if self._producer:
@@ -63,7 +37,8 @@ class FullNames:
         """Returns the producer, and the name with its cuvée."""
         name = "" if self._title_place is None else cells[self._title_place]
         for place in self._rests:
-            name = _append(name, cells[place])
+            if not has_part(name, cells[place]):
+                name = f"{name} {cells[place]}".lstrip()
         if self._producer is None:
             return "", name
         producer = cells[self._producer.place]
@@ -71,105 +46,23 @@ class FullNames:
             producer = self._above.complete(producer, name)
         return producer, name
 
-    def add_details(self, producer: str, name: str, cells: Sequence[str]) -> str:
-        for column in self.find_needed(producer, name, cells):
-            cell = cells[column.place]
-            name = f"{cell} {name}" if column.kind == ColumnKind.BRAND else _append(name, cell)
-        return name
-
-    def find_needed(self, producer: str, name: str, cells: Sequence[str]) -> Iterator[Column]:
-        """Yields the columns whose cells belong to this name."""
+    def add_details(self, name: str, cells: Sequence[str], *, producer: str, category: str) -> str:
         for column in self.details:
             cell = cells[column.place]
-            if not name or not _is_detail(cell):
-                continue
-            is_shared = bool(self._shared) and (_key(producer, name), column.place) in self._shared
-            if (is_shared or _is_missing(column.kind, cell, producer, name)) and not _has(f"{producer} {name}", cell):
-                yield column
+            if cell and (column.place not in self._taste_places or _names_style(cell)):
+                name = add_detail(name, column.kind, cell, producer=producer, category=category, shop=self._shop)
+        return name
 
-    def read_all(self, sheet: ScannedSheet) -> Iterator[tuple[str, str, list[str]]]:
-        """Yields the producer, the name and the cells of each row. Afterwards, rows begin at the top again."""
-        for row in sheet.read_again():
-            if row.heading:
-                self.add_heading(row)
-            elif not row.error:
-                yield (*self.read(row.cells), row.cells)
-        self._above = ProducerAbove()
-
-    def _find_shared_names(self, sheet: ScannedSheet) -> None:
-        first_cells = DigestMap()
-        places = [column.place for column in self.details]
-        for producer, name, cells in self.read_all(sheet):
-            key = _key(producer, name)
-            for place in places:
-                if _is_detail(cells[place]):
-                    digest = _digest(cells[place])
-                    if first_cells.add(f"{place} {key}", digest) not in (None, digest):
-                        self._shared.add((key, place))
+    def join_details(self, cells: Sequence[str]) -> str:
+        """Returns all cells that may be part of the name."""
+        details = (cells[column.place] for column in self.details)
+        return " ".join(cell for cell in details if 0 < len(cell) <= MAX_DETAIL_LENGTH)
 
 
-def find_completing_places(columns: Sequence[Column], sheet: ScannedSheet) -> set[int]:
-    """Returns the places of the columns of NAME_DETAILS that add to some name."""
-    title_place = next((column.place for column in columns if column.kind == ColumnKind.TITLE), None)
-    names = FullNames(columns, sheet, title_place=title_place)
-    places: set[int] = set()
-    for producer, name, cells in names.read_all(sheet):
-        places.update(column.place for column in names.find_needed(producer, name, cells))
-        if len(places) == len(names.details):
-            break
-    return places
+def _is_about_taste(column: Column) -> bool:
+    """Such a column may also have words like “fruity”, which belong to no name."""
+    return kinds.SWEETNESS.rank(read_name(column.name).whole) is not None
 
 
-def _append(name: str, part: str) -> str:
-    return name if _has(name, part) else f"{name} {part}".lstrip()
-
-
-def _has(name: str, part: str) -> bool:
-    return fold(part) in fold(name)
-
-
-@lru_cache(maxsize=5_000)
-def _digest(cell: str) -> bytes:
-    return crc32(fold(cell).encode()).to_bytes(4)
-
-
-def _key(producer: str, name: str) -> str:
-    return f"{producer}\x1f{name}".casefold()
-
-
-@lru_cache(maxsize=5_000)
-def _is_detail(cell: str) -> bool:
-    return len(cell) <= MAX_DETAIL_LENGTH and (is_text(cell) or bool(list_terms(cell))) and not _SEVERAL.search(cell)
-
-
-def _is_missing(kind: str, cell: str, producer: str, name: str) -> bool:
-    """Returns whether a name needs a cell although no other row has the same name."""
-    if kind == ColumnKind.STYLE:
-        styles = _find_styles(cell)
-        return bool(styles and styles - _find_styles(name))
-    if kind == ColumnKind.BRAND:
-        wine = read_wine(name)
-        return not wine.words - wine.common  # “Chardonnay”
-    return _says_only_producer(name, producer)
-
-
-@lru_cache(maxsize=5_000)
-def _find_styles(text: str) -> frozenset[str]:
-    """Returns the words that make it another wine: “Auslese”, “Reserva” or “Demi-Sec”."""
-    styles = {term.value for term in list_terms(text) if term.kind in (WordKind.TIER, WordKind.SWEETNESS)}
-    return frozenset(styles - USUAL_SWEETNESS)
-
-
-def _says_only_producer(name: str, producer: str) -> bool:
-    """Returns True for “Reserve”, or “Cloudy Bay” by Cloudy Bay. A château's name is that of its wine."""
-    of_producer = _find_own_words(producer)
-    if any(not _find_own_words(word) <= of_producer for word in name.split()):
-        return False
-    if "chateau" in fold(f"{producer} {name}"):
-        return False
-    return find_appellation(read_wine(name)) is None
-
-
-@lru_cache(maxsize=20_000)
-def _find_own_words(text: str) -> frozenset[str]:
-    return frozenset(word for word in spell_words(text) if word.isalpha()) - _PLAIN_WORDS
+def _names_style(cell: str) -> bool:
+    return any(term.kind in (WordKind.TIER, WordKind.SWEETNESS) for term in list_terms(cell[:MAX_DETAIL_LENGTH]))

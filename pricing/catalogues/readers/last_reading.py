@@ -1,6 +1,7 @@
 """Keeps a merchant's files read as its last one was, until a person has answered what we now ask about them. Pure.
 
-So neither a new release nor a new doubt stops prices that arrive today, or gives its listings other IDs.
+So neither a new release nor a new doubt stops prices that arrive today, or gives its listings other IDs. And a
+column that says which wine a row is keeps counting when other rows come or go, although we guess it from all its cells.
 """
 
 from __future__ import annotations
@@ -17,6 +18,13 @@ from pricing.tables.sheets import Sheet
 
 StoredSheets = Sequence[Mapping[str, Any]]  # see sheet_reports.py
 IN_DERIVED_IDS = frozenset({ColumnKind.TITLE, ColumnKind.TITLE_REST, *PRODUCER_KINDS, *NAME_DETAILS})
+IN_IDENTITY = IN_DERIVED_IDS | {
+    *SIDE_FIELDS,
+    ColumnKind.SOURCE_ID,
+    ColumnKind.VINTAGE,
+    ColumnKind.SIZE,
+    ColumnKind.GTIN,
+}
 
 
 class _LastColumn(NamedTuple):
@@ -33,6 +41,7 @@ class LastReading:
         same_name_first = sorted(readable, key=lambda last: last["name"] != sheet.name)
         self._sheet = next((last for last in same_name_first if _fits(last, keys)), None)
         reading = _read_columns(self._sheet) if self._sheet else {}
+        self._has_same_header = reading.keys() == set(keys)
         self._columns = {place: reading[key] for place, key in enumerate(keys) if key in reading}
 
     def stops_file(self, question: Question) -> bool:
@@ -56,9 +65,11 @@ class LastReading:
             if column.evidence is Evidence.CHOICE or last.kind in chosen_kinds or _is_alike(last.kind, column):
                 continue
             changes_ids = not has_ids and not IN_DERIVED_IDS.isdisjoint({last.kind, column.kind})
+            changes_wines = self._has_same_header and last.kind in IN_IDENTITY
+            must_stay = not last.was_clear or ((changes_ids or changes_wines) and not _adds_detail(last.kind, column))
             if place in questioned and last.was_clear and last.kind == ColumnKind.PACK:
                 kept[place] = ""  # it had single bottles until now, so no price was divided
-            elif place in questioned or (last.kind != column.kind and (changes_ids or not last.was_clear)):
+            elif place in questioned or (last.kind != column.kind and must_stay):
                 kept[place] = last.kind
         return kept
 
@@ -72,6 +83,11 @@ def _read_columns(sheet: Mapping[str, Any]) -> dict[str, _LastColumn]:
 def _fits(sheet: Mapping[str, Any], keys: Sequence[str]) -> bool:
     """Returns whether all the columns that were used in an earlier sheet are among the keys."""
     return {key for key, column in _read_columns(sheet).items() if column.kind} <= set(keys)
+
+
+def _adds_detail(last_kind: str, column: Column) -> bool:
+    """Listings keep their wines when their names gain a grape or the like, even under new IDs: see same_rows.py."""
+    return column.kind in NAME_DETAILS and last_kind in ("", ColumnKind.REGION)
 
 
 def _is_alike(last_kind: str, column: Column) -> bool:

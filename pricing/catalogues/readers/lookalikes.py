@@ -11,8 +11,8 @@ from functools import lru_cache
 from typing import NamedTuple
 from zlib import crc32
 
+from pricing.catalogues.readers.columns import NAME_DETAILS
 from pricing.catalogues.readers.duplicates import DigestMap
-from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.rows import RawRow
 from pricing.names.listed import read_listing
 from pricing.names.products import is_wine
@@ -87,7 +87,7 @@ def _digest(cell: str) -> int:
 
 
 def _may_be_in_name(column: Column, cells: Sequence[str]) -> bool:
-    if column.kind not in ("", ColumnKind.GRAPES) or column.evidence is Evidence.CHOICE:
+    if column.kind not in ("", *NAME_DETAILS) or column.evidence is Evidence.CHOICE:
         return False
     if read_name(column.name).has_word(ABOUT_THE_LOT) or sum(map(_names_country, cells)) * 2 > len(cells):
         return False

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from pricing.catalogues.readers.columns import IDENTIFYING, NAME_DETAILS
-from pricing.catalogues.readers.full_names import find_completing_places
+from pricing.catalogues.readers.columns import IDENTIFYING
+from pricing.catalogues.readers.name_details import MAX_DETAIL_LENGTH
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.scanned_sheet import ScannedSheet
 from pricing.names.vocabulary import WordKind, find_terms, list_terms, spell_words
@@ -16,7 +16,6 @@ from pricing.tables.columns import Column, Evidence, most
 from pricing.tables.kinds import is_text
 
 MAX_TYPED_ROWS = 50_000  # a longer list comes from a program, which writes the producer in every row that has one
-MAX_DETAIL_LENGTH = 60
 _WORDS_OF_KIND = {
     ColumnKind.GRAPES: frozenset(GRAPES),
     ColumnKind.STYLE: frozenset({WordKind.TIER, WordKind.SWEETNESS}),
@@ -32,7 +31,7 @@ def find_name_columns(columns: list[Column], sheet: ScannedSheet) -> list[Column
         columns = _read_empty_producers(columns, sheet, _of_kinds(columns, ColumnKind.TITLE))
     if not any(column.kind in IDENTIFYING for column in columns):
         columns = _guess_name(columns, sheet)
-    return _drop_needless_details(columns, sheet)
+    return columns
 
 
 def _of_kinds(columns: Sequence[Column], *kinds: str) -> list[Column]:
@@ -115,19 +114,3 @@ def _producers_and_names(sheet: ScannedSheet, producer: Column, names: Sequence[
     for row in sheet.read_again():
         if not row.error and (row.cells[producer.place] or not row.heading):
             yield row.cells[producer.place], " ".join(row.cells[name.place] for name in names).strip()
-
-
-def _drop_needless_details(columns: list[Column], sheet: ScannedSheet) -> list[Column]:
-    """Leaves a column of grapes or the like unused if it adds to no name. An appellation still is the region."""
-    details = _of_kinds(columns, *NAME_DETAILS)
-    completing = find_completing_places(columns, sheet) if details else set()
-    for detail in details:
-        if detail.place in completing:
-            continue
-        if detail.kind == ColumnKind.APPELLATION and sheet.values(detail.place):
-            for region in _of_kinds(columns, ColumnKind.REGION):
-                columns[region.place] = replace(region, kind="")
-            columns[detail.place] = replace(detail, kind=ColumnKind.REGION)
-        else:
-            columns[detail.place] = Column(detail.place, detail.name)
-    return columns

@@ -96,6 +96,7 @@ class FileSettings:
     open_end: bool = False  # files end without a line break, so that a missing one does not mean a cut-off file
     # The ColumnKind or "" that a person chose, by sheet name and layout.column_keys. None: the sheet is left out.
     chosen_columns: Mapping[str, Mapping[str, str] | None] = field(default_factory=dict)
+    shop: str = ""  # the merchant's name, which shop systems fill in as the brand of every product
 
     def __post_init__(self) -> None:
         allowed: tuple[tuple[str, str, frozenset[str] | set[str]], ...] = (

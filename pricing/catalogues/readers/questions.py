@@ -23,13 +23,13 @@ from pricing.tables.headers import read_name
 
 SOLD_TOGETHER = ("multipack", "bottle quantity", "sell unit")  # names of packs that the price is for
 TOPICS = {ColumnKind.SIZE: "the bottle size", ColumnKind.AVAILABILITY: "stock", ColumnKind.QUANTITY: "stock"}
-# A kind that is kept, and our guess for a file in which that kind happens to complete no name.
+# A kind that is kept, and our guess for a file whose rows happen not to show that kind.
 IDLE_TODAY = (
     (ColumnKind.PRODUCER_ABOVE, ColumnKind.PRODUCER),
     (ColumnKind.APPELLATION, ColumnKind.REGION),
     ("", ColumnKind.REGION),
     (ColumnKind.REGION, ""),
-    *((detail, "") for detail in NAME_DETAILS),
+    *((kind, "") for kind in (*NAME_DETAILS, ColumnKind.VINTAGE, ColumnKind.COLOUR, ColumnKind.CATEGORY)),
 )
 
 

@@ -12,6 +12,7 @@ from hashlib import blake2b
 from typing import NamedTuple
 
 from pricing import labels
+from pricing.listings.same_rows import DERIVED_ID_PREFIX
 
 # As in the table of listings.
 MAX_ID_LENGTH = 200
@@ -23,7 +24,6 @@ _NO_ID = re.compile(
     r"[-–—?.*_/ ]*|n\.?/?a\.?|tb[acd]|none|null|nan|x{3,9}|#[a-z/0]+[!?]|#n/a|#+|[0-9](?:[.,][0-9]+)?E\+[0-9]+",
     re.IGNORECASE,
 )
-DERIVED_ID_PREFIX = "row/"
 PER_BOTTLE = "bottle"
 
 
@@ -48,6 +48,9 @@ class RawRow(NamedTuple):
     tax: str = ""  # one of constants.TAXES
     terms: str = ""  # the merchant's words from a column header, section or cell, such as “Price In Bond”
     price_per: str = ""  # PER_BOTTLE if the price is for one bottle although the size names a pack
+    # In a table with columns for brand, appellation, grapes or style: the title without their cells, and those cells.
+    short_title: str = ""
+    name_details: str = ""
 
 
 class RejectedRow(NamedTuple):

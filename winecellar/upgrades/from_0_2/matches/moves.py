@@ -10,7 +10,8 @@ from django.db.models import Q
 
 from pricing.corrections import rules, services
 from pricing.listings import identify, wine_store
-from pricing.listings.known_wines import AliasSource, KnownWines
+from pricing.listings.known_wines import KnownWines
+from pricing.listings.same_rows import AliasSource
 from pricing.models import Correction, LikelyDuplicate, Listing, Wine
 from pricing.names.matching import Description, KnownWine, SoughtWine, find_wine
 from pricing.text import fold
@@ -74,7 +75,7 @@ def _find_strangers(stored: StoredWine, known: KnownWines) -> list[Listing]:
     Only names count: prices have changed since, and a sale makes no other wine.
     """
     full = known.by_id[stored.wine.pk]
-    merged_names = known.aliases[full, AliasSource("", "")]
+    merged_names = known.list_aliases(full, AliasSource("", ""))
     wine = replace(full, descriptions=[full.descriptions[0], *merged_names], prices={})
     titles = {listing: _list_titles(listing, full, known) for listing in stored.listings}
     fitting = [listing for listing in stored.listings if _must_stay(listing, stored, titles[listing][0])]
@@ -95,7 +96,7 @@ def _list_titles(listing: Listing, wine: KnownWine, known: KnownWines) -> list[D
     """Returns a listing's description, and its earlier ones: a reworded listing keeps its wine."""
     own = wine.descriptions[0]
     current = replace(describe_stored(listing), vintage=own.vintage, size_ml=own.size_ml)
-    earlier = known.aliases[wine, AliasSource(listing.merchant_id, listing.source_id)]
+    earlier = known.list_aliases(wine, AliasSource(listing.merchant_id, listing.source_id))
     return [current, *(alias for alias in earlier if alias.title != current.title)]
 
 

@@ -1,0 +1,193 @@
+"""Decides whether a row's brand, appellation, grape or style belongs to the name of its wine. Pure.
+
+It does, unless the rest of the same row implies it. No other row counts, so a row has one name in every list.
+
+>>> add_detail("Napa Valley", ColumnKind.GRAPES, "Merlot", producer="Hollin")
+'Napa Valley Merlot'
+>>> add_detail("Barolo", ColumnKind.GRAPES, "Nebbiolo", producer="Hollin")
+'Barolo'
+"""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+
+from pricing.catalogues.readers.options import ColumnKind
+from pricing.catalogues.readers.well_known_wines import is_well_known
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.names.famous_wines import find_appellation
+from pricing.names.likeness import SWEET_TIERS
+from pricing.names.shop_names import is_producer
+from pricing.names.titles import clean_title
+from pricing.names.vocabulary import PLACES, WordKind, list_terms, read_terms, spell_words
+from pricing.names.wine_names import WineName, Words, read_wine
+from pricing.tables.kinds import is_text
+from pricing.text import fold
+
+MAX_DETAIL_LENGTH = 60
+MAX_NAME_LENGTH = 500  # a row with a longer one is rejected
+ALWAYS_BLENDED = frozenset({"Champagne", "Porto"})  # a list names any one of their grapes
+USUAL_GRAPE_OF_CHATEAUX = frozenset({"Merlot"})
+_SEVERAL = re.compile(r"[,;/&+%]| (?:and|und|et) ")  # a blend, which changes with the vintage
+_WHOLLY = re.compile(r"\(?\b100 ?%\)?")
+_BLEND = re.compile(r"\b(?:blends?|assemblage|cuvee|coupage|uvaggio|verschnitt|meritage|gsm)\b")
+_NOT_STATED = re.compile(
+    r"\b(?:others?|various|misc\w*|mixed|unknown|none|null|not|unspecified|generic|sonstige|andere|diverse?|autres?"
+    r"|altr[ei]|otr[ao]s|vari[ao]s|overige?|ovrig[ae]|muut)\b"
+)
+_PLAIN_KINDS = frozenset(
+    {
+        WordKind.TIER,
+        WordKind.CLASS,
+        WordKind.COLOUR,
+        WordKind.COMMON,
+        WordKind.OPTIONAL,
+        WordKind.FILLER,
+        WordKind.PARTICLE,
+        WordKind.ESTATE,
+    }
+)
+_PLAIN_WORDS = frozenset(word for text, term in read_terms() if term.kind in _PLAIN_KINDS for word in spell_words(text))
+
+
+def add_detail(name: str, kind: str, cell: str, *, producer: str, category: str = "", shop: str = "") -> str:
+    """Returns the name, with a cell of one of NAME_DETAILS if that says more about the wine.
+
+    `category` is the row's colour and origin. `shop` is the merchant's name, which is no brand.
+    """
+    detail = _read_detail(kind, cell)
+    if not (name and detail) or len(name) > MAX_NAME_LENGTH or has_part(f"{producer} {name}", detail):
+        return name
+    wine, stated = _read_name(name, producer, category), read_wine(detail)
+    if kind == ColumnKind.BRAND:
+        is_needed = _has_new_words(stated, wine) and is_producer(detail, shop=shop) and not _is_famous(wine)
+        return f"{detail} {name}" if is_needed else name
+    if kind == ColumnKind.STYLE:
+        is_needed = _needs_style(wine, stated)
+    elif _says_only_producer(name, producer):
+        is_needed = True
+    elif kind == ColumnKind.APPELLATION:
+        is_needed = _needs_appellation(wine, stated)
+    else:
+        is_needed = _needs_grape(wine, stated, is_blend=bool(_BLEND.search(fold(detail))))
+    return f"{name} {detail}" if is_needed else name
+
+
+def has_part(name: str, part: str) -> bool:
+    return fold(part) in fold(name)
+
+
+@lru_cache(maxsize=5_000)
+def _read_detail(kind: str, cell: str) -> str:
+    """Returns the part of a cell that can be in a name, or ""."""
+    if len(cell) > MAX_DETAIL_LENGTH:
+        return ""
+    if kind == ColumnKind.GRAPES:
+        cell = _WHOLLY.sub("", cell).strip(" []'")
+        if len(read_wine(cell).grapes) == 1 and read_wine(first := cell.partition("/")[0].strip()).grapes:
+            cell = first  # “Syrah/Shiraz”
+    if not (is_text(cell) or list_terms(cell)):
+        return ""
+    is_list = kind != ColumnKind.BRAND and _SEVERAL.search(cell)  # unlike “Moët & Chandon”
+    return "" if is_list or _NOT_STATED.search(fold(cell)) else cell
+
+
+@lru_cache(maxsize=5_000)
+def _read_name(name: str, producer: str, category: str) -> WineName:
+    return read_wine(clean_title(name, has_vintage=True, size_ml=BOTTLE_ML), producer=producer, category=category)
+
+
+def _needs_appellation(wine: WineName, stated: WineName) -> bool:
+    if _is_famous(wine):
+        return False
+    return _has_new_words(stated, wine) or _has_new_place(stated, wine.places)
+
+
+def _needs_style(wine: WineName, stated: WineName) -> bool:
+    if stated.tiers - wine.tiers or stated.sweetness - wine.sweetness - _usual_sweetness(wine):
+        return True
+    if _is_famous(wine) or _is_from(wine, frozenset({"Bordeaux"})):  # there, a class is that of the estate
+        return False
+    return bool(stated.classes - wine.classes) or _has_new_words(stated, wine) or _has_new_place(stated, wine.origins)
+
+
+def _usual_sweetness(wine: WineName) -> set[str]:
+    """Returns what most names of such wines leave out."""
+    if wine.style == "sparkling" or wine.tiers & SWEET_TIERS:
+        return {"brut"}
+    return {"brut", "dry"}
+
+
+def _needs_grape(wine: WineName, stated: WineName, *, is_blend: bool) -> bool:
+    """A column of grapes also has grapes that we do not know, blends, and kinds of wine such as “Rosé”."""
+    if wine.grapes:
+        return bool(stated.grapes) and wine.grapes.isdisjoint(stated.grapes)
+    if _implies_grapes(wine, stated):
+        return False
+    if is_blend:
+        return bool(stated.title_colours) and not (wine.colour or stated.places)
+    return (
+        bool(stated.grapes)
+        or _has_new_words(stated, wine)
+        or _has_new_place(stated, wine.origins)
+        or stated.stated_colour not in ("", wine.colour)
+        or stated.style not in ("", wine.style)
+    )
+
+
+def _implies_grapes(wine: WineName, stated: WineName) -> bool:
+    if _is_from(wine, ALWAYS_BLENDED):
+        return True
+    if _is_famous(wine) or (_is_chateau(wine) and _is_from(wine, frozenset({"Bordeaux"}))):
+        return _has_colour(wine, stated.colour)  # its white wine may have the same name
+    usual = {grape for place in wine.origins for grape in PLACES[place].grapes}
+    if _is_chateau(wine) and not _has_place_abroad(wine):
+        usual = usual or set(USUAL_GRAPE_OF_CHATEAUX)
+    return bool(stated.grapes) and stated.grapes <= usual
+
+
+def _has_colour(wine: WineName, colour_of_grape: str) -> bool:
+    appellation = find_appellation(wine)
+    colour = wine.colour or (appellation.colour if appellation else "red")
+    return colour == "rose" or colour_of_grape in ("", colour)
+
+
+def _has_new_words(stated: WineName, wine: WineName) -> bool:
+    """Returns whether a cell has words of a name that the wine lacks. Of “Hollin Hills”, only “Hollin” counts."""
+    words = stated.words - stated.common or stated.words
+    return any(not wine.spellings.issuperset(word.split()) for word in words if not word.isdigit())
+
+
+def _has_new_place(stated: WineName, places: Words) -> bool:
+    known = {each for place in places for each in (place, *PLACES[place].within)}
+    return any(PLACES[place].kind != "country" for place in stated.places - known)
+
+
+def _is_famous(wine: WineName) -> bool:
+    return find_appellation(wine) is not None or is_well_known(wine)
+
+
+def _is_chateau(wine: WineName) -> bool:
+    return "château" in wine.estates
+
+
+def _is_from(wine: WineName, regions: Words) -> bool:
+    return any(not regions.isdisjoint((place, *PLACES[place].within)) for place in wine.origins)
+
+
+def _has_place_abroad(wine: WineName) -> bool:
+    return any(PLACES[place].country != "France" for place in wine.origins)
+
+
+def _says_only_producer(name: str, producer: str) -> bool:
+    """Returns True for “Reserve”, or “Cloudy Bay” by Cloudy Bay. A château's name is that of its wine."""
+    of_producer = _find_own_words(producer)
+    if any(not _find_own_words(word) <= of_producer for word in name.split()):
+        return False
+    return "chateau" not in fold(f"{producer} {name}") and not _is_famous(_read_name(name, producer, ""))
+
+
+@lru_cache(maxsize=20_000)
+def _find_own_words(text: str) -> frozenset[str]:
+    return frozenset(word for word in spell_words(text) if word.isalpha()) - _PLAIN_WORDS

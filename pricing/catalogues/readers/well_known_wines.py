@@ -1,0 +1,31 @@
+"""Knows the starter wines whose names are complete without a grape or a place, such as Tignanello. Pure."""
+
+from __future__ import annotations
+
+import csv
+from collections import defaultdict
+from functools import cache
+from pathlib import Path
+
+from pricing.names.likeness import Likeness, compare
+from pricing.names.wine_names import WineName, Words, read_wine
+
+STARTER_FILE = Path(__file__).parent.with_name("starter_wines.csv")
+
+
+def is_well_known(wine: WineName) -> bool:
+    namesakes = _load_names().get(wine.own_words or wine.words, ())
+    return any(compare(wine, known) >= Likeness.LIKELY for known in namesakes)
+
+
+@cache
+def _load_names() -> dict[Words, set[WineName]]:
+    """Returns the names by their words, with and without those of the producer."""
+    names: dict[Words, set[WineName]] = defaultdict(set)
+    with STARTER_FILE.open(encoding="utf-8", newline="") as stream:
+        for row in csv.DictReader(stream):
+            name = read_wine(row["name"], producer=row["producer"], category=f"{row['region']}, {row['country']}")
+            if name.words and not (name.grapes or name.places or name.tiers or name.title_colours):
+                for words in (name.own_words or name.words, name.words, name.words | name.producer):
+                    names[words].add(name)
+    return names
