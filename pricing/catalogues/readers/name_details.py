@@ -20,7 +20,7 @@ from pricing.names.famous_wines import find_appellation
 from pricing.names.likeness import SWEET_TIERS
 from pricing.names.shop_names import is_producer
 from pricing.names.titles import clean_title
-from pricing.names.vocabulary import PLACES, WordKind, list_terms, read_terms, spell_words
+from pricing.names.vocabulary import PLACES, Place, WordKind, list_terms, read_terms, spell_words
 from pricing.names.wine_names import WineName, Words, read_wine
 from pricing.tables.kinds import is_text
 from pricing.text import fold
@@ -33,8 +33,8 @@ _SEVERAL = re.compile(r"[,;/&+%]| (?:and|und|et) ")  # a blend, which changes wi
 _WHOLLY = re.compile(r"\(?\b100 ?%\)?")
 _BLEND = re.compile(r"\b(?:blends?|assemblage|cuvee|coupage|uvaggio|verschnitt|meritage|gsm)\b")
 _NOT_STATED = re.compile(
-    r"\b(?:others?|various|misc\w*|mixed|unknown|none|null|not|unspecified|generic|sonstige|andere|diverse?|autres?"
-    r"|altr[ei]|otr[ao]s|vari[ao]s|overige?|ovrig[ae]|muut)\b"
+    r"\b(?:others?|various|misc\w*|mixed|unknown|none|null|not|unspecified|generic|variet\w+|sonstige|andere"
+    r"|diverse?|autres?|altr[ei]|otr[ao]s|vari[ao]s|overige?|ovrig[ae]|muut)\b"
 )
 _PLAIN_KINDS = frozenset(
     {
@@ -70,7 +70,7 @@ def add_detail(name: str, kind: str, cell: str, *, producer: str, category: str 
     elif kind == ColumnKind.APPELLATION:
         is_needed = _needs_appellation(wine, stated)
     else:
-        is_needed = _needs_grape(wine, stated, is_blend=bool(_BLEND.search(fold(detail))))
+        is_needed = _needs_grape(wine, stated, detail)
     return f"{name} {detail}" if is_needed else name
 
 
@@ -99,6 +99,7 @@ def _read_name(name: str, producer: str, category: str) -> WineName:
 
 
 def _needs_appellation(wine: WineName, stated: WineName) -> bool:
+    """Regions as large as Tuscany or California stay in the category, which tells them apart too."""
     if _is_famous(wine):
         return False
     return _has_new_words(stated, wine) or _has_new_place(stated, wine.places)
@@ -119,21 +120,15 @@ def _usual_sweetness(wine: WineName) -> set[str]:
     return {"brut", "dry"}
 
 
-def _needs_grape(wine: WineName, stated: WineName, *, is_blend: bool) -> bool:
-    """A column of grapes also has grapes that we do not know, blends, and kinds of wine such as “Rosé”."""
+def _needs_grape(wine: WineName, stated: WineName, detail: str) -> bool:
+    """A column of grapes also has blends, a shop's departments such as “Champagne”, and grapes that we do not know."""
     if wine.grapes:
-        return bool(stated.grapes) and wine.grapes.isdisjoint(stated.grapes)
+        return bool(stated.grapes) and wine.grapes.isdisjoint(stated.grapes) and not stated.words
     if _implies_grapes(wine, stated):
         return False
-    if is_blend:
-        return bool(stated.title_colours) and not (wine.colour or stated.places)
-    return (
-        bool(stated.grapes)
-        or _has_new_words(stated, wine)
-        or _has_new_place(stated, wine.origins)
-        or stated.stated_colour not in ("", wine.colour)
-        or stated.style not in ("", wine.style)
-    )
+    if stated.places or stated.style or _BLEND.search(fold(detail)):
+        return bool(stated.title_colours) and not (wine.colour or stated.places or stated.style)
+    return bool(stated.grapes or (stated.title_colours and not wine.colour)) or _has_new_words(stated, wine)
 
 
 def _implies_grapes(wine: WineName, stated: WineName) -> bool:
@@ -141,7 +136,10 @@ def _implies_grapes(wine: WineName, stated: WineName) -> bool:
         return True
     if _is_famous(wine) or (_is_chateau(wine) and _is_from(wine, frozenset({"Bordeaux"}))):
         return _has_colour(wine, stated.colour)  # its white wine may have the same name
-    usual = {grape for place in wine.origins for grape in PLACES[place].grapes}
+    places = [PLACES[place] for place in wine.origins if PLACES[place].grapes]
+    if wine.stated_colour and any(place.kind != "region" and place.colour != wine.stated_colour for place in places):
+        return True  # a white Beaune, or a red Sancerre
+    usual = {grape for place in places for grape in place.grapes}
     if _is_chateau(wine) and not _has_place_abroad(wine):
         usual = usual or set(USUAL_GRAPE_OF_CHATEAUX)
     return bool(stated.grapes) and stated.grapes <= usual
@@ -161,7 +159,11 @@ def _has_new_words(stated: WineName, wine: WineName) -> bool:
 
 def _has_new_place(stated: WineName, places: Words) -> bool:
     known = {each for place in places for each in (place, *PLACES[place].within)}
-    return any(PLACES[place].kind != "country" for place in stated.places - known)
+    return any(not _is_large(PLACES[place]) for place in stated.places - known)
+
+
+def _is_large(place: Place) -> bool:
+    return place.kind in ("country", "region") and len(place.within) <= 1
 
 
 def _is_famous(wine: WineName) -> bool:
