@@ -53,9 +53,10 @@ ShopNames = dict[KnownWine, dict[str, dict[str, WineName]]]  # by wine, merchant
 def _list_names_in_shops(known: KnownWines) -> ShopNames:
     """A wine's first shop comes first."""
     names: ShopNames = defaultdict(lambda: defaultdict(dict))
-    for (wine, source), aliases in known.aliases.items():
-        if source.merchant_id and aliases:
-            names[wine][source.merchant_id][source.source_id] = aliases[-1].name
+    for wine, aliases in known.aliases.items():
+        for source, description in aliases:  # the newest of a listing counts
+            if source.merchant_id:
+                names[wine][source.merchant_id][source.source_id] = description.name
     return names
 
 

@@ -21,7 +21,7 @@ from pricing.names.likeness import SWEET_TIERS
 from pricing.names.shop_names import is_producer
 from pricing.names.titles import clean_title
 from pricing.names.vocabulary import PLACES, Place, WordKind, list_terms, read_terms, spell_words
-from pricing.names.wine_names import WineName, Words, read_wine
+from pricing.names.wine_names import NOTHING, WineName, Words, read_wine
 from pricing.tables.kinds import is_text
 from pricing.text import fold
 
@@ -59,14 +59,17 @@ def add_detail(name: str, kind: str, cell: str, *, producer: str, category: str 
     detail = _read_detail(kind, cell)
     if not (name and detail) or len(name) > MAX_NAME_LENGTH or has_part(f"{producer} {name}", detail):
         return name
-    wine, stated = _read_name(name, producer, category), read_wine(detail)
+    if kind in (ColumnKind.APPELLATION, ColumnKind.GRAPES) and _says_only_producer(name, producer):
+        return f"{name} {detail}"
+    stated = read_wine(detail)
+    if kind == ColumnKind.APPELLATION and not (stated.words or _has_new_place(stated, NOTHING)):
+        return name  # without reading the name, which takes longer than the rest of the row
+    wine = _read_name(name, producer, category)
     if kind == ColumnKind.BRAND:
         is_needed = _has_new_words(stated, wine) and is_producer(detail, shop=shop) and not _is_famous(wine)
         return f"{detail} {name}" if is_needed else name
     if kind == ColumnKind.STYLE:
         is_needed = _needs_style(wine, stated)
-    elif _says_only_producer(name, producer):
-        is_needed = True
     elif kind == ColumnKind.APPELLATION:
         is_needed = _needs_appellation(wine, stated)
     else:

@@ -13,6 +13,7 @@ from django.utils import timezone
 
 from jobs.lib.plurals import count_of
 from pricing.catalogues import wine_tables
+from pricing.catalogues.readers.well_known_wines import STARTER_FILE
 from pricing.catalogues.wine_table_rows import UNUSED, WINE_KINDS
 from pricing.models import Wine
 from pricing.tables.limits import UnreadableFileError
@@ -48,7 +49,7 @@ class Command(BaseCommand):
             if file == Path("-"):
                 result = wine_tables.add_table(BytesIO(sys.stdin.buffer.read()), now=timezone.now(), columns=columns)
             else:
-                with (file or wine_tables.STARTER_FILE).open("rb") as stream:
+                with (file or STARTER_FILE).open("rb") as stream:
                     result = wine_tables.add_table(stream, now=timezone.now(), columns=columns)
         except OSError as error:
             raise CommandError(f"Could not read {file}: {error.strerror}.") from None
