@@ -72,8 +72,10 @@ def test_removing_or_reordering_other_rows_moves_no_listing(ids):
         assert len(first) == len(rows)
         assert all(first.values())
         for day, later in enumerate((thin_out(chance, rows), rows[::-1]), start=1):
-            prices = [int(row.rpartition(";")[2]) for row in later]
-            assert send(seed, *later, head=head, day=day) == {price: first[price] for price in prices}, f"seed {seed}"
+            drop = 15 * day  # more than a reworded listing may fall
+            cells = {int(price): rest for rest, _, price in (row.rpartition(";") for row in later)}
+            found = send(seed, *(f"{rest};{price - drop}" for price, rest in cells.items()), head=head, day=day)
+            assert found == {price - drop: first[price] for price in cells}, f"seed {seed}"
         assert Wine.objects.count() == wines
 
 
