@@ -201,12 +201,13 @@ class Identifier:
     def _find_wine_of_row(self, item: Item, product: SoughtWine, row: ListedRow) -> KnownWine | None:
         """Returns the wine that these cells had, whatever name and ID we made of them."""
         wine, before = self.known.by_id.get(item.wine_id), item.before
-        if wine and before and self._is_same_row(item, before, row):
-            is_by_person = item.matched_by == MatchedBy.PERSON
-            if is_by_person or not row.may_be_other_lot_than(wine):
-                return wine
-            return row.choose_by_price([wine, *self._list_remembering(item, product, row, exactly=True)])
         wines = self._list_remembering(item, product, row, exactly=True)
+        if wine and before and self._is_same_row(item, before, row):
+            if item.matched_by == MatchedBy.PERSON:
+                return wine
+            if wines and wine not in wines and item.listed.title != before.listed.title:
+                return row.choose_by_price(wines)  # it has not gained a cell, but taken the ID of a row without one
+            return row.choose_by_price([wine, *wines]) if row.may_be_other_lot_than(wine) else wine
         if before is None:
             wines = wines or self._list_remembering(item, product, row, exactly=False)
             wines = [each for each in wines if not each.shop_names]  # a further lot is checked like any new listing

@@ -107,6 +107,12 @@ def test_a_repeated_id_does_not_give_one_row_the_wine_of_another():
         assert {price: prices_of(wine_id) for price, wine_id in first.items()} == {50: [50], 55: [55], 70: [70]}
 
 
+def test_a_repeated_id_does_not_give_a_row_the_wine_of_one_without_its_grape():
+    rows = ["1;Hollin;Quarry Road;;2019;50", "1;Hollin;Quarry Road;Merlot;2019;55"]
+    first = send("a", *rows)
+    assert send("a", *rows[::-1], day=1) == first
+
+
 def test_namesakes_without_ids_keep_their_wines_by_their_prices():
     costly, cheap = "Château Bellevue 2019;120", "Château Bellevue 2019;12"
     first = send("a", costly, cheap, head="Wine;Price")
