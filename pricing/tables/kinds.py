@@ -14,6 +14,7 @@ from pricing.money.currency_marks import currencies_of
 from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
+from pricing.tables.headers import BOTTLE
 
 MAX_AMOUNT_LENGTH = 40
 _COUNT = re.compile(r"[<>]?\s*-?[0-9]{1,6}(?:[.,]0+|[.,' ][0-9]{3})?\s*\+?")
@@ -27,6 +28,13 @@ COLOUR_WORD = re.compile(rf"\b(?:{_COLOURS})s?(?:{_WINE})?\b")
 _STYLE = re.compile(
     rf"(?:{_WINE} )?(?:(?:{_COLOURS})s? ?{_WINE}?|sparkling|champagne|dessert|fortified|sweet|port)(?: [a-z]+){{0,1}}"
 )
+# What shops call one bottle, beside a case. The first is clear within a name, the others only as a whole value.
+SINGLE_BOTTLE = re.compile(
+    rf"\b(?:(?:single|individual|by the|einzelne|losse|enkele?) (?:{BOTTLE})|einzelflaschen?"
+    rf"|(?:{BOTTLE}) (?:seule|singola|suelta|individual)|(?:(?:{BOTTLE}) )?a l['’]unite)\b"
+)
+SINGLE = re.compile(rf"{SINGLE_BOTTLE.pattern}|singles?|each|einzeln|unite|unidad|singola|per (?:{BOTTLE})")
+STANDARD_SIZE = re.compile(rf"(?:standard|regular|normale?|estandar)(?: ?(?:{BOTTLE}|size))?")
 
 
 def split_names(text: str) -> tuple[str, ...]:

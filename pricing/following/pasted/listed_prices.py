@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 
 from pricing import labels
@@ -11,6 +11,7 @@ from pricing.catalogues.row_interpreter import MAX_NAME_LENGTH
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.following.pasted import documents, stored
+from pricing.following.pasted.bottles import read_bottle
 from pricing.following.pasted.pins import Pin
 from pricing.following.product_pages.captions import read_caption
 from pricing.following.product_pages.details import read_details
@@ -35,7 +36,7 @@ class _Confirmed:
 
 def listed_price(followed: FollowedBottle, variant: Variant, *, now: datetime) -> ListedPrice:
     """Returns the bottle's listing with the variant's price. Raises FeedError if they cannot be stored."""
-    pin = stored.load_pin(followed.pin)
+    pin = _load_confirmed_pin(followed)
     confirmed, currency = _read_confirmed(pin, variant), pin.variant.currency
     listed = read_listing(
         confirmed.name,
@@ -66,7 +67,7 @@ def evidence_for(price: ListedPrice, followed: FollowedBottle, variant: Variant)
     return {
         "id": followed.source_id,
         "variant": price.source_id.rpartition("/")[2],
-        **asdict(_read_confirmed(stored.load_pin(followed.pin), variant)),
+        **asdict(_read_confirmed(_load_confirmed_pin(followed), variant)),
         "currency": price.currency,
         "price": str(price.price or ""),
         "in_stock": price.in_stock,
@@ -76,6 +77,14 @@ def evidence_for(price: ListedPrice, followed: FollowedBottle, variant: Variant)
 
 def link_to(pin: Pin, variant: Variant) -> str:
     return variant.url if host_of(variant.url) == host_of(pin.reading.url) else pin.reading.url
+
+
+def _load_confirmed_pin(followed: FollowedBottle) -> Pin:
+    """Leaves out attributes that were read only after the user had confirmed the bottle."""
+    pin, confirmed = stored.load_pin(followed.pin), stored.load_bottle(followed.details)
+    product, plain = pin.reading.product, replace(pin.variant, name=pin.variant.own_name)
+    is_later = read_bottle(product, pin.variant) != confirmed == read_bottle(product, plain)
+    return replace(pin, variant=plain) if is_later else pin
 
 
 def _read_confirmed(pin: Pin, variant: Variant) -> _Confirmed:

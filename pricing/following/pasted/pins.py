@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from operator import attrgetter
+from typing import Literal
 
 from pricing import labels
 from pricing.following.pasted.bottles import describe_variant, read_bottle
 from pricing.following.product_pages.addresses import split_address
 from pricing.following.product_pages.details import is_price_clear, read_details
-from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
+from pricing.following.product_pages.variations import is_variation
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.matching import KnownWine, SoughtWine, is_still_same_wine
 
 MAX_DRIFT = Decimal("1.5")  # of variants that differ only in their prices. A half or a magnum is further away.
@@ -45,6 +49,8 @@ class Pin:
 
 def find_variant(pin: Pin, reading: Reading) -> Variant:
     """Raises MissingError."""
+    if _lacks_attributes(pin, reading):
+        return max(_find_without_attributes(pin, reading), key=attrgetter("in_stock"))
     if not pin.is_provisional and _market(reading.url) != _market(pin.reading.url):
         raise MissingError(labels.OTHER_MARKET)
     same = [each for each in reading.product.variants if _is_same_bottle(pin, reading.product, each)]
@@ -68,10 +74,60 @@ def note_rivals(pin: Pin, reading: Reading) -> Pin:
 
 
 def renew(pin: Pin, reading: Reading) -> Pin:
-    """Completes a pin from a reading that had neither the canonical address nor the lines around the price.
+    """Completes a pin from a reading that knew less about the page. That must not make its offer count as missing."""
+    if not _lacks_attributes(pin, reading):
+        return _add_shown_lines(pin, reading)
+    pin = _add_shown_lines(pin, _without_attributes(pin, reading)[0])
+    with suppress(MissingError):
+        variant, *others = _find_without_attributes(pin, reading)
+        if not others and _is_near(variant, pin.variant):  # jumps are measured from the pin's price
+            product = replace(reading.product, producer=pin.reading.product.producer)  # as the user confirmed it
+            return replace(pin, reading=replace(reading, product=product), variant=variant)
+    return pin
 
-    Those lines must not make the same offer at the same price count as missing.
+
+def _lacks_attributes(pin: Pin, reading: Reading) -> bool:
+    had, has = (any(ATTRIBUTES in variant.name for variant in each.product.variants) for each in (pin.reading, reading))
+    return has and not had
+
+
+def _without_attributes(pin: Pin, reading: Reading) -> tuple[Reading, dict[Variant, list[Variant]]]:
+    """Returns what the markup alone says, and the variants that each of its offers stands for.
+
+    Of variations, the markup has only the lowest and the highest price.
     """
+    product, old = reading.product, pin.reading.product
+    prices = sorted({each.price for each in product.variants if each.price})
+    plain: dict[Variant, list[Variant]] = {}
+    if prices and all(map(is_variation, product.variants)):
+        ends: dict[Literal["", "low", "high"], Decimal]
+        ends = {"low": prices[0], "high": prices[-1]} if len(prices) > 1 else {"": prices[0]}
+        for end, price in ends.items():
+            same = [each for each in product.variants if each.price == price]
+            offer = replace(pin.variant, name=product.name, price=price, currency=same[0].currency, range_end=end)
+            plain[offer] = same
+    else:
+        for each in product.variants:
+            plain.setdefault(replace(each, name=each.own_name), []).append(each)
+    selected = next((offer for offer, same in plain.items() if product.selected in same), None)
+    category = old.category if product.category.startswith(old.category) else product.category
+    product = replace(product, variants=tuple(plain), selected=selected, category=category)
+    return replace(reading, product=product), plain
+
+
+def _find_without_attributes(pin: Pin, reading: Reading) -> list[Variant]:
+    """Returns variants of one price. Another size counts only at a near price. Raises MissingError."""
+    plain_reading, variants = _without_attributes(pin, reading)
+    found = variants[find_variant(pin, plain_reading)]
+    size = read_details(pin.reading.product, pin.variant).packing or Packing(1, BOTTLE_ML)
+    same_size = [each for each in found if read_details(reading.product, each).packing in (None, size)]
+    if not (same_size or _is_near(found[0], pin.variant)):
+        raise MissingError(labels.VARIANT_MISSING)
+    return same_size or found
+
+
+def _add_shown_lines(pin: Pin, reading: Reading) -> Pin:
+    """Completes a pin from a reading that had neither the canonical address nor the lines around the price."""
     if pin.reading.product.canonical_url is not None:
         return pin
     offer = attrgetter("name", "price", "currency", "sku", "url")
@@ -100,6 +156,8 @@ def _market(url: str) -> tuple[str | None, ...]:
 
 def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
     """Compares wine, vintage, size and terms. A caption counts only while visitors see the price."""
+    if not pin.reading.product.producer:  # naming one now does not make it another wine
+        product = replace(product, producer="")
     old, new = read_details(pin.reading.product, pin.variant), read_details(product, variant)
     before, now = describe_variant(pin.reading.product, pin.variant), describe_variant(product, variant)
     has_lost_caption = not any(map(str.isdigit, variant.shown_as)) and new.title == old.title
@@ -157,7 +215,7 @@ def _by_label(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list
     stated = [each for each in candidates if _is_labelled(product, each)]
     if stated and _is_labelled(old, pin.variant) and _is_only(pin, lambda each: read_bottle(old, each)):
         return stated
-    if pin.variant.name != old.name and _is_only(pin, lambda each: each.name):
+    if (pin.variant.own_name != old.name or is_variation(pin.variant)) and _is_only(pin, lambda each: each.name):
         return [each for each in candidates if each.name == pin.variant.name and not each.range_end]
     return []
 

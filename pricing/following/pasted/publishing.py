@@ -41,7 +41,9 @@ class _StaysPrivateError(Exception):
 
 def may_be_public(followed: FollowedBottle) -> bool:
     """Returns whether the bottle's price can reach others. Its first publication needs more."""
-    is_clear = is_price_clear(stored.load_pin(followed.pin).variant)
+    pin, confirmed = stored.load_pin(followed.pin), stored.load_bottle(followed.details)
+    read = read_bottle(pin.reading.product, pin.variant)  # its attributes may have shown another size since
+    is_clear = is_price_clear(pin.variant) and (read.size_ml, read.terms) == (confirmed.size_ml, confirmed.terms)
     return is_clear and not is_personal(followed) and hosts.may_publish(followed.host, prices.merchant_of(followed))
 
 

@@ -4,4 +4,7 @@ Call `reader.read_product`. The types are in product.py, and details.py reads a 
 
 What visitors see checks the markup: lines.py and shown.py find the amounts, product_area.py those of the product, and
 shown_price.py, shown_terms.py and shown_stock.py correct the variants.
+
+facts.py finds the product's table of facts, and variations.py WooCommerce's variations. attributes.py reads both, as
+it does for the lists, webhooks and exports of shop systems, and variant_names.py adds the result to the variants.
 """

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+from pricing.following.product_pages.attribute_sizes import UNCLEAR
+from pricing.following.product_pages.attributes import without_single_bottle
 from pricing.following.product_pages.captions import name_with_options, read_caption, shown_packing
-from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.names.listed import ListingDetails, read_listing
 
 
 def read_details(product: PageProduct, variant: Variant) -> ListingDetails:
     """The variant's caption adds what its name leaves out."""
-    name, caption = name_with_options(variant), read_caption(variant)
+    name, is_unclear, doubt = name_with_options(variant).partition(UNCLEAR)
+    name, caption = to_title(name), read_caption(variant)
     named = read_listing(name)
+    size = "" if named.packing and not caption.is_case else caption.size
     return read_listing(
         name,
-        size="" if named.packing and not caption.is_case else caption.size,
+        size=UNCLEAR + doubt if is_unclear else size,
         vintage="" if named.vintage else caption.vintage,
         terms=caption.terms,
         gtin=variant.gtin,
@@ -23,12 +27,17 @@ def read_details(product: PageProduct, variant: Variant) -> ListingDetails:
     )
 
 
+def to_title(name: str) -> str:
+    """Returns a variant's name as the title of a listing."""
+    return without_single_bottle(name.replace(ATTRIBUTES, " ").strip())
+
+
 def is_price_clear(variant: Variant) -> bool:
     """Returns False if the price may be a lowest one, or for another size or number of bottles than the name says.
 
     Such a price is never published. A user who has pasted the page can say what it is for.
     """
-    if variant.range_end or variant.quantity > 1:
+    if variant.range_end or variant.quantity > 1 or UNCLEAR in variant.name:
         return False
     try:
         shown = shown_packing(variant.shown_as)

@@ -24,7 +24,7 @@ _STRUCK = re.compile(
     rf"(?<![a-z])(?:{_FORMER})[-_]*(?:at[-_]*)?price|price[-_]*(?:old|was|original|compare)|line-through"
 )
 _HIDDEN = re.compile(r"display:\s*none|(?<!\S)(?:hidden|hide|d-none|is-hidden)(?!\S)")
-_OTHER_PRODUCTS = re.compile(r"related|up-?sell|cross-?sell|recommend|recently|mini-?cart|cart-drawer|product-card")
+OTHER_PRODUCTS = re.compile(r"related|up-?sell|cross-?sell|recommend|recently|mini-?cart|cart-drawer|product-card")
 _RAISED = re.compile(r"(?<![a-z])(?:cents?|decimals?|fraction)(?![a-z])")
 _BUY_BUTTON = re.compile(rf"{ADD_TO_CART.pattern}|tocart|btn-buy|buy-?button|product-form__submit|^add\b")
 _WHOLE_AT_END = re.compile(r"(?<![0-9.,])[0-9]+(?:[.,][0-9]{3})*[.,]?$")
@@ -60,7 +60,7 @@ _LOOKS_OF_TAGS = {
 _LOOKS_OF_CLASSES = (
     (_STRUCK, Looks.STRUCK),
     (_HIDDEN, Looks.HIDDEN),
-    (_OTHER_PRODUCTS, Looks.OTHER_PRODUCTS),
+    (OTHER_PRODUCTS, Looks.OTHER_PRODUCTS),
     (_RAISED, Looks.RAISED),
 )
 

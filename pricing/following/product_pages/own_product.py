@@ -77,9 +77,9 @@ class PageSubject:
         return [url for link in links if not link.startswith("#") and (url := absolute_url(self.url, link))]
 
     def _is_linked(self, node: Node) -> bool:
-        return any(map(self._is_here, self._links(node)))
+        return any(map(self.is_here, self._links(node)))
 
-    def _is_here(self, link: str) -> bool:
+    def is_here(self, link: str) -> bool:
         return any(is_same_page(link, address) for address in self._addresses)
 
     def _is_variant(self, node: Node, other: Node) -> bool:
@@ -89,9 +89,7 @@ class PageSubject:
     def _linked_names(self) -> set[frozenset[str]]:
         """The texts of links to other pages."""
         links = ((absolute_url(self.url, attribute(each, "href")), each) for each in self._page.css("a[href]"))
-        names = {
-            words_of(clean_text(each.text(separator=" "))) for url, each in links if url and not self._is_here(url)
-        }
+        names = {words_of(clean_text(each.text(separator=" "))) for url, each in links if url and not self.is_here(url)}
         return names - {frozenset()}
 
 

@@ -6,6 +6,10 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Literal
 
+# In a variant's name, what its attributes add comes after this no-break space, which no text from a page has. It is no
+# field of its own because readings are stored, and older ones have to be told from those that know the attributes.
+ATTRIBUTES = "\u00a0"
+
 
 class UnreadablePageError(Exception):
     """There is no single product with a price on the page. The message gives the user the reason."""
@@ -33,6 +37,11 @@ class Variant:
     quantity: int = 1
     # The price as visitors see it, with what the page says about it: “Case of 6: €240 · ex VAT”.
     shown_as: str = ""
+
+    @property
+    def own_name(self) -> str:
+        """Returns the name without what the attributes add."""
+        return self.name.partition(ATTRIBUTES)[0]
 
 
 @dataclass(frozen=True, slots=True)

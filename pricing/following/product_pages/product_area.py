@@ -6,12 +6,15 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from decimal import Decimal
 
+from selectolax.lexbor import LexborHTMLParser
+
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.document import words_of
 from pricing.following.product_pages.lines import Line, Looks
 from pricing.following.product_pages.shown import MAX_LINE_LENGTH, AmountKind, ShownPrice, ShownPrices
 from pricing.text import fold
 
+MAX_HTML_LENGTH = 4_000  # of a price; so little cannot take long to parse
 MAX_LINES_TO_PRICE = 40
 LINES_BELOW_PRICE = 25
 LINES_ABOVE_HEADING = 2
@@ -56,6 +59,12 @@ class ProductArea:
             if len(line.text) <= MAX_LINE_LENGTH and not (has_amount or line.looks(_CONTROLS)):
                 notes.append(line.text)
         return notes
+
+
+def area_of(price_html: str) -> ProductArea:
+    """Returns the area of a price that a shop sends as a piece of HTML."""
+    shown = ShownPrices(LexborHTMLParser(price_html[:MAX_HTML_LENGTH]))
+    return ProductArea(dict(enumerate(shown.lines)), shown.all)
 
 
 def find_area(shown: ShownPrices, name: str) -> ProductArea:

@@ -11,8 +11,11 @@ from selectolax.lexbor import SelectolaxError
 from pricing import labels
 from pricing.following.product_pages import markup
 from pricing.following.product_pages.addresses import names_variant, split_address
+from pricing.following.product_pages.attributes import read_attributes
 from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
+from pricing.following.product_pages.facts import read_facts
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
+from pricing.following.product_pages.own_part import OwnPart
 from pricing.following.product_pages.own_product import PageSubject, name_of
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import find_area
@@ -21,7 +24,9 @@ from pricing.following.product_pages.shown_price import check_prices
 from pricing.following.product_pages.shown_stock import check_minimum, check_stock
 from pricing.following.product_pages.shown_terms import add_shown_terms
 from pricing.following.product_pages.unmarked import read_unmarked
+from pricing.following.product_pages.variant_names import add_facts, name_group
 from pricing.following.product_pages.variants import VariantReader
+from pricing.following.product_pages.variations import read_variations
 from pricing.names.shop_names import is_producer
 from security.capped_process import CapExceededError, run_capped
 
@@ -34,6 +39,8 @@ _FROM_PRICE = re.compile(
     r"|ab|[aà] partir de|d[eè]s|a partire da|da|desde|vanaf)\b\W*(?:[a-z]{1,3}\W*)?[0-9]",
     re.IGNORECASE,
 )
+_PASSWORD_FORM = "body.single-product form.post-password-form"  # noqa: S105
+_GROUP_FORM = "form.grouped_form"
 _SHOPS = frozenset({"organization", "website", "store", "onlinestore", "liquorstore", "localbusiness"})
 
 
@@ -54,6 +61,8 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         page = parse(body, content_type)
     except SelectolaxError as error:  # it accepts any text, so memory has run out
         raise PageTooComplexError(labels.PAGE_TOO_COMPLEX) from error
+    if page.css_first(_PASSWORD_FORM):  # plugins leave the price in the markup
+        raise UnreadablePageError(labels.NO_PRODUCT)
     tags = markup.read_meta_tags(page)
     formats = [markup.read_json_ld(page), markup.read_microdata(page), markup.read_rdfa(page)]
     found = [markup.find_products(each) for each in formats]
@@ -78,19 +87,27 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
     image_url = absolute_url(url, tags.get("og:image", ""))
     variants = [_complete(variant, readings, image_url) for variant in _choose_reading(readings, shown)]
     area = find_area(shown, name)
-    if is_marked_up:
-        variants = check_prices(variants, shown, area)
-    variants = add_shown_terms(variants, shown, area)
-    variants = [_check_signs(variant, shown) for variant in variants]
-    variants = check_stock(variants, page, shown, area)
-    variants = check_minimum(variants, page)
-    categories = (text_of(each, "name") for node in nodes for each in list_of(node.get("category")))
+    own_part = OwnPart(page, name)
+    facts = read_facts(own_part, nodes)
+    if variations := read_variations(own_part, subject, replace(variants[0], name=name), facts, shown, area):
+        variants = [_check_signs(variant, shown) for variant in variations]
+    else:
+        if is_marked_up:
+            variants = check_prices(variants, shown, area)
+        variants = add_shown_terms(variants, shown, area)
+        variants = [_check_signs(variant, shown) for variant in variants]
+        variants = check_stock(variants, page, shown, area)
+        variants = check_minimum(variants, page)
+        is_group = any(own_part.select(_GROUP_FORM))
+        variants = list(map(name_group, variants)) if is_group else add_facts(variants, facts)
+    described = read_attributes(name, facts=facts)
+    categories = [text_of(each, "name") for node in nodes for each in list_of(node.get("category"))]
     return PageProduct(
         name=name,
         variants=tuple(variants),
         selected=_select(variants, url),
-        producer=_producer(nodes, name, _shop_names(formats[0], nodes, tags, url)),
-        category=clean_text(", ".join(dict.fromkeys(filter(None, categories)))),
+        producer=_producer(nodes, described.producer, name, _shop_names(formats[0], nodes, tags, url)),
+        category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
         is_marked_up=is_marked_up,
         delivers_to=_destinations(nodes),
         canonical_url=subject.canonical_url,
@@ -166,12 +183,14 @@ def _shop_names(documents: list[Node], products: list[Node], tags: dict[str, str
     return {*names, clean_text(tags.get("og:site_name", "")), *host_parts[:-1]}
 
 
-def _producer(products: list[Node], name: str, shop_names: set[str]) -> str:
-    """Returns the brand unless it is the shop's. A brand in the product's name is that of its maker."""
-    for node in products:
-        for key in ("brand", "manufacturer"):
-            brand = clean_text(text_of(node.get(key), "name"))
-            words = words_of(brand)
-            if words and (words <= words_of(name) or all(is_producer(brand, shop=shop) for shop in shop_names)):
-                return brand
+def _producer(products: list[Node], stated: str, name: str, shop_names: set[str]) -> str:
+    """Returns the brand, or else the producer that the facts state, unless it is the shop.
+
+    A brand in the product's name is that of its maker.
+    """
+    brands = [clean_text(text_of(node.get(key), "name")) for node in products for key in ("brand", "manufacturer")]
+    for brand in (*brands, stated):
+        words = words_of(brand)
+        if words and (words <= words_of(name) or all(is_producer(brand, shop=shop) for shop in shop_names)):
+            return brand
     return ""

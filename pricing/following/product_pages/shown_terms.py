@@ -39,14 +39,24 @@ def find_price_with_tax(price: ShownPrice, area: ProductArea) -> ShownPrice | No
     return None
 
 
+def read_price_terms(amount: Decimal, area: ProductArea) -> tuple[Decimal, StatedTerms] | None:
+    """Returns what a buyer pays for a price, and its terms. None if the area does not show the price."""
+    own = area.find(amount)
+    if own is None:
+        return None
+    stated = split_terms(own.caption)[0]
+    if not stated.basis and (with_tax := find_price_with_tax(own, area)):
+        return with_tax.amount, StatedTerms(tax=TAX_INCLUDED)
+    return amount, stated._replace(tax=find_stated_tax(own, area))
+
+
 def _differ_by_tax(net: Decimal, gross: Decimal) -> bool:
     return any(abs(net * (100 + rate) / 100 - gross) <= ROUNDING for rate in TAX_RATES)
 
 
 def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductArea) -> list[Variant]:
     """Sets `shown_as`, and `quantity` where the price may be for a case."""
-    main = next(filter(None, (area.find(variant.price) for variant in variants)), None)
-    page_tax = (main and find_stated_tax(main, area)) or _tax_of_all_prices(shown)
+    page_tax = find_page_tax(variants, shown, area)
     has_one_price = len({variant.price for variant in variants}) == 1
     described = []
     for variant in variants:
@@ -64,6 +74,12 @@ def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductAr
             texts.append(StatedTerms(tax=tax).words if place or tax == TAX_EXCLUDED else "")
         described.append(replace(variant, shown_as=" · ".join(filter(None, texts)), quantity=quantity))
     return described
+
+
+def find_page_tax(variants: list[Variant], shown: ShownPrices, area: ProductArea) -> str:
+    """Returns what the page says about tax beside the first price that it shows, or about all its prices."""
+    main = next(filter(None, (area.find(variant.price) for variant in variants)), None)
+    return (main and find_stated_tax(main, area)) or _tax_of_all_prices(shown)
 
 
 def find_stated_tax(price: ShownPrice, area: ProductArea) -> str:

@@ -24,7 +24,7 @@ _OUT_OF_STOCK = re.compile(
     "|ausverkauft|nicht|[eé]puis[eé]|rupture|indisponible|esaurito|agotado|esgotado|uitverkocht"
 )
 _NOT_NEW = re.compile("damaged|used|refurbished")
-_DAMAGED = re.compile(
+DAMAGED = re.compile(
     r"damaged|(torn|stained|soiled|scuffed|nicked) (label|capsule)|bin.soiled|low (fill|level)|b-ware|besch[aä]digt"
     r"|ab[iî]m[eé]|endommag|danneggiat|rovinat|da[ñn]ad[ao]",
     re.IGNORECASE,
@@ -61,7 +61,7 @@ class VariantReader:
         ):
             name = _join_names(name, part)
         condition = term_of(offer.get("itemcondition") or model.get("itemcondition"))
-        if _NOT_NEW.match(condition) or _DAMAGED.search(name):
+        if _NOT_NEW.match(condition) or DAMAGED.search(name):
             self.has_seen_damaged = True
             return
         if offer.get("validformembertier"):

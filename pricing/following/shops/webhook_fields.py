@@ -1,23 +1,23 @@
 """Reads the fields that the webhooks of all shop systems have: names, options, prices, ids. Pure; imports no models.
 
-An option that is neither a size nor a vintage becomes part of the name. An empty, null or zero price means no price.
+An empty, null or zero price means no price.
 """
 
 from __future__ import annotations
 
 import html
 import re
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import ROUND_HALF_UP, Decimal
-from typing import Any
+from typing import Any, NamedTuple
 
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
+from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.money import CENT
-from pricing.names.details import sort_options
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
 
 LONGEST_TITLE = 400
@@ -30,14 +30,29 @@ _FRACTION_OF_A_CENT = re.compile(r"[0-9]{1,12}\.[0-9]{3,30}")
 _WHOLE_NUMBER = re.compile(r"-?[0-9]{1,7}")
 
 
+class ProductTexts(NamedTuple):
+    """What a webhook says about a product or a variant, apart from its price and stock."""
+
+    title: str
+    gtin: str = ""
+    producer: str = ""
+    category: str = ""
+    options: Sequence[Attribute] = ()
+    facts: Sequence[Attribute] = ()
+
+
 @dataclass(frozen=True, slots=True)
 class ProductFamily:
-    """The product of a webhook, or of its variation. `variations` is None if the webhook does not list them."""
+    """The product of a webhook, or of its variation. `variations` is None if the webhook does not list them.
+
+    `texts` are those of the webhook's own product or variation.
+    """
 
     product: str
     is_variation: bool = False
     is_sold: bool = True
     variations: frozenset[str] | None = None
+    texts: ProductTexts | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,19 +70,22 @@ class ShopUpdate:
     family: ProductFamily | None = None
 
 
-def describe(
-    title: str, options: Iterable[str], *, gtin: str, producer: str = "", category: str = ""
-) -> ListingDetails:
-    """Reads a listing from a product's title and the options of its variant: size, vintage, or more of the name."""
-    size, vintage, rest = sort_options(options)
-    return read_listing(
-        " ".join([title, *rest])[:LONGEST_NAME],
-        size=size,
-        vintage=vintage,
-        gtin=gtin,
-        producer=producer,
-        category=category,
+def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:
+    """Returns a listing, and whether it is clear what its price is for."""
+    described = read_attributes(texts.title, options=texts.options, facts=texts.facts)
+    listed = read_listing(
+        (described.full_title or " ".join(described.words))[:LONGEST_NAME],
+        size=described.size,
+        vintage=described.vintage,
+        gtin=texts.gtin,
+        producer=(texts.producer or described.producer)[:LONGEST_PRODUCER],
+        category=", ".join(filter(None, (texts.category, described.category)))[:LONGEST_CATEGORY],
     )
+    return listed, not described.is_size_in_doubt
+
+
+def objects(value: Any) -> list[dict[str, Any]]:
+    return [each for each in value if isinstance(each, dict)] if isinstance(value, list) else []
 
 
 def names(*values: Any, longest: int) -> str:

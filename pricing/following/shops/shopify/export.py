@@ -9,8 +9,8 @@ from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, validate
-from pricing.following.shops.shopify import ONLY_VARIANT
-from pricing.names.details import sort_options
+from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.shops.shopify import OPTIONS, name_options
 from pricing.tables.columns import Kind
 from pricing.tables.sheets import Sheet
 from pricing.text import fold
@@ -29,6 +29,7 @@ _KINDS = (
     Kind(ColumnKind.QUANTITY, "Bottles in stock", ("variant inventory qty", "inventory quantity")),
     Kind("policy", "Sold when out of stock", ("variant inventory policy", "continue selling when out of stock")),
     *(Kind(f"option{number}", f"Option {number}", (f"option{number} value",)) for number in (1, 2, 3)),
+    *(Kind(f"option{number}_name", f"Name of option {number}", (f"option{number} name",)) for number in (1, 2, 3)),
     Kind(ColumnKind.IMAGE_URL, "Picture", ("image src", "product image url")),
     Kind("variant_image", "Picture of the variant", ("variant image", "variant image url")),
     Kind(ColumnKind.PRODUCER, "Producer", ("vendor",)),
@@ -56,27 +57,22 @@ class _VariantBuilder(RowBuilder):
         row |= {name: self.product.get(name, "") for name in _PRODUCT_FIELDS}
         if not row["price"]:
             return None  # another picture of the product
-        options = [
-            row[name] for name in ("option1", "option2", "option3") if row.get(name, "") not in ("", ONLY_VARIANT)
-        ]
-        size, vintage, rest = sort_options(options)
-        return validate(
-            RawRow(
-                line=line,
-                source_id=row.get("sku") or "/".join([row["handle"], *options]),
-                title=" ".join([row["title"], *rest]) if row["title"] else "",
-                size=size,
-                vintage=vintage,
-                gtin=row.get("gtin", "").lstrip("'"),
-                price=row["price"],
-                currency=self.context.currency,
-                availability=_availability(row),
-                url=f"/products/{row['handle']}",
-                image_url=row.get("variant_image") or row["image_url"],
-                producer=row["producer"],
-                category=", ".join(filter(None, (row["category"], row["tags"]))),
-            )
+        names = [self.product.get(f"{option}_name", "") for option in OPTIONS]
+        options = name_options(names, [row.get(option, "") for option in OPTIONS])
+        raw = RawRow(
+            line=line,
+            source_id=row.get("sku") or "/".join([row["handle"], *(option.values[0] for option in options)]),
+            title=row["title"],
+            gtin=row.get("gtin", "").lstrip("'"),
+            price=row["price"],
+            currency=self.context.currency,
+            availability=_availability(row),
+            url=f"/products/{row['handle']}",
+            image_url=row.get("variant_image") or row["image_url"],
+            producer=row["producer"],
+            category=", ".join(filter(None, (row["category"], row["tags"]))),
         )
+        return validate(read_attributes(raw.title, options=options).fill(raw))
 
 
 def _availability(row: dict[str, str]) -> str:

@@ -42,6 +42,7 @@ _COLLECTION = re.compile(r"/collections/[\w%-]+", re.IGNORECASE)
 _SHOPIFY_FIELDS: Mapping[str, Any] = {
     **dict.fromkeys(("id", "title", "handle", "vendor", "product_type", "tags")),
     "images": {"src": None},
+    "options": {"name": None},
     "variants": {
         **dict.fromkeys(("id", "option1", "option2", "option3", "barcode", "price", "available")),
         "featured_image": {"src": None},

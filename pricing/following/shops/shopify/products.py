@@ -6,9 +6,9 @@ from datetime import datetime
 
 from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, Rows, validate
+from pricing.following.product_pages.attributes import read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
-from pricing.following.shops.shopify import ONLY_VARIANT
-from pricing.names.details import sort_options
+from pricing.following.shops.shopify import OPTIONS, name_options
 from pricing.names.listed import strip_html
 from pricing.tables.text_stream import Text
 
@@ -21,15 +21,13 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
         tags = product.get("tags")
         tags = [tag for tag in tags if isinstance(tag, str)] if isinstance(tags, list) else [get_text(product, "tags")]
         category = ", ".join(filter(None, [get_text(product, "product_type"), *tags]))
+        names = [get_text(option, "name") for option in get_objects(product, "options")]
         for variant in get_objects(product, "variants"):
-            named = (get_text(variant, name) for name in ("option1", "option2", "option3"))
-            size, vintage, rest = sort_options(option for option in named if option not in ("", ONLY_VARIANT))
+            options = name_options(names, [get_text(variant, name) for name in OPTIONS])
             row = RawRow(
                 line,
                 source_id=f"shopify/{get_text(product, 'id')}/{get_text(variant, 'id')}",
-                title=" ".join([title, *rest]) if title else "",
-                size=size,
-                vintage=vintage,
+                title=title,
                 gtin=get_text(variant, "barcode"),
                 price=get_text(variant, "price"),
                 availability=IN_STOCK if variant.get("available", True) else SOLD_OUT,
@@ -38,4 +36,4 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
                 producer=strip_html(get_text(product, "vendor")),
                 category=category,
             )
-            yield validate(row)
+            yield validate(read_attributes(title, options=options).fill(row))

@@ -18,8 +18,8 @@ from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
 from pricing.following.shops import webhook_fields
-from pricing.following.shops.shopify import ONLY_VARIANT
-from pricing.following.shops.webhook_fields import ShopUpdate
+from pricing.following.shops.shopify import OPTIONS, name_options
+from pricing.following.shops.webhook_fields import ProductTexts, ShopUpdate
 from pricing.names.listed import ListedPrice
 from pricing.times import parse_time
 
@@ -90,27 +90,27 @@ def _read_variants(
     category = webhook_fields.names(
         product.get("product_type"), product.get("tags"), longest=webhook_fields.LONGEST_CATEGORY
     )
+    names = [
+        webhook_fields.names(option.get("name"), longest=webhook_fields.LONGEST_OPTION)
+        for option in webhook_fields.objects(product.get("options"))
+    ]
     variants = product.get("variants")
     if not isinstance(variants, list) or not all(isinstance(variant, dict) for variant in variants):
         raise FeedError(422, "invalid_product", "`variants` must be a list.", field="variants")
     for index, variant in enumerate(variants):
         at = f"variants[{index}]"
-        options = [
+        values = [
             webhook_fields.text(variant.get(name), f"{at}.{name}", longest=webhook_fields.LONGEST_OPTION)
-            for name in ("option1", "option2", "option3")
+            for name in OPTIONS
         ]
         barcode = webhook_fields.text(variant.get("barcode"), f"{at}.barcode", longest=webhook_fields.LONGEST_OPTION)
         price = webhook_fields.price(variant.get("price"), f"{at}.price", currency)
+        texts = ProductTexts(title, barcode, producer, category, options=name_options(names, values))
+        listed, is_price_clear = webhook_fields.describe(texts)
         yield ListedPrice(
             source_id=prefix + webhook_fields.numeric_id(variant.get("id"), f"{at}.id"),
-            listed=webhook_fields.describe(
-                title,
-                [each for each in options if each not in ("", ONLY_VARIANT)],
-                gtin=barcode,
-                producer=producer,
-                category=category,
-            ),
-            price=price if for_sale else None,
+            listed=listed,
+            price=price if for_sale and is_price_clear else None,
             currency=currency,
             occurred_at=occurred_at,
             in_stock=not _is_sold_out(variant),

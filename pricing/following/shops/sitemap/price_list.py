@@ -19,6 +19,7 @@ from pricing import labels
 from pricing.catalogues.readers.options import Format
 from pricing.fetching.client import FetchError, load_robots
 from pricing.fetching.hosts import HostBusyError
+from pricing.following.product_pages.details import to_title
 from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import HomePage, Kind, NoPriceListError, PriceList, ShopFacts, website_of
@@ -180,4 +181,5 @@ def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
             price = each.price if each.currency or not names_currency else ""
             availability = IN_STOCK if is_fresh and each.is_current and each.in_stock else SOLD_OUT
             offer = (price, each.currency, availability, each.url, each.image_url)
-            yield listing_id(page.url_hash, each), each.name, each.gtin, *offer, each.producer, each.category, each.tax
+            title = to_title(each.name)
+            yield listing_id(page.url_hash, each), title, each.gtin, *offer, each.producer, each.category, each.tax

@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 from pricing.constants import TAX_UNKNOWN
 from pricing.following.product_pages.captions import name_with_options
 from pricing.following.product_pages.details import is_price_clear, read_details
-from pricing.following.product_pages.product import PageProduct, Variant
+from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
 from pricing.following.product_pages.variant_codes import find_by_key, read_codes
 from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
@@ -26,6 +26,7 @@ from pricing.names.stated_terms import StatedTerms, split_title
 
 PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
+NAMES = ""  # the key in `SitemapPage.taxes`, which no product has, of the present names by the first ones
 BOTTLE = Packing(1, BOTTLE_ML)
 
 
@@ -45,21 +46,36 @@ class PageListing:
     producer: str = ""
     category: str = ""
     tax: str = TAX_UNKNOWN
+    first_name: str = ""  # if it was first listed without its attributes; its ID stays
+
+    @property
+    def key(self) -> str:
+        return self.first_name or self.name
 
 
-def load_listings(products: list[dict[str, Any]], taxes: dict[str, str] | None) -> list[PageListing]:
-    return [PageListing(**stored, tax=(taxes or {}).get(stored["name"], TAX_UNKNOWN)) for stored in products]
+def load_listings(products: list[dict[str, Any]], taxes: dict[str, Any] | None) -> list[PageListing]:
+    listings = [PageListing(**stored, tax=(taxes or {}).get(stored["name"], TAX_UNKNOWN)) for stored in products]
+    names = (taxes or {}).get(NAMES, {})
+    return [_rename(listing, names.get(listing.name, listing.name)) for listing in listings]
 
 
 def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
     """Returns the columns of a SitemapPage. The taxes are apart, since 0.2.0 fails on a product with another key."""
-    products = [asdict(listing) for listing in listings]
+    products = [asdict(listing) | {"name": listing.key} for listing in listings]
     taxes = {product["name"]: product.pop("tax") for product in products}
-    return {"products": products, "taxes": taxes}
+    for product in products:
+        del product["first_name"]
+    names = {listing.key: listing.name for listing in listings if listing.first_name}
+    return {"products": products, "taxes": taxes | {NAMES: names}}
+
+
+def has_read_attributes(taxes: dict[str, Any] | None) -> bool:
+    """Returns False if only the markup of a page was read, or not its attributes."""
+    return NAMES in (taxes or {})
 
 
 def listing_id(page_key: str, listing: PageListing) -> str:
-    return f"{PREFIX}{page_key}/{blake2b(listing.name.encode(), digest_size=6).hexdigest()}"
+    return f"{PREFIX}{page_key}/{blake2b(listing.key.encode(), digest_size=6).hexdigest()}"
 
 
 def page_of_listing(source_id: str) -> str:
@@ -68,8 +84,9 @@ def page_of_listing(source_id: str) -> str:
 
 def read_listings(product: PageProduct, url: str, before: Sequence[PageListing]) -> list[PageListing]:
     """Returns a listing for each name among the variants, and then those that the page no longer has."""
-    known = {each.name: each for each in before}
     by_name = _group(product, before)
+    before = _follow_names(product, by_name, before)
+    known = {each.name: each for each in before}
     listings: dict[str, PageListing] = {}
     for name, variants in by_name.items():
         old = known.get(name)
@@ -84,6 +101,31 @@ def read_listings(product: PageProduct, url: str, before: Sequence[PageListing])
             listings[name] = replace(old, is_current=False, identity=None if is_shared else old.identity)
     ended = [replace(each, is_current=False) for each in before if each.name not in listings]
     return [*listings.values(), *ended][:MAX_LISTINGS]
+
+
+def _rename(listing: PageListing, name: str) -> PageListing:
+    return replace(listing, name=name, first_name="" if name == listing.key else listing.key)
+
+
+def _follow_names(
+    product: PageProduct, by_name: dict[str, list[Variant]], before: Sequence[PageListing]
+) -> list[PageListing]:
+    """Renames the listings whose variants differ from them only in their attributes, so that they keep their IDs."""
+    plain = {variant: replace(variant, name=variant.own_name) for variant in product.variants}
+    first_listings = [_rename(listing, listing.key) for listing in before]
+    by_plain_name = _group(replace(product, variants=tuple(plain.values())), first_listings)
+    taken = {name for listing in before for name in (listing.name, listing.key)}
+    renamed = []
+    for listing in before:
+        name = listing.key if listing.key in by_name else listing.name
+        if name not in by_name and ATTRIBUTES not in listing.key:
+            own = by_plain_name.get(listing.key, [])
+            heirs = [each for each, variants in by_name.items() if each not in taken and plain[variants[0]] in own]
+            size = read_listing(listing.name).packing or BOTTLE
+            name = min(heirs, key=lambda heir: (read_listing(heir).packing or BOTTLE) != size, default=name)
+            taken.add(name)
+        renamed.append(_rename(listing, name))
+    return renamed
 
 
 def _group(product: PageProduct, before: Sequence[PageListing]) -> dict[str, list[Variant]]:
@@ -171,6 +213,7 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
         producer=product.producer,
         category=product.category,
         tax=read_details(product, variant).tax,
+        first_name=old.first_name if old else "",
     )
 
 

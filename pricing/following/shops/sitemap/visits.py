@@ -22,7 +22,7 @@ from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.shops.downloader import note_progress
 from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
 from pricing.following.shops.sitemap.pages import page_key
-from pricing.following.shops.sitemap.products import dump_listings, load_listings, read_listings
+from pricing.following.shops.sitemap.products import dump_listings, has_read_attributes, load_listings, read_listings
 from pricing.following.shops.sitemap.sitemaps import is_followed
 from pricing.models import PriceSource, SitemapPage
 
@@ -91,7 +91,7 @@ class Visits:
             page.url,
             accept="text/html",
             max_bytes=MAX_BYTES,
-            etag="" if page.taxes is None else page.etag,  # without taxes, only its markup was read
+            etag=page.etag if has_read_attributes(page.taxes) else "",
             obeys_robots=True,
             priority=True,
             max_crawl_delay=LONGEST_CRAWL_DELAY,

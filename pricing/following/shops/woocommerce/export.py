@@ -13,21 +13,21 @@ from datetime import datetime
 from typing import NamedTuple
 
 from pricing.catalogues.readers.availability import NOT_PUBLISHED, read_quantity
-from pricing.catalogues.readers.columns import KINDS, SIDE_FIELDS, kind_of
+from pricing.catalogues.readers.columns import KINDS
 from pricing.catalogues.readers.csv_rows import RowBuilder, TableFormat
 from pricing.catalogues.readers.layout import Layout
 from pricing.catalogues.readers.options import ColumnKind, FileSettings
-from pricing.catalogues.readers.packs import add_pack
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, validate
+from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
-from pricing.names.details import sort_options
+from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE
 from pricing.tables.columns import Column, Evidence, Kind, most, normalize_name, recognize
 from pricing.tables.kinds import split_names
 from pricing.tables.limits import MAX_HEADER_LINE
 from pricing.tables.sheets import Sheet
 
 # Kinds of columns that only this format has.
-TYPE, SKU, PARENT, ATTRIBUTE = "product_type", "sku", "parent", "attribute"
+TYPE, SKU, PARENT, ATTRIBUTE, VISIBILITY = "product_type", "sku", "parent", "attribute", "visibility"
 _NAMES = {
     ColumnKind.PRICE: """regular price, regularer preis, normaler preis, tarif regulier, prix regulier, precio normal,
         prezzo di listino, preco normal, reguliere prijs, normale prijs, ordinarie pris, normalpris, vanlig pris,
@@ -48,6 +48,7 @@ _OWN_KINDS = (
         "Parent product",
         split_names("parent, ubergeordnetes produkt, superior, genitore, hoofd, overordnad, foraelder, forelder"),
     ),
+    Kind(VISIBILITY, "Visibility in the catalogue", split_names("visibility in catalog, visibility in catalogue")),
     Kind(ATTRIBUTE, "Attribute", several=True),
 )
 _READ = (*_NAMES, "source_id", "title", "published", "gtin")
@@ -90,7 +91,7 @@ def _recognize(sheet: Sheet, kinds: Sequence[Kind]) -> list[Column]:
 
     visibility, tax = with_cells("visible|catalog|search|hidden"), with_cells("taxable|shipping|none")
     measures = [place for place, name in enumerate(sheet.header) if _MEASURE.search(name)]
-    placed = {with_cells(rf"(?:{_TYPES})\b.*"): TYPE}
+    placed = {with_cells(rf"(?:{_TYPES})\b.*"): TYPE, visibility: VISIBILITY}
     if visibility and tax == visibility + 5 and len(measures) >= 4 and measures[3] + 12 <= len(sheet.header):
         for anchor, distances in ((visibility, _FROM_VISIBILITY), (tax, _FROM_TAX), (measures[0], _FROM_WEIGHT)):
             placed |= {anchor + distance: kind for kind, distance in distances.items()}
@@ -115,13 +116,14 @@ def _attribute_places(header: Sequence[str]) -> list[list[int]]:
 
 class _Product(NamedTuple):
     row: RawRow
-    attributes: dict[str, str]  # those with a single value
+    attributes: list[Attribute]
+    is_variation: bool
 
 
 class _ProductBuilder(RowBuilder):
     def __init__(self, sheet: Sheet, layout: Layout, settings: FileSettings, now: datetime) -> None:
         super().__init__(sheet, layout, settings, now)
-        self.pick_own = self.picker(TYPE, SKU, PARENT, "availability", "quantity", "published")
+        self.pick_own = self.picker(TYPE, SKU, PARENT, "availability", "quantity", "published", VISIBILITY)
         self.attribute_places = [pair for pair in _attribute_places(sheet.header) if layout.columns[pair[1]].kind]
         self.parents: dict[str, _Product] = {}  # by what their variations call them
         self.waiting: list[tuple[str, _Product]] = []  # variations above their parents
@@ -131,29 +133,33 @@ class _ProductBuilder(RowBuilder):
         yield from (_complete(variation, self.parents.get(parent)) for parent, variation in self.waiting)
 
     def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
-        kind, sku, parent, status, quantity, published = self.pick_own(cells)
+        kind, sku, parent, status, quantity, published, visibility = self.pick_own(cells)
         if not self.derives_ids and not cells[place := self.places[ColumnKind.SOURCE_ID]]:
             cells[place] = sku
         raw = super().convert(cells, line)
         if not isinstance(raw, RawRow):
             return raw
         # 0 is private, -1 a draft, and 2 waits for a review.
-        is_sold = published.lower() in ("", "1", "true")
+        is_sold = published.lower() in ("", "1", "true") and visibility not in OUTSIDE_CATALOGUE
         raw = raw._replace(
             source_id=sku if self.derives_ids and sku else raw.source_id,
             availability=_availability(status, quantity) if is_sold else NOT_PUBLISHED,
             image_url=raw.image_url.partition(", ")[0],
         )
-        values = ((cells[name], cells[value]) for name, value in self.attribute_places)
-        product = _Product(raw, {name: v.replace("\\,", ",") for name, v in values if v and not _NEXT_VALUE.search(v)})
+        attributes = [Attribute(cells[name], _split_values(cells[values])) for name, values in self.attribute_places]
+        product = _Product(raw, attributes, is_variation=kind.startswith("variation"))
         if kind.startswith("variable"):
             self.parents |= dict.fromkeys((sku, f"id:{raw.source_id}"), product)
-        elif kind.startswith("variation") and parent:
+        elif product.is_variation and parent:
             if parent in self.parents:
                 return _complete(product, self.parents[parent])
             self.waiting.append((parent, product))
             return None
         return _complete(product, None)
+
+
+def _split_values(cell: str) -> tuple[str, ...]:
+    return tuple(value.replace("\\,", ",") for value in _NEXT_VALUE.split(cell))
 
 
 def _availability(status: str, quantity: str) -> str:
@@ -165,28 +171,17 @@ def _availability(status: str, quantity: str) -> str:
 
 def _complete(product: _Product, parent: _Product | None) -> RawRow | RejectedRow:
     """Adds the attributes to a row, and to a variation what only its parent has."""
-    raw, attributes = product
-    size, vintage, options = sort_options(attributes.values()) if parent else ("", "", [])
+    raw = product.row
+    options, facts = (product.attributes, []) if product.is_variation else ([], product.attributes)
     if parent:
-        attributes = parent.attributes | attributes
+        facts = parent.attributes
         is_hidden = parent.row.availability == NOT_PUBLISHED
         raw = raw._replace(
-            title=" ".join([raw.title, *(each for each in options if each.lower() not in raw.title.lower())]),
             category=parent.row.category,
             image_url=raw.image_url or parent.row.image_url,
             availability=NOT_PUBLISHED if is_hidden else raw.availability,
         )
-    known = {kind_of(name): value for name, value in attributes.items()}
-    unnamed = sort_options(value for name, value in attributes.items() if not (kind_of(name) or value[-1].isdigit()))
-    size = known.get(ColumnKind.SIZE) or size or unnamed[0]
-    return validate(
-        raw._replace(
-            size=raw.size or (add_pack(known.get(ColumnKind.PACK, ""), size, raw.title) if parent else size),
-            vintage=raw.vintage or known.get(ColumnKind.VINTAGE) or vintage,
-            producer=raw.producer or known.get(ColumnKind.PRODUCER, ""),
-            category=", ".join(filter(None, (raw.category, *(known.get(kind) for kind in SIDE_FIELDS)))),
-        )
-    )
+    return validate(read_attributes(raw.title, options=options, facts=facts).fill(raw))
 
 
 TABLE = TableFormat(tuple(_kinds()), _ProductBuilder, recognize=_recognize)

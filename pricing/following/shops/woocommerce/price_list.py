@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import html
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -37,15 +38,16 @@ WOOCOMMERCE_PAGE = 100  # products; the most that a page may have
 _API_LINK = re.compile(r"""<link\b[^<>]{0,1000}?https://api\.w\.org/[^<>]{0,1000}>""", re.IGNORECASE)
 _HREF = re.compile(r"""\bhref=["']?([^"'\s>]+)""", re.IGNORECASE)
 _API_FOLDER = re.compile(r"(?:/index\.php)?(?:/wp-json)?/?$")
+_STORE_API, _POSTS_API = "/wc/store/v1/products", "/wp/v2/product"
 _NAMED = {"name": None}
 _WOOCOMMERCE_FIELDS: Mapping[str, Any] = {
     **dict.fromkeys(("id", "name", "type", "parent", "variation", "permalink", "global_unique_id")),
-    **dict.fromkeys(("is_purchasable", "is_in_stock", "is_on_backorder", "price_html")),
+    **dict.fromkeys(("is_purchasable", "is_in_stock", "is_on_backorder", "is_password_protected", "price_html")),
     "add_to_cart": dict.fromkeys(("minimum", "multiple_of")),
     "prices": dict.fromkeys(("price", "currency_code", "currency_minor_unit")),
     "images": {"src": None},
     **dict.fromkeys(("categories", "tags", "brands"), _NAMED),
-    "attributes": {"name": None, "has_variations": None, "terms": _NAMED},
+    "attributes": {"name": None, "terms": _NAMED},
 }
 _FROM_PARENT = ("images", "categories", "tags", "brands")  # what variations leave out
 
@@ -58,7 +60,7 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
         root = urljoin(home.url, html.unescape(href[1]) if href else "/wp-json/")
     except ValueError:
         return None
-    url = f"{re.sub(r'(?:/|%2[Ff])$', '', root)}/wc/store/v1/products"
+    url = f"{re.sub(r'(?:/|%2[Ff])$', '', root)}{_STORE_API}"
     found = probe(source, partial(_read, url))
     return found and replace(found, folder=_API_FOLDER.sub("", urlsplit(root).path))
 
@@ -69,8 +71,9 @@ def read(source: PriceSource) -> PriceList:
 
 def _read(url: str, cache: PageCache) -> PriceList:
     products, interruption = [], None
+    passwords = _Passwords(url, cache.downloader)
     try:
-        for product in _woocommerce_products(url, cache):
+        for product in _woocommerce_products(url, cache, passwords):
             products.append(product)
     except FetchError as error:
         if not products:
@@ -81,34 +84,70 @@ def _read(url: str, cache: PageCache) -> PriceList:
         url,
         Format.WOOCOMMERCE_JSON,
         pack_products(iter(products)),
-        early_in=alert_interval(len(cache.downloads)),
+        early_in=alert_interval(len(cache.downloads) + passwords.answers),
         cached_pages=cache.pack(),
         read_at=cache.downloader.began_at,
         interruption=interruption,
     )
 
 
-def _woocommerce_products(url: str, cache: PageCache) -> Iterator[Mapping[str, Any]]:
-    """Yields all products, and then the variations of those that have any."""
+def _woocommerce_products(url: str, cache: PageCache, passwords: _Passwords) -> Iterator[Mapping[str, Any]]:
+    """Yields the products that every customer can find and buy, and then their variations.
+
+    The API also lists the variations of other products, whatever we ask for.
+    """
     parents: dict[str, dict[str, Any]] = {}
-    for product in _woocommerce_pages(url, "", cache):
-        if product.get("type") == "variable":
-            parents[str(product.get("id"))] = product
-        yield product
-    for variation in _woocommerce_pages(url, "&type=variation", cache) if parents else ():
-        parent = parents.get(str(variation.get("parent")), {})
-        inherited = {name: parent[name] for name in _FROM_PARENT if parent.get(name) and not variation.get(name)}
-        attributes = parent.get("attributes")
-        own = [each for each in attributes if not each.get("has_variations")] if isinstance(attributes, list) else []
-        yield {**variation, **inherited, "attributes": own}
+    for page in _woocommerce_pages(url, "&catalog_visibility=catalog", cache):
+        for product in passwords.drop_protected(page):
+            if product.get("type") == "variable":
+                parents[str(product.get("id"))] = product
+            yield product
+    for page in _woocommerce_pages(url, "&type=variation", cache) if parents else ():
+        for variation in page:
+            if parent := parents.get(str(variation.get("parent"))):
+                inherited = {
+                    name: parent[name] for name in _FROM_PARENT if parent.get(name) and not variation.get(name)
+                }
+                yield {**variation, **inherited, "attributes": parent.get("attributes", [])}
 
 
-def _woocommerce_pages(url: str, query: str, cache: PageCache) -> Iterator[dict[str, Any]]:
-    start = f"{url}&" if "?" in url else f"{url}?"
+class _Passwords:
+    """Finds the products that have a password. If the Store API does not say so, WordPress's own API may."""
+
+    def __init__(self, url: str, downloader: Downloader) -> None:
+        self._url, self._downloader = url.replace(_STORE_API, _POSTS_API), downloader
+        self._has_api = self._url != url
+        self.answers = 0
+
+    def drop_protected(self, products: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        ids = [str(each.get("id")) for each in products if "is_password_protected" not in each]
+        protected = self._ask(filter(str.isdecimal, ids)) if ids and self._has_api else set()
+        return [
+            each for each in products if not (each.get("is_password_protected") or str(each.get("id")) in protected)
+        ]
+
+    def _ask(self, ids: Iterable[str]) -> set[str]:
+        query = f"per_page={WOOCOMMERCE_PAGE}&_fields=id,excerpt.protected&include={','.join(ids)}"
+        download, posts = self._downloader.get_optional(_with_query(self._url, query)), None
+        with suppress(NoPriceListError):
+            posts = download and parse_json(download)
+        if not isinstance(posts, list):
+            self._has_api = False
+            return set()
+        self.answers += 1
+        excerpts = {str(post.get("id")): post.get("excerpt") for post in posts if isinstance(post, dict)}
+        return {id_ for id_, excerpt in excerpts.items() if isinstance(excerpt, dict) and excerpt.get("protected")}
+
+
+def _with_query(url: str, query: str) -> str:
+    return f"{url}&{query}" if "?" in url else f"{url}?{query}"
+
+
+def _woocommerce_pages(url: str, query: str, cache: PageCache) -> Iterator[list[dict[str, Any]]]:
     for number in range(1, MAX_PAGES + 1):
-        address = f"{start}per_page={WOOCOMMERCE_PAGE}&page={number}&orderby=id&order=asc{query}"
+        address = _with_query(url, f"per_page={WOOCOMMERCE_PAGE}&page={number}&orderby=id&order=asc{query}")
         page = cache.read(address, partial(_parse_woocommerce_page, number))
-        yield from page.products
+        yield page.products
         if page.is_last:
             return
     raise CutOffError(MAX_PAGES * WOOCOMMERCE_PAGE)

@@ -9,12 +9,11 @@ from decimal import Decimal
 from typing import Any
 
 from pricing.catalogues.readers.availability import NOT_PUBLISHED
-from pricing.catalogues.readers.columns import SIDE_FIELDS, kind_of
-from pricing.catalogues.readers.options import ColumnKind, FileSettings
+from pricing.catalogues.readers.options import FileSettings
 from pricing.catalogues.readers.rows import RawRow, Rows, validate
+from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT, get_first, get_objects, get_text, read_products
 from pricing.following.shops.woocommerce.terms import add_terms
-from pricing.names.details import sort_options
 from pricing.names.listed import strip_html
 from pricing.tables.text_stream import Text
 
@@ -28,12 +27,7 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
         if product.get("type") in ("variable", "grouped", "external") or "subscription" in get_text(product, "type"):
             continue
         prices = product.get("prices")
-        title, own = strip_html(get_text(product, "name")), _attributes(product)
-        # A variation's attributes are one text: “Size: Magnum, Vintage: 2016”.
-        variation = strip_html(get_text(product, "variation"))
-        options = [part.partition(":")[2].strip() for part in _NEXT_OPTION.split(variation)]
-        size, vintage, rest = sort_options(option for option in options if option)
-        is_sold = product.get("is_purchasable", True)
+        is_sold = product.get("is_purchasable", True) and not product.get("is_password_protected")
         kinds = (
             strip_html(get_text(each, "name")) for name in ("categories", "tags") for each in get_objects(product, name)
         )
@@ -41,29 +35,37 @@ def read_rows(text: Text, settings: FileSettings, now: datetime) -> Rows:
         row = RawRow(
             line,
             source_id=f"woocommerce/{get_text(product, 'id')}",
-            title=" ".join([title, *(option for option in rest if option.lower() not in title.lower())]),
-            size=size or own.get(ColumnKind.SIZE, ""),
-            vintage=vintage or own.get(ColumnKind.VINTAGE, ""),
+            title=strip_html(get_text(product, "name")),
             gtin=get_text(product, "global_unique_id"),
             price=_read_minor_units(prices),
             currency=get_text(prices, "currency_code"),
             availability=(IN_STOCK if has_stock else SOLD_OUT) if is_sold else NOT_PUBLISHED,
             url=get_text(product, "permalink"),
             image_url=get_text(get_first(product, "images"), "src"),
-            producer=strip_html(get_text(get_first(product, "brands"), "name")) or own.get(ColumnKind.PRODUCER, ""),
-            category=", ".join([*kinds, *(own[kind] for kind in SIDE_FIELDS if kind in own)]),
+            producer=strip_html(get_text(get_first(product, "brands"), "name")),
+            category=", ".join(kinds),
         )
-        yield validate(add_terms(row, product))
+        price_words = strip_html(get_text(product, "price_html"))
+        described = read_attributes(
+            row.title, options=_read_options(product), facts=_read_facts(product), price_words=price_words
+        )
+        yield validate(add_terms(described.fill(row), product))
 
 
-def _attributes(product: Mapping[str, Any]) -> dict[ColumnKind, str]:
-    """Returns the product's attributes that have a single term and the name of a known column."""
-    found = {}
-    for attribute in get_objects(product, "attributes"):
-        terms, name = get_objects(attribute, "terms"), get_text(attribute, "name")
-        if len(terms) == 1 and (kind := kind_of(name)):
-            found[kind] = strip_html(get_text(terms[0], "name"))
-    return found
+def _read_options(product: Mapping[str, Any]) -> list[Attribute]:
+    """A variation's attributes are one text: “Size: Magnum, Vintage: 2016”."""
+    parts = (part.partition(":") for part in _NEXT_OPTION.split(strip_html(get_text(product, "variation"))))
+    return [Attribute(name.strip(), (value.strip(),)) for name, _, value in parts]
+
+
+def _read_facts(product: Mapping[str, Any]) -> list[Attribute]:
+    return [
+        Attribute(
+            strip_html(get_text(attribute, "name")),
+            tuple(strip_html(get_text(term, "name")) for term in get_objects(attribute, "terms")),
+        )
+        for attribute in get_objects(product, "attributes")
+    ]
 
 
 def _read_minor_units(prices: Any) -> str:

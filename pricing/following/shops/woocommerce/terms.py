@@ -8,19 +8,14 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any
 
-from selectolax.lexbor import LexborHTMLParser
-
 from pricing.catalogues.readers.rows import RawRow
 from pricing.catalogues.readers.tax_cells import to_fields
-from pricing.constants import TAX_INCLUDED
-from pricing.following.product_pages.product_area import ProductArea
-from pricing.following.product_pages.shown import ShownPrices
-from pricing.following.product_pages.shown_terms import find_price_with_tax, find_stated_tax
+from pricing.following.product_pages.product_area import MAX_HTML_LENGTH, area_of
+from pricing.following.product_pages.shown_terms import read_price_terms
 from pricing.following.shops.product_lines import get_text
 from pricing.names.listed import read_listing, strip_html
 from pricing.names.stated_terms import NO_TERMS, split_terms
 
-MAX_HTML_LENGTH = 4_000  # so little cannot take long to parse
 _PRICE = re.compile(r"[0-9]{1,18}(?:\.[0-9]{1,4})?")
 _QUANTITY = re.compile(r"([0-9]{1,3})(?:\.0*)?")
 
@@ -37,14 +32,10 @@ def _add_shown_terms(row: RawRow, price_html: str) -> RawRow:
     stated = split_terms(strip_html(price_html))[0]
     if stated == NO_TERMS:
         return row
-    shown = ShownPrices(LexborHTMLParser(price_html))
-    area = ProductArea(dict(enumerate(shown.lines)), shown.all)
-    if own := area.find(Decimal(row.price)):
-        if not stated.basis and (with_tax := find_price_with_tax(own, area)):
-            return row._replace(price=_write_like(row.price, with_tax.amount), tax=TAX_INCLUDED)
-        stated = split_terms(own.caption)[0]._replace(tax=find_stated_tax(own, area))
+    price = Decimal(row.price)
+    paid, stated = read_price_terms(price, area_of(price_html)) or (price, stated)
     tax, terms = to_fields(stated)
-    return row._replace(tax=tax, terms=terms)
+    return row._replace(price=_write_like(row.price, paid), tax=tax, terms=terms)
 
 
 def _read_minimum(add_to_cart: Any) -> int:

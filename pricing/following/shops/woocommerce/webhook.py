@@ -15,8 +15,10 @@ from typing import Any
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
+from pricing.following.product_pages.attributes import Attribute
 from pricing.following.shops import webhook_fields
-from pricing.following.shops.webhook_fields import ProductFamily, ShopUpdate
+from pricing.following.shops.webhook_fields import ProductFamily, ProductTexts, ShopUpdate
+from pricing.following.shops.woocommerce import OUTSIDE_CATALOGUE
 from pricing.names.listed import ListedPrice
 
 SIGNATURE = "x-wc-webhook-signature"
@@ -45,25 +47,17 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
         return ShopUpdate([], removed=source_id, occurred_at=now, family=ProductFamily(source_id, is_sold=False))
     occurred_at = _read_time(product.get("date_modified_gmt"), now)
     kind = webhook_fields.text(product.get("type", "simple"), "type", longest=webhook_fields.LONGEST_OPTION)
-    is_published = product.get("status", "publish") == "publish"
-    family = _family(product, source_id, is_variation=kind == "variation", is_published=is_published)
-    if kind not in WITH_A_PRICE:
+    is_sold = _is_sold(product)
+    texts = _read_texts(product) if kind in (*WITH_A_PRICE, "variable") else None
+    family = _family(product, source_id, texts, is_variation=kind == "variation", is_sold=is_sold)
+    if texts is None or kind not in WITH_A_PRICE:
         return ShopUpdate([], removed=source_id, occurred_at=occurred_at, family=family)
-    title = webhook_fields.text(product.get("name"), "name", longest=webhook_fields.LONGEST_TITLE)
     price = webhook_fields.price(product.get("price"), "price", currency)
-    gtin = webhook_fields.text(
-        product.get("global_unique_id"), "global_unique_id", longest=webhook_fields.LONGEST_OPTION
-    )
-    producer = webhook_fields.names(product.get("brands"), longest=webhook_fields.LONGEST_PRODUCER)
-    category = webhook_fields.names(
-        product.get("categories"), product.get("tags"), longest=webhook_fields.LONGEST_CATEGORY
-    )
+    listed, is_price_clear = webhook_fields.describe(texts)
     listed_price = ListedPrice(
         source_id=source_id,
-        listed=webhook_fields.describe(
-            title, _options(product, title), gtin=gtin, producer=producer, category=category
-        ),
-        price=price if is_published else None,
+        listed=listed,
+        price=price if is_sold and is_price_clear else None,
         currency=currency,
         occurred_at=occurred_at,
         in_stock=product.get("stock_status", "instock") != "outofstock",
@@ -76,32 +70,52 @@ def adapt(headers: Mapping[str, str], document: Any, *, currency: str, now: date
     return ShopUpdate([listed_price], removed=None, occurred_at=occurred_at, family=family)
 
 
-def _family(product: dict[str, Any], source_id: str, *, is_variation: bool, is_published: bool) -> ProductFamily | None:
+def _is_sold(product: dict[str, Any]) -> bool:
+    """Returns whether every customer can find and buy it. Whether a variation is hidden depends on its product."""
+    is_hidden = product.get("catalog_visibility") in OUTSIDE_CATALOGUE and product.get("type") != "variation"
+    return product.get("status", "publish") == "publish" and not (is_hidden or product.get("post_password"))
+
+
+def _family(
+    product: dict[str, Any], source_id: str, texts: ProductTexts | None, *, is_variation: bool, is_sold: bool
+) -> ProductFamily | None:
     if is_variation:
         parent = product.get("parent_id")
-        known = isinstance(parent, Number) and parent.text.strip("0")
-        return (
-            ProductFamily(f"woocommerce/{webhook_fields.numeric_id(parent, 'parent_id')}", is_variation=True)
-            if known
-            else None
-        )
+        if not (isinstance(parent, Number) and parent.text.strip("0")):
+            return None
+        parent_id = f"woocommerce/{webhook_fields.numeric_id(parent, 'parent_id')}"
+        is_hidden = product.get("catalog_visibility") in OUTSIDE_CATALOGUE
+        return ProductFamily(parent_id, is_variation=True, is_sold=not is_hidden, texts=texts)
     named = product.get("variations")
     ids = (
         [f"woocommerce/{each.text}" for each in named if isinstance(each, Number)] if isinstance(named, list) else None
     )
-    return ProductFamily(source_id, is_sold=is_published, variations=None if ids is None else frozenset(ids))
+    return ProductFamily(source_id, is_sold=is_sold, variations=None if ids is None else frozenset(ids), texts=texts)
 
 
-def _options(product: dict[str, Any], title: str) -> list[str]:
-    """Returns the options of a variation, without those that WooCommerce has put into its name."""
+def _read_texts(product: dict[str, Any]) -> ProductTexts:
+    """An attribute of a variation has one `option`. That of a product has all its values as `options`."""
     attributes = product.get("attributes") or []
     if not isinstance(attributes, list) or not all(isinstance(each, dict) for each in attributes):
         raise FeedError(422, "invalid_product", "`attributes` must be a list of objects.", field="attributes")
-    options = [
-        webhook_fields.text(each.get("option"), f"attributes[{index}].option", longest=webhook_fields.LONGEST_OPTION)
-        for index, each in enumerate(attributes)
-    ]
-    return [option for option in options if option and option.lower() not in title.lower()]
+    longest = webhook_fields.LONGEST_OPTION
+    options, facts = [], []
+    for index, attribute in enumerate(attributes):
+        name = webhook_fields.names(attribute.get("name"), longest=longest)
+        if option := webhook_fields.text(attribute.get("option"), f"attributes[{index}].option", longest=longest):
+            options.append(Attribute(name, (option,)))
+        elif isinstance(values := attribute.get("options"), list):
+            facts.append(Attribute(name, tuple(webhook_fields.names(value, longest=longest) for value in values)))
+    return ProductTexts(
+        title=webhook_fields.text(product.get("name"), "name", longest=webhook_fields.LONGEST_TITLE),
+        gtin=webhook_fields.text(product.get("global_unique_id"), "global_unique_id", longest=longest),
+        producer=webhook_fields.names(product.get("brands"), longest=webhook_fields.LONGEST_PRODUCER),
+        category=webhook_fields.names(
+            product.get("categories"), product.get("tags"), longest=webhook_fields.LONGEST_CATEGORY
+        ),
+        options=options,
+        facts=facts,
+    )
 
 
 def _read_time(value: Any, now: datetime) -> datetime:

@@ -1,0 +1,152 @@
+"""Decides from a product's title, options and facts how many bottles of which size its price is for. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from pricing.catalogues.readers.packs import MAX_USUAL_PACK, try_find_packing, try_read_packing
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.captions import PER_BOTTLE, shown_packing
+from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, names_one_bottle
+from pricing.names.details import UNKNOWN_WORDS
+from pricing.names.listed import read_listing
+from pricing.names.stated_terms import NO_TERMS, split_terms
+from pricing.tables import kinds
+from pricing.text import fold
+
+UNCLEAR = "unclear size: "
+# Under “Volume” and “Size”, shops also state alcohol, weight and dimensions.
+_OTHER_MEASURE = re.compile(r"%|°|[0-9] ?(?:[cm]m|in|k?g|lbs|vol)\b")
+
+
+class SizeInDoubtError(Exception):
+    """The message is what the shop says, in words from which no size can be read."""
+
+    def __init__(self, *said: str) -> None:
+        super().__init__(UNCLEAR + " or ".join(said))
+
+
+def choose_size(
+    name: str, *, chosen: Sequence[str], sizes: Sequence[str], packs: Sequence[str], price_words: str, is_variant: bool
+) -> str:
+    """Returns the text for a listing's size, or "" to leave it to the name. Raises SizeInDoubtError.
+
+    `chosen` are the options that are sizes or cases. `sizes` and `packs` are the values of facts.
+    """
+    option, named = try_read_packing(", ".join(chosen)), try_find_packing(name)
+    if chosen and option is None:
+        raise SizeInDoubtError(*chosen)
+    stated = None
+    if option and any(map(states_volume, chosen)):
+        size_ml = option.size_ml
+    elif named and states_volume(name):
+        size_ml = named.size_ml
+        _check_volume(named, sizes)
+    else:
+        stated = _read_volume(sizes, is_variant=is_variant)
+        size_ml = stated.size_ml if stated else BOTTLE_ML
+
+    if option and (option.pack > 1 or any(map(names_one_bottle, chosen))):
+        count = option.pack
+    elif named and named.pack > 1:
+        count = 1 if chosen else named.pack  # the name's case and an option's size are left to `read_listing`
+    elif stated and stated.pack > 1:
+        count = stated.pack
+    else:
+        count = _read_count([*sizes, *packs], packs, price_words)
+
+    if not (chosen or stated or count > 1) or (not chosen and named == Packing(count, size_ml)):
+        return ""
+    as_written = [text for text in (chosen or sizes) if try_read_packing(text) == Packing(count, size_ml)]
+    if as_written and len(chosen) <= 1:
+        return as_written[0]
+    return f"{count} x {size_ml} ml" if count > 1 or any(map(names_one_bottle, chosen)) else f"{size_ml} ml"
+
+
+def add_volume(name: str, size: str) -> list[str]:
+    """Returns the words that a name such as “Case of 6” needs, so that it is not read as standard bottles."""
+    named, packing = try_find_packing(name), try_read_packing(size)
+    if named and packing and named.pack == packing.pack > 1 and named != packing and not states_volume(name):
+        return [f"{packing.size_ml} ml"]
+    return []
+
+
+def states_volume(text: str) -> bool:
+    """Returns False for “Case of 6” and “Bottle”, which read as standard bottles but fit any."""
+    packing = try_read_packing(text) or try_find_packing(text)
+    if packing is None:
+        return False
+    return packing.size_ml != BOTTLE_ML or try_find_packing(f"{text}, 1500 ml") is None
+
+
+def is_readable(option: str) -> bool:
+    """Returns whether an option says anything that we know: a size, also an unclear one, a vintage or terms."""
+    listed = read_listing(option)
+    is_known = try_read_packing(option) or listed.packing or listed.unclear or listed.vintage
+    return bool(is_known) or split_terms(option)[0] != NO_TERMS
+
+
+def _find_packing(value: str) -> Packing | None:
+    """Also reads “0,75 l (13,20 € / l)”. Raises UnclearSizeError."""
+    return try_read_packing(value) or shown_packing(value)
+
+
+def _read_volumes(sizes: Sequence[str]) -> set[Packing]:
+    """Returns the packings of the values that say how large a bottle is. Raises SizeInDoubtError."""
+    packings = set()
+    for value in sizes:
+        try:
+            packing = _find_packing(value)
+        except UnclearSizeError:
+            raise SizeInDoubtError(*sizes) from None
+        if packing is None and not _says_nothing(value):
+            raise SizeInDoubtError(*sizes)
+        if packing and (packing.size_ml != BOTTLE_ML or states_volume(value)):
+            packings.add(packing)
+    return packings
+
+
+def _says_nothing(value: str) -> bool:
+    folded = fold(value).strip()
+    is_plain = kinds.STANDARD_SIZE.fullmatch(folded) or kinds.SINGLE.fullmatch(folded)
+    return bool(folded in UNKNOWN_WORDS or is_plain or _OTHER_MEASURE.search(folded))
+
+
+def _read_volume(sizes: Sequence[str], *, is_variant: bool) -> Packing | None:
+    """A variant that leaves the size open has its price for each of the product's sizes."""
+    packings = _read_volumes(sizes)
+    if len(packings) <= 1:
+        return next(iter(packings), None)
+    if is_variant and Packing(1, BOTTLE_ML) in packings:
+        return None
+    raise SizeInDoubtError(*sizes)
+
+
+def _check_volume(named: Packing, sizes: Sequence[str]) -> None:
+    """Some shops state the standard bottle for every product, or the content of a whole case."""
+    volumes = {packing.size_ml for packing in map(try_read_packing, sizes) if packing}
+    if volumes and not volumes & {named.size_ml, named.size_ml * named.pack, BOTTLE_ML}:
+        raise SizeInDoubtError(f"{named.size_ml} ml", *sizes)
+
+
+def _read_count(values: Sequence[str], packs: Sequence[str], price_words: str) -> int:
+    """“Case size: 6” may say how the wine is packed or how it is sold. Only the words beside the price settle that."""
+    cases = {value: count for value in values if (count := _count_bottles(value, is_pack=value in packs)) != 1}
+    if not cases or PER_BOTTLE.search(price_words):
+        return 1
+    count, *others = set(cases.values())
+    if count and not others and shop_words.PER_CASE.search(fold(price_words)):
+        return count
+    raise SizeInDoubtError("one bottle", *(f"case of {each}" if each.isdigit() else each for each in cases))
+
+
+def _count_bottles(value: str, *, is_pack: bool) -> int:
+    """Returns 0 for a case without a number. A large number is of the bottles that were made."""
+    if is_pack and value.isascii() and value.isdigit():
+        return int(value) if 1 < int(value) <= MAX_USUAL_PACK else 1
+    try:
+        packing = _find_packing(value)
+    except UnclearSizeError:
+        return 0 if is_pack else 1
+    return packing.pack if packing else 1
