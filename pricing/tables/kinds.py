@@ -34,6 +34,8 @@ SINGLE_BOTTLE = re.compile(
     rf"|(?:{BOTTLE}) (?:seule|singola|suelta|individual)|(?:(?:{BOTTLE}) )?a l['’]unite)\b"
 )
 SINGLE = re.compile(rf"{SINGLE_BOTTLE.pattern}|singles?|each|einzeln|unite|unidad|singola|per (?:{BOTTLE})")
+# Words that say that a size is not the standard one, but not which it is.
+OTHER_SIZE = re.compile(r"\b(?:small|large|big|mini|x+l|kleine?|gross|grosse|groot|grande?|petite?|pequen[oa])\b")
 STANDARD_SIZE = re.compile(rf"(?:standard|regular|normale?|estandar)(?: ?(?:{BOTTLE}|size))?")
 
 

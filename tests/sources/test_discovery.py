@@ -53,7 +53,9 @@ def test_a_shopify_shop_is_found_behind_an_odd_home_page_and_without_its_meta_fi
 
 def woocommerce(site, folder, api):
     product = {"id": 1, "name": "Cuvée 1 2019", "prices": {"price": "2000", "currency_code": "EUR"}}
-    path = f"{api}wc/store/v1/products{'&' if '?' in api else '?'}per_page=100&page=1&orderby=id&order=asc"
+    product["is_password_protected"] = False
+    query = "per_page=100&page=1&orderby=id&order=asc&catalog_visibility=catalog"
+    path = f"{api}wc/store/v1/products{'&' if '?' in api else '?'}{query}"
     site.shows(path, json.dumps([product]).encode(), headers={"X-WP-TotalPages": "1"})
     return site.shows(folder, f'<html><link href="{api}" rel="https://api.w.org/">'.encode())
 

@@ -34,7 +34,7 @@ from tests.sources.sitemap_shops import index, offer, page, product, urlset
 pytestmark = pytest.mark.django_db(transaction=True)
 NUMBERS = (1, 2, 3)
 SHOPIFY_PAGE = "/products.json?limit=250&page={}"
-WOOCOMMERCE_PAGE = "/wp-json/wc/store/v1/products?per_page=100&page={}&orderby=id&order=asc"
+WOOCOMMERCE_PAGE = "/wp-json/wc/store/v1/products?per_page=100&page={}&orderby=id&order=asc&catalog_visibility=catalog"
 
 
 def shopify(site, price="20.00", *, currency="EUR", sends_cookie=True):
@@ -55,7 +55,7 @@ def shopify_without_cookies(site, price="20.00"):
 def woocommerce(site, price="20.00"):
     for number in NUMBERS:
         prices = {"price": price.replace(".", ""), "currency_code": "EUR", "currency_minor_unit": 2}
-        wine = {"id": number, "name": f"Cuvée {number} 2019", "prices": prices}
+        wine = {"id": number, "name": f"Cuvée {number} 2019", "prices": prices, "is_password_protected": False}
         site.shows(WOOCOMMERCE_PAGE.format(number), json.dumps([wine]).encode(), headers={"X-WP-TotalPages": "3"})
     return site.shows("/", page("Home", '<link rel="https://api.w.org/" href="/wp-json/">'))
 

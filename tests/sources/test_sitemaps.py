@@ -130,7 +130,7 @@ def test_a_large_index_whose_names_say_nothing_is_read_whole_up_to_a_limit(site,
 
 
 WORDPRESS = '<link rel="https://api.w.org/" href="/wp-json/">'
-STORE_API = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc"
+STORE_API = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=asc&catalog_visibility=catalog"
 SHOPIFY, SHOPIFY_LIST = '<script src="//cdn.shopify.com/a.js"></script>', "/products.json?limit=250&page=1"
 
 

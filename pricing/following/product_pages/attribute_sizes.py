@@ -9,9 +9,8 @@ from pricing.catalogues.readers.packs import MAX_USUAL_PACK, try_find_packing, t
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.captions import PER_BOTTLE, shown_packing
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, names_one_bottle
-from pricing.names.details import UNKNOWN_WORDS
 from pricing.names.listed import read_listing
-from pricing.names.stated_terms import NO_TERMS, split_terms
+from pricing.names.stated_terms import split_terms
 from pricing.tables import kinds
 from pricing.text import fold
 
@@ -80,11 +79,12 @@ def states_volume(text: str) -> bool:
     return packing.size_ml != BOTTLE_ML or try_find_packing(f"{text}, 1500 ml") is None
 
 
-def is_readable(option: str) -> bool:
-    """Returns whether an option says anything that we know: a size, also an unclear one, a vintage or terms."""
-    listed = read_listing(option)
-    is_known = try_read_packing(option) or listed.packing or listed.unclear or listed.vintage
-    return bool(is_known) or split_terms(option)[0] != NO_TERMS
+def is_unknown_size(value: str) -> bool:
+    """Returns whether a value is a size that we cannot read, such as “Large”. Under “Taille”, “Guyot” is none."""
+    folded, listed = fold(value), read_listing(value)
+    is_known = try_read_packing(value) or listed.packing or listed.unclear or listed.vintage
+    is_size = kinds.OTHER_SIZE.search(folded) or any(map(str.isdigit, split_terms(value)[1]))
+    return bool(is_size and not (is_known or _OTHER_MEASURE.search(folded)))
 
 
 def _find_packing(value: str) -> Packing | None:
@@ -100,17 +100,11 @@ def _read_volumes(sizes: Sequence[str]) -> set[Packing]:
             packing = _find_packing(value)
         except UnclearSizeError:
             raise SizeInDoubtError(*sizes) from None
-        if packing is None and not _says_nothing(value):
+        if packing is None and is_unknown_size(value):
             raise SizeInDoubtError(*sizes)
         if packing and (packing.size_ml != BOTTLE_ML or states_volume(value)):
             packings.add(packing)
     return packings
-
-
-def _says_nothing(value: str) -> bool:
-    folded = fold(value).strip()
-    is_plain = kinds.STANDARD_SIZE.fullmatch(folded) or kinds.SINGLE.fullmatch(folded)
-    return bool(folded in UNKNOWN_WORDS or is_plain or _OTHER_MEASURE.search(folded))
 
 
 def _read_volume(sizes: Sequence[str], *, is_variant: bool) -> Packing | None:

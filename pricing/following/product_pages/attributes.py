@@ -15,10 +15,15 @@ from typing import NamedTuple
 from pricing.catalogues.readers.availability import NO, YES
 from pricing.catalogues.readers.columns import KINDS, SIDE_FIELDS
 from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.packs import try_find_packing
 from pricing.catalogues.readers.rows import RawRow
 from pricing.following.product_pages import shop_words
-from pricing.following.product_pages.attribute_sizes import SizeInDoubtError, add_volume, choose_size, is_readable
+from pricing.following.product_pages.attribute_sizes import (
+    SizeInDoubtError,
+    add_volume,
+    choose_size,
+    is_unknown_size,
+    states_volume,
+)
 from pricing.names.details import OLDEST_USUAL_VINTAGE, sort_options
 from pricing.names.listed import read_listing
 from pricing.names.spans import fold_in_place, remove
@@ -79,10 +84,14 @@ def read_attributes(
     chosen_names = {fold(option.name) for option in options}
     stated = _sort_facts(fact for fact in _usable(facts) if fold(fact.name) not in chosen_names)
     values = [_read_option(option) for option in options]
-    reworded = [option.values[0] for option, value in zip(options, values, strict=True) if value != option.values[0]]
-    title = without_single_bottle(_without_options(title, reworded))
-
     sizes, vintage, words = _sort_values(filter(None, values))
+    # A title that repeats the options must not contradict itself: “Montrose 2016 75cl - 2015, Magnum”.
+    named = read_listing(title) if options else None
+    is_mixed = named and (named.unclear or (vintage and not named.vintage))
+    repeated = [
+        each.values[0] for each, value in zip(options, values, strict=True) if is_mixed or value != each.values[0]
+    ]
+    title = without_single_bottle(_without_options(title, repeated))
     words = [word for word in words if not re.search(rf"(?<!\w){re.escape(word)}(?!\w)", title, re.IGNORECASE)]
     name = " ".join([title, *words])
     try:
@@ -150,14 +159,16 @@ def _sort_facts(facts: Iterable[Attribute]) -> dict[str, list[str]]:
         column = _recognize(fact)
         kind = column.kind or (ColumnKind.PACK if column.resembles == ColumnKind.PACK else "")
         if column.evidence is Evidence.NAME or (kind in (ColumnKind.SIZE, ColumnKind.PACK) and _is_own(fact)):
-            values = [column.size(value) if kind == ColumnKind.SIZE else value for value in fact.values]
+            values = list(fact.values)
+            if kind in (ColumnKind.SIZE, ColumnKind.PACK):
+                values = [column.size(value) for value in values if not shop_words.ANOTHER_OFFER.search(fold(value))]
             stated.setdefault(kind, []).extend(values)
     return {kind: list(dict.fromkeys(values)) for kind, values in stated.items()}
 
 
 def _is_own(fact: Attribute) -> bool:
     """Returns False for “Also available: Magnum”, and for “Magnum: 1.5 l” in a guide to sizes."""
-    is_guide = any(map(str.isdigit, fact.name)) or (try_find_packing(fact.name) and not read_name(fact.name).per)
+    is_guide = any(map(str.isdigit, fact.name)) or states_volume(fact.name)
     return not (is_guide or shop_words.ANOTHER_OFFER.search(fold(fact.name)))
 
 
@@ -204,7 +215,7 @@ def _check_size_options(options: Sequence[Attribute], values: Sequence[str]) -> 
     """Raises SizeInDoubtError for “Size: Large”, which is not the standard bottle of another wine."""
     for option, value in zip(options, values, strict=True):
         column = _recognize(option)
-        if column.kind == ColumnKind.SIZE and column.evidence is Evidence.NAME and not is_readable(value):
+        if column.kind == ColumnKind.SIZE and column.evidence is Evidence.NAME and is_unknown_size(value):
             raise SizeInDoubtError(value)
 
 

@@ -15,7 +15,8 @@ from pricing.text import fold
 
 MAX_ELEMENTS = 1_000
 MAX_LEVELS = 60
-_HEADINGS = "h1, h2, h3, h4"
+_HEADINGS = "h1, h2, h3, h4, h5"
+_BUTTONS = 'button, input[type="submit"]'
 _APART_TAGS = frozenset({"aside", "nav", "footer", "header", "dialog", "template", "a", "label"})
 _APART = re.compile(
     rf"{OTHER_PRODUCTS.pattern}|(?<![a-z])(?:reviews?|comments?|filters?|facets?|menu|modal|quick-?view|compar(?:e|ison)"
@@ -31,7 +32,9 @@ class OwnPart:
         self.page = page
         self._heading = _find_heading(page, name)
         self._around = {each.mem_id for each in _ancestors(self._heading)} if self._heading else set()
-        self._products = {each.mem_id for each in page.css(_PRODUCT)}
+        products = page.css(_PRODUCT)
+        is_only = len(products) == 1 and products[0].tag != "li"  # the heading may be above it
+        self._products = set() if is_only else {each.mem_id for each in products}
         self._is_apart: dict[int, bool] = {}
 
     def select(self, selector: str) -> Iterator[LexborNode]:
@@ -39,23 +42,23 @@ class OwnPart:
         if self._heading is None:
             return
         wanted = {each.mem_id for each in self.page.css(selector)}
-        has_begun, others, count = False, None, 0  # `others` is the element around a heading of other products
-        for element in self.page.css(f"{selector}, {_HEADINGS}"):
-            has_begun = has_begun or element.mem_id == self._heading.mem_id
-            if not has_begun or element.mem_id == self._heading.mem_id:
-                continue
-            if (count := count + 1) > MAX_ELEMENTS:
-                return
+        elements = self.page.css(f"{selector}, {_HEADINGS}, {_BUTTONS}")
+        start = [each.mem_id for each in elements].index(self._heading.mem_id) + 1
+        others: set[int] = set()  # the elements around headings of other products
+        follows_button = False
+        for element in elements[start : start + MAX_ELEMENTS]:
             path = [each for each in (element, *_ancestors(element)) if each.mem_id not in self._around]
-            if any(map(self._stands_apart, path)) or (others and any(each.mem_id == others for each in path)):
+            if any(self._stands_apart(each) or each.mem_id in others for each in path):
                 continue
             if element.mem_id in wanted:
                 yield element
-            elif _names_other_products(element):
-                section = next((each for each in path[1:] if _has_more_than(each, element)), None)
-                if section is None:
+            elif element.tag in ("button", "input"):
+                follows_button = True
+            elif _names_others(element) or _is_link(element):
+                if section := next((each for each in path if _text(each) != _text(element)), None):
+                    others.add(section.mem_id)
+                elif follows_button or _names_others(element):  # above the button, a link may be to the producer
                     return
-                others = section.mem_id
 
     def _stands_apart(self, element: LexborNode) -> bool:
         if element.mem_id not in self._is_apart:
@@ -76,18 +79,21 @@ def _ancestors(element: LexborNode) -> Iterator[LexborNode]:
 def _find_heading(page: LexborHTMLParser, name: str) -> LexborNode | None:
     own_words = words_of(name)
     for heading in (*page.css("h1"), *page.css("h2, h3"))[:MAX_ELEMENTS]:
-        words = words_of(clean_text(heading.text(separator=" ")))
+        words = words_of(_text(heading))
         if words and len(words & own_words) >= ENOUGH_WORDS * min(len(words), len(own_words)):
             return heading
     return None
 
 
-def _names_other_products(heading: LexborNode) -> bool:
-    """A heading does if it says so, or links to another page."""
+def _names_others(heading: LexborNode) -> bool:
+    return shop_words.OTHER_PRODUCTS.search(fold(_text(heading))) is not None
+
+
+def _is_link(heading: LexborNode) -> bool:
+    """Returns whether it links to another page."""
     link = heading.css_first("a[href]")
-    is_link = link is not None and attribute(link, "href")[:1] not in ("", "#")
-    return is_link or shop_words.OTHER_PRODUCTS.search(fold(clean_text(heading.text()))) is not None
+    return link is not None and attribute(link, "href")[:1] not in ("", "#")
 
 
-def _has_more_than(element: LexborNode, heading: LexborNode) -> bool:
-    return element.css_first("table, dl, ul, form") is not None and element.mem_id != heading.mem_id
+def _text(element: LexborNode) -> str:
+    return clean_text(element.text(separator=" "))

@@ -39,8 +39,9 @@ def apply_product_state(merchant: Merchant, update: ShopUpdate) -> ShopUpdate:
     texts = {source_id: _load_texts(*each) for source_id, each in product.variations.pop(TEXTS, {}).items()}
     if family.is_variation:
         [variation] = update.prices
-        if not product.changed_at:  # until its own webhook comes, we know only whether it is hidden
-            product.is_sold = family.is_sold
+        is_newer = not product.changed_at or variation.occurred_at > product.changed_at
+        if is_newer and not family.is_sold:  # a variation repeats that its product is hidden
+            product.is_sold = False
         if family.texts and not _is_outdated(product, variation):
             texts[variation.source_id] = family.texts
         completed = _complete(variation, family.texts, texts.get(product.source_id))
