@@ -28,12 +28,12 @@ COLOUR_WORD = re.compile(rf"\b(?:{_COLOURS})s?(?:{_WINE})?\b")
 _STYLE = re.compile(
     rf"(?:{_WINE} )?(?:(?:{_COLOURS})s? ?{_WINE}?|sparkling|champagne|dessert|fortified|sweet|port)(?: [a-z]+){{0,1}}"
 )
-# What shops call one bottle, beside a case. The first is clear within a name, the others only as a whole value.
+# What shops call one bottle, beside a case. The first is clear within a name, the others only as an option.
 SINGLE_BOTTLE = re.compile(
     rf"\b(?:(?:single|individual|by the|einzelne|losse|enkele?) (?:{BOTTLE})|einzelflaschen?"
     rf"|(?:{BOTTLE}) (?:seule|singola|suelta|individual)|(?:(?:{BOTTLE}) )?a l['’]unite)\b"
 )
-SINGLE = re.compile(rf"{SINGLE_BOTTLE.pattern}|singles?|each|einzeln|unite|unidad|singola|per (?:{BOTTLE})")
+SINGLE = re.compile(rf"{SINGLE_BOTTLE.pattern}|\b(?:singles?|each|einzeln|unite|unidad|singola|per (?:{BOTTLE}))\b")
 # Words that say that a size is not the standard one, but not which it is.
 OTHER_SIZE = re.compile(r"\b(?:small|large|big|mini|x+l|kleine?|gross|grosse|groot|grande?|petite?|pequen[oa])\b")
 STANDARD_SIZE = re.compile(rf"(?:standard|regular|normale?|estandar)(?: ?(?:{BOTTLE}|size))?")

@@ -60,6 +60,9 @@ CASES = {
     "bottle and case": (variable(*BOTTLE_AND_CASE, facts={"Case size": "6"}), ["1x750 20", "6x750 110"]),
     "magnums": (MAGNUMS, ["Keller 2021 1x1500 50", "Keller 2021 3x1500 140"]),
     "a case of the title's size": (variable(*BOTTLE_AND_CASE, name=f"{NAME} Magnum"), ["1x1500 20", "6x1500 110"]),
+    "a single bottle with its size": (variable(("12", {"Format": "Single (37.5 cl)"})), ["1x375 12"]),
+    "a single bottle of a case": (variable(("20", {"Buy": "Single bottle (75cl)"}), name=f"{NAME}, case of 6"), []),
+    "a single bottle of a magnum": (variable(("20", {"Buy": "Single bottle (75cl)"}), name=f"{NAME} Magnum"), []),
     "numbers": (variable(("20", {"Quantity": "1"}), ("110", {"Quantity": "6"})), ["1x750 20", "6x750 110"]),
     "size and case": (variable(("110", {"Size": "37.5 cl", "Pack": "Case of 12"})), ["12x375 110"]),
     "vintages at one price": (

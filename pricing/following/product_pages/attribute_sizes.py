@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 
 from pricing.catalogues.readers.packs import MAX_USUAL_PACK, try_find_packing, try_read_packing
 from pricing.following.product_pages import shop_words
@@ -33,12 +34,17 @@ def choose_size(
 
     `chosen` are the options that are sizes or cases. `sizes` and `packs` are the values of facts.
     """
+    is_single = any(map(names_one_bottle, chosen))
+    if not (sizes or packs or is_single) and len(chosen) <= 1 and all(map(states_volume, chosen)):  # most rows
+        return "".join(chosen)
     option, named = try_read_packing(", ".join(chosen)), try_find_packing(name)
     if chosen and option is None:
         raise SizeInDoubtError(*chosen)
     stated = None
     if option and any(map(states_volume, chosen)):
         size_ml = option.size_ml
+        if is_single and named and named.size_ml != size_ml == BOTTLE_ML:  # it would yield to the name's magnum
+            raise SizeInDoubtError(*chosen, f"{named.size_ml} ml")
     elif named and states_volume(name):
         size_ml = named.size_ml
         _check_volume(named, sizes)
@@ -46,7 +52,7 @@ def choose_size(
         stated = _read_volume(sizes, is_variant=is_variant)
         size_ml = stated.size_ml if stated else BOTTLE_ML
 
-    if option and (option.pack > 1 or any(map(names_one_bottle, chosen))):
+    if option and (option.pack > 1 or is_single):
         count = option.pack
     elif named and named.pack > 1:
         count = 1 if chosen else named.pack  # the name's case and an option's size are left to `read_listing`
@@ -60,17 +66,19 @@ def choose_size(
     as_written = [text for text in (chosen or sizes) if try_read_packing(text) == Packing(count, size_ml)]
     if as_written and len(chosen) <= 1:
         return as_written[0]
-    return f"{count} x {size_ml} ml" if count > 1 or any(map(names_one_bottle, chosen)) else f"{size_ml} ml"
+    return f"{count} x {size_ml} ml" if count > 1 or is_single else f"{size_ml} ml"
 
 
 def add_volume(name: str, size: str) -> list[str]:
     """Returns the words that a name such as “Case of 6” needs, so that it is not read as standard bottles."""
-    named, packing = try_find_packing(name), try_read_packing(size)
-    if named and packing and named.pack == packing.pack > 1 and named != packing and not states_volume(name):
+    packing = try_read_packing(size)
+    named = try_find_packing(name) if packing and packing.pack > 1 else None
+    if named and packing and named.pack == packing.pack and named != packing and not states_volume(name):
         return [f"{packing.size_ml} ml"]
     return []
 
 
+@lru_cache(maxsize=500)
 def states_volume(text: str) -> bool:
     """Returns False for “Case of 6” and “Bottle”, which read as standard bottles but fit any."""
     packing = try_read_packing(text) or try_find_packing(text)
@@ -79,6 +87,7 @@ def states_volume(text: str) -> bool:
     return packing.size_ml != BOTTLE_ML or try_find_packing(f"{text}, 1500 ml") is None
 
 
+@lru_cache(maxsize=500)
 def is_unknown_size(value: str) -> bool:
     """Returns whether a value is a size that we cannot read, such as “Large”. Under “Taille”, “Guyot” is none."""
     folded, listed = fold(value), read_listing(value)

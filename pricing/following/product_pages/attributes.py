@@ -15,6 +15,7 @@ from typing import NamedTuple
 from pricing.catalogues.readers.availability import NO, YES
 from pricing.catalogues.readers.columns import KINDS, SIDE_FIELDS
 from pricing.catalogues.readers.options import ColumnKind
+from pricing.catalogues.readers.packs import try_read_packing
 from pricing.catalogues.readers.rows import RawRow
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.attribute_sizes import (
@@ -85,13 +86,7 @@ def read_attributes(
     stated = _sort_facts(fact for fact in _usable(facts) if fold(fact.name) not in chosen_names)
     values = [_read_option(option) for option in options]
     sizes, vintage, words = _sort_values(filter(None, values))
-    # A title that repeats the options must not contradict itself: “Montrose 2016 75cl - 2015, Magnum”.
-    named = read_listing(title) if options else None
-    is_mixed = named and (named.unclear or (vintage and not named.vintage))
-    repeated = [
-        each.values[0] for each, value in zip(options, values, strict=True) if is_mixed or value != each.values[0]
-    ]
-    title = without_single_bottle(_without_options(title, repeated))
+    title = without_single_bottle(_without_options(title, options, values, has_vintage=bool(vintage)))
     words = [word for word in words if not re.search(rf"(?<!\w){re.escape(word)}(?!\w)", title, re.IGNORECASE)]
     name = " ".join([title, *words])
     try:
@@ -107,11 +102,12 @@ def read_attributes(
         words, is_in_doubt = [*words, *add_volume(name, size)], False
     except SizeInDoubtError as doubt:
         size, is_in_doubt = str(doubt), True
+    stated_vintage = _only(stated, ColumnKind.VINTAGE)
     return DescribedProduct(
         title=title,
         words=tuple(words),
         size=size,
-        vintage=vintage or ("" if _names_vintage(name) else _only(stated, ColumnKind.VINTAGE)),
+        vintage=vintage or ("" if stated_vintage and _names_vintage(name) else stated_vintage),
         producer=_only(stated, ColumnKind.PRODUCER),
         category=", ".join(filter(None, (_only(stated, kind) for kind in SIDE_FIELDS))),
         is_size_in_doubt=is_in_doubt,
@@ -177,6 +173,7 @@ def _only(stated: dict[str, list[str]], kind: str) -> str:
     return values[0] if len(values) == 1 else ""
 
 
+@lru_cache(maxsize=5_000)
 def _read_option(option: Attribute) -> str:
     """Returns words that are clear without the option's name: “6 bottles” for “Quantity: 6”. They may be empty."""
     [value], column = option.values, _recognize(option)
@@ -189,14 +186,27 @@ def _read_option(option: Attribute) -> str:
         return "bottle"
     if folded in YES | NO and (terms := split_terms(option.name)[0]) != NO_TERMS:  # “Gift box: No”
         return terms.words if folded in YES else ""
-    return column.size(without_single_bottle(value).strip())
+    if (single := kinds.SINGLE.search(fold_in_place(value))) and (
+        one := try_read_packing(remove(value, [single.span()]))
+    ):
+        return f"1 x {one.size_ml} ml" if one.pack == 1 else value
+    return column.size(value)
 
 
-def _without_options(title: str, values: Iterable[str]) -> str:
-    """Removes options that WooCommerce has added to the name of a variation: “Musar Rouge - 6, 2017”."""
-    for value in values:
-        title = re.sub(rf" - {re.escape(value)}, ", " - ", title)
-        title = re.sub(rf"(?: -|,) {re.escape(value)}(?=, |$)", "", title)
+def _without_options(title: str, options: Sequence[Attribute], values: Sequence[str], *, has_vintage: bool) -> str:
+    """Removes the options that WooCommerce has added to a variation's name, if they would be misread there.
+
+    That is so with “Musar Rouge - 6”, and with “Montrose 2016 75cl - 2015, Magnum”, which contradicts itself.
+    """
+    if not options or " - " not in title:
+        return title
+    named = read_listing(title)
+    is_mixed = named.unclear or (has_vintage and not named.vintage)
+    for option, value in zip(options, values, strict=True):
+        if is_mixed or value != option.values[0]:
+            written = re.escape(option.values[0])
+            title = re.sub(rf" - {written}, ", " - ", title)
+            title = re.sub(rf"(?: -|,) {written}(?=, |$)", "", title)
     return title
 
 
