@@ -52,7 +52,7 @@ def read_variations(
     form = _find_form(own_part, subject)
     if form is None:
         return []
-    fields = _Fields(form)
+    fields = _OptionLists(form)
     variants = []
     for variation in _decode(attribute(form, "data-product_variations")):
         chosen = _read_choices(variation)
@@ -101,7 +101,7 @@ def _read_choices(variation: Node) -> dict[str, str]:
     return {clean_text(name): clean_text(text_of(value)) for name, value in attributes.items() if text_of(value)}
 
 
-class _Fields:
+class _OptionLists:
     """The form's lists of options. Variations have only their slugs, such as `1-5-l` for “1.5 l”."""
 
     def __init__(self, form: LexborNode) -> None:

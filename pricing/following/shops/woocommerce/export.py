@@ -48,7 +48,7 @@ _OWN_KINDS = (
         "Parent product",
         split_names("parent, ubergeordnetes produkt, superior, genitore, hoofd, overordnad, foraelder, forelder"),
     ),
-    Kind(VISIBILITY, "Visibility in the catalogue", split_names("visibility in catalog, visibility in catalogue")),
+    Kind(VISIBILITY, "Visibility in the catalogue"),  # known by its cells
     Kind(ATTRIBUTE, "Attribute", several=True),
 )
 _READ = (*_NAMES, "source_id", "title", "published", "gtin")
