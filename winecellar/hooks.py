@@ -2,6 +2,8 @@
 
 from collections.abc import Callable
 
+from django.conf import settings
+
 from alerts import hooks as alert_hooks
 from alerts.currencies import list_alert_currencies
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
@@ -10,12 +12,16 @@ from pricing import missing_prices
 from pricing.catalogues import open_questions
 from pricing.currencies import old_rates
 from pricing.feeds import raw_requests
+from winecellar.config.setups import Setup
 from winecellar.deployment.disk import alarms as disk_alarms
 from winecellar.event_schemas import MESSAGES
 from winecellar.purchases import incident_checks
 
 # A site's own clean-up, called with user_id and email in the transaction that erases an account.
 ERASURE_STEPS: list[Callable[..., None]] = []
+
+# Whoever starts `serve` by hand also stops it, and needs no alarm about that.
+MAY_BE_OFF = settings.SETUP is Setup.TERMINAL
 
 DEAD_LETTERS = DeadLetterHooks(
     origin_word="merchant",

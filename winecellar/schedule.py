@@ -37,7 +37,7 @@ NIGHTLY = settings.NIGHTLY_HEARTBEAT_LIMIT
 SCHEDULE = [
     # Finds the week's biggest price drops for the home page.
     Job("price-drops", "*/15 * * * *", price_drops.refresh,
-        catch_up=CatchUp.skip(), heartbeat=HOUR, time_limit=5 * MINUTE),
+        heartbeat=HOUR, time_limit=5 * MINUTE),
     # Rebuilds the search documents of another VERSION_TAG, and converts their prices by the latest rates.
     Job("search-documents", "50 * * * *", search_index.update_outdated,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
@@ -48,7 +48,7 @@ SCHEDULE = [
     # because older digests are out of date.
     Job("weekly-digest", "0 8 * * 1", partial(generate.run, cellar_values=weekly_cellar_values, drinks=drink_reminders),
         heartbeat=7 * 24 * HOUR + 2 * HOUR, time_limit=60 * MINUTE),
-    # Summarizes the last day's alerts for users who chose a daily email, at 8 AM in their time zone.
+    # Summarizes the last day's alerts for users who chose a daily email, at their first run from 8 AM.
     Job("daily-summaries", "0 * * * *", generate.run_daily,
         heartbeat=3 * HOUR, time_limit=30 * MINUTE),
     # Releases expired reservations, and hands payments whose outcome has been unknown for a day to an operator.

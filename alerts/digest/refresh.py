@@ -87,7 +87,7 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
     alerts = owners.filter(Q(pk__in=alert_ids) | Q(wine__in=wine_ids)).in_bulk() if alert_ids else {}
     offers = AlertOffers(alerts.values())
     current = []
-    for digest in digests:
+    for digest in sorted(digests, key=lambda each: (each.days, each.monday), reverse=True):
         week = weeks[digest.pk]
         drops = [drop for old in week.drops if (drop := _refresh_drop(old, digest.user_id, alerts, offers))]
         nearest = [find_close(alerts[line.alert_id], offers) for line in week.close if line.alert_id in alerts]
@@ -98,7 +98,8 @@ def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]
             close=sorted((line for line in nearest if line and line.now > line.target), key=lambda line: line.percent),
         )
         if week.notifications is not None:
-            of_person = fired.get(digest.user_id, FiredAlerts())
+            # After a downtime, several summaries of a person may wait. Only the first lists their alerts.
+            of_person = fired.pop(digest.user_id, FiredAlerts())
             if digest.days == 1 and not of_person.is_only_email:
                 of_person = FiredAlerts()
             week = of_person.add_to(week)

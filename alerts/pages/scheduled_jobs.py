@@ -10,6 +10,7 @@ from django.db.models import Exists, OuterRef
 
 from alerts.email.eligibility import gets_alert_emails
 from alerts.models import Alert, PageRequest
+from jobs.incidents.running_time import read_downtimes
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
@@ -28,8 +29,9 @@ def run(job: Run) -> None:
 
 
 def notify_of_missing(*, now: datetime) -> int:
-    """Sends one email for each bottle that has been missing for PAGE_MISSING_NOTICE."""
-    due = FollowedBottle.objects.filter(missing_since__lt=now - settings.PAGE_MISSING_NOTICE, missing_emailed_at=None)
+    """Sends one email for each bottle that has been missing for PAGE_MISSING_NOTICE, without downtimes."""
+    long_ago = read_downtimes().before(now, settings.PAGE_MISSING_NOTICE)
+    due = FollowedBottle.objects.filter(missing_since__lt=long_ago, missing_emailed_at=None)
     found = list(due.select_for_update(skip_locked=True).order_by("pk")[:AT_ONCE])
     for followed in found:
         FollowedBottle.objects.filter(pk=followed.pk).update(missing_emailed_at=now)

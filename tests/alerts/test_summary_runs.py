@@ -3,10 +3,11 @@
 from collections import Counter
 from collections.abc import Iterator
 from datetime import datetime, timedelta
+from types import SimpleNamespace
 
 import pytest
 
-from alerts.digest import generate
+from alerts.digest import generate, handler
 from alerts.models import Digest, Notification
 from jobs.models import JobRun
 from tests.alerts.digests import DAY, SLOT, fell, make, watcher
@@ -107,3 +108,12 @@ def test_a_chunk_is_limited_by_its_notifications(chunks, job) -> None:
     add_people(1, 1, 1, notifications=2)
     job()
     assert chunks == [[2, 2], [2]]
+
+
+def test_the_summaries_of_two_days_that_wait_together_are_one_email() -> None:
+    subscriber()
+    fire("1")
+    for day in (FRIDAY, FRIDAY + DAY):
+        generate.run_daily(DailyRun(day + 8 * HOUR))
+    commands = [SimpleNamespace(number=lambda _, pk=pk: pk) for pk in Digest.objects.values_list("pk", flat=True)]
+    assert sorted(email is None for email in handler.prepare(commands)) == [False, True]

@@ -16,6 +16,7 @@ from tests.processes.conftest import ROOT
 from winecellar.config import derived
 
 OVERRIDES = """
+from winecellar.config.mailers import SMTP_BACKEND
 from winecellar.settings import *
 
 SECRET_KEY = "of the module"
@@ -103,6 +104,15 @@ def test_a_module_changes_parts_of_the_email_url(
     )
     done = manage("shell", "-v0", "-c", code, "--settings", "mine", f"--pythonpath={tmp_path}", folder=tmp_path)
     assert done.stdout.strip() == expected, done.stderr
+
+
+@pytest.mark.slow
+def test_a_module_with_one_email_setting_can_read_them_all(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("EMAIL_URL", "smtp://me:secret@mail.example:587/?tls=true")
+    (tmp_path / "mine.py").write_text("from winecellar.settings import *\nSECRET_KEY = 'mine'\nEMAIL_TIMEOUT = 7")
+    code = "from django.conf import settings as s; print([getattr(s, name) for name in s.MAIL_PROVIDER])"
+    done = manage("shell", "-v0", "-c", code, "--settings", "mine", f"--pythonpath={tmp_path}", folder=tmp_path)
+    assert done.stdout.strip() == str([SMTP_BACKEND, "mail.example", 587, "me", "secret", True, False]), done.stderr
 
 
 def test_a_module_that_does_not_exist_is_named_in_a_line(tmp_path: Path) -> None:

@@ -66,7 +66,10 @@ def test_each_released_app_has_its_admin_page(release: str) -> None:
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_released_settings_exist(release: str, settings: Any) -> None:
-    assert {name for name in released(release, "setting") if not hasattr(settings, name)} == set()
+    """With MAILERS, Django hides its EMAIL_… settings. tests/deployment/test_own_settings.py sets and reads those."""
+    hidden = set(mailers.OLD_SETTINGS) if mailers.HAS_MAILERS else set()
+    missing = {name for name in released(release, "setting") if not hasattr(settings, name)}
+    assert missing <= hidden
 
 
 def test_a_setting_under_its_released_name_takes_effect_and_names_the_new_one(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -169,6 +172,7 @@ def test_a_stub_starts_by_its_released_command(stub: str) -> None:
 
 def test_our_settings_modules_and_migrations_use_no_old_name() -> None:
     source = """
+from winecellar.config import mailers
 import django, importlib, pathlib, warnings
 warnings.filterwarnings("error", ".* is a name of an earlier release")
 django.setup()

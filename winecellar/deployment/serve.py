@@ -52,11 +52,12 @@ def serve(names: Collection[str] = (), *, first: Collection[Program] = (), lifel
 
 
 def _keep_postgres_running(heartbeat: Heartbeat) -> int:
-    """Restarts the embedded Postgres. It is not a child of the supervisor, since other commands share it."""
+    """Restarts the embedded Postgres and trims its log. Other commands share it, so it is no child of ours."""
     stop = StopSignal()
     heartbeat.beat_in_background()
     cluster = embedded_postgres.default()
     while not stop.wait(BEAT_SECONDS):
+        cluster.trim_log()
         if cluster.has_process():
             continue
         log.error("postgres.died", log=str(cluster.log))

@@ -15,6 +15,7 @@ from django.conf import settings
 from django.db.models import F, Q
 from django.utils import timezone
 
+from jobs.incidents.running_time import read_downtimes
 from jobs.outbox import publish
 from jobs.scheduler.chunks import delete_first
 from jobs.scheduler.job import Run
@@ -45,10 +46,10 @@ def run(run: Run) -> None:
 def due(now: datetime) -> dict[Event, Q]:
     """Returns the time-based events, each with a filter for its purchases."""
     unanswered = [PurchaseState.LAPSED.value, PurchaseState.CALLING_OFF.value, PurchaseState.REFUNDING.value]
+    tried_since = read_downtimes().before(now, settings.PAYMENT_ESCALATE_AFTER)
     return {
         Event.RESERVATION_EXPIRED: Q(state__in=[state.value for state in RESERVES], reserved_until__lte=now),
-        Event.ESCALATED: Q(state__in=unanswered, changed_at__lte=now - settings.PAYMENT_ESCALATE_AFTER)
-        & ~Q(dispute=DisputeState.OPEN.value),
+        Event.ESCALATED: Q(state__in=unanswered, changed_at__lte=tried_since) & ~Q(dispute=DisputeState.OPEN.value),
     }
 
 
