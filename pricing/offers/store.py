@@ -34,7 +34,7 @@ SHOP_OFFERS = f"""(
            AS is_untaxed
     FROM pricing_anyoffer offer JOIN pricing_merchant merchant ON merchant.id = offer.merchant_id
 )"""  # noqa: S608
-# Of the function pricing_lock_offers (migration 0058): a row for each offer, and one with NULLs for a wine without any.
+# Of the function pricing_lock_offers: a row for each offer, and one with NULLs for a wine without any.
 LOCKED_COLUMNS = f"""
 wine_id, name, vintage, vintage_unknown, (offer).terms, {", ".join(f"(offer).{name}" for name in COLUMNS)}
 """

@@ -24,6 +24,7 @@ def emailed_link() -> str:
     return re.findall(r"https?://[^/]+(/\S+)", str(mail.outbox[-1].body))[0]
 
 
+@pytest.mark.slow
 def test_a_person_without_a_password_is_led_to_setting_one_and_can_then_do_everything(client: Client) -> None:
     client.force_login(User.objects.create_user(ADDRESS, confirmed=True))
     answers = [client.get(f"/account/{page}", follow=True) for page in NEED_A_PASSWORD]
@@ -39,6 +40,7 @@ def test_a_person_without_a_password_is_led_to_setting_one_and_can_then_do_every
     assert not User.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_closed_sign_up_creates_no_account_in_any_way(client: Client, settings: Any) -> None:
     wine, alert = cast.wine(), {"email": ADDRESS, "target": "100"}
     form = re.search(r'class="alert-form" method="post"[^>]* action="([^"#]+)', client.get(f"/wines/{wine.pk}").text)[1]

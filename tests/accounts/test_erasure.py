@@ -59,6 +59,7 @@ def everything_of(user: User) -> None:
     assert AccountMail.objects.filter(user=user).exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form_name", ["an alert", "a purchase"])
 def test_a_form_sent_while_the_account_is_erased_writes_nothing_and_redirects_to_sign_in(
     form_name: str, alice: User, as_alice: Client, settings: Any
@@ -98,6 +99,7 @@ def erase_elsewhere(user: User) -> None:
         connection.close()
 
 
+@pytest.mark.slow
 def test_erasing_deletes_everything_of_the_account_and_signs_out(alice: User, as_alice: Client) -> None:
     elsewhere = Client()
     elsewhere.force_login(alice)
@@ -134,6 +136,7 @@ def test_wrong_passwords_count_as_failed_sign_ins(as_alice: Client) -> None:
     assert User.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_failed_erasure_changes_nothing(alice: User, monkeypatch: pytest.MonkeyPatch) -> None:
     everything_of(alice)
     before = rows_of(alice.pk)
@@ -155,6 +158,7 @@ def test_administrators_cannot_erase_their_account(alice: User, as_alice: Client
     assert User.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_former_administrator_stays_in_the_admin_log_as_a_number(alice: User) -> None:
     everything_of(alice)
     kind = ContentType.objects.get_for_model(User)
@@ -177,6 +181,7 @@ def test_the_address_can_be_used_for_a_new_account(alice: User) -> None:
     assert [message.subject for message in mails()] == ["Confirm your email address"]
 
 
+@pytest.mark.slow
 def test_the_admin_erases_everything_too(alice: User) -> None:
     everything_of(alice)
     charlie = Client()
@@ -189,6 +194,7 @@ def test_the_admin_erases_everything_too(alice: User) -> None:
     assert rows_of(alice.pk) == {}
 
 
+@pytest.mark.slow
 def test_no_address_stays_in_the_admins_log(alice: User) -> None:
     """Covers entries about the erasure itself and earlier ones, with what operators typed."""
     charlie = Client()
@@ -323,6 +329,7 @@ def in_thread(work: Any) -> tuple[threading.Thread, list[BaseException]]:
     return thread, failed
 
 
+@pytest.mark.slow
 def test_waiting_emails_are_not_sent_after_the_erasure(alice: User, monkeypatch: pytest.MonkeyPatch) -> None:
     """Eight of thirty emails are being sent when the account is erased. Only those may still arrive."""
     for number in range(30):
@@ -411,6 +418,7 @@ def wait_until_one_waits_for_a_lock() -> None:
     raise AssertionError("nobody waited for a lock")
 
 
+@pytest.mark.slow
 def test_an_alert_created_during_the_erasure_is_refused_or_erased(alice: User) -> None:
     """Both lock the person, so the second one sees what the first one did."""
     seller, bottles = merchant(), [wine(str(number)) for number in range(6)]

@@ -146,6 +146,7 @@ def test_no_plural_in_the_export_or_the_admin_is_misspelt() -> None:
     assert [plural for plural in plurals if re.search("(s|x|ch|sh|[^aeiou]y)s$", plural)] == []
 
 
+@pytest.mark.slow
 def test_each_model_is_read_with_few_queries_however_many_rows_others_have(alice: User) -> None:
     def count_queries() -> int:
         with CaptureQueriesContext(connection) as queries:

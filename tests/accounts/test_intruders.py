@@ -60,6 +60,7 @@ def reset_password(user: User) -> Any:
     return browser.post(browser.get(link)["Location"], {"password1": NEW}, follow=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("set_password", [change_password, reset_password])
 def test_a_new_password_cancels_the_change_of_address_that_an_intruder_requested(
     alice: User, set_password: Any
@@ -74,6 +75,7 @@ def test_a_new_password_cancels_the_change_of_address_that_an_intruder_requested
     assert not EmailAddress.objects.filter(email=EVIL).exists()
 
 
+@pytest.mark.slow
 def test_a_reset_pauses_every_channel_and_the_feed_link_until_the_owner_turns_each_on(alice: User) -> None:
     feed = add_ways_out(signed_in_as(alice))
     assert Client().get(feed).status_code == 200
@@ -97,6 +99,7 @@ def test_a_reset_pauses_every_channel_and_the_feed_link_until_the_owner_turns_ea
     assert "Paused" not in words(owner.get(SETTINGS))
 
 
+@pytest.mark.slow
 def test_a_channel_that_its_owner_turned_off_stays_off_for_that_reason(alice: User) -> None:
     add_ways_out(signed_in_as(alice))
     webhook = Channel.objects.get(kind="webhook")
@@ -106,6 +109,7 @@ def test_a_channel_that_its_owner_turned_off_stays_off_for_that_reason(alice: Us
     assert webhook.switched_off_by_owner
 
 
+@pytest.mark.slow
 def test_changing_the_password_lists_channels_for_review_and_pauses_none(alice: User) -> None:
     feed = add_ways_out(signed_in_as(alice))
     response = change_password(alice)
@@ -121,6 +125,7 @@ def test_without_channels_there_is_nothing_to_review(alice: User) -> None:
     assert change_password(alice).redirect_chain[-1][0] == "/account"
 
 
+@pytest.mark.slow
 def test_confirming_an_address_for_the_first_time_locks_out_who_signed_up_with_it() -> None:
     """Anybody can sign up with an address that is not theirs, and prepare the account before its owner confirms it."""
     intruder, dora = Client(), "dora@winecellar.example"
@@ -142,6 +147,7 @@ def test_confirming_an_address_for_the_first_time_locks_out_who_signed_up_with_i
     assert User.objects.get().email == dora
 
 
+@pytest.mark.slow
 def test_confirming_another_address_later_pauses_nothing(alice: User, as_alice: Client) -> None:
     feed = add_ways_out(as_alice)
     elsewhere = signed_in_as(alice)
@@ -156,6 +162,7 @@ def test_confirming_another_address_later_pauses_nothing(alice: User, as_alice: 
 # --- A link that changes the address -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_changed_address_is_confirmed_only_while_signed_in_to_the_account(alice: User, as_alice: Client) -> None:
     link = ask_for_another_address(as_alice, "alice@new.example")
     browser = Client()
@@ -173,6 +180,7 @@ def test_a_changed_address_is_confirmed_only_while_signed_in_to_the_account(alic
     assert alice.email == "alice@new.example"
 
 
+@pytest.mark.slow
 def test_a_link_for_another_account_is_refused_and_keeps_the_user_signed_in(alice: User, as_alice: Client) -> None:
     link = ask_for_another_address(as_alice, "alice@new.example")
     bob = signed_in_as(person("bob"))
@@ -197,6 +205,7 @@ def test_the_present_address_is_notified_of_a_requested_change(alice: User, as_a
     assert link_in(notice) == "/new-password"
 
 
+@pytest.mark.slow
 def test_each_new_channel_and_feed_link_is_emailed_to_the_owner(alice: User, as_alice: Client) -> None:
     add_ways_out(as_alice)
     notices = mails()
@@ -213,6 +222,7 @@ def test_each_new_channel_and_feed_link_is_emailed_to_the_owner(alice: User, as_
     assert not FEED.search(text)
 
 
+@pytest.mark.slow
 def test_an_unconfirmed_address_gets_no_such_notices() -> None:
     """It may be a stranger's, and our first email promises that no other follows."""
     client = signed_in_as(person("dora", confirmed=False))

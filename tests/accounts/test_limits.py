@@ -44,6 +44,7 @@ def sign_in_wrongly(email: str, **extra: Any) -> Any:
 # --- Signing up --------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_sign_ups_from_one_address_are_limited() -> None:
     responses = [sign_up(number) for number in range(100)]
     assert Counter(response.status_code for response in responses) == {302: PER_HOUR, 429: 100 - PER_HOUR}
@@ -55,6 +56,7 @@ def test_sign_ups_from_one_address_are_limited() -> None:
     assert sign_up(2_000, REMOTE_ADDR="192.0.2.7").status_code == 302  # other addresses are not limited
 
 
+@pytest.mark.slow
 def test_an_ipv6_network_counts_as_one_address() -> None:
     responses = [sign_up(number, REMOTE_ADDR=f"2001:db8::{number:x}") for number in range(1, 30)]
     assert Counter(response.status_code for response in responses)[302] == PER_HOUR
@@ -102,6 +104,7 @@ def post_sign_up(port: int, email: str) -> int:
 # --- Behind a proxy ----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_only_our_proxies_forwarded_addresses_are_trusted(settings: Any) -> None:
     for number in range(PER_HOUR):
         sign_up(number, HTTP_X_FORWARDED_FOR=f"192.0.2.{number}")
@@ -154,11 +157,13 @@ def test_another_spelling_or_host_has_the_same_counter(alice: User, settings: An
     )
 
 
+@pytest.mark.slow
 def test_successful_sign_ins_are_not_counted(alice: User) -> None:
     for _ in range(8):
         assert Client().post("/sign-in", {"login": alice.email, "password": PASSWORD}).status_code == 302
 
 
+@pytest.mark.slow
 def test_resetting_the_password_ends_the_lockout(alice: User) -> None:
     for number in range(6):
         sign_in_wrongly(alice.email, REMOTE_ADDR=f"192.0.2.{number}")
@@ -171,6 +176,7 @@ def test_resetting_the_password_ends_the_lockout(alice: User) -> None:
     assert "_auth_user_id" in client.session
 
 
+@pytest.mark.slow
 def test_failures_of_others_do_not_lock_a_known_device(alice: User) -> None:
     credentials, known = {"login": alice.email, "password": PASSWORD}, Client()
     known.post("/sign-in", credentials)
@@ -186,6 +192,7 @@ def test_failures_of_others_do_not_lock_a_known_device(alice: User) -> None:
     assert ["Too many failed attempts." in response for response in responses] == [False] * 5 + [True]
 
 
+@pytest.mark.slow
 def test_a_device_is_known_only_to_accounts_that_signed_in_there(alice: User) -> None:
     bob = with_password(person("bob"))
     browser = Client()
@@ -200,6 +207,7 @@ def test_a_device_is_known_only_to_accounts_that_signed_in_there(alice: User) ->
         assert "Too many failed attempts." in words(response)
 
 
+@pytest.mark.slow
 def test_wrong_codes_of_others_do_not_lock_a_known_device(alice: User) -> None:
     from allauth.mfa.recovery_codes.internal.auth import RecoveryCodes
 

@@ -45,6 +45,7 @@ def test_spellings_of_one_mailbox_are_counted_together(one: str, other: str, is_
     assert (hash_mailbox(one) == hash_mailbox(other)) is is_same
 
 
+@pytest.mark.slow
 def test_all_forms_and_spellings_share_one_limit() -> None:
     for number in range(4):
         use_every_form(f"nora+{number}@winecellar.example")
@@ -70,6 +71,7 @@ def test_a_reader_who_complained_can_still_reset_the_password_and_allow_emails_a
     assert not BlockedMailbox.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_link_in_such_an_email_stops_them_and_can_be_undone() -> None:
     Client().post("/new-password", {"email": NORA})
     email, mailbox = mail_to(NORA), Client(enforce_csrf_checks=True)

@@ -66,6 +66,7 @@ def signed_in(client: Client) -> bool:
     return "_auth_user_id" in client.session
 
 
+@pytest.mark.slow
 def test_after_adding_an_app_signing_in_asks_for_a_code(as_alice: Client, phone: Phone) -> None:
     response = add_app(as_alice, phone)
     assert "Recovery codes" in words(response)
@@ -82,6 +83,7 @@ def test_after_adding_an_app_signing_in_asks_for_a_code(as_alice: Client, phone:
     assert signed_in(client)
 
 
+@pytest.mark.slow
 def test_a_code_works_once(as_alice: Client, phone: Phone) -> None:
     add_app(as_alice, phone)
     phone.wait()
@@ -91,6 +93,7 @@ def test_a_code_works_once(as_alice: Client, phone: Phone) -> None:
     assert not signed_in(again)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("steps", "good"), [(-2, False), (-1, True), (0, True), (1, True), (2, False)])
 def test_a_phones_clock_may_be_half_a_minute_off(as_alice: Client, phone: Phone, steps: int, good: bool) -> None:
     add_app(as_alice, phone)
@@ -98,6 +101,7 @@ def test_a_phones_clock_may_be_half_a_minute_off(as_alice: Client, phone: Phone,
     assert signed_in(sign_in(phone.code(steps))[0]) is good
 
 
+@pytest.mark.slow
 def test_a_recovery_code_signs_in_once(as_alice: Client, phone: Phone) -> None:
     response = add_app(as_alice, phone)
     code = Authenticator.objects.get(type="recovery_codes").wrap().get_unused_codes()[0]
@@ -106,6 +110,7 @@ def test_a_recovery_code_signs_in_once(as_alice: Client, phone: Phone) -> None:
     assert not signed_in(sign_in(code)[0])
 
 
+@pytest.mark.slow
 def test_guessing_codes_ends_soon(as_alice: Client, phone: Phone) -> None:
     add_app(as_alice, phone)
     phone.wait()
@@ -128,6 +133,7 @@ def test_the_page_shows_a_qr_code_and_the_key_as_text(as_alice: Client, phone: P
     assert as_alice.session["mfa.totp.secret"] in html.words
 
 
+@pytest.mark.slow
 def test_adding_and_removing_ask_for_the_password_first(as_alice: Client, phone: Phone) -> None:
     assert as_alice.get("/account/two-step/turn-on")["Location"].startswith("/account/confirm-password?")
     add_app(as_alice, phone)
@@ -151,6 +157,7 @@ def test_an_address_that_is_not_confirmed_gets_no_second_factor(phone: Phone) ->
     assert not Authenticator.objects.exists()
 
 
+@pytest.mark.slow
 def test_people_with_an_app_can_change_their_address(as_alice: Client, phone: Phone) -> None:
     add_app(as_alice, phone)
     mails()
@@ -158,6 +165,7 @@ def test_people_with_an_app_can_change_their_address(as_alice: Client, phone: Ph
     assert link_in(mail_to("alice@new.example")).startswith("/confirm-address/")
 
 
+@pytest.mark.slow
 def test_secrets_are_encrypted_and_can_be_resealed_with_a_new_secret_key(
     as_alice: Client, phone: Phone, settings: Any
 ) -> None:
@@ -172,6 +180,7 @@ def test_secrets_are_encrypted_and_can_be_resealed_with_a_new_secret_key(
     assert signed_in(sign_in(phone.code())[0])
 
 
+@pytest.mark.slow
 def test_a_secret_that_no_key_decrypts_shows_an_error_and_is_counted(
     as_alice: Client, phone: Phone, settings: Any
 ) -> None:
@@ -202,6 +211,7 @@ def operator(alice: User) -> User:
     return alice
 
 
+@pytest.mark.slow
 def test_the_admin_sends_an_operator_without_an_app_to_set_one_up(
     operator: User, as_alice: Client, phone: Phone
 ) -> None:
@@ -236,6 +246,7 @@ def test_the_admin_redirects_only_within_the_site(
     assert as_alice.get("/admin/login/", {"next": next_url})["Location"] == "/admin/"
 
 
+@pytest.mark.slow
 def test_an_operator_removes_a_lost_second_factor_and_sees_no_secret(
     operator: User, as_alice: Client, phone: Phone
 ) -> None:

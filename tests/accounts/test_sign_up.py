@@ -31,6 +31,7 @@ def page(response: Any) -> Page:
     return Page(response.content.decode())
 
 
+@pytest.mark.slow
 def test_the_link_signs_in_the_browser_that_signed_up(stranger: Client) -> None:
     response = sign_up(stranger)
     assert response["Location"] == "/sign-up/check-your-email"
@@ -158,6 +159,7 @@ def test_a_password_that_others_would_guess_is_refused(stranger: Client, passwor
     assert not User.objects.exists()
 
 
+@pytest.mark.slow
 def test_no_email_contains_the_requests_host(settings: Any) -> None:
     settings.ALLOWED_HOSTS = ["*"]
     settings.SITE_URL = "https://cellar.example"
@@ -199,6 +201,7 @@ def test_an_account_and_its_email_are_committed_together(monkeypatch: pytest.Mon
 # --- Before the address is confirmed -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_alerts_wait_until_the_address_is_confirmed(stranger: Client) -> None:
     wine()
     price("150.00")

@@ -50,6 +50,7 @@ def rights_of(user: User) -> tuple[bool, bool, int, int]:
     return user.is_staff, user.is_superuser, user.groups.count(), user.user_permissions.count()
 
 
+@pytest.mark.slow
 def test_staff_give_nobody_rights(alice: User, charlie: User) -> None:
     client, group = signed_in_as(charlie), Group.objects.create(name="operators")
     permission = Permission.objects.all()[0]
@@ -62,6 +63,7 @@ def test_staff_give_nobody_rights(alice: User, charlie: User) -> None:
     assert rights_of(charlie) == before
 
 
+@pytest.mark.slow
 def test_staff_change_nothing_about_staff(charlie: User, dave: User) -> None:
     client = signed_in_as(charlie)
     factors = list(Authenticator.objects.filter(user=dave))
@@ -94,6 +96,7 @@ def test_staff_change_no_group(charlie: User) -> None:
     assert (Group.objects.count(), group.permissions.count()) == (1, 0)
 
 
+@pytest.mark.slow
 def test_a_superuser_changes_rights_and_the_person_gets_an_email(charlie: User, dave: User) -> None:
     client, group = signed_in_as(dave), Group.objects.create(name="operators")
     change(client, charlie, groups=[group.pk])
@@ -125,6 +128,7 @@ def test_the_old_address_is_notified_of_the_new_one(charlie: User, dave: User) -
     }
 
 
+@pytest.mark.slow
 def test_a_password_set_by_a_superuser_locks_an_intruder_out_and_is_emailed(charlie: User, dave: User) -> None:
     intruder = signed_in_as(charlie)
     intruder.post("/account/notifications/channels", {"address": "https://hooks.evil.example/in"})

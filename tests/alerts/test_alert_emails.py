@@ -142,6 +142,7 @@ def test_a_permanent_refusal_becomes_a_dead_letter_without_the_address(monkeypat
     assert "@" not in dead_letter.reason
 
 
+@pytest.mark.slow
 def test_a_refused_address_is_suppressed(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is not a message that an operator could mend."""
     alert("160.00")

@@ -363,6 +363,7 @@ def test_the_schema_refuses_invalid_alerts(fields: dict[str, Any], constraint: s
         alert(fields.pop("target"), **fields)
 
 
+@pytest.mark.slow
 def test_many_alerts_on_a_wine_are_handled_in_chunks(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(candidates, "CHUNK", 7)
     user = person()

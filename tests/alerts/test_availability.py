@@ -84,6 +84,7 @@ def test_a_withdrawn_offer_does_not_count_as_the_best_price() -> None:
     assert SeenPrice.objects.get(merchant="mch_082").withdrawn
 
 
+@pytest.mark.slow
 def test_a_return_at_the_price_of_the_last_email_sends_none() -> None:
     price_alert = alert("160.00")
     for turn in range(4):
@@ -196,6 +197,7 @@ def test_single_messages_give_the_same_result_as_a_batch() -> None:
     assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "150.00"]
 
 
+@pytest.mark.slow
 def test_an_offer_whose_first_event_is_queued_decides_nothing() -> None:
     low, back = alert(None, kind="low"), alert(None, kind="back")
     maintenance.limit(name="alert-matching", batch=1)
@@ -217,6 +219,7 @@ def test_an_offer_whose_first_event_is_queued_decides_nothing() -> None:
     assert [str(price) for price in prices] == ["154.00", "180.00", "190.00"]
 
 
+@pytest.mark.slow
 def test_the_demo_expects_the_same_emails() -> None:
     price_alert = alert("160.00")
     since = price_alert.created_at

@@ -105,6 +105,7 @@ def test_only_permanent_bounces_and_complaints_suppress_an_address(
     assert suppressed() == ([("alice@winecellar.example", expected)] if expected else [])
 
 
+@pytest.mark.slow
 def test_a_suppressed_address_gets_no_email_until_its_owner_lifts_it(settings: Any, as_alice: Client) -> None:
     assert report(to="Alice@Winecellar.example").status_code == 200
     use_email_backend(settings, "django.core.mail.backends.locmem.EmailBackend")

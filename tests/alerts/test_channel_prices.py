@@ -43,6 +43,7 @@ def stated(receiver: Receiver) -> list[float]:
     return [json.loads(body)["data"]["new_price"] for *_, body in receiver.requests]
 
 
+@pytest.mark.slow
 def test_each_attempt_has_the_price_of_its_time(receiver: Receiver) -> None:
     receiver.then(answers(503), answers(200))
     alert("160.00")
@@ -54,6 +55,7 @@ def test_each_attempt_has_the_price_of_its_time(receiver: Receiver) -> None:
     assert len({headers["webhook-id"] for _, headers, _ in receiver.requests}) == 1
 
 
+@pytest.mark.slow
 def test_a_request_without_an_answer_is_repeated_byte_for_byte(receiver: Receiver) -> None:
     receiver.then(breaks_off, answers(200))
     alert("160.00")
@@ -65,6 +67,7 @@ def test_a_request_without_an_answer_is_repeated_byte_for_byte(receiver: Receive
     assert len({body for *_, body in receiver.requests}) == 1
 
 
+@pytest.mark.slow
 def test_while_email_is_down_the_webhook_has_its_price_and_the_email_a_newer_one(
     receiver: Receiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -86,6 +89,7 @@ def test_while_email_is_down_the_webhook_has_its_price_and_the_email_a_newer_one
     assert [sent.subject for sent in mail.outbox] == ["Ch. Montrose 2016 is $150.00 at Merchant X, below your $160.00"]
 
 
+@pytest.mark.slow
 def test_an_alert_that_a_webhook_has_announced_is_not_taken_back_with_its_email(
     receiver: Receiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -56,6 +56,7 @@ def get_delivery() -> ChannelDelivery:
     return ChannelDelivery.objects.get()
 
 
+@pytest.mark.slow
 def test_a_notification_arrives_as_a_signed_cloud_event_and_by_email(receiver: Receiver, settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
     channel, secret = webhook(receiver)
@@ -81,6 +82,7 @@ def test_a_notification_arrives_as_a_signed_cloud_event_and_by_email(receiver: R
     assert channel.last_delivery_at is not None
 
 
+@pytest.mark.slow
 def test_the_schema_allows_one_delivery_per_alert_event_and_channel(receiver: Receiver) -> None:
     channel, _ = webhook(receiver)
     alert("160.00")
@@ -112,6 +114,7 @@ def test_the_deliveries_and_the_notification_are_committed_together(
     assert not LoggedMessage.objects.filter(type="send_alert_email").exists()
 
 
+@pytest.mark.slow
 def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(receiver: Receiver) -> None:
     def create_notifications(count: int) -> list[Notification]:
         Notification.objects.all().delete()
@@ -147,6 +150,7 @@ def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(rec
     assert queries(create_notifications(30)) == some
 
 
+@pytest.mark.slow
 def test_a_failed_delivery_is_retried_with_the_same_id_and_without_a_dead_letter(receiver: Receiver) -> None:
     receiver.then(answers(500), answers(503), answers(200))
     webhook(receiver)
@@ -173,6 +177,7 @@ def test_a_failed_delivery_is_retried_with_the_same_id_and_without_a_dead_letter
     assert not DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_channel_is_switched_off_after_too_many_failed_notifications(receiver: Receiver, settings: Any) -> None:
     settings.CHANNEL_RETRY_DELAYS = (timedelta(seconds=10),)
     settings.CHANNEL_GIVE_UPS = 2
@@ -204,6 +209,7 @@ def test_a_channel_is_switched_off_after_too_many_failed_notifications(receiver:
     assert ChannelDelivery.objects.latest("pk").state == "taken"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["webhook", "service"])
 def test_a_rate_limit_never_switches_a_channel_off(
     receiver: Receiver, settings: Any, kind: str, monkeypatch: pytest.MonkeyPatch
@@ -238,6 +244,7 @@ def test_the_response_410_switches_the_channel_off(receiver: Receiver) -> None:
     )
 
 
+@pytest.mark.slow
 def test_notifications_wait_while_a_failed_channel_pauses(receiver: Receiver) -> None:
     receiver.then(answers(500), answers(200))
     webhook(receiver)
@@ -278,6 +285,7 @@ def test_notifications_that_are_no_longer_wanted_are_not_delivered(receiver: Rec
     assert not ChannelDelivery.objects.exclude(state="unwanted").exists()
 
 
+@pytest.mark.slow
 def test_a_repeated_command_delivers_with_the_same_id_and_settles_once(receiver: Receiver) -> None:
     """The window that remains, as for mail: posted, and not yet written."""
     channel, _ = webhook(receiver)
@@ -330,6 +338,7 @@ def test_an_address_that_became_private_is_refused(receiver: Receiver, monkeypat
     assert (get_delivery().state, get_delivery().answer) == ("queued", "The address is not on the public internet.")
 
 
+@pytest.mark.slow
 def test_both_secrets_sign_until_the_old_one_expires(receiver: Receiver) -> None:
     channel, old = webhook(receiver)
     new = services.rotate_secret(channel=channel, now=timezone.now())
@@ -356,6 +365,7 @@ def test_both_secrets_sign_until_the_old_one_expires(receiver: Receiver) -> None
     assert [fits(old, during), fits(new, during), fits(old, after), fits(new, after)] == [True, True, False, True]
 
 
+@pytest.mark.slow
 def test_a_test_is_not_retried_and_only_one_is_queued(receiver: Receiver) -> None:
     receiver.then(answers(500))
     channel, _ = webhook(receiver)
@@ -397,6 +407,7 @@ def test_the_database_contains_no_readable_secret(receiver: Receiver) -> None:
     assert token not in stored
 
 
+@pytest.mark.slow
 def test_logs_and_messages_contain_no_address_or_secret(
     receiver: Receiver, capfd: pytest.CaptureFixture[str], caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -422,6 +433,7 @@ def test_the_number_of_channels_is_limited_and_each_is_unique(receiver: Receiver
         webhook(receiver, path="1")
 
 
+@pytest.mark.slow
 def test_resealed_channels_work_with_a_new_secret_key(receiver: Receiver, settings: Any) -> None:
     webhook(receiver)
     alert("160.00")

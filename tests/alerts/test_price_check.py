@@ -32,7 +32,7 @@ from tests.alerts.outage import let_pass, wait_for_end
 from tests.cast import alert, merchant, price, wine
 from tests.pages.html import Page
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 class Provider:

@@ -62,6 +62,7 @@ def provider(monkeypatch: pytest.MonkeyPatch, settings: Any) -> Iterator[Provide
     BreakerRow.objects.all().delete()
 
 
+@pytest.mark.slow
 def test_an_outage_of_half_an_hour_loses_no_email_and_causes_few_attempts(provider: Provider) -> None:
     mails_to_send(30)
     provider.error = TimeoutError()
@@ -82,6 +83,7 @@ def test_an_outage_of_half_an_hour_loses_no_email_and_causes_few_attempts(provid
     assert not BreakerRow.objects.get().opened_at
 
 
+@pytest.mark.slow
 def test_other_subscriptions_continue_during_an_outage(provider: Provider) -> None:
     mails_to_send(10)
     provider.error = TimeoutError()
@@ -139,6 +141,7 @@ def test_only_one_of_many_workers_gets_the_probe(provider: Provider) -> None:
     assert sum(answer.result() is not None for answer in asked) == 1
 
 
+@pytest.mark.slow
 def test_a_refused_email_closes_the_breaker_too(provider: Provider) -> None:
     """The mail itself may be refused; whoever refuses is there."""
     mails_to_send(12)
@@ -172,6 +175,7 @@ def test_the_breaker_writes_nothing_without_failures(provider: Provider) -> None
     assert not BreakerRow.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_retry_after_of_the_provider_is_respected(provider: Provider, monkeypatch: pytest.MonkeyPatch) -> None:
     from jobs.email import transport
     from jobs.errors import AwayError
@@ -193,6 +197,7 @@ def test_a_retry_after_of_the_provider_is_respected(provider: Provider, monkeypa
     assert len(provider.tried) == tried + 1, "one, to see"
 
 
+@pytest.mark.slow
 def test_an_email_that_always_fails_stops_no_other_and_is_dead_lettered(provider: Provider, settings: Any) -> None:
     """The provider answers it, and it alone, with a failure of the provider's own."""
     provider.for_addressee["bob@winecellar.example"] = ConnectionResetError()
@@ -217,6 +222,7 @@ def test_an_email_that_always_fails_stops_no_other_and_is_dead_lettered(provider
     assert not waiting().exists()
 
 
+@pytest.mark.slow
 def test_emails_are_dead_lettered_after_a_day_of_outage(provider: Provider, settings: Any) -> None:
     mails_to_send(1)
     day_old = timezone.now() - settings.OUTAGE_RETRY_PERIOD - timedelta(minutes=1)

@@ -173,6 +173,7 @@ def _offer_change(message: Any) -> OfferChange:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @settings(max_examples=soak.number(6, 200), deadline=None, suppress_health_check=list(HealthCheck), derandomize=True)
 @given(steps=st.lists(STEPS, min_size=8, max_size=24))

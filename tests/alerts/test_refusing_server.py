@@ -23,7 +23,7 @@ from tests.cast import alert, person, price, wine
 from tests.mailers import use_email_url
 from winecellar.accounts.models import AccountMail
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 READERS = ["ann", "ben", "cat", "dan", "eve"]
 
 

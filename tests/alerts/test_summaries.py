@@ -74,6 +74,7 @@ def collect(amount: str = "154.00", *, minutes: int = 0, number: str = "4417") -
     drain()
 
 
+@pytest.mark.slow
 def test_the_summary_has_the_price_of_the_time_it_is_sent() -> None:
     subscriber()
     price_alert = alert("160.00")
@@ -88,6 +89,7 @@ def test_the_summary_has_the_price_of_the_time_it_is_sent() -> None:
     assert str(price_alert.last_notified_price) == "150.00"
 
 
+@pytest.mark.slow
 def test_without_a_price_that_holds_there_is_no_summary_and_the_alert_begins_anew() -> None:
     subscriber()
     price_alert = alert("160.00")
@@ -102,6 +104,7 @@ def test_without_a_price_that_holds_there_is_no_summary_and_the_alert_begins_ane
     assert run_daily((FRIDAY + timedelta(days=1)).replace(hour=8)) == ["Ch. Montrose 2016 is at your price"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("now", ["150.00", "189.00"])
 def test_a_summary_that_waits_for_the_provider_is_checked_again(monkeypatch: pytest.MonkeyPatch, now: str) -> None:
     subscriber()
@@ -129,6 +132,7 @@ def test_a_summary_that_waits_for_the_provider_is_checked_again(monkeypatch: pyt
         assert (price_alert.state, price_alert.last_notified_at) == ("armed", None)
 
 
+@pytest.mark.slow
 def test_after_an_unknown_outcome_the_same_summary_is_sent_again(monkeypatch: pytest.MonkeyPatch) -> None:
     subscriber()
     alert("160.00")
@@ -151,6 +155,7 @@ def test_after_an_unknown_outcome_the_same_summary_is_sent_again(monkeypatch: py
     assert Notification.objects.get().state == "sent"
 
 
+@pytest.mark.slow
 @pytest.mark.cases(2)
 @pytest.mark.parametrize(
     ("zone", "offset"), [("Pacific/Auckland", 13), ("Asia/Tokyo", 9), ("UTC", 0), ("Pacific/Honolulu", -10)]
@@ -168,6 +173,7 @@ def test_mondays_are_those_of_the_persons_time_zone(zone: str, offset: int) -> N
     assert Digest.objects.latest("pk").monday == date(2026, 3, 17)
 
 
+@pytest.mark.slow
 def test_who_gets_no_weekly_digest_gets_the_summary_on_mondays_too() -> None:
     user = subscriber()
     unsubscribe(UnsubscribeRequest(Scope.DIGEST, user.pk), now=NOW)
@@ -206,6 +212,7 @@ def test_the_weekly_digest_has_the_prices_of_the_time_it_is_sent() -> None:
         assert outdated not in text
 
 
+@pytest.mark.slow
 def test_people_who_get_alerts_weekly_get_all_of_them(settings: Any) -> None:
     settings.DIGEST_LINES = 2
     subscriber("weekly")
@@ -220,6 +227,7 @@ def test_people_who_get_alerts_weekly_get_all_of_them(settings: Any) -> None:
     assert set(Notification.objects.values_list("state", flat=True)) == {"sent"}
 
 
+@pytest.mark.slow
 def test_sending_makes_the_same_queries_for_few_and_many_digests() -> None:
     fell()
 

@@ -96,6 +96,7 @@ def test_without_a_valid_key_the_bot_says_where_to_get_one(as_alice: Client, mon
     assert not Channel.objects.exists()
 
 
+@pytest.mark.slow
 def test_only_telegram_can_call_the_webhook(as_alice: Client, settings: Any) -> None:
     key = key_on_page(as_alice)
     assert sends(f"/start {key}", secret="").status_code == 401
@@ -113,6 +114,7 @@ def test_groups_and_messages_without_text_get_no_answer(as_alice: Client, change
     assert not Channel.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_command_registers_the_webhook_and_never_shows_the_token(
     monkeypatch: pytest.MonkeyPatch, settings: Any, tmp_path: Path
 ) -> None:

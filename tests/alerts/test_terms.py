@@ -46,6 +46,7 @@ def test_a_wine_is_not_called_out_of_stock_if_its_offers_do_not_count():
     assert elsewhere.decisions.get().reason == "Out of stock right now."
 
 
+@pytest.mark.slow
 def test_emails_and_pages_of_a_percentage_name_no_price_as_the_persons_own():
     sell("DE", "161.10", days_ago=1)
     alert = ask(kind=Alert.Kind.PERCENT, percent=Decimal(10))
@@ -62,6 +63,7 @@ def test_emails_and_pages_of_a_percentage_name_no_price_as_the_persons_own():
     assert "10% drop, to €144.99 or less" in page(f"/alerts/{alert.pk}", user=person())
 
 
+@pytest.mark.slow
 def test_a_price_without_tax_is_listed_and_counts_only_for_those_who_ask():
     sell("DE", "189.00", days_ago=10)
     ask("180"), ask("180", owner="bob", includes_untaxed=True)
@@ -102,6 +104,7 @@ def test_a_price_without_sales_tax_is_ordinary_and_one_without_vat_is_not(countr
     assert ("Only without tax" in page("/wines")) is not counts
 
 
+@pytest.mark.slow
 def test_a_case_counts_by_the_bottle_unless_the_alert_is_for_single_bottles():
     sell("DE", "299.00", days_ago=1)
     ask("280"), ask("280", owner="bob", includes_cases=False)
@@ -121,6 +124,7 @@ def test_a_wine_that_is_sold_only_by_the_case_is_found_in_stock():
     assert "€40.00 per bottle, in a case of 6, at Shop DE" in page("/wines?q=montrose&stock=on&high=40&shop=shop+de")
 
 
+@pytest.mark.slow
 def test_a_case_that_returns_twice_at_one_price_is_emailed_as_back_in_stock_twice():
     sell("GB", "480.00", days_ago=1, terms="case_6")
     sell_out("GB", terms="case_6")
@@ -132,6 +136,7 @@ def test_a_case_that_returns_twice_at_one_price_is_emailed_as_back_in_stock_twic
         sell_out("GB", terms="case_6")
 
 
+@pytest.mark.slow
 def test_one_shops_offers_end_and_return_independently():
     sell("GB", "100.00", days_ago=1)
     sell("GB", "480.00", days_ago=1, terms="case_6")
@@ -165,6 +170,7 @@ def test_the_form_includes_cases_unless_that_is_unticked(sent, options):
     assert (alert.target, alert.any_vintage, alert.includes_cases, alert.includes_untaxed) == (80, *options)
 
 
+@pytest.mark.slow
 def test_a_shop_that_does_not_deliver_is_listed_apart_and_fires_no_alert():
     shop("GB", delivers_to=["GB", "IE"])
     for name, zone in (("alice", "Europe/Berlin"), ("bob", "Europe/Dublin"), ("charlie", "")):
@@ -181,6 +187,7 @@ def test_a_shop_that_does_not_deliver_is_listed_apart_and_fires_no_alert():
     assert "£115.00 at Shop GB" in page(zone="Europe/London")
 
 
+@pytest.mark.slow
 def test_alerts_follow_their_owner_to_another_country():
     shop("GB", delivers_to=["GB"])
     User.objects.filter(pk=person().pk).update(time_zone="Europe/Berlin")
@@ -202,6 +209,7 @@ def tignanello(vintage, **fields):
     return one
 
 
+@pytest.mark.slow
 def test_an_alert_for_any_vintage_fires_for_one_that_appears_later():
     sell("DE", "159.00", of=tignanello(2021), days_ago=1)
     alert = ask("150", of=tignanello(2021), any_vintage=True)
@@ -223,6 +231,7 @@ def test_an_alert_for_any_vintage_fires_for_one_that_appears_later():
     assert [email.to for email in emails()] == [["bob@winecellar.example"]]
 
 
+@pytest.mark.slow
 def test_a_new_alert_for_any_vintage_sends_one_email_about_the_cheapest():
     for vintage, amount in ((2019, "149.00"), (2020, "139.00"), (2021, "159.00")):
         sell("DE", amount, of=tignanello(vintage))
@@ -230,6 +239,7 @@ def test_a_new_alert_for_any_vintage_sends_one_email_about_the_cheapest():
     assert subjects() == ["Antinori Tignanello 2020 is €139.00 at Shop DE, below your €150.00"]
 
 
+@pytest.mark.slow
 def test_a_low_of_any_vintage_is_below_those_of_all_of_them():
     sell("DE", "120.00", of=tignanello(2019), days_ago=9)
     sell_out("DE", of=tignanello(2019), days_ago=8)
@@ -242,6 +252,7 @@ def test_a_low_of_any_vintage_is_below_those_of_all_of_them():
     assert subjects() == ["Antinori Tignanello 2022 is €119.00 at Shop DE, the lowest price we’ve seen"]
 
 
+@pytest.mark.slow
 def test_an_alert_for_any_vintage_follows_a_new_name():
     ask("150", of=tignanello(2021), any_vintage=True)
     Wine.objects.update(name="Tignanello Toscana")

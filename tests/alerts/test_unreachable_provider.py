@@ -26,7 +26,7 @@ from tests.processes.conftest import wait_until
 from winecellar.demo.stubs.mail_api import AcceptedEmails, EmailApiServer
 from winecellar.demo.stubs.scripts import EmailScript
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 MAILS = 6
 NAME = "mail.invalid"
 

@@ -120,6 +120,7 @@ def test_an_account_with_a_password_or_a_second_factor_gets_the_alert_but_is_not
     assert browser.get("/alerts")["Location"] == "/sign-in?next=/alerts"
 
 
+@pytest.mark.slow
 def test_an_account_without_a_password_is_signed_in_again() -> None:
     Client().post(link_for())
     browser = Client()
@@ -128,6 +129,7 @@ def test_an_account_without_a_password_is_signed_in_again() -> None:
     assert User.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_an_unconfirmed_account_becomes_confirmed_and_its_creator_is_locked_out() -> None:
     intruder = Client()
     intruder.post("/sign-up", {"email": NORA, "password1": PASSWORD})
@@ -194,6 +196,7 @@ def test_the_owner_of_an_address_does_not_inherit_a_delivery_address(how: str) -
     assert User.objects.get().delivery_address == ({"city": "Dublin"} if "own" in how else {})
 
 
+@pytest.mark.slow
 def test_a_wrong_a_used_and_an_old_link_do_nothing() -> None:
     used, old = link_for(), link_for(target="140")
     Client().post(used)
@@ -207,6 +210,7 @@ def test_a_wrong_a_used_and_an_old_link_do_nothing() -> None:
     assert Alert.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_unused_requests_are_deleted_once_their_links_are_too_old() -> None:
     old, new = link_for(), link_for(target="140")
     PendingAlert.objects.filter(fields__target="150").update(created_at=timezone.now() - timedelta(days=30))
@@ -216,6 +220,7 @@ def test_unused_requests_are_deleted_once_their_links_are_too_old() -> None:
     assert PendingAlert.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_the_same_alert_twice_is_one_alert() -> None:
     first, second = link_for(), link_for()
     Client().post(first)
@@ -274,6 +279,7 @@ def test_an_invalid_form_is_shown_again_and_sends_nothing(fields: dict[str, str]
     assert mails() == []
 
 
+@pytest.mark.slow
 def test_nobody_can_fill_a_mailbox(settings: Any) -> None:
     settings.ACTION_RATES = {"visitor-alert": "10/h/ip,2/h/key"}
     statuses = [ask(target=str(100 + number), email=NORA.title()).status_code for number in range(4)]

@@ -12,6 +12,8 @@ from tests.browser.conftest import Visit
 from tests.browser.site import Site
 from tests.processes.conftest import wait_until
 
+pytestmark = pytest.mark.slow
+
 PASSWORD = "bottles-under-the-stairs"
 # Nobody else's alerts or prices meet these in this run.
 WINES = {True: ("wn_4406", "mch_082"), False: ("wn_4408", "mch_082")}

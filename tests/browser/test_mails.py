@@ -20,6 +20,8 @@ from winecellar.accounts.models import User
 from winecellar.purchases import emails as purchases_emails
 from winecellar.purchases.state_machine import PurchaseState
 
+pytestmark = pytest.mark.slow
+
 LONG = "Trockenbeerenausleserieslingscheurebe" * 3  # of more letters than a line has, and no place to break
 RICH = Decimal("9999999.99")
 LINES = "label => { const all = new Range(); all.selectNodeContents(label); return all.getClientRects().length }"

@@ -14,6 +14,8 @@ from tests.browser.conftest import Visit
 from tests.browser.site import Site
 from tests.browser.test_pages import AXE, LOOKS, SIDEWAYS
 
+pytestmark = pytest.mark.slow
+
 SIGN_IN = """
 from django.test import Client
 from tests.cast import with_app

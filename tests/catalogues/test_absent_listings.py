@@ -25,6 +25,7 @@ def named(file):
     return list(CatalogueRemark.objects.filter(file=file, kind="absent").values_list("source_id", flat=True))
 
 
+@pytest.mark.slow
 def test_absent_listings_are_reported_and_keep_their_offers_by_default(merchant, before):
     file = taken(merchant, csv(*map(row, range(1, 9))), hours=24)
     assert counts(file) == {"unchanged": 8, "absent": 2}
@@ -34,6 +35,7 @@ def test_absent_listings_are_reported_and_keep_their_offers_by_default(merchant,
     assert Offer.objects.get(wine="wn_9").seen_at == at(0)
 
 
+@pytest.mark.slow
 def test_absent_listings_are_withdrawn_with_that_policy(merchant, before):
     file = taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="withdraw")
     assert counts(file) == {"unchanged": 8, "absent": 2, "withdrawn": 2}
@@ -46,11 +48,13 @@ def test_absent_listings_are_withdrawn_with_that_policy(merchant, before):
     ]
 
 
+@pytest.mark.slow
 def test_absent_listings_are_not_reported_with_the_policy_keep(merchant, before):
     file = taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="keep")
     assert (counts(file), named(file)) == ({"unchanged": 8, "absent": 2}, [])
 
 
+@pytest.mark.slow
 def test_absent_listings_are_reported_once_and_return_with_their_price(merchant, before):
     taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="withdraw")
     assert counts(taken(merchant, csv(*map(row, range(1, 9))), hours=48)) == {"unchanged": 8}
@@ -58,6 +62,7 @@ def test_absent_listings_are_reported_once_and_return_with_their_price(merchant,
     assert "wn_9" in prices()
 
 
+@pytest.mark.slow
 def test_an_absent_listing_keeps_a_newer_price_from_a_feed(merchant, before):
     Offer.objects.filter(wine="wn_9").update(seen_at=at(30))
     Listing.objects.filter(source_id="sku-9").update(occurred_at=at(30))
@@ -74,6 +79,7 @@ def test_the_price_of_another_listing_replaces_that_of_an_absent_one(merchant):
     assert prices() == {"wn_1": "25.00", "wn_2": "20.00"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hours", [12, 30])
 def test_the_price_of_a_webhook_listing_replaces_that_of_an_absent_one(merchant, before, hours):
     listed = read_listing("Cuvée 9", size="75cl", vintage="2019")
@@ -85,6 +91,7 @@ def test_the_price_of_a_webhook_listing_replaces_that_of_an_absent_one(merchant,
     assert [message["type"] for message in published()[10:]] == ["wine.price_changed", "wine.offer_withdrawn"]
 
 
+@pytest.mark.slow
 def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
     file = taken(merchant, csv(row(1, 18), *map(row, range(2, 8))), hours=24, absent="withdraw")
     assert file.shrunken
@@ -94,6 +101,7 @@ def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
     assert CatalogueSettings.objects.get().rows == 10
 
 
+@pytest.mark.slow
 def test_files_stay_shrunken_until_a_person_accepts_the_size(merchant, before):
     small = csv(*map(row, range(1, 8)))
     first = taken(merchant, small, hours=24, absent="withdraw")
@@ -102,6 +110,7 @@ def test_files_stay_shrunken_until_a_person_accepts_the_size(merchant, before):
     assert counts(taken(merchant, small, hours=72)) == {"unchanged": 7, "absent": 3, "withdrawn": 3}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rows", "shrunken"), [(8, False), (7, True)])
 def test_a_file_is_shrunken_below_a_share_of_the_last_complete_one(merchant, before, rows, shrunken):
     assert taken(merchant, csv(*map(row, range(1, rows + 1))), hours=24, smallest_share=80).shrunken is shrunken
@@ -117,6 +126,7 @@ def test_a_file_that_was_cut_off_is_refused(merchant, before):
     assert stages() == []
 
 
+@pytest.mark.slow
 def test_the_setting_take_broken_imports_the_rows_before_the_error(merchant, before):
     whole = csv(*(row(n, 18) for n in range(1, 11)))
     file = taken(merchant, whole[:-8], hours=24, absent="withdraw", take_broken=True)
@@ -126,6 +136,7 @@ def test_the_setting_take_broken_imports_the_rows_before_the_error(merchant, bef
     assert not importer.accept_size(file_id=file.pk)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("data", "why"),
     [
@@ -144,6 +155,7 @@ def test_an_unreadable_file_is_refused_and_withdraws_nothing(merchant, before, d
     assert len(prices()) == 10
 
 
+@pytest.mark.slow
 def test_the_listing_of_an_unreadable_row_with_an_id_is_not_absent(merchant, before):
     rows = [*map(row, range(1, 9)), row(9, title="")]
     file = taken(merchant, csv(*rows), hours=24, absent="withdraw")
@@ -152,6 +164,7 @@ def test_the_listing_of_an_unreadable_row_with_an_id_is_not_absent(merchant, bef
     assert "wn_10" not in prices()
 
 
+@pytest.mark.slow
 def test_a_row_without_id_and_name_may_be_any_absent_listing_so_none_is_withdrawn(merchant, before):
     file = taken(merchant, csv(*map(row, range(1, 9)), row(9, id="", title="")), hours=24, absent="withdraw")
     assert (file.nameless, counts(file)) == (1, {"unchanged": 8, "unread": 1, "absent": 2})
@@ -160,6 +173,7 @@ def test_a_row_without_id_and_name_may_be_any_absent_listing_so_none_is_withdraw
     assert "may be among them" in report.notes(file)[0]
 
 
+@pytest.mark.slow
 def test_an_older_file_only_enters_the_history(merchant, before):
     data = csv(row(1, 18), *map(row, range(2, 9)))
     file = taken(merchant, data, hours=-24, absent="withdraw")
@@ -170,6 +184,7 @@ def test_an_older_file_only_enters_the_history(merchant, before):
     assert CatalogueSettings.objects.get().as_of == at(0)
 
 
+@pytest.mark.slow
 def test_an_older_file_is_refused_the_second_time(merchant, before):
     data = csv(row(1, 18), *map(row, range(2, 9)))
     first = taken(merchant, data, hours=-24)
@@ -182,11 +197,13 @@ def test_an_older_file_is_refused_the_second_time(merchant, before):
     assert len(published()) == count
 
 
+@pytest.mark.slow
 def test_an_older_file_does_not_change_the_next_comparison(merchant, before):
     taken(merchant, csv(row(1, 18), *map(row, range(2, 9))), hours=-24)
     assert counts(taken(merchant, csv(*map(row, range(1, 11))), hours=24)) == {"unchanged": 10}
 
 
+@pytest.mark.slow
 def test_a_server_crash_between_chunks_loses_no_absent_listing(merchant, settings):
     from pricing.catalogues import staging
     from pricing.catalogues.prefetcher import Prefetcher

@@ -28,6 +28,7 @@ def open_choice(client, file):
     return address, {field.html_name: field.value() for form in forms for field in form if field.value()}
 
 
+@pytest.mark.slow
 def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant):
     shelf(1)
     file = taken(merchant, unclear(20), take_broken=True)
@@ -49,6 +50,7 @@ def test_an_unclear_file_waits_for_a_choice_which_is_remembered(client, merchant
     assert CatalogueFile.objects.count() == 3
 
 
+@pytest.mark.slow
 def test_a_choice_corrects_an_imported_file_and_the_setting_that_caused_it(client, merchant):
     shelf(1)
     data = csv("a,Cuvée 1,2019,75cl,15,20", head="Nr,Wine,Vintage,Size,Trade USD,Shop USD")
@@ -68,6 +70,7 @@ def test_choosing_needs_the_right_to_change_settings(client, merchant):
     assert client.post(reverse("admin:pricing_cataloguefile_columns", args=[file.pk])).status_code == 403
 
 
+@pytest.mark.slow
 def test_the_report_names_sheets_columns_and_the_sheet_of_a_rejected_row(merchant):
     shelf(2)
     head = ["Wine", "Vintage", "Size", "Price USD", "Shelf"]
@@ -93,6 +96,7 @@ def test_a_dry_run_names_the_columns_and_the_question(merchant, tmp_path):
     assert (len(sheet["questions"]), sheet["columns"][3]["used_as"]) == (1, "pack")
 
 
+@pytest.mark.slow
 def test_the_cheapest_lot_in_stock_is_the_offer_until_it_is_gone(merchant):
     shelf(1)
 
@@ -116,6 +120,7 @@ def import_wines(path, data, *options):
     return out.getvalue()
 
 
+@pytest.mark.slow
 def test_a_table_of_wines_keeps_codes_and_reads_every_sheet(tmp_path):
     head = ["Vino", "Cantina", "Vendemmia", "LWIN", "Codice a barre", "Scaffale"]
     data = workbook(

@@ -208,6 +208,7 @@ def test_a_table_without_known_names_gets_a_guess_and_a_question():
     assert taken.questions == ["Is “Column 1” the wine name?", "Is “Column 3” the price?"]
 
 
+@pytest.mark.slow
 def test_a_choice_holds_for_another_order_and_sheet_name_but_not_for_new_columns():
     chosen = {"May": {"bor": "title", "ár": "bottle_price", "méret": "size", "price": ""}, "Old": None}
     sheet = [["Price", "Méret", "Ár", "Bor"], [1, "M", 90, "Aszú"]]
@@ -277,6 +278,7 @@ def test_a_wine_without_a_price_is_no_heading():
     ]
 
 
+@pytest.mark.slow
 def test_every_sheet_is_read_or_named_with_the_reason():
     head = ["Wine", "Price"]
     data = workbook(
@@ -289,6 +291,7 @@ def test_every_sheet_is_read_or_named_with_the_reason():
     ]
 
 
+@pytest.mark.slow
 def test_we_ask_about_a_sheet_that_repeats_another():
     data = workbook([["Wine", "Price"], ["Krug", 200]], [["Wine", "Price"], ["Krug", 150]])
     assert "earlier sheet" in take(data).questions[0]

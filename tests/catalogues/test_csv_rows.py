@@ -225,6 +225,7 @@ def test_the_number_of_rows_is_limited():
 CELLS = st.text(st.sampled_from('aé",;\n 1'), max_size=6)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("last", ["price", "name", "id", "size"])
 def test_a_file_cut_at_any_point_gives_only_complete_rows(last):
     order = [name for name in ("id", "name", "size", "price") if name != last] + [last]
@@ -317,6 +318,7 @@ def test_an_invalid_setting_is_refused_by_name(settings):
         FileSettings(**settings)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(CELLS, CELLS), min_size=1, max_size=5))
 def test_written_csv_is_read_back_unchanged(pairs):
     import csv

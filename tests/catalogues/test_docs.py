@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from django.conf import settings
 
 from pricing.catalogues.readers.availability import AVAILABLE_WORDS, UNAVAILABLE_WORDS
@@ -16,6 +17,7 @@ from tests.catalogues.reading import take
 GUIDE = (settings.BASE_DIR / "docs" / "catalogue-formats.md").read_text()
 
 
+@pytest.mark.slow
 def test_the_column_names_in_the_guide_are_recognized():
     table = GUIDE.partition("| field | some of its names |")[2].partition("\n\n")[0]
     names = {field: re.findall(r"`([^`]+)`", cell) for field, cell in re.findall(r"^\| (\w+) \| (.*) \|$", table, re.M)}

@@ -34,6 +34,7 @@ def test_the_first_file_is_imported_completely(merchant):
     assert stages() == []
 
 
+@pytest.mark.slow
 def test_the_same_file_again_confirms_all_prices_and_publishes_nothing(merchant):
     shelf(3)
     data = csv(row(1), row(2), row(3))
@@ -45,6 +46,7 @@ def test_the_same_file_again_confirms_all_prices_and_publishes_nothing(merchant)
     assert set(Offer.objects.values_list("occurred_at", "seen_at")) == {(at(0), at(24))}
 
 
+@pytest.mark.slow
 def test_only_changed_prices_are_published(merchant):
     shelf(3)
     taken(merchant, csv(row(1), row(2), row(3)))
@@ -54,6 +56,7 @@ def test_only_changed_prices_are_published(merchant):
     assert prices() == {"wn_1": "20.00", "wn_2": "18.00", "wn_3": "20.00"}
 
 
+@pytest.mark.slow
 def test_every_row_is_counted_once_by_its_result(merchant):
     shelf(6)
     shelf(1, 10)
@@ -84,6 +87,7 @@ def test_every_row_is_counted_once_by_its_result(merchant):
     assert dict(HeldPrice.objects.values_list("wine_id", "cause")) == {"wn_3": "jump"}
 
 
+@pytest.mark.slow
 def test_a_rejected_row_keeps_the_old_price_and_is_read_again_from_the_next_file(merchant):
     shelf(1)
     taken(merchant, csv(row(1)))
@@ -95,6 +99,7 @@ def test_a_rejected_row_keeps_the_old_price_and_is_read_again_from_the_next_file
     assert Offer.objects.get().seen_at == at(72)
 
 
+@pytest.mark.slow
 def test_a_held_price_is_held_once_and_counted_in_each_file(merchant):
     shelf(1)
     taken(merchant, csv(row(1)))
@@ -112,6 +117,7 @@ def test_a_row_with_a_new_title_is_matched_again(merchant):
     assert Listing.objects.get().wine_id == "wn_2"
 
 
+@pytest.mark.slow
 def test_an_unmatched_listing_is_matched_when_its_wine_is_added(merchant):
     data = csv(row(1, 20), "sku-2,Corkscrew,,,9.00,USD")
     assert counts(taken(merchant, data)) == {"unmatched": 2}
@@ -121,6 +127,7 @@ def test_an_unmatched_listing_is_matched_when_its_wine_is_added(merchant):
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.slow
 def test_a_match_by_a_person_stays_while_the_details_are_the_same(merchant):
     cast.wine()
     data = csv("sku-1,Montroze,75cl,2016,189.00,USD")
@@ -169,6 +176,7 @@ def test_a_late_webhook_does_not_replace_a_price_that_a_file_has_confirmed(merch
     assert Listing.objects.get().price == 20
 
 
+@pytest.mark.slow
 def test_the_cheapest_listing_of_a_wine_sets_the_price(merchant):
     shelf(1)
     data = csv(row(1, 24), row(1, 20, id="sku-b"), row(1, 22, id="sku-c"))
@@ -182,6 +190,7 @@ def test_the_cheapest_listing_of_a_wine_sets_the_price(merchant):
     assert len(published()) == 2
 
 
+@pytest.mark.slow
 def test_prices_of_retired_wines_and_set_aside_listings_are_kept(merchant):
     shelf(2)
     data = csv(row(1), row(2), "sku-3,Corkscrew,,,9.00,USD")
@@ -193,6 +202,7 @@ def test_prices_of_retired_wines_and_set_aside_listings_are_kept(merchant):
     assert counts(taken(merchant, csv(row(1), row(2, 19), "sku-3,Corkscrew,,,8.00,USD"), hours=48))["kept"] >= 1
 
 
+@pytest.mark.slow
 def test_files_of_two_merchants_are_independent(merchant):
     shelf(1)
     other = cast.merchant("083", "Merchant Y")
@@ -202,6 +212,7 @@ def test_files_of_two_merchants_are_independent(merchant):
     assert Listing.objects.count() == 2
 
 
+@pytest.mark.slow
 def test_all_rejected_rows_are_counted_and_the_first_thousand_are_reported(merchant, settings):
     settings.CATALOGUE_CHUNK = 300
     shelf(1)
@@ -221,6 +232,7 @@ def test_prices_without_a_currency_use_the_merchants_and_are_reported(merchant):
     assert report.notes(file) == ["Prices without a currency: 1, read as USD."]
 
 
+@pytest.mark.slow
 def test_small_chunks_and_windows_give_the_same_result(merchant, settings):
     shelf(7)
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 3, 2
@@ -246,6 +258,7 @@ def problems(file):
     return [tuple(each.values()) for each in report.as_json(file)["problems"]]
 
 
+@pytest.mark.slow
 def test_problems_are_counted_by_reason_with_an_example(merchant, settings):
     settings.CATALOGUE_WINDOW = settings.CATALOGUE_CHUNK = 2
     shelf(2)
@@ -287,6 +300,7 @@ def test_a_file_without_readable_rows_is_refused_with_the_first_reasons(merchant
     assert len(report.as_json(file)["rejections"]) == 2
 
 
+@pytest.mark.slow
 def test_a_missing_last_line_break_is_accepted_if_the_merchants_files_have_none(merchant):
     shelf(3)
     rows = [f"sku-{n},Cuvée {n},75cl,2019,USD,2{n}" for n in range(1, 4)]

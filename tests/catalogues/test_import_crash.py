@@ -48,6 +48,7 @@ def let_the_lease_end():
     CatalogueFile.objects.update(leased_until=timezone.now() - timedelta(seconds=1))
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(merchant, settings, monkeypatch):
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
@@ -80,6 +81,7 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
     sweep(act=act, check_after_crash=check_after_crash, recover=recover, check_end=check_end)
 
 
+@pytest.mark.slow
 def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant, settings):
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
     shelf(7)

@@ -15,7 +15,7 @@ from tests import cast
 from tests.catalogues.importing import csv, taken
 from tests.catalogues.similar_rows import make_list, thin_out
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HEAD = "SKU;Producer;Wine;Grape;Vintage;Price"
 WITHOUT_IDS = HEAD.removeprefix("SKU;")
 CABERNET, MERLOT = "Hollin;Napa Valley;Cabernet Sauvignon;2019", "Hollin;Napa Valley;Merlot;2019"

@@ -135,6 +135,7 @@ def test_the_style_does_not_depend_on_the_order_of_the_cells(amounts, random):
     assert parts.style() == detect_numbers(column)
 
 
+@pytest.mark.slow
 def test_the_limit_of_the_shape_cache_does_not_change_the_result():
     column = NumberColumn()
     column.feed(["8,750"])

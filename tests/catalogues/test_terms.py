@@ -49,6 +49,7 @@ def test_one_wine_has_an_offer_for_each_set_of_terms():
     assert (Offer.objects.get().tax, SpecialOffer.objects.get(terms="case_6").case_price) == ("included", 800)
 
 
+@pytest.mark.slow
 def test_the_next_file_confirms_them_and_changes_only_what_differs():
     shop(*ROWS)
     events = len(published())
@@ -60,6 +61,7 @@ def test_the_next_file_confirms_them_and_changes_only_what_differs():
     assert offers() == {"": 140, "in_bond": 115, "case_6": 130}
 
 
+@pytest.mark.slow
 def test_the_cheapest_listing_on_the_same_terms_is_the_offer():
     rows = ["1,Château Lestage 2016 IB,100", "2,Château Lestage 2016 In Bond,115", "3,Château Lestage 2016,140"]
     shop(*rows)
@@ -69,6 +71,7 @@ def test_the_cheapest_listing_on_the_same_terms_is_the_offer():
     assert offers() == {"in_bond": 115, "": 140}
 
 
+@pytest.mark.slow
 def test_a_listing_whose_terms_change_ends_its_old_offer():
     shop("1,Château Lestage 2016 En Primeur,78")
     shop("1,Château Lestage 2016 In Bond,90", hours=24)
@@ -157,6 +160,7 @@ def test_a_price_en_primeur_at_less_than_half_of_another_shops_is_the_same_wine(
     assert Wine.objects.count() == 1
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_usual_size")
 def test_two_wines_of_one_name_do_not_make_a_third_for_a_price_between_them():
     shop("1,Château Lestage 2016,190", name="a")

@@ -87,6 +87,7 @@ def test_the_example_files_of_the_api_description_are_imported(merchant, key, me
     assert prices() == {"wn_4417": "154.00"}
 
 
+@pytest.mark.slow
 def test_a_long_file_is_imported_in_several_turns(merchant, key, settings):
     settings.CATALOGUE_TURN = timedelta(0)
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
@@ -109,6 +110,7 @@ def test_a_file_waits_for_a_running_import_without_using_up_attempts(merchant, k
     assert not DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_next_file_does_not_replace_one_that_waits_for_its_next_turn(merchant, key, settings):
     settings.CATALOGUE_TURN = settings.CATALOGUE_BUSY_DELAY = timedelta(0)
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
@@ -195,6 +197,7 @@ def page(client, file):
     return unindent(client.get(reverse("admin:pricing_cataloguefile_change", args=[file.pk])).text)
 
 
+@pytest.mark.slow
 def test_the_admin_page_of_an_uploaded_file_shows_its_progress(client, merchant):
     shelf(1)
     staff(client, "view_cataloguefile", "add_cataloguefile")
@@ -233,6 +236,7 @@ def test_the_upload_form_shows_errors_at_their_fields(client, merchant, fields, 
     assert not CatalogueFile.objects.exists()
 
 
+@pytest.mark.slow
 def test_accepting_the_size_of_a_shrunken_file_needs_a_permission(client, merchant):
     shelf(4)
     taken(merchant, csv(*map(row, range(1, 5))))
@@ -281,6 +285,7 @@ def test_the_command_imports_a_file_and_prints_a_report(merchant, stock):
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["webhook address", "upload", "command"])
 def test_a_workbook_can_be_uploaded_and_imported_by_command(client, merchant, key, tmp_path, way):
     shelf(1)
@@ -305,6 +310,7 @@ def test_the_command_prints_the_report_as_json(merchant, stock):
     assert json.loads(run("mch_082", stock, "--json"))["changed"] == 1
 
 
+@pytest.mark.slow
 def test_a_dry_run_counts_the_differences_and_leaves_nothing_behind(merchant, stock):
     shelf(4)
     taken(merchant, csv(row(1), row(2), row(3)))
@@ -349,6 +355,7 @@ def test_the_command_refuses_an_import_while_another_is_running(merchant, stock)
     assert CatalogueFile.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_workers_import_files_in_the_order_of_their_arrival(merchant, settings):
     shelf(1)
     first, second = (received(merchant, csv(row(1, price)), hours=n, send=True) for n, price in enumerate((20, 30)))
@@ -375,6 +382,7 @@ def test_a_file_that_is_not_queued_delays_no_other(merchant):
     assert leases.claim(file_id=second.pk, now=at(1)).pk == second.pk
 
 
+@pytest.mark.slow
 def test_the_command_continues_an_interrupted_import(merchant, stock, settings):
     from pricing.catalogues.prefetcher import Prefetcher
 
@@ -403,6 +411,7 @@ def test_the_command_says_which_saved_setting_is_invalid(merchant, tmp_path):
     assert not CatalogueFile.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_list_of_files_counts_unreadable_rows_as_rejected(client, merchant):
     taken(merchant, csv("sku-1,Corkscrew", row(1)))
     staff(client, "view_cataloguefile")
@@ -445,6 +454,7 @@ def aged(files, days):
     files.update(received_at=timezone.now() - timedelta(days=days))
 
 
+@pytest.mark.slow
 def test_purging_deletes_old_bytes_and_older_reports_but_no_file_that_is_not_imported_yet(merchant, monkeypatch):
     monkeypatch.setattr(scheduled_jobs, "PIECES_PER_CHUNK", 1)
     monkeypatch.setattr(scheduled_jobs, "FILES_PER_CHUNK", 1)

@@ -14,18 +14,21 @@ HEAD = ["SKU", "Wine name", "Vintage", "Size", "Price"]
 ROW = ["A1", "Ch. Montrose", 2016, "75cl", 154.5]
 
 
+@pytest.mark.slow
 def test_a_workbook_may_have_a_title_and_empty_rows_above_the_header():
     assert whole(workbook([["Price list"], [date(2030, 5, 1)], [], HEAD, ROW])) == [
         RawRow(5, "A1", "Ch. Montrose", "75cl", "2016", price="154.5")
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at_most", [1, 1 << 20])
 def test_the_first_visible_sheet_with_a_header_is_read(at_most):
     data = workbook([HEAD, ["old", "Old", 1, "75cl", 1]], [["About us"]], [HEAD, ROW], hidden=1)
     assert [row.source_id for row in take(data, at_most=at_most).raw] == ["A1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("value", "code", "price"),
     [
@@ -49,6 +52,7 @@ def test_numbers_keep_their_value_and_the_currency_of_their_format(value, code, 
     assert row.price == price
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("value", "code", "text"),
     [
@@ -64,6 +68,7 @@ def test_dates_and_other_cells_become_text(value, code, text):
     assert row.source_id == text
 
 
+@pytest.mark.slow
 def test_the_settings_for_delimited_text_also_work_for_a_workbook():
     [row] = whole(workbook([HEAD, ROW]), decimal_sign=",", delimiter=";", encoding="cp1250")
     assert (row.title, row.price) == ("Ch. Montrose", "154,5")

@@ -222,6 +222,7 @@ def test_xml_bombs_are_refused_early(inside, why):
     assert taken.fault.line > 6
 
 
+@pytest.mark.slow
 def test_xml_cut_at_any_point_gives_only_complete_products():
     data = RSS.format(ITEM + ITEM.replace("<g:id>7", "<g:id>8")).encode()
     full = whole(data)
@@ -275,6 +276,7 @@ def test_memory_does_not_grow_with_the_products():
     assert peak(400) < peak(100) + 200_000
 
 
+@pytest.mark.slow
 def test_memory_does_not_grow_with_one_endless_product():
     def pieces(number):
         yield "<rss><channel><item>"

@@ -194,6 +194,7 @@ def test_the_columns_of_a_place_are_joined():
     assert lots(parsed, "location", "bin") == [("Musar", 1, "Fridge", "Top, Row 1, Column 5")]
 
 
+@pytest.mark.slow
 def test_each_sheet_is_imported_or_named_as_unused():
     parsed = read(
         workbook(

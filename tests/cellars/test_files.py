@@ -227,6 +227,7 @@ def test_unsupported_files_are_refused_with_a_reason(content: bytes, words: str)
         read(content)
 
 
+@pytest.mark.slow
 def test_a_file_cut_anywhere_in_its_last_row_is_never_taken_for_whole() -> None:
     """Refused, or the cut cell left out; a cut behind the last row's last sign is the whole file."""
     whole = inventory("1", "2")
@@ -335,6 +336,7 @@ def lots(draw: st.DrawFn) -> Lot:
     return Lot(details, draw(st.integers(0, 1200)), keys, draw(st.integers(0, 12)), draw(st.lists(ENTRIES, max_size=3)))
 
 
+@pytest.mark.slow
 @settings(suppress_health_check=[HealthCheck.too_slow])  # the first draws read all our modules for constants
 @given(st.lists(lots(), max_size=6))
 def test_our_own_format_round_trips(held: list[Lot]) -> None:
@@ -346,6 +348,7 @@ def test_our_own_format_round_trips(held: list[Lot]) -> None:
     assert reading.lots == held
 
 
+@pytest.mark.slow
 @settings(suppress_health_check=[HealthCheck.too_slow])  # the first draws read all our modules for constants
 @given(st.lists(lots(), min_size=1, max_size=3))
 def test_no_cell_of_our_file_is_a_formula(held: list[Lot]) -> None:
@@ -353,6 +356,7 @@ def test_no_cell_of_our_file_is_a_formula(held: list[Lot]) -> None:
         assert not [cell for cell in row if cell[:1] in {"=", "+", "-", "@", "\t", "\r", "\n"}]
 
 
+@pytest.mark.slow
 @given(TRICKY | st.text())
 def test_formula_escaping_round_trips(cell: str) -> None:
     assert unescape_formula(escape_formula(cell)) == cell

@@ -337,6 +337,7 @@ def count_bottles():
     return +counts
 
 
+@pytest.mark.slow
 @settings(max_examples=20, deadline=None)
 @given(VERSIONS, st.booleans())
 def test_accepting_all_differences_makes_the_cellar_equal_to_the_file(versions, is_numbered):

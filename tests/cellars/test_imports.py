@@ -215,6 +215,7 @@ GONE = {"BottleState": "0", "ConsumptionDate": "5/1/2020", "ShortType": "Drank",
 MAY_DAY = date(2020, 5, 1)
 
 
+@pytest.mark.slow
 def test_consumed_bottles_come_with_their_date_rating_and_note_whichever_table_is_first() -> None:
     montrose = wine()
     files = [tabs(CONSUMED, DRUNK), tabs(NOTES, {}), tabs(BOTTLES_WITH_HISTORY, GONE)]
@@ -362,6 +363,7 @@ def test_a_cellar_keeps_one_preview_the_latest() -> None:
     assert set(Import.objects.all()) == {bobs, latest}
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_the_nightly_job_deletes_previews_that_nobody_confirmed(
     settings: LazySettings, monkeypatch: pytest.MonkeyPatch
@@ -426,6 +428,7 @@ def exported(of: Cellar) -> bytes:
     return "".join(own_format.write(selectors.export_lots(of))).encode()
 
 
+@pytest.mark.slow
 def test_what_was_exported_imports_again_to_the_same_cellar() -> None:
     montrose = wine()
     bottle(montrose, quantity=6, size_ml=1500, paid="99.90", paid_currency="CHF", note="=SUM(A1)", bin="+3")

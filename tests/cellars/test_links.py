@@ -88,6 +88,7 @@ def test_a_typed_bottle_is_linked_at_once() -> None:
     assert (row.wine, row.linked_by, row.changed_at) == (montrose, MatchedBy.NAME, None)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_typed_and_imported_bottles_are_linked_when_a_shop_lists_their_wine() -> None:
     typed("Pontet Canet", vintage=2014)
@@ -225,6 +226,7 @@ def test_a_namesake_from_another_country_is_not_linked() -> None:
     assert state(typed(country="Australia")) == (None, None)
 
 
+@pytest.mark.slow
 def test_one_click_accepts_a_guess_for_all_rows_with_that_label(alice: Client) -> None:
     first, second, bobs = typed(MISSPELT), typed(MISSPELT, location="Attic"), typed(MISSPELT, owner="bob")
     montrose = appears()
@@ -242,6 +244,7 @@ def test_one_click_accepts_a_guess_for_all_rows_with_that_label(alice: Client) -
     assert first.linked_by == MatchedBy.PERSON
 
 
+@pytest.mark.slow
 def test_a_member_of_the_household_answers_too() -> None:
     montrose = appears()
     row = typed(MISSPELT)
@@ -252,6 +255,7 @@ def test_a_member_of_the_household_answers_too() -> None:
     assert state(row) == (montrose, None)
 
 
+@pytest.mark.slow
 def test_a_declined_wine_is_not_asked_again_even_after_a_merge(alice: Client) -> None:
     montrose = appears()
     row = typed(MISSPELT)
@@ -307,6 +311,7 @@ def test_a_file_that_corrects_the_vintage_links_no_wine_if_the_owner_wants_none(
     assert list(Bottle.objects.values_list("vintage", "wine")) == [(2016, None)]
 
 
+@pytest.mark.slow
 def test_a_guess_that_has_left_the_catalogue_is_not_shown(alice: Client) -> None:
     montrose = appears()
     row = typed(MISSPELT)
@@ -316,6 +321,7 @@ def test_a_guess_that_has_left_the_catalogue_is_not_shown(alice: Client) -> None
     assert count_questions(cellar()) == 0
 
 
+@pytest.mark.slow
 def test_undoing_a_merge_returns_the_bottles_that_were_linked_before_and_since() -> None:
     montrose, other = appears(), appears("2", name="Old Friend", producer="")
     before = typed()
@@ -363,6 +369,7 @@ def test_old_rows_are_linked_unless_their_owner_may_have_removed_that_wine() -> 
     assert state(changed_since) == (None, montrose)
 
 
+@pytest.mark.slow
 def test_the_job_takes_the_rows_that_a_batch_has_no_room_for(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(links, "CHUNK", 2)
     for _ in range(5):
@@ -386,6 +393,7 @@ def count_bottles_read() -> int:
     return int(rows)
 
 
+@pytest.mark.slow
 def test_a_new_wine_reads_only_the_bottles_that_it_may_be() -> None:
     row, other = typed(), typed("Château Talbot", owner="bob")
     other.pk = None
@@ -397,6 +405,7 @@ def test_a_new_wine_reads_only_the_bottles_that_it_may_be() -> None:
     assert state(row) == (montrose, None)
 
 
+@pytest.mark.slow
 def test_more_questions_take_no_more_queries(alice: Client) -> None:
     def count_queries(years: range) -> int:
         for year in years:

@@ -73,6 +73,7 @@ def test_the_command_refuses_while_the_job_holds_its_lock(monkeypatch: pytest.Mo
     assert refusals[0].startswith("value-cellars is already running")
 
 
+@pytest.mark.slow
 def test_an_alarm_opens_if_no_night_is_valued_for_26_hours(monkeypatch: pytest.MonkeyPatch) -> None:
     now = database.now()
     ScheduledJob.objects.filter(name="value-cellars").update(first_seen_at=now - timedelta(days=30))

@@ -101,6 +101,7 @@ def test_an_empty_cellar_shows_the_next_step(alice: Client) -> None:
     assert "Import bottles" in page.words
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("full")
 def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Client) -> None:
     words = get(alice, "/cellar/value").words
@@ -115,6 +116,7 @@ def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Cl
     assert "Anon 4 bottles" in get(alice, "/cellar?show=unvalued").words
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("full")
 def test_the_cellar_begins_with_what_to_drink_and_where_and_two_taps_open_it(alice: Client) -> None:
     page = get(alice, "/cellar")
@@ -130,6 +132,7 @@ def test_the_address_of_the_years_chart_leads_to_its_page(alice: Client) -> None
     assert alice.get("/cellar?days=365")["Location"] == "/cellar/value?days=365"
 
 
+@pytest.mark.slow
 def test_a_newly_matched_bottle_is_no_rise_on_the_page_or_in_the_chart(alice: Client, full: Cellar) -> None:
     Offer.objects.update(price_usd=Decimal("100.00"))
     full.bottles.filter(name="Anon").update(wine=wine(), linked_by="person")
@@ -151,6 +154,7 @@ def test_a_wines_page_shows_my_bottles_and_last_note_of_its_other_vintages(alice
     assert "In my cellar" in words
 
 
+@pytest.mark.slow
 def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any) -> None:
     Offer.objects.create(
         merchant=merchant(), wine=wine(), price_usd=Decimal("110.00"), event_id="evt_1", occurred_at=today,
@@ -192,6 +196,7 @@ def test_past_values_are_marked_if_a_part_was_converted(alice: Client, today: An
     assert [row[-1] for row in get(alice, f"/cellar/bottles/{mine.pk}").table("Based on")] == ["≈ $55.00", "$50.00"]
 
 
+@pytest.mark.slow
 def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar, today: Any) -> None:
     nights = [(today - timedelta(days=days)).date().isoformat() for days in range(3)]
     page = get(alice, "/cellar/value")
@@ -260,6 +265,7 @@ def test_bottles_are_filtered_by_query_parameters(alice: Client, query: str, the
     assert not_there not in words
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("full")
 def test_a_cellars_page_makes_the_same_few_queries_however_many_bottles_there_are(alice: Client) -> None:
     get(alice, "/cellar")  # works out the facts of new bottles
@@ -278,6 +284,7 @@ def test_a_nul_in_the_address_is_a_400(alice: Client) -> None:
         assert alice.get(path).status_code == 400
 
 
+@pytest.mark.slow
 def test_changing_the_currency_converts_every_amount(
     alice: Client, full: Cellar, today: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -317,6 +324,7 @@ def test_only_a_currency_with_a_rate_can_be_chosen(alice: Client) -> None:
 # --- Bottles ---------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_wine_is_found_and_added(alice: Client) -> None:
     wine()
     search_index.rebuild()
@@ -421,6 +429,7 @@ def test_names_are_sorted_by_the_rules_of_language(alice: Client) -> None:
     assert regions == ["Ardèche", "Île", "Zell"]
 
 
+@pytest.mark.slow
 def test_bottles_are_edited_moved_drunk_and_deleted(alice: Client) -> None:
     one = bottle(quantity=3)
     here = f"/cellar/bottles/{one.pk}"
@@ -457,6 +466,7 @@ def test_an_invalid_action_shows_an_error_and_changes_nothing(
     assert Bottle.objects.get().quantity == 3
 
 
+@pytest.mark.slow
 def test_a_bottles_page_shows_its_value_with_source_and_date(alice: Client, full: Cellar, today: Any) -> None:
     montrose, talbot, anon = (full.bottles.get(name=name) for name in ("Ch. Montrose", "Talbot", "Anon"))
     words = get(alice, f"/cellar/bottles/{montrose.pk}").words
@@ -494,6 +504,7 @@ def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     )
 
 
+@pytest.mark.slow
 def test_the_diary_has_all_entries_by_date_and_finished_wines_can_be_bought_again(alice: Client) -> None:
     offer = Offer(merchant=merchant(), wine=wine(), price_usd=Decimal("110.00"), event_id="evt_1")
     offer.occurred_at = offer.seen_at = timezone.now()
@@ -534,6 +545,7 @@ def test_a_wrong_entry_opens_no_bottle(alice: Client, field: str, value: str, wo
     assert not Consumption.objects.exists()
 
 
+@pytest.mark.slow
 def test_an_entry_is_edited_or_put_back_by_its_owner(alice: Client) -> None:
     one = bottle()
     post(alice, f"/cellar/bottles/{one.pk}/open", on="2024-01-01", rating="80")
@@ -550,6 +562,7 @@ def test_an_entry_is_edited_or_put_back_by_its_owner(alice: Client) -> None:
     assert "The bottles are back in your cellar." in post(alice, f"/cellar/consumed/{entry.pk}/undo").words
 
 
+@pytest.mark.slow
 def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
     def count() -> int:
         with CaptureQueriesContext(connection) as queries:
@@ -564,6 +577,7 @@ def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
     assert count() == few
 
 
+@pytest.mark.slow
 def test_the_matched_wine_can_be_corrected(alice: Client) -> None:
     wine(), wine("2", name="Bandol", vintage=2022)
     search_index.rebuild()
@@ -586,6 +600,7 @@ def upload(client: Client, content: bytes, **data: str) -> Page:
     return post(client, "/cellar/import", file=SimpleUploadedFile("mine.tsv", content), **data)
 
 
+@pytest.mark.slow
 def test_an_import_is_previewed_confirmed_and_undone(alice: Client) -> None:
     content = tabs(INVENTORY, {}, {"Barcode": "2", "Vintage": "1001", "Size": "?"}, {"Barcode": "3", "Wine": ""})
     page = upload(alice, content)
@@ -621,6 +636,7 @@ def test_each_count_of_an_import_is_beside_its_label(alice: Client) -> None:
     assert labels[8] == "Rows with errors We don’t import them."
 
 
+@pytest.mark.slow
 def test_the_preview_groups_wines_and_probable_ones_are_accepted_one_by_one_or_all(alice: Client) -> None:
     wine(), wine("2", name="Ch. Talbot", producer="Château Talbot")
     names = ("Château Montrose", "Château Talbott", "Château Montroze", "Pommard")
@@ -644,6 +660,7 @@ def test_the_preview_is_truthful_when_every_row_fails(alice: Client) -> None:
     assert "2 The quantity “some” is not a whole number." in words
 
 
+@pytest.mark.slow
 def test_the_preview_names_each_column_and_its_owner_can_change_them(alice: Client) -> None:
     page = upload(alice, b"Wine,Have,Glass,Price\nMusar,4,Zalto,30\n")
     assert page.table("Your column") == [
@@ -662,6 +679,7 @@ def test_the_preview_names_each_column_and_its_owner_can_change_them(alice: Clie
     assert list(Bottle.objects.values_list("name", "quantity", "paid_currency")) == [("Musar", 4, "CHF")]
 
 
+@pytest.mark.slow
 def test_the_columns_of_a_large_workbook_are_chosen_page_by_page(alice: Client) -> None:
     wide = [["Wine", "Qty", *(f"Extra {number}" for number in range(700))], ["Musar", 1, *["x"] * 699, 4]]
     upload(alice, workbook(wide, wide, [["Wine", "Qty"], ["Krug", 2]]))
@@ -682,6 +700,7 @@ def test_a_table_without_a_known_column_for_the_wine_leads_to_choosing_one(alice
     assert "We couldn’t tell which column has the wines." in upload(alice, b"What,Qty\nMusar,4\n").words
 
 
+@pytest.mark.slow
 def test_differences_are_accepted_one_by_one_and_those_beyond_the_page_together(
     alice: Client, monkeypatch: Any
 ) -> None:
@@ -709,6 +728,7 @@ def test_a_short_name_gets_suggestions_and_an_unknown_wine_is_still_a_bottle(ali
     assert Wine.objects.count() == 3
 
 
+@pytest.mark.slow
 def test_a_wish_list_becomes_alerts_once_and_only_if_its_owner_wants_them(alice: Client) -> None:
     wine(), wine("2", name="Ch. Talbot", producer="Château Talbot")
     content = "Wine,Vintage,Target price\nChâteau Montrose,2016,$120\nChâteau Talbot,2016,\nRayas,2010,$500\n".encode()
@@ -723,6 +743,7 @@ def test_a_wish_list_becomes_alerts_once_and_only_if_its_owner_wants_them(alice:
     assert not Bottle.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_file_that_is_no_longer_kept_leads_to_a_new_upload(alice: Client) -> None:
     """Another one replaced it in a second tab, or it lay there for more than a day."""
     upload(alice, inventory("1"))
@@ -763,6 +784,7 @@ def test_a_file_that_is_too_large_is_refused(alice: Client, settings: Any) -> No
     assert "larger than" in upload(alice, inventory("1")).words
 
 
+@pytest.mark.slow
 def test_the_export_downloads_and_imports_again(alice: Client) -> None:
     bottle(name="=HYPERLINK(1)", quantity=2)
     response = alice.get("/cellar/export")
@@ -779,6 +801,7 @@ def test_the_export_downloads_and_imports_again(alice: Client) -> None:
 # --- Whose -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_other_users_objects_are_a_404_and_visitors_must_sign_in(alice: Client) -> None:
     bobs = bottle(inside=cellar("bob"), quantity=2)
     gone = Consumption.objects.create(bottle=bobs, quantity=1, on=timezone.now().date())

@@ -176,6 +176,7 @@ def test_a_cellar_whose_currency_has_no_rate_is_not_valued_and_others_are(rated:
     assert not Valuation.objects.filter(cellar=cellar("bob")).exists()
 
 
+@pytest.mark.slow
 def test_sql_and_python_valuations_agree_on_every_kind_of_bottle(rated: dict[str, Decimal]) -> None:
     """Six hundred bottles with every combination of what may be known, in three currencies: SQL against the rule."""
     dice = random.Random(45)
@@ -301,6 +302,7 @@ def test_progress_reports_valued_cellars_and_unvalued_bottles(settings: LazySett
     assert reports == [(2, 5, 2, 7), (4, 5, 4, 7), (5, 5, 5, 7)]
 
 
+@pytest.mark.slow
 def test_lines_and_prices_of_old_nights_go_and_totals_stay(settings: LazySettings) -> None:
     five_cellars()
     for day in range(10):

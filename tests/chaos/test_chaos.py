@@ -16,7 +16,7 @@ from tests.chaos import control
 from tests.chaos.plan import FAULT_INTERVALS, POISON, QUICK_FAULTS, QUICK_POISON
 from winecellar.embedded_postgres import ROOT
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 DEADLINE = 420
 # Things that every run must contain. The run waits for them, however slow the machine is.
 HAPPENED = (

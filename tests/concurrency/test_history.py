@@ -124,6 +124,7 @@ def run_history(settings: Any, keys: int) -> dict[str, int]:
     return {**dict(zip(names, history, strict=True)), **counts}
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("keys", [24, 8], ids=["many keys", "few keys, whose backlogs fill whole looks"])

@@ -18,7 +18,7 @@ from tests.feeds.retries import until_taken
 from tests.feeds.shops import SECRET, send, shopify_product, shopify_variant
 from tests.pricing.observed import published
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 SIZES = {"75cl": 750, "37.5cl": 375, "Magnum": 1500, "3 l": 3000}
 
 

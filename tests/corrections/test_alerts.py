@@ -15,6 +15,8 @@ from pricing.models import Listing, Merchant, PriceSource, Wine
 from tests import cast
 from tests.corrections.shops import A, B, merge, move, sell, shop, subjects, undo, work
 
+pytestmark = pytest.mark.slow
+
 
 def watch(wine_id, target=None, *, kind="threshold", owner="alice", checked=True):
     request = AlertRequest(kind=Alert.Kind(kind), target=target and Decimal(target))

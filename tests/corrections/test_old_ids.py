@@ -40,6 +40,7 @@ def alice():
     return client
 
 
+@pytest.mark.slow
 def test_a_merchant_keeps_sending_the_old_id_and_gets_it_back():
     send("x", (A, "180"))
     merge()
@@ -58,6 +59,7 @@ def test_an_unknown_id_beside_a_merged_one_is_the_only_error():
     assert offers(B) == {}
 
 
+@pytest.mark.slow
 def test_a_price_that_arrives_during_an_undo_goes_to_its_own_wine(monkeypatch):
     correction, accept = merge(), intake._accept
 
@@ -71,6 +73,7 @@ def test_a_price_that_arrives_during_an_undo_goes_to_its_own_wine(monkeypatch):
     assert (offers(A), offers(B)) == ({"x": 35}, {})
 
 
+@pytest.mark.slow
 def test_an_undo_takes_back_what_was_sent_under_the_old_id_since():
     send("both", (A, "35"), (B, "300"))
     send("own", (B, "310"))
@@ -84,12 +87,14 @@ def test_an_undo_takes_back_what_was_sent_under_the_old_id_since():
     assert sorted(history(B)) == [300, 310]
 
 
+@pytest.mark.slow
 def test_an_immediate_undo_restores_both_offers_of_a_merchant_without_listings():
     send("x", (A, "35"), (B, "300"))
     undo(merge())
     assert (offers(A), offers(B)) == ({"x": 35}, {"x": 300})
 
 
+@pytest.mark.slow
 def test_a_new_listing_with_the_old_id_joins_the_wine_that_stays_until_the_undo():
     correction = merge()
     sell("x", A, 35)
@@ -116,6 +121,7 @@ def test_a_listing_that_is_matched_during_a_merge_joins_the_wine_that_stays(monk
     assert (offers(B), Listing.objects.get().wine_id) == ({"x": 35}, B)
 
 
+@pytest.mark.slow
 def test_the_old_addresses_lead_to_the_wine_that_stays(alice):
     sell("x", A, 180, offer_details={"url": "https://x.example/montrose"})
     work()
@@ -130,6 +136,7 @@ def test_the_old_addresses_lead_to_the_wine_that_stays(alice):
     assert alice.get(f"/wines/{A}").status_code == 200
 
 
+@pytest.mark.slow
 def test_a_visitors_link_from_before_the_merge_activates_the_alert():
     visitor = Client()
     visitor.post(f"/wines/{A}/alert", {"target": "150", "email": "dana@winecellar.example"})
@@ -140,6 +147,7 @@ def test_a_visitors_link_from_before_the_merge_activates_the_alert():
     assert Alert.objects.get().wine_id == B
 
 
+@pytest.mark.slow
 def test_bottles_follow_and_an_export_with_the_old_id_is_linked_to_the_wine_that_stays(alice):
     alice.post(f"/cellar/add/{A}", DETAILS)
     exported = b"".join(alice.get("/cellar/export"))
@@ -159,6 +167,7 @@ def stock():
     return dict(StockItem.objects.values_list("wine", "on_hand"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("correct", [merge, lambda: move("x")])
 def test_stock_follows_its_offer(correct):
     Seller.objects.create(merchant=shop("x"), orders_to="orders@x.example")
@@ -169,6 +178,7 @@ def test_stock_follows_its_offer(correct):
     assert stock() == {A: 6}
 
 
+@pytest.mark.slow
 def test_two_products_of_one_shop_each_keep_their_number_of_bottles():
     Seller.objects.create(merchant=shop("x"), orders_to="orders@x.example")
     sell("x", A, 300, listing="dear", quantity=2)

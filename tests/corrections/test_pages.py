@@ -45,6 +45,7 @@ def text(response):
     return unindent(response.text)
 
 
+@pytest.mark.slow
 def test_an_operator_merges_from_the_wines_page_and_undoes_it_there(operator):
     cast.wine("magnum", size_ml=1500)
     sell("x", A, 180)
@@ -64,12 +65,14 @@ def test_an_operator_merges_from_the_wines_page_and_undoes_it_there(operator):
     assert (offers(A), LogEntry.objects.count()) == ({"x": 180}, 2)
 
 
+@pytest.mark.slow
 def test_the_other_wine_is_found_by_its_address_and_merged_into_this_one(operator):
     assert f'name="absorb" value="{B}"' in text(operator.get(MERGE, {"q": f"https://site.example/wines/{B}?range=1y"}))
     operator.post(MERGE, {"absorb": B})
     assert Wine.objects.get(pk=B).merged_into_id == A
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("choice", [{"to": B}, {"new": "1"}])
 def test_an_operator_moves_a_listing_out(operator, choice):
     sell("x", A, 35)
@@ -82,6 +85,7 @@ def test_an_operator_moves_a_listing_out(operator, choice):
     assert Correction.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_several_listings_move_to_one_new_wine_in_one_correction(operator):
     sell("y", A, 300)
     for name, listing in (("x", "1"), ("x", "2"), ("z", "1")):
@@ -102,6 +106,7 @@ def test_a_merge_that_is_refused_says_why(operator, form):
     assert not Correction.objects.exists()
 
 
+@pytest.mark.slow
 def test_staff_without_the_permission_can_only_look():
     sell("x", A, 35)
     pair = LikelyDuplicate.objects.create(wine_id=A, other_id=B)
@@ -114,6 +119,7 @@ def test_staff_without_the_permission_can_only_look():
     assert Correction.objects.filter(undone_at=None).count() == 1
 
 
+@pytest.mark.slow
 def test_likely_duplicates_show_shop_and_price_with_the_same_queries_for_any_number(operator):
     def queries():
         with CaptureQueriesContext(connection) as captured:
@@ -131,6 +137,7 @@ def test_likely_duplicates_show_shop_and_price_with_the_same_queries_for_any_num
     assert queries() == few
 
 
+@pytest.mark.slow
 def test_a_bulk_merge_follows_its_own_merges_and_keeps_the_stated_vintage(operator):
     undated, other_year = cast.wine("c", vintage=None, vintage_unknown=True), cast.wine("d", vintage=2015)
     Wine.objects.filter(pk=undated.pk).update(created_at=cast.NOW)
@@ -146,6 +153,7 @@ def test_a_bulk_merge_follows_its_own_merges_and_keeps_the_stated_vintage(operat
     assert wines.follow_merges([A, B, "wn_c"]) == {}
 
 
+@pytest.mark.slow
 def test_too_many_pairs_are_refused_as_a_whole(operator):
     pairs = [LikelyDuplicate.objects.create(wine=cast.wine(str(number)), other_id=B) for number in range(51)]
     form = {"action": "merge", "_selected_action": [pair.pk for pair in pairs]}
@@ -166,6 +174,7 @@ def test_a_wine_with_a_likely_duplicate_can_be_deleted():
     assert not LikelyDuplicate.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_user_reports_a_price_once_and_the_operators_move_closes_the_report(operator):
     sell("x", A, 35)
     alice = signed_in("alice")
@@ -181,6 +190,7 @@ def test_a_user_reports_a_price_once_and_the_operators_move_closes_the_report(op
     assert not WrongWineReport.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_report_follows_a_merge_until_it_is_dismissed(operator):
     sell("x", A, 35)
     signed_in("alice").post(REPORT)
@@ -191,12 +201,14 @@ def test_a_report_follows_a_merge_until_it_is_dismissed(operator):
     assert (WrongWineReport.objects.count(), offers(B)) == (0, {"x": 35})
 
 
+@pytest.mark.slow
 def test_reports_are_limited():
     sell("x", A, 35)
     alice = signed_in("alice")
     assert [alice.post(REPORT).status_code for _ in range(11)] == [302] * 10 + [429]
 
 
+@pytest.mark.slow
 def test_reports_are_exported_and_erased_with_the_account():
     sell("x", A, 35)
     signed_in("alice").post(REPORT)

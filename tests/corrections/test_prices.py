@@ -46,6 +46,7 @@ from tests.corrections.shops import (
 from tests.pricing.observed import load_rates
 
 
+@pytest.mark.slow
 def test_a_merge_gives_offers_history_and_lows_to_the_wine_that_stays():
     sell("x", A, 140, days_ago=20)
     sell("x", A, None, days_ago=15)
@@ -62,6 +63,7 @@ def test_a_merge_gives_offers_history_and_lows_to_the_wine_that_stays():
     assert_rebuilds_the_same()
 
 
+@pytest.mark.slow
 def test_a_move_takes_the_wrong_shops_prices_out_of_the_first_wines_history():
     sell("y", A, 300, days_ago=20)
     sell("x", A, 35, days_ago=2)
@@ -76,6 +78,7 @@ def test_a_move_takes_the_wrong_shops_prices_out_of_the_first_wines_history():
     assert_rebuilds_the_same()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", ["price-history", "analytics-rollup"])
 def test_prices_that_are_still_queued_follow_whichever_subscription_is_behind(first):
     sell("y", A, 300, days_ago=20)
@@ -89,6 +92,7 @@ def test_prices_that_are_still_queued_follow_whichever_subscription_is_behind(fi
     assert (history(B), summary(B)) == ([35, 40, 45], (35, 45))
 
 
+@pytest.mark.slow
 def test_a_rebuild_of_one_wine_restores_prices_that_are_logged_under_another():
     sell("x", A, 140)
     merge()
@@ -98,6 +102,7 @@ def test_a_rebuild_of_one_wine_restores_prices_that_are_logged_under_another():
     assert (history(A), history(B)) == ([], [140])
 
 
+@pytest.mark.slow
 def test_a_removed_price_stays_removed_and_can_be_restored_at_its_new_wine():
     sell("x", A, 90)
     sell("x", A, 180)
@@ -112,6 +117,7 @@ def test_a_removed_price_stays_removed_and_can_be_restored_at_its_new_wine():
     assert history(B) == [90, 180]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("correct", [merge, lambda: move("x")])
 @pytest.mark.parametrize("own_price", [None, 100, 180, 250])
 def test_an_undo_restores_everything(correct, own_price):
@@ -136,6 +142,7 @@ def test_an_undo_restores_everything(correct, own_price):
     assert_rebuilds_the_same()
 
 
+@pytest.mark.slow
 def test_prices_since_a_merge_go_back_with_their_shop():
     sell("x", A, 35)
     sell("y", B, 300)
@@ -150,6 +157,7 @@ def test_prices_since_a_merge_go_back_with_their_shop():
     assert_rebuilds_the_same()
 
 
+@pytest.mark.slow
 def test_the_chart_ends_with_the_cheaper_price_of_a_shop_that_sold_both_wines():
     sell("x", A, 150, days_ago=9)
     sell("x", B, 200, days_ago=5)
@@ -161,6 +169,7 @@ def test_the_chart_ends_with_the_cheaper_price_of_a_shop_that_sold_both_wines():
     assert [step.price for step in steps if step.at < timezone.now() - timedelta(days=2)][-1] == 150
 
 
+@pytest.mark.slow
 def test_a_product_that_a_shop_has_listed_anew_is_in_stock_after_the_merge():
     sell("x", B, 200, days_ago=20)
     sell("x", B, None, days_ago=15)
@@ -172,6 +181,7 @@ def test_a_product_that_a_shop_has_listed_anew_is_in_stock_after_the_merge():
     assert list(Availability.objects.order_by("observed_at").values_list("price_usd", flat=True)) == [None, 190]
 
 
+@pytest.mark.slow
 def test_a_dearer_product_gives_a_sold_out_wine_its_price():
     sell("x", B, 310)
     sell("x", B, None)
@@ -181,6 +191,7 @@ def test_a_dearer_product_gives_a_sold_out_wine_its_price():
     assert (offers(A), offers(B)) == ({"x": 35}, {"x": 300})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("leaving", "first", "second"), [("cheap", [300], [40, 35]), ("dear", [40, 35], [300])])
 def test_two_products_of_one_shop_are_divided(leaving, first, second):
     sell("x", A, 300, listing="dear", days_ago=9)
@@ -198,6 +209,7 @@ def test_two_products_of_one_shop_are_divided(leaving, first, second):
     assert_rebuilds_the_same()
 
 
+@pytest.mark.slow
 def test_the_prices_of_a_product_that_is_sold_out_leave_too():
     sell("x", A, 35, listing="cheap", days_ago=9)
     sell("x", A, None, listing="cheap", days_ago=8)
@@ -209,6 +221,7 @@ def test_the_prices_of_a_product_that_is_sold_out_leave_too():
     assert (offers(B), summary(B)) == ({"x": None}, (35, None))
 
 
+@pytest.mark.slow
 def test_a_held_price_follows_its_listing_and_is_not_published():
     sell("x", A, 300, listing="dear")
     sell("x", A, 3, listing="typo")
@@ -219,6 +232,7 @@ def test_a_held_price_follows_its_listing_and_is_not_published():
     assert (HeldPrice.objects.get().wine_id, offers(B)) == (B, {"x": 300})
 
 
+@pytest.mark.slow
 def test_a_price_in_euros_keeps_its_currency_when_an_offer_is_divided():
     load_rates(str(timezone.now().date() - timedelta(days=2)), USD="2")
     sell("x", A, 150, listing="dear", currency="EUR")
@@ -228,6 +242,7 @@ def test_a_price_in_euros_keeps_its_currency_when_an_offer_is_divided():
     assert list(rows) == [(A, 300, 150, "EUR"), (B, 40, 20, "EUR")]
 
 
+@pytest.mark.slow
 def test_undoing_a_move_to_a_new_wine_merges_that_wine_into_the_first():
     sell("x", A, 35)
     correction = move("x", None)
@@ -235,6 +250,7 @@ def test_undoing_a_move_to_a_new_wine_merges_that_wine_into_the_first():
     assert (Wine.objects.get(pk=correction.target_id).merged_into_id, offers(A)) == (A, {"x": 35})
 
 
+@pytest.mark.slow
 def test_a_new_wine_that_another_shop_sells_by_now_outlasts_the_undo():
     sell("x", A, 35)
     correction = move("x", None)
@@ -243,6 +259,7 @@ def test_a_new_wine_that_another_shop_sells_by_now_outlasts_the_undo():
     assert (offers(A), offers(correction.target_id)) == ({"x": 35}, {"y": 36})
 
 
+@pytest.mark.slow
 def test_merged_wines_lead_to_the_last_wine_directly_and_are_undone_in_reverse_order():
     cast.wine("c")
     sell("x", A, 35)
@@ -291,6 +308,7 @@ def test_a_listing_is_not_moved_to_a_wine_that_it_cannot_be(to_id, reason):
     assert offers(A) == {"x": 35}
 
 
+@pytest.mark.slow
 def test_names_follow_a_correction():
     sell("x", A, 35)
     WineAlias.objects.all().delete()
@@ -308,6 +326,7 @@ def test_names_follow_a_correction():
     assert names() == {"of x": B, "of y": A}
 
 
+@pytest.mark.slow
 def test_a_picture_follows_the_shop_that_it_is_from():
     url = "https://x.example/bottle.jpg"
     sell("x", A, 35, offer_details={"image_url": url})
@@ -325,6 +344,7 @@ def test_a_picture_follows_the_shop_that_it_is_from():
     assert list(WinePicture.objects.values_list("wine", "url")) == [(B, "https://y.example/bottle.jpg")]
 
 
+@pytest.mark.slow
 def test_the_next_import_keeps_the_corrections(tmp_path):
     def send(*rows):
         path = tmp_path / f"{len(list(tmp_path.iterdir()))}.csv"
@@ -345,6 +365,7 @@ def test_the_next_import_keeps_the_corrections(tmp_path):
     assert (offers(B), offers("wn_c")) == ({"x": 170}, {"x": 30})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4, 8))
 def test_any_mix_of_prices_and_corrections_leaves_each_wine_the_prices_of_its_listings(seed):
     chance, wines = random.Random(seed), [A, B, cast.wine("c").pk]

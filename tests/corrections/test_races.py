@@ -4,6 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from threading import Event
 
+import pytest
 from django.db import connection
 
 from jobs.testing import run_pending
@@ -26,6 +27,7 @@ from tests.corrections.test_old_ids import send
 PRICES = range(180, 170, -1)
 
 
+@pytest.mark.slow
 def test_every_price_ends_at_its_own_wine_in_order():
     sell("x", A, 201)
     sell("y", B, 301)

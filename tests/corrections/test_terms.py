@@ -16,7 +16,7 @@ from pricing.price_rules import PriceObservation
 from tests import cast
 from tests.corrections.shops import TITLE, A, B, assert_rebuilds_the_same, merge, move, shop, undo, work
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 def sell(title, price, *, wine_id="", listing="1", days_ago=1):

@@ -16,6 +16,8 @@ import pytest
 from winecellar.demo.runner import startup
 from winecellar.embedded_postgres import ROOT, Cluster
 
+pytestmark = pytest.mark.slow
+
 SECONDS = 150
 EMAIL_LINE = "  email  "
 

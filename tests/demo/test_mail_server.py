@@ -159,6 +159,7 @@ def test_ports_are_open_on_this_machine_only(server):
                 assert probe.connect_ex((address, port)) != 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--smtp-port", "--web-port"])
 def test_port_in_use_is_reported_with_exit_code_2(server, tmp_path, option):
     taken = {"--smtp-port": server.smtp_port, "--web-port": server.web_port}[option]
@@ -211,6 +212,7 @@ def test_missing_log_has_no_emails(tmp_path):
     assert MailLog(tmp_path / "none").read_new() == []
 
 
+@pytest.mark.slow
 def test_email_from_the_api_is_logged_once_per_idempotency_key(server):
     mail = {
         "from": "Winecellar <alerts@winecellar.example>",

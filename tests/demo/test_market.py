@@ -28,6 +28,7 @@ def test_same_seed_gives_the_same_prices():
     assert changes(7, 300) != changes(8, 300)
 
 
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(seed=st.integers(0, 10_000), usual=st.decimals("5.00", "20000.00", places=2))
 def test_prices_are_valid_and_never_change_by_a_factor_of_three(seed, usual):
@@ -54,6 +55,7 @@ def test_every_quote_changes_the_previous_price():
     assert simulation.prices() == prices
 
 
+@pytest.mark.slow
 def test_prices_stay_near_their_start():
     last = changes(11, 20_000)[-500:]
     assert Decimal(85) < sum(quote.new for quote in last) / len(last) < Decimal(110)

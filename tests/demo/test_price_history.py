@@ -6,6 +6,8 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from itertools import pairwise
 
+import pytest
+
 from pricing.money.reference_rates import reference_rates
 from winecellar.demo.data.catalogue import PRICE_ENDINGS, listings
 from winecellar.demo.data.load import HISTORY_SEED
@@ -40,6 +42,7 @@ def test_each_price_of_an_offer_is_a_change():
     assert 5 < sum(map(len, series.values())) / len(series) < 40
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_history():
     assert history(1) == history(1) != history(2)
 

@@ -55,6 +55,7 @@ def _no_cooldown(settings):
     settings.ALERT_COOLDOWN = timedelta(0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "sent_prices"),
     [
@@ -107,11 +108,13 @@ def test_a_repricing_to_a_price_that_never_existed_excuses_no_email():
     assert len(scenario.verify().missing) == 1
 
 
+@pytest.mark.slow
 def test_the_snapshot_ignores_withdrawn_notifications():
     Scenario("100").play("a95 match send a80 match a94 send match")
     assert queries.take_snapshot().alerts[0].last_email == ("mch_082", Decimal(95))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_any_order_of_prices_matching_and_sending_passes(seed):
     prices = [

@@ -63,6 +63,7 @@ def ages(name: str = folder.BACKUP_NAME) -> list[float]:
     return [(NOW - time) / timedelta(days=1) for time in folder.find_backups(name).values()]
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_a_backup_has_the_pictures_of_bottles_and_no_other_photos(tmp_path: Path) -> None:
     run("backup")
@@ -74,6 +75,7 @@ def test_a_backup_has_the_pictures_of_bottles_and_no_other_photos(tmp_path: Path
     assert "TABLE DATA public cellars_labelphoto" not in contents
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_the_job_saves_a_backup_and_the_doctor_of_another_host_knows_it(settings: Any, tmp_path: Path) -> None:
     person("alice")
@@ -113,6 +115,7 @@ def test_a_failure_of_the_job_names_the_remedy(settings: Any, tmp_path: Path) ->
         scheduled_jobs.back_up(MagicMock())
 
 
+@pytest.mark.slow
 def test_a_limited_role_is_told_which_setting_it_needs(acting: As, settings: Any) -> None:
     with acting(Role.WORKER), pytest.raises(BackupError, match=r"_worker cannot read all.*BACKUP_DATABASE_URL"):
         saving.check_access(connection)
@@ -177,6 +180,7 @@ def test_nightly_backups_replace_only_each_other_and_say_so(
     assert first == newer
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_the_job_replaces_the_backups_that_it_made_under_an_earlier_release(settings: Any, tmp_path: Path) -> None:
     settings.BACKUPS_KEPT = 1

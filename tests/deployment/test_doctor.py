@@ -83,6 +83,7 @@ def well(settings: Any, tmp_path: Path) -> None:
         Process.objects.update_or_create(kind=kind, owner="host:1", defaults={"started_at": now, "beat_at": now})
 
 
+@pytest.mark.slow
 def test_a_healthy_deployment_has_no_problems(well: None) -> None:
     findings = run_checks()
     assert [finding for finding in findings if finding.level != FindingLevel.OK] == []
@@ -207,6 +208,7 @@ def test_connections_that_run_out_are_named(well: None, monkeypatch: pytest.Monk
     assert_names(database.check_connections, FindingLevel.WARN, "connections are in use")
 
 
+@pytest.mark.slow
 @COMMITS
 def test_excess_and_missing_rights_are_reported(well: None, roles: None, settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
@@ -380,6 +382,7 @@ def test_other_checks_run_without_a_database(well: None, monkeypatch: pytest.Mon
     assert {each.check for each in findings} >= {"settings", "packages", "mail"}
 
 
+@pytest.mark.slow
 @COMMITS
 def test_a_crashing_check_does_not_stop_the_others(well: None) -> None:
     with broken("ALTER TABLE jobs_process RENAME TO jobs_proces", "ALTER TABLE jobs_proces RENAME TO jobs_process"):
@@ -396,6 +399,7 @@ def test_the_exit_code_reflects_the_worst_finding(levels: list[FindingLevel], co
     assert exit_code([Finding("x", level, "", "") for level in levels]) == code_
 
 
+@pytest.mark.slow
 def test_the_command_prints_text_or_json_and_changes_nothing(well: None) -> None:
     out = StringIO()
     with read_only(), pytest.raises(SystemExit) as ended:

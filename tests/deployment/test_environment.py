@@ -263,6 +263,7 @@ def test_hsts_for_subdomains_is_opt_in(deploy: Any) -> None:
     assert [found[name] for name in names] == [31_536_000, True, True]
 
 
+@pytest.mark.slow
 @pytest.mark.cases(3)
 @pytest.mark.parametrize(
     "command",
@@ -290,6 +291,7 @@ def test_in_production_nothing_starts_without_a_secret_key_or_in_an_unknown_envi
     assert [line.partition(":")[0] for line in lines] == ["WINECELLAR_ENV", "SECRET_KEY"]
 
 
+@pytest.mark.slow
 def test_an_image_build_collects_static_files_without_secrets(tmp_path: Path) -> None:
     variables = {**os.environ, **PRODUCTION, "STATIC_ROOT": str(tmp_path)}
     del variables["SECRET_KEY"]

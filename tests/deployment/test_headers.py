@@ -51,6 +51,7 @@ def test_a_deployments_cookies_are_for_this_host_over_tls_alone(deployed: dict[s
     assert deployed["DEBUG"] is False
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_pages_have_all_security_headers(deployed: dict[str, Any], settings: Any) -> None:
     for name_, value in deployed.items():
@@ -86,6 +87,7 @@ def test_security_txt_names_the_contact(settings: Any) -> None:
     assert text.startswith("Contact: mailto:security@cellar.example\nExpires: 20")
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_web_statements_time_out(roles: None) -> None:
     web = role_name(PREFIX, Role.WEB)

@@ -191,6 +191,7 @@ def test_the_list_has_every_address_with_a_key() -> None:
     assert set(LINKS) == set(addresses_with_keys())
 
 
+@pytest.mark.slow
 @pytest.mark.cases(4)
 @pytest.mark.parametrize("make", [*LINKS.values(), connect_telegram])
 def test_every_kind_of_link_works_after_the_key_was_replaced(

@@ -68,6 +68,7 @@ FAILURES: dict[str, Exception | None] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fails", list(FAILURES))
 def test_a_key_is_in_no_line_of_the_log(written: io.StringIO, fails: str) -> None:
     error = FAILURES[fails]

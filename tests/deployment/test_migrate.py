@@ -151,6 +151,7 @@ def new_migrations() -> str:
     return output.getvalue()
 
 
+@pytest.mark.slow
 def test_a_changed_text_needs_no_migration_and_appears_in_none(monkeypatch: pytest.MonkeyPatch) -> None:
     field = AnyOffer._meta.get_field("tax")
     monkeypatch.setattr(field, "help_text", "Another text.")

@@ -15,7 +15,7 @@ from tests.jobs.conftest import rows
 from tests.released import unpack_previous_release
 from winecellar.deployment.database_roles import Role
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 ADD_OFFER = """
 INSERT INTO {table} (wine_id, merchant_id, terms, price_usd, occurred_at, seen_at, event_id)
 VALUES (%s, %s, %s, 100, now(), now(), 'evt_1') RETURNING terms

@@ -14,9 +14,9 @@ from django.conf import settings
 from jobs import default_settings
 from tests.processes.conftest import ROOT
 from winecellar.config import derived
+from winecellar.config.mailers import SMTP_BACKEND
 
 OVERRIDES = """
-from winecellar.config.mailers import SMTP_BACKEND
 from winecellar.settings import *
 
 SECRET_KEY = "of the module"
@@ -47,6 +47,7 @@ def manage(*command: str, folder: Path) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.slow
 def test_a_module_that_the_command_names_changes_what_follows_from_its_settings(tmp_path: Path) -> None:
     (tmp_path / "mine.py").write_text(OVERRIDES)
     names = [*settings.DERIVED_DEFAULTS, "SECRET_KEY", "SECRET_KEY_FALLBACKS"]
@@ -115,6 +116,7 @@ def test_a_module_with_one_email_setting_can_read_them_all(tmp_path: Path, monke
     assert done.stdout.strip() == str([SMTP_BACKEND, "mail.example", 587, "me", "secret", True, False]), done.stderr
 
 
+@pytest.mark.slow
 def test_a_module_that_does_not_exist_is_named_in_a_line(tmp_path: Path) -> None:
     done = manage("check", "--settings=not.there", folder=tmp_path)
     assert done.returncode == 1

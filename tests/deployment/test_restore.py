@@ -32,7 +32,7 @@ from winecellar.deployment.doctor.finding import FindingLevel
 from winecellar.deployment.doctor.storage import check_secret_key
 from winecellar.deployment.models import Erasure
 
-pytestmark = pytest.mark.promise
+pytestmark = [pytest.mark.promise, pytest.mark.slow]
 NAME = f"restore_{os.environ.get('PYTEST_XDIST_WORKER', 'main')}"
 # Every object with its owner and rights.
 OBJECTS = """

@@ -52,6 +52,7 @@ pytestmark = pytest.mark.django_db
 COMMITS = pytest.mark.django_db(transaction=True)
 
 
+@pytest.mark.slow
 @COMMITS
 def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_table(acting: As) -> None:
     wine()
@@ -89,6 +90,7 @@ def test_a_price_travels_from_the_feed_to_the_mail_with_no_process_owning_a_tabl
     assert PriceHistory.objects.count() == 2
 
 
+@pytest.mark.slow
 @COMMITS
 def test_wines_are_corrected_with_the_web_servers_role(acting: As) -> None:
     wine("a"), wine("b")
@@ -107,6 +109,7 @@ def test_wines_are_corrected_with_the_web_servers_role(acting: As) -> None:
         shops.assert_rebuilds_the_same()
 
 
+@pytest.mark.slow
 @COMMITS
 def test_an_upgrade_moves_a_listing_with_the_workers_role(acting: As) -> None:
     wine("a", name="Gufo Barolo", producer="Gufo", region="")
@@ -119,6 +122,7 @@ def test_an_upgrade_moves_a_listing_with_the_workers_role(acting: As) -> None:
     assert shops.offers(Correction.objects.get().target_id) == {"x": 35}
 
 
+@pytest.mark.slow
 @COMMITS
 def test_a_shop_is_followed_and_a_page_read_with_the_workers_role(acting: As, open_shop: OpenShop) -> None:
     shop, other = open_shop(), open_shop("pages")
@@ -170,6 +174,7 @@ def test_every_scheduled_job_runs_as_the_worker(acting: As, job: str) -> None:
     assert rows("SELECT outcome FROM jobs_run WHERE job = %s", job) == [("ran",)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "page", ["/admin/", "/admin/jobs/deadletter/", "/admin/jobs/scheduledjob/", "/admin/pricing/feedkey/"]
 )
@@ -255,6 +260,7 @@ def test_roles_cannot_exceed_their_rights(acting: As, who: Role, statement: str)
     assert getattr(refused.value.__cause__, "sqlstate", None) == "42501", refused.value
 
 
+@pytest.mark.slow
 @COMMITS
 def test_recent_partitions_are_never_dropped(acting: As) -> None:
     ((old, late),) = rows(
@@ -288,6 +294,7 @@ def test_a_table_without_a_rule_is_open_to_processes_and_hidden_from_readers(act
         rows_of("DROP TABLE IF EXISTS alerts_brand_new")
 
 
+@pytest.mark.slow
 @COMMITS
 def test_after_a_migrate_the_owners_new_tables_get_their_own_rule(acting: As, settings: Any) -> None:
     settings.DATABASE_ROLES = PREFIX
@@ -304,6 +311,7 @@ def test_after_a_migrate_the_owners_new_tables_get_their_own_rule(acting: As, se
         rows_of("DROP TABLE IF EXISTS pricing_stage_1_new, pricing_new")
 
 
+@pytest.mark.slow
 @COMMITS
 def test_workers_send_every_kind_of_email_and_charge_with_their_own_role(acting: As, settings: Any) -> None:
     """Of people they read what is on an envelope, and no password or session."""
@@ -326,6 +334,7 @@ def test_workers_send_every_kind_of_email_and_charge_with_their_own_role(acting:
         assert part in subjects, subjects
 
 
+@pytest.mark.slow
 @COMMITS
 def test_a_migrate_takes_no_right_that_the_previous_release_may_need_and_make_roles_does(
     acting: As, settings: Any
@@ -343,6 +352,7 @@ def test_a_migrate_takes_no_right_that_the_previous_release_may_need_and_make_ro
         rows_of("SELECT password FROM accounts_user")
 
 
+@pytest.mark.slow
 @COMMITS
 def test_making_the_roles_again_changes_nothing(acting: As) -> None:
     rights = (

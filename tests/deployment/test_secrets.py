@@ -155,6 +155,7 @@ def test_sign_ins_and_credential_changes_are_logged_by_user_id(
     assert not any(secret in logged for secret in (PASSWORD, WRONG, alice.email))
 
 
+@pytest.mark.slow
 def test_requests_cannot_forge_log_lines() -> None:
     """As production writes it: whatever is in a field, an event is one line of JSON."""
     program = (

@@ -6,6 +6,8 @@ import pytest
 
 from winecellar.config.database_url import read
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("url", "host", "port", "options"),

@@ -21,6 +21,8 @@ from tests.failover.nodes import EXAMPLE, SITE, Nodes, address_of, why_nodes_can
 from tests.hosts.network import Network, NotPermittedError
 from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, wait_until
 
+pytestmark = pytest.mark.slow
+
 PROMISE = 60.0  # seconds until writes resume
 WINES = 5  # that tests.failover.feed creates
 PORT = 8000  # on the site's own host

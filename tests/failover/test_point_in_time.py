@@ -25,7 +25,7 @@ from tests.failover.feed import WINES
 from tests.processes.conftest import wait_until
 from winecellar.embedded_postgres import ROOT, _server_user
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 PAGE = ROOT / "docs" / "point-in-time.md"
 PLACE = "/srv/winecellar"
 BEFORE_T, LAST = 6, 10  # requests

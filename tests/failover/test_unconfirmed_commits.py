@@ -11,7 +11,7 @@ from tests.processes.cluster import Sandbox
 from tests.processes.conftest import Processes, wait_until
 from winecellar.embedded_postgres import Cluster
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 WAITING = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 
 

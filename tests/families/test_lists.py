@@ -31,6 +31,7 @@ def test_a_wine_has_one_row_with_its_vintages_and_the_lowest_price_of_a_bottle()
     assert "2 wines Château Lestage 2015, 2016, 2018 from $80.00 2018 · Shop b Abbaye" in page
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
 def test_a_search_for_a_vintage_size_price_or_shop_shows_that_member():
     assert names(q="chateau lestage 2015") == [("Château Lestage", 2015, 750)]
@@ -62,6 +63,7 @@ def test_the_closest_matches_have_a_wine_once():
     assert [name for name, *_ in names(q="lestage unheard")] == ["Château Lestage", "Abbaye de Lestage Merlot"]
 
 
+@pytest.mark.slow
 def test_the_order_follows_the_number_of_shops_and_then_the_size():
     sell("a", {"Aubertin Merlot 2020 37.5cl": 6, "Bellerive Merlot 2020": 10, "Corvel Merlot 2020": 10})
     run_pending()
@@ -82,6 +84,7 @@ def test_new_documents_of_a_family_with_several_shops_are_written_only_once():
     assert list(WineDocument.objects.values_list("rank", flat=True)) == [2 * (MAX_SHOPS - 2)] * 2
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
 def test_the_hourly_job_mends_a_rank_that_was_skipped():
     before = sorted(WineDocument.objects.values_list("pk", "rank"))
@@ -90,6 +93,7 @@ def test_the_hourly_job_mends_a_rank_that_was_skipped():
     assert sorted(WineDocument.objects.values_list("pk", "rank")) == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("order", [BY_MATCH, BY_NAME, BY_PRICE])
 def test_no_wine_comes_twice_on_later_pages(monkeypatch, order):
     monkeypatch.setattr("pricing.search.pages.PAGE_SIZE", 2)

@@ -1,5 +1,6 @@
 """Operators join and separate vintages and merge near names. Alerts for any vintage follow."""
 
+import pytest
 from django.utils import timezone
 
 from alerts.models import Alert
@@ -7,6 +8,8 @@ from pricing.corrections import services
 from pricing.models import Correction, Listing
 from tests import cast
 from tests.families.shops import ask, families, operator, sell, signed_in, subjects, wine_of, words
+
+pytestmark = pytest.mark.slow
 
 MINE, OTHER = "Château d'Orvanne 2016", "Orvanne Grand Vin Sauternes Lur 2011"
 

@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 
+import pytest
 from django.utils import timezone
 
 from alerts import labels
@@ -11,6 +12,8 @@ from alerts.models import Notification
 from tests import cast
 from tests.families.shops import ask, emails, sell, signed_in, wine_of, words
 from winecellar.cellars.models import Bottle, Cellar, Consumption
+
+pytestmark = pytest.mark.slow
 
 TITLE = "Château Lestage 2016"
 

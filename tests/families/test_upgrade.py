@@ -2,6 +2,7 @@
 
 from decimal import Decimal
 
+import pytest
 from django.contrib.admin.models import CHANGE, LogEntry
 from django.utils import timezone
 
@@ -13,6 +14,8 @@ from pricing.models import AnyOffer, Correction, LikelyDuplicate, Listing, Wine
 from pricing.names.listed import ListedPrice, read_listing
 from tests import cast
 from tests.families.shops import ask, families, operator, sell, shop, subjects, wine_of
+
+pytestmark = pytest.mark.slow
 
 
 def matched_earlier(name, title, price, *, to, by="name"):

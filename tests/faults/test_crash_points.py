@@ -36,6 +36,7 @@ pytestmark = [
     # The parallel test runner has threads. Forked children end by os._exit or by their alarm, and wait for none of
     # them.
     pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning"),
+    pytest.mark.slow,
 ]
 
 

@@ -58,6 +58,7 @@ pytestmark = [
     pytest.mark.sampled,
     pytest.mark.django_db(transaction=True),
     pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning"),
+    pytest.mark.slow,
 ]
 
 

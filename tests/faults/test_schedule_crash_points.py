@@ -39,6 +39,7 @@ def work(run: Run) -> None:
         run.progress(chunk + 1, CHUNKS)
 
 
+@pytest.mark.slow
 def test_a_slot_dies_at_every_point(schedule: Any) -> None:
     acts["yearly"] = work
     jobs = only(schedule, "yearly")

@@ -90,6 +90,7 @@ def test_a_wine_that_was_renamed_while_it_waited_is_announced_by_its_new_name(ke
     assert [message["body"]["wine_name"] for message in published()] == ["Château Montrose 2016"]
 
 
+@pytest.mark.slow
 def test_prices_of_one_wine_sent_at_once_are_announced_in_the_order_of_their_commits(key, wine):
     """Each names as the price before it the one that was committed before it: none was judged by an older one."""
     others = [cast.merchant(f"09{n}", f"Merchant {n}") for n in range(3)]

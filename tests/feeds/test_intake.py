@@ -115,6 +115,7 @@ def test_one_wine_twice_out_of_order_is_accepted_in_the_order_of_time(feed, wine
     assert answer["event_ids"] == [log[1]["event_id"], log[0]["event_id"]]
 
 
+@pytest.mark.slow
 def test_a_batch_of_a_thousand_makes_no_more_queries_than_one_of_two(feed, merchant):
     Wine.objects.bulk_create(
         Wine(id=f"wn_{n}", name="Ch. Montrose", producer="Montrose", colour="red", country="France")

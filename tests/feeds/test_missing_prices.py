@@ -62,6 +62,7 @@ def put(feed, data):
     return answer.json()["id"]
 
 
+@pytest.mark.slow
 def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_its_columns(feed, merchant, client):
     put(feed, GOOD)
     assert emails_of_monitor(timezone.now()) == []
@@ -90,6 +91,7 @@ def test_an_operator_hears_of_a_refused_list_and_ends_the_incident_by_choosing_i
     assert resolved.subject == f"Resolved: {email.subject}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("data", "reason", "remedy"),
     [
@@ -118,6 +120,7 @@ def test_an_import_that_does_not_finish_is_an_alarm(merchant):
     assert "Its import has not finished" in summary
 
 
+@pytest.mark.slow
 def test_an_old_list_that_is_sent_again_is_no_alarm(merchant):
     taken(merchant, GOOD)
     taken(merchant, csv(row(1, 21)), hours=1)
@@ -125,6 +128,7 @@ def test_an_old_list_that_is_sent_again_is_no_alarm(merchant):
     assert summaries(at(2)) == []
 
 
+@pytest.mark.slow
 def test_other_prices_end_the_alarm_only_if_the_merchant_never_depended_on_lists(merchant):
     taken(merchant, UNCLEAR)
     assert len(summaries(at(1))) == 1
@@ -136,6 +140,7 @@ def test_other_prices_end_the_alarm_only_if_the_merchant_never_depended_on_lists
     assert len(summaries(at(4))) == 1
 
 
+@pytest.mark.slow
 def test_regular_lists_are_missed_after_twice_their_longest_pause(merchant):
     for day in (0, 7):
         taken(merchant, GOOD, hours=24 * day)
@@ -216,6 +221,7 @@ def test_incidents_of_an_earlier_release_go_on_and_keep_their_names_in_prometheu
     assert 'alarm="prices-missing"' not in exported
 
 
+@pytest.mark.slow
 def test_incidents_of_an_earlier_release_close_if_their_problem_is_over(released_incidents, client):
     ShopRhythm.objects.update(last_at=timezone.now())
     PriceSource.objects.update(succeeded_at=timezone.now())

@@ -490,6 +490,7 @@ def variations(wine):
     return both
 
 
+@pytest.mark.slow
 def test_variations_follow_their_products_status(variations):
     assert send_product("10", **SHOP) == variations
     assert send_product("11", **SHOP | {"status": "draft"}) == {}

@@ -51,6 +51,7 @@ def test_sixteen_levels_are_enough_for_anybody():
         parse_json(b"[" * 17 + b"]" * 17)
 
 
+@pytest.mark.slow
 @given(documents)
 def test_what_a_strict_writer_writes_is_read_back(document):
     try:
@@ -79,6 +80,7 @@ def test_any_text_of_json_letters_is_parsed_or_refused(text):
         assert refusal.status in (400, 422)
 
 
+@pytest.mark.slow
 @given(st.sampled_from(["wine_id", "price", "currency", "occurred_at", "merchant_id", "delivery_id"]), documents)
 def test_any_value_in_any_field_is_accepted_or_refused_by_name(name, value):
     document = {**observation(), name: numbers_as_text(value)}
@@ -132,6 +134,7 @@ def deadline():
     signal.signal(signal.SIGALRM, before)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("deadline")
 @pytest.mark.parametrize("body", HOSTILE.values(), ids=HOSTILE)
 def test_a_hostile_body_takes_time_in_proportion_to_its_length(body):

@@ -24,7 +24,12 @@ from pricing.price_rules import PriceObservation
 from tests.cast import alert, merchant
 from winecellar.demo.incident.broken_release import MESSAGES, publish_broken_events
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.publishes_malformed_events, pytest.mark.promise]
+pytestmark = [
+    pytest.mark.django_db(transaction=True),
+    pytest.mark.publishes_malformed_events,
+    pytest.mark.promise,
+    pytest.mark.slow,
+]
 ON_CALL = {"by": "price-pipeline on-call", "note": "feed adapter 4.1 dropped new_price_usd; 4.2 is deployed"}
 
 

@@ -55,6 +55,7 @@ def emailed() -> tuple[str, Notification]:
     return answer["event_ids"][0], Notification.objects.get()
 
 
+@pytest.mark.slow
 def test_the_page_shows_merchant_raw_body_consumers_decision_and_email(emailed: tuple[str, Notification]) -> None:
     event_id, sent = emailed
     text = page(staff("view_journey"), event_id)
@@ -76,6 +77,7 @@ def test_the_page_shows_merchant_raw_body_consumers_decision_and_email(emailed: 
     assert "<script" not in re.sub(r'<script src="[^"]*"( defer)? ?></script>', "", text)
 
 
+@pytest.mark.slow
 def test_an_event_is_found_by_every_id_that_support_may_have(emailed: tuple[str, Notification]) -> None:
     event_id, sent = emailed
     for text in (
@@ -94,6 +96,7 @@ def test_an_event_is_found_by_every_id_that_support_may_have(emailed: tuple[str,
     assert "up to 300 characters" in page(client, "x" * 400)
 
 
+@pytest.mark.slow
 def test_event_histories_need_their_permission(emailed: tuple[str, Notification]) -> None:
     event_id, sent = emailed
     dora = staff()
@@ -117,6 +120,7 @@ def test_an_alerts_log_links_to_the_history_for_staff() -> None:
     assert f"{FIND}?q={event.event_id}" in client.get(f"/alerts/{one.pk}").content.decode()
 
 
+@pytest.mark.slow
 def test_the_number_of_queries_does_not_depend_on_the_matching_alerts(settings: Any) -> None:
     settings.EVENT_HISTORY_PAGE = 10
     client = staff("view_journey", "view_deadletter")
@@ -136,6 +140,7 @@ def test_the_number_of_queries_does_not_depend_on_the_matching_alerts(settings: 
     assert "Showing the first 10 of 30 messages" in text
 
 
+@pytest.mark.slow
 def test_a_retried_webhook_post_is_part_of_the_history(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mail.outbox = []
     with receiving(tmp_path, monkeypatch) as receiver:

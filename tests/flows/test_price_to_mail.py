@@ -129,6 +129,7 @@ def test_a_late_price_is_history_only() -> None:
     assert not mail.outbox
 
 
+@pytest.mark.slow
 def test_six_prices_in_every_merchants_order_end_in_the_same_current_price() -> None:
     """What arrives late never overwrites what is newer, whatever the order of arrival."""
     shop = Shop()

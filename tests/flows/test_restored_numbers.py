@@ -167,6 +167,7 @@ def test_an_activation_link_of_an_earlier_release_works_for_its_own_row_only() -
     assert Client().get(link).status_code == 404
 
 
+@pytest.mark.slow
 def test_a_confirmation_link_of_an_earlier_release_works_for_its_own_account_only() -> None:
     with lost_in_a_restore():
         number, _ = confirmation("nora")

@@ -19,6 +19,7 @@ MOST_INPUTS = {"workbook sheet": WORKBOOKS, "catalogue workbook": WORKBOOKS, "ce
 COMPRESSED = {"catalogue gzip", "catalogue workbook"}
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("target", TARGETS, ids=lambda target: target.name)
 def test_a_parser_reads_what_is_nearly_right_or_refuses_it_as_declared(target: Target) -> None:

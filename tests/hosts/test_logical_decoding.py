@@ -13,7 +13,7 @@ from tests.processes.cluster import Sandbox
 from tests.publishing import insert_messages
 from winecellar.embedded_postgres import ROOT
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 CHANGES = (
     "SELECT data FROM pg_logical_slot_{}_binary_changes('message_log', NULL, NULL,"
     " 'proto_version', '1', 'publication_names', 'message_log')"

@@ -12,7 +12,7 @@ from tests.processes.cluster import Sandbox
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 from tests.publishing import insert_messages
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 EVENTS, KEYS = 400, 24
 CUT_OFF = 2
 

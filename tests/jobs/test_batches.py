@@ -94,6 +94,7 @@ TYPES = {
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.cases(1)
 @pytest.mark.parametrize("generic", [False, True])
 def test_no_more_than_the_window_is_touched_at_a_hundred_thousand_rows_with_stale_statistics(
@@ -162,6 +163,7 @@ def test_a_key_in_backoff_parks_only_itself(send: Any, one_partition: None) -> N
     assert events(take()) == [ids[0], ids[1], ids[3]]
 
 
+@pytest.mark.slow
 def test_a_hot_key_with_a_backlog_of_a_hundred_thousand_that_waits_stops_no_other_key(one_partition: None) -> None:
     """The bound: two looks, whatever the backlog. The first finds a window full of it, the second looks past it."""
     with connection.cursor() as cursor:
@@ -251,6 +253,7 @@ def test_after_its_second_crash_a_message_is_left_to_an_isolated_process_which_t
     assert effects() == ids
 
 
+@pytest.mark.slow
 def test_a_crash_is_found_whatever_other_partitions_did_meanwhile(send: Any, one_partition: None) -> None:
     """A handler that hangs leaves them half a minute to write their own attempts."""
     send("a")
@@ -293,6 +296,7 @@ def test_a_failure_that_is_recorded_late_replaces_the_crash_that_another_worker_
     assert {failure["error_class"] for failure in kept.failures} == {"TransientError"}
 
 
+@pytest.mark.slow
 def test_a_message_that_kills_five_workers_is_dead_lettered_and_its_mates_are_applied(
     send: Any, one_partition: None
 ) -> None:

@@ -46,6 +46,7 @@ def analyse_without_delayed_ones(send):
     execute("DELETE FROM jobs_delivery")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [1, MANY])
 @pytest.mark.parametrize("name", TYPES)
 def test_a_due_message_is_handled_without_reading_the_delayed_ones(send, name, keys):
@@ -61,6 +62,7 @@ def test_a_due_message_is_handled_without_reading_the_delayed_ones(send, name, k
     assert after - before < MANY / 10
 
 
+@pytest.mark.slow
 def test_messages_behind_delayed_ones_of_their_keys_hide_nothing_and_keep_their_order(send):
     keys = [f"k{number}" for number in range(300)]
     first, second = delay("strict", keys), send(*keys)

@@ -255,6 +255,7 @@ def test_a_result_waits_for_a_locked_table_for_more_tries_than_a_message_has(sen
     assert (performed, effects(), len(tries)) == ([1], ids, 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["loose", "outside"])
 @pytest.mark.parametrize("error", [AwayError("away"), ThrottledError("429")], ids=repr)
 def test_an_unavailable_service_costs_no_receive_without_a_breaker_either(send, name, error, settings):

@@ -39,7 +39,7 @@ class Outside(BaseHTTPRequestHandler):
 def outside(settings: Any) -> Iterator[type[Outside]]:
     handler = type("Handler", (Outside,), {"heard": [], "answer": "200", "let_go": threading.Event()})
     server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
-    thread = threading.Thread(target=server.serve_forever, daemon=True)
+    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
     thread.start()
     settings.MONITOR_PING_URL = f"http://127.0.0.1:{server.server_port}/ping/key"
     yield handler

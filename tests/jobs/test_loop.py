@@ -46,6 +46,7 @@ def test_it_steps_until_told_to_stop_whatever_a_step_raises(
     assert next(troubles, "over") == "over"
 
 
+@pytest.mark.slow
 def test_a_step_that_hangs_ends_the_process() -> None:
     script = """
         import time

@@ -147,6 +147,7 @@ def test_a_transient_failure_goes_back_and_only_its_own_key_waits(send: Any) -> 
     assert effects() == [ids[1], ids[3], ids[0], ids[2]]
 
 
+@pytest.mark.slow
 def test_an_unknown_failure_is_retried_and_dead_lettered_at_the_fifth_receive(send: Any) -> None:
     (bad, later) = send("a", "a")
     fail_on([bad], ValueError("boom"))

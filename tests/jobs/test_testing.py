@@ -131,6 +131,7 @@ def test_a_scheduled_job_gets_its_slot_and_raises_its_error(either, monkeypatch)
     assert JobRun.objects.filter(outcome="failed").exists()
 
 
+@pytest.mark.slow
 def test_the_flush_after_a_test_empties_the_queue_and_nothing_else_does(send) -> None:
     send("a")
     run_pending("strict")

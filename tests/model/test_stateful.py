@@ -51,6 +51,7 @@ def machine_db(queue_db: None, settings: Any) -> Iterator[None]:
         cursor.execute("DELETE FROM jobs_deadletter")
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.django_db(transaction=True)
 def test_whatever_happens_the_queue_holds_what_the_reference_holds(

@@ -24,6 +24,7 @@ def store(subject="Hello", to=VERA, **headers):
     return UnsentEmail.objects.latest("pk")
 
 
+@pytest.mark.slow
 def test_the_link_in_a_stored_email_confirms_the_address(client, operator):
     page = client.post("/sign-up", {"email": VERA, "password1": "a long and new password"}, follow=True).text
     assert "Email not sent" in page and "Check your" not in page

@@ -10,6 +10,8 @@ import pytest
 
 from tests.standalone.project import ROOT, Project, new_project
 
+pytestmark = pytest.mark.slow
+
 BLOCK = re.compile(r"```(python|sh)\n(.*?)```", re.DOTALL)
 FILE = re.compile(r"# (?P<appends>at the end of )?(?P<name>[\w/.]+)(?P<is_for_older>, before Django 6\.1)?\n")
 GUIDE = (ROOT / "docs" / "use-the-queue.md").read_text()

@@ -8,6 +8,8 @@ import pytest
 
 from tests import audit, pins
 
+pytestmark = pytest.mark.slow
+
 
 def newest(text: str) -> Any:
     return lambda name, to: to.write_text(text)

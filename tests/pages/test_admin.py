@@ -33,6 +33,7 @@ def test_an_address_is_taken_once_whatever_its_spelling(charlie: Client) -> None
     assert User.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_people_are_listed_found_changed_and_given_a_password(charlie: Client) -> None:
     alert()
     person = User.objects.get(name="Alice")
@@ -50,6 +51,7 @@ def test_people_are_listed_found_changed_and_given_a_password(charlie: Client) -
     assert person.check_password("claret-and-port")
 
 
+@pytest.mark.slow
 def test_alerts_decisions_and_emails_are_read_only(charlie: Client) -> None:
     one = alert()
     decision = Decision.objects.create(alert=one, event_id="evt_1", outcome="armed", reason="r")

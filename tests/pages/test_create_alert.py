@@ -73,6 +73,7 @@ def test_a_target_is_stored_pending_with_the_price_then_and_matching_is_asked(
     assert (message.key, message.body) == ("wn_4417", {"alert_id": made.pk, "wine_id": "wn_4417"})
 
 
+@pytest.mark.slow
 def test_a_new_alert_is_shown_at_once_with_what_happens_next(as_alice: Client) -> None:
     response = as_alice.post(MONTROSE, {"target": "150"}, follow=True)
     assert "Alert created — we'll check prices within a minute." in page(response).words
@@ -109,6 +110,7 @@ def test_what_is_no_target_is_refused_beside_the_field_and_kept_as_typed(
     assert field["aria-describedby"] == "id_target_sign id_target_error"
 
 
+@pytest.mark.slow
 def test_a_merchant_that_does_not_sell_it_is_refused(as_alice: Client) -> None:
     for key in ("mch_none", "\x00", "' OR 1=1"):
         response = as_alice.post(MONTROSE, {"target": "150", "merchant": key})

@@ -85,6 +85,7 @@ def test_the_page_of_a_user_with_an_alert_is_well_formed(as_alice: Client, path:
     assert page_of(as_alice.get(path)).faults == []
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_page_of_an_alert_is_well_formed_in_every_state(as_alice: Client) -> None:
     for one in alert_in_every_state():

@@ -125,6 +125,7 @@ def test_without_a_wine_at_my_price_the_page_says_so(as_alice: Client) -> None:
     assert "None of your wines are at your price right now. See your alerts" in words(as_alice)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_one_list_has_the_drops_of_my_alerts_and_cellar_and_then_the_others(as_alice: Client) -> None:
     for number, now in enumerate(["98", "50", "70", "97"]):
@@ -141,6 +142,7 @@ def test_one_list_has_the_drops_of_my_alerts_and_cellar_and_then_the_others(as_a
     assert words(as_alice).count("30% less") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize(("days_away", "heading", "percents"), [(1, "this week", ["10"]), (12, "since", ["30", "10"])])
 def test_my_drops_are_those_of_the_week_or_of_a_longer_absence(
@@ -192,6 +194,7 @@ def test_a_site_shows_drops_on_its_first_day(as_alice: Client) -> None:
     assert "$60.00 $100.00 40% less" in words(Client())
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_site_without_drops_shows_wines_with_or_without_prices(as_alice: Client) -> None:
     assert "There are no wines yet." in words(Client())
@@ -261,6 +264,7 @@ def test_the_catalogue_fills_the_page_until_there_are_bottles(as_alice: Client) 
     assert "Montrose" not in words(as_alice)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_page_takes_a_fixed_number_of_queries(as_alice: Client, django_assert_num_queries: CountQueries) -> None:
     for number in range(30):

@@ -63,6 +63,7 @@ def test_a_large_body_of_a_stranger_is_refused_before_it_is_written_to_disk(path
     assert on_disk == []
 
 
+@pytest.mark.slow
 def test_a_person_may_send_a_file_of_bottles_and_nothing_else_as_large(on_disk: list[str], settings: Any) -> None:
     alice = signed_in(person("alice"))
     assert send(alice, "/cellar/import", 4) == 302  # on to choosing its columns
@@ -110,6 +111,7 @@ def test_the_proxys_limits_in_the_docs_are_ours() -> None:
 # --- Rates ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_script_that_creates_alerts_is_stopped_and_others_are_not(settings: Any) -> None:
     settings.ACTION_RATES = {"wine": "3/m/user"}
     alice, bob = signed_in(person("alice")), signed_in(person("bob"))

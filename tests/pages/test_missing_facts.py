@@ -132,6 +132,7 @@ def test_an_alert_email_has_the_producer_and_says_that_the_vintage_is_not_stated
     assert ">Les Clos</h1>" in unindent(sent.alternatives[0].content)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_an_alert_and_its_email_name_an_unusual_size(as_alice: Client) -> None:
     wine(size_ml=375)

@@ -54,6 +54,7 @@ def test_the_figure_in_the_promise_is_the_settings(as_alice: Client, settings: A
     assert "alerts arrive within 7 minutes of a price change." in words(as_alice)
 
 
+@pytest.mark.slow
 def test_each_page_says_once_how_often_prices_are_checked(as_alice: Client) -> None:
     checks = {
         "pushed": "We check prices continuously",
@@ -166,6 +167,7 @@ def test_others_alerts_are_not_listed(as_alice: Client) -> None:
     assert "$123.00" not in words(as_alice)
 
 
+@pytest.mark.slow
 def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_it_ended(
     as_alice: Client, django_assert_num_queries: CountQueries
 ) -> None:
@@ -195,6 +197,7 @@ def test_a_place_that_is_none_is_the_beginning(as_alice: Client, after: str) -> 
     assert "Your price $30.00" in words(as_alice, f"/alerts?show=nonsense&sort=%00&after={after}")
 
 
+@pytest.mark.slow
 def test_the_list_narrows_and_sorts_by_its_address(as_alice: Client) -> None:
     soon = timezone.now() + timedelta(hours=1)
     alert("101", state="pending")
@@ -229,6 +232,7 @@ def test_wines_are_sorted_by_the_rules_of_language(as_alice: Client) -> None:
     assert re.findall(r"Your price \$(\d+)", words(as_alice, "/alerts?sort=wine")) == ["103", "102", "101"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sort", SORTS)
 def test_each_alert_is_on_one_page_in_every_order(as_alice: Client, sort: str) -> None:
     bottles = [wine(str(number), name=f"Wine {number % 2}") for number in range(1, 5)]
@@ -267,6 +271,7 @@ def bulk(client: Client, act: str, *alerts: Alert) -> Page:
     return Page(response.content.decode())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("act", "expected", "done", "undone"),
     [
@@ -370,6 +375,7 @@ def test_the_history_of_a_new_alert_is_empty(as_alice: Client) -> None:
     assert "History Nothing yet." in words(as_alice, f"/alerts/{one.pk}")
 
 
+@pytest.mark.slow
 def test_the_page_takes_a_fixed_number_of_queries_and_shows_the_latest_of_a_long_log(
     as_alice: Client, django_assert_num_queries: CountQueries
 ) -> None:
@@ -394,6 +400,7 @@ def test_the_page_takes_a_fixed_number_of_queries_and_shows_the_latest_of_a_long
     assert "Reason 049." not in seen
 
 
+@pytest.mark.slow
 def test_another_persons_alert_is_not_there(as_alice: Client) -> None:
     bobs = alert("150", owner="bob")
     assert as_alice.get(f"/alerts/{bobs.pk}").status_code == 404
@@ -532,6 +539,7 @@ def test_the_part_that_the_script_asks_for_says_when_it_is_done(as_alice: Client
     assert "fresh.js" not in as_alice.get(f"/alerts/{one.pk}").content.decode()
 
 
+@pytest.mark.slow
 def test_pausing_and_resuming(as_alice: Client) -> None:
     one = alert("150")
     response = as_alice.post(f"/alerts/{one.pk}/pause", follow=True)
@@ -553,6 +561,7 @@ def test_the_target_of_a_paused_alert_changes_without_ending_the_pause(as_alice:
     assert asked_again() == []
 
 
+@pytest.mark.slow
 def test_a_deleted_alert_is_gone_from_the_list_and_can_be_brought_back_with_its_log(as_alice: Client) -> None:
     one, other = alert("150"), alert("140")
     Decision.objects.create(alert=one, event_id="evt_1", outcome="armed", reason="because")

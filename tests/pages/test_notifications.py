@@ -119,6 +119,7 @@ def test_marking_is_by_post_alone(as_alice: Client) -> None:
     assert as_alice.get("/notifications/read").status_code == 405
 
 
+@pytest.mark.slow
 def test_its_pages_hold_everything_once_in_order_and_cost_the_same_queries(alice: User, as_alice: Client) -> None:
     create_notifications(70)
     for minutes in (-1, 7, 500):
@@ -214,6 +215,7 @@ def test_a_service_is_added_by_its_apprise_address(as_alice: Client) -> None:
     assert "my-wines" not in text(as_alice, SETTINGS)
 
 
+@pytest.mark.slow
 def test_each_button_does_what_it_says(alice: User, as_alice: Client) -> None:
     mine = channel(alice)
 
@@ -256,6 +258,7 @@ def test_the_weekly_summary_is_switched_off_and_on_by_its_box(alice: User, as_al
     assert text(as_alice, SETTINGS).count(" checked") == 1
 
 
+@pytest.mark.slow
 def test_the_feeds_address_is_shown_once_made_anew_and_closed(as_alice: Client) -> None:
     first = FEED.search(as_alice.post(f"{SETTINGS}/feed").content.decode())
     assert first is not None

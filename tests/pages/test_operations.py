@@ -83,6 +83,7 @@ def test_causes_come_first_then_workers_then_subscriptions(dora: Client, countin
     assert ">dead<" not in page
 
 
+@pytest.mark.slow
 def test_a_dead_worker_is_marked_until_another_one_replaces_it(dora: Client, counting: Count) -> None:
     alive()
     died_at = database.now() - 2 * MINUTE
@@ -97,6 +98,7 @@ def test_a_dead_worker_is_marked_until_another_one_replaces_it(dora: Client, cou
     assert "host:7" not in dora.get(PAGE).content.decode()
 
 
+@pytest.mark.slow
 def test_subscriptions_that_no_worker_handles_are_red(dora: Client, counting: Count) -> None:
     def red() -> set[str]:
         page = unindent(dora.get(PAGE).text)
@@ -114,6 +116,7 @@ def test_subscriptions_that_no_worker_handles_are_red(dora: Client, counting: Co
     assert red() == set()
 
 
+@pytest.mark.slow
 def test_each_incident_says_since_when_and_leads_to_what_helps(dora: Client, counting: Count) -> None:
     alive()
     make_dead_letter()
@@ -133,6 +136,7 @@ def test_each_incident_says_since_when_and_leads_to_what_helps(dora: Client, cou
     ]
 
 
+@pytest.mark.slow
 def test_an_incident_is_over_only_if_its_symptoms_are(dora: Client, counting: Count) -> None:
     """As after the start of a worker that leaves out some subscriptions."""
     alive()
@@ -150,6 +154,7 @@ def test_an_incident_is_over_only_if_its_symptoms_are(dora: Client, counting: Co
     assert 'class="op-chip">over<' in unindent(dora.get(PAGE).text)
 
 
+@pytest.mark.slow
 def test_the_part_comes_again_only_when_it_has_changed(
     dora: Client, send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -179,6 +184,7 @@ def test_only_staff_with_the_permission_look(dora: Client) -> None:
 # --- Runbooks and incidents --------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_runbook_is_a_page_with_sections_commands_and_links(dora: Client, settings: Any) -> None:
     settings.MANAGE_COMMAND = "/srv/cellar/manage.py"
     page = dora.get("/admin/jobs/subscription/runbooks/queue-behind/").content.decode()
@@ -216,6 +222,7 @@ def late_incident(counting: Count) -> Incident:
     return Incident.objects.get()
 
 
+@pytest.mark.slow
 def test_an_incident_is_acknowledged_and_resolved_on_its_page(late_incident: Incident) -> None:
     alive()
     person = User.objects.create_superuser("charlie@winecellar.example", "an-operators-password")
@@ -277,6 +284,7 @@ def alive() -> None:
         registry.record_heartbeat(kind, f"{kind}:1")
 
 
+@pytest.mark.slow
 def test_status_shows_the_state_and_exits_with_its_severity(send: Any, counting: Count) -> None:
     alive()
     counting()

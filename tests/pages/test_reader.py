@@ -80,6 +80,7 @@ def test_without_loaded_exchange_rates_prices_are_converted_by_the_reference_rat
     assert "Prices marked ≈ are converted at the built-in reference rate of" in page
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("rates", "montrose")
 def test_the_settings_of_an_account_come_before_the_browser(as_alice: Client) -> None:
     from_zone("Europe/Berlin", as_alice)
@@ -92,6 +93,7 @@ def test_the_settings_of_an_account_come_before_the_browser(as_alice: Client) ->
     assert "≈ 100,00 € 125,00 $ at Merchant X" in words(as_alice)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("rates", "montrose")
 def test_an_alert_is_in_the_currency_that_the_page_shows(as_alice: Client) -> None:
     from_zone("Europe/Berlin", as_alice)
@@ -145,6 +147,7 @@ def test_the_first_page_of_a_visitor_follows_the_browsers_language() -> None:
     assert "≈ 100,00 € 125,00 $ at Merchant X" in words(Client(headers={"Accept-Language": "de-DE,de;q=0.9"}))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("rates", "montrose")
 def test_the_format_can_be_chosen_in_the_settings_and_given_back_to_the_time_zone(as_alice: Client) -> None:
     place = {"time_zone": "Europe/Berlin", "currency": "EUR"}
@@ -157,6 +160,7 @@ def test_the_format_can_be_chosen_in_the_settings_and_given_back_to_the_time_zon
     assert "≈ 100,00 € 125,00 $ at Merchant X" in words(as_alice)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("rates", "montrose")
 def test_a_price_field_shows_the_alerts_currency_and_reads_back_what_it_shows(as_alice: Client) -> None:
     from_zone("Europe/Berlin", as_alice)

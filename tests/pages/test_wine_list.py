@@ -206,6 +206,7 @@ def walked(client: Client, **asked: str) -> list[list[str]]:
     return pages
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize(
     "asked",
@@ -246,12 +247,14 @@ def test_a_wine_that_comes_meanwhile_shifts_no_page(stranger: Client) -> None:
     assert [row.wine.pk for row in stranger.get("/wines", {"after": first.after}).context["wines"]] == before
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_more_than_a_thousand_are_not_counted(stranger: Client) -> None:
     crus(1_001)
     assert "More than 1000 wines" in words(stranger, "/wines")
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_the_list_takes_five_queries_however_many_wines_and_offers(
     stranger: Client, as_alice: Client, django_assert_num_queries: CountQueries

@@ -111,6 +111,7 @@ def test_the_table_holds_every_step_of_the_chart_newest_first(stranger: Client) 
     assert places == sorted(places)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_long_table_shows_the_latest_and_says_so(stranger: Client) -> None:
     for number in range(130):
@@ -161,6 +162,7 @@ def test_a_shop_that_does_not_sell_it_is_no_choice(stranger: Client) -> None:
         assert "Elsewhere" not in seen.words
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_my_own_price_is_in_the_chart_and_my_alerts_are_listed(as_alice: Client) -> None:
     alert("151", state="paused")
@@ -265,6 +267,7 @@ def test_an_address_that_names_no_wine_is_refused(stranger: Client, path: str, s
     assert stranger.get(path).status_code == status
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_page_takes_a_fixed_number_of_queries(
     stranger: Client, as_alice: Client, django_assert_num_queries: CountQueries
@@ -284,6 +287,7 @@ def test_the_page_takes_a_fixed_number_of_queries(
         as_alice.get(MONTROSE)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client) -> None:
     for number, fields in {
@@ -340,6 +344,7 @@ def test_the_chart_has_ranges_by_address(stranger: Client, key: str, label: str,
     assert range_shown(seen) == f"?range={key}#history"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_a_range_keeps_the_price_in_the_address_and_an_unknown_one_is_90_days(stranger: Client) -> None:
     links = [link["href"] for link in page(stranger, f"{MONTROSE}?target=150").all("a")]
@@ -392,6 +397,7 @@ def test_a_wine_known_for_minutes_has_no_chart_and_no_low(stranger: Client) -> N
     assert "Lowest price" not in seen.partition("Price history")[2].partition("Offers")[0]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_my_own_bottles_are_on_the_page_and_nobody_elses(as_alice: Client, stranger: Client) -> None:
     mine = bottle(wine(), inside=cellar_of("alice"), quantity=7)

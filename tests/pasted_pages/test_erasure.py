@@ -17,7 +17,7 @@ from tests.pasted_pages.markup import offer, show
 from tests.pasted_pages.user import follow_page, next_day, paste, signed_in, text_of, work
 from winecellar.accounts.personal_data.erasing import erase_account
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 MARKER = "zqxmarker"
 TYPED = {"name": f"Birthday {MARKER}", "producer": f"Uncle {MARKER}"}
 COLUMNS = """

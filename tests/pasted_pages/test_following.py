@@ -53,6 +53,7 @@ def run_job(name):
     call_command("run_job", name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("refusals", "text"), [(1, "$154.00"), (2, "The site is busy")])
 def test_a_page_is_asked_for_once_more_after_a_short_refusal(client, open_shop, refusals, text):
     shop = open_shop("pages", count=0, script=f"429:60*{refusals}")
@@ -63,6 +64,7 @@ def test_a_page_is_asked_for_once_more_after_a_short_refusal(client, open_shop, 
     assert text in text_of(client.get(address))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", ["pages", "woocommerce"])
 def test_a_confirmed_page_becomes_an_alert(client, open_shop, system):
     shop = open_shop(system, count=0)
@@ -90,6 +92,7 @@ def test_a_confirmed_page_becomes_an_alert(client, open_shop, system):
     assert "$119.00" in email
 
 
+@pytest.mark.slow
 def test_without_a_target_the_alert_is_for_a_new_low_or_a_return(client, site):
     follow_page(client, show(site, offer(), path="/a"))
     follow_page(client, show(site, offer(None, availability="SoldOut", priceCurrency="USD")))
@@ -99,6 +102,7 @@ def test_without_a_target_the_alert_is_for_a_new_low_or_a_return(client, site):
     assert "back in stock" in email
 
 
+@pytest.mark.slow
 def test_with_several_offers_we_ask_and_follow_only_the_chosen_one(client, site):
     address = paste(client, show(site, offer("80", sku="H"), offer(sku="B")), target="120")
     assert "Which bottle do you want?" in text_of(client.get(address))
@@ -111,6 +115,7 @@ def test_with_several_offers_we_ask_and_follow_only_the_chosen_one(client, site)
     assert "$110.00" in next_day()[0]
 
 
+@pytest.mark.slow
 def test_a_half_that_was_added_is_not_taken_for_the_bottle_when_it_is_all_that_is_left(client, site):
     follow_page(client, show(site, offer(), sku="F15"), target="120")
     for offers in ({"lowPrice": 80, "highPrice": 150, "priceCurrency": "USD"}, offer("80")):
@@ -120,6 +125,7 @@ def test_a_half_that_was_added_is_not_taken_for_the_bottle_when_it_is_all_that_i
     assert "$110.00" in next_day()[0]
 
 
+@pytest.mark.slow
 def test_a_page_that_has_changed_since_it_was_shown_is_not_confirmed(client, site):
     address = paste(client, show(site, offer()))
     form = form_of(client, address)
@@ -130,6 +136,7 @@ def test_a_page_that_has_changed_since_it_was_shown_is_not_confirmed(client, sit
     assert not Alert.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_price_can_be_corrected_to_a_case_and_again_later(client, site):
     url = show(site, offer("240.00"))
     follow_page(client, url, target="35", bottles="6")
@@ -143,6 +150,7 @@ def test_a_price_can_be_corrected_to_a_case_and_again_later(client, site):
     assert "$33.00" in next_day()[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "doubt"),
     [
@@ -159,6 +167,7 @@ def test_the_user_decides_what_we_doubt(client, site, name, doubt):
     assert (Alert.objects.get().wine.full_name, in_stock()) == ("Ma Cuvée NV", [154])
 
 
+@pytest.mark.slow
 def test_an_unknown_currency_is_asked_for_and_a_new_one_is_no_drop(client, site):
     address = paste(client, show(site, offer(priceCurrency=""), body="$154.00"), target="150")
     assert "required" in text_of(submit(client, address))
@@ -176,6 +185,7 @@ GOINGS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("going", GOINGS)
 def test_a_missing_bottle_is_sold_out_and_its_page_is_still_read(client, site, settings, going):
     follow_page(client, show(site, offer()), target="120")
@@ -198,6 +208,7 @@ def test_a_missing_bottle_is_sold_out_and_its_page_is_still_read(client, site, s
     assert FollowedBottle.objects.get().missing_since is None
 
 
+@pytest.mark.slow
 def test_a_shop_that_is_down_keeps_its_price_for_a_while(client, site, settings):
     follow_page(client, show(site, offer()))
     site.shows("/figeac", status=500)
@@ -213,6 +224,7 @@ def test_a_shop_that_is_down_keeps_its_price_for_a_while(client, site, settings)
     assert (next_day(), in_stock()) == ([], [154])
 
 
+@pytest.mark.slow
 def test_a_page_that_robots_txt_forbids_for_days_is_no_longer_read(client, site):
     follow_page(client, show(site, offer()))
     site.shows("/robots.txt", b"User-agent: *\nDisallow: /\n")
@@ -224,6 +236,7 @@ def test_a_page_that_robots_txt_forbids_for_days_is_no_longer_read(client, site)
     assert FollowedBottle.objects.get().missing_reason == labels.BLOCKED_BY_ROBOTS
 
 
+@pytest.mark.slow
 def test_an_error_of_ours_ends_no_offer(client, site, monkeypatch, settings):
     follow_page(client, show(site, offer()))
     PriceSource.objects.update(succeeded_at=timezone.now() - 2 * settings.PAGE_GRACE_PERIOD)
@@ -234,6 +247,7 @@ def test_an_error_of_ours_ends_no_offer(client, site, monkeypatch, settings):
     assert ("our side" in PriceSource.objects.get().error, in_stock()) == (True, [154])
 
 
+@pytest.mark.slow
 def test_a_page_that_cannot_be_read_is_a_message(client, site, settings):
     with other_site() as other:
         settings.ALLOWED_PRIVATE_SERVERS += [other.host]
@@ -255,11 +269,13 @@ def test_a_page_that_cannot_be_read_is_a_message(client, site, settings):
     assert not (Merchant.objects.exists() or Wine.objects.exists())
 
 
+@pytest.mark.slow
 def test_malformed_links_and_half_an_emoji_are_left_out(client, site):
     follow_page(client, show(site, offer(url="http://["), name=f"{NAME} \ud83c", image="http://[bad/1.jpg"))
     assert (Wine.objects.get().full_name, Offer.objects.get().image_url) == (NAME, "")
 
 
+@pytest.mark.slow
 def test_a_page_that_nobody_watches_is_left_alone_until_it_is_pasted_again(client, site, settings):
     url = show(site, offer())
     follow_page(client, url)
@@ -274,6 +290,7 @@ def test_a_page_that_nobody_watches_is_left_alone_until_it_is_pasted_again(clien
     assert "$110.00" in next_day()[0]
 
 
+@pytest.mark.slow
 def test_people_share_the_reading_of_a_page_whatever_its_tracking_parameters(client, site):
     url = show(site, offer())
     follow_page(client, f"{url}?utm_source=newsletter&fbclid=IwAR0")
@@ -289,6 +306,7 @@ def test_a_merchant_that_sends_prices_gets_no_pages(client, site):
     assert "We already get prices from Merchant X" in text_of(refused)
 
 
+@pytest.mark.slow
 def test_a_shop_can_be_followed_after_a_user_pasted_its_address(client, open_shop):
     shop = open_shop()
     assert "find a product on this page" in text_of(client.get(paste(client, shop.address)))
@@ -301,6 +319,7 @@ def test_an_address_in_the_search_box_leads_to_the_form():
     assert "/sign-in?next=" in Client().get(answer["Location"])["Location"]
 
 
+@pytest.mark.slow
 def test_the_page_of_a_shop_that_we_follow_is_known(client, open_shop):
     cast.wine()
     shop = open_shop(count=0)

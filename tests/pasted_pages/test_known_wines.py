@@ -11,7 +11,7 @@ from tests.pasted_pages.markup import offer, show
 from tests.pasted_pages.test_privacy import MONTROSE, readers
 from tests.pasted_pages.user import follow_page, next_day, signed_in, text_of
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 @pytest.fixture

@@ -53,6 +53,7 @@ def test_an_address_is_public_if_it_is_canonical_apart_from_the_variant(address,
     assert is_public_address(SHOP + address, reading) is is_public
 
 
+@pytest.mark.slow
 @with_database
 @pytest.mark.parametrize("path", ["/montrose?voucher=SECRET", "/SECRET/montrose", "/discount/SECRET"])
 def test_a_personal_link_stays_private_on_a_trusted_host(site, path):
@@ -99,6 +100,7 @@ def assert_nothing_is_public():
     assert (Listing.objects.count(), RawBody.objects.filter(source="page").count()) == (0, 0)
 
 
+@pytest.mark.slow
 @with_database
 @pytest.mark.parametrize("path", ["/montrose?token=SECRET", "/SECRET/montrose"])
 def test_a_personal_link_that_was_published_is_taken_back_and_its_owner_keeps_her_alert(site, monkeypatch, path):
@@ -119,6 +121,7 @@ def test_a_personal_link_that_was_published_is_taken_back_and_its_owner_keeps_he
     assert readers(next_day()) == ["alice"]
 
 
+@pytest.mark.slow
 @with_database
 def test_the_link_of_an_offer_that_has_ended_is_taken_back_too(site, monkeypatch):
     cast.price("189.00")
@@ -132,6 +135,7 @@ def test_the_link_of_an_offer_that_has_ended_is_taken_back_too(site, monkeypatch
     assert_nothing_is_public()
 
 
+@pytest.mark.slow
 @with_database
 def test_a_published_link_that_can_no_longer_be_checked_is_taken_back(site, monkeypatch):
     cast.price("189.00")
@@ -141,6 +145,7 @@ def test_a_published_link_that_can_no_longer_be_checked_is_taken_back(site, monk
     assert_nothing_is_public()
 
 
+@pytest.mark.slow
 @with_database
 def test_a_canonical_address_that_was_published_stays_as_it_is(site, monkeypatch):
     publish_as_in_0_2(monkeypatch, site.shows("/montrose?variant=1", html("/montrose", offer("120"))))
@@ -149,6 +154,7 @@ def test_a_canonical_address_that_was_published_stays_as_it_is(site, monkeypatch
     assert (public_prices(), Listing.objects.get(), next_day()) == ([120], listing, [])
 
 
+@pytest.mark.slow
 @with_database
 def test_a_published_price_that_the_lines_around_it_put_in_doubt_stays_with_its_owner(site, monkeypatch):
     publish_as_in_0_2(monkeypatch, site.shows("/montrose", html("/montrose", offer("120"))))

@@ -47,7 +47,7 @@ from tests.sources.following import follow
 from winecellar.accounts.personal_data.erasing import erase_account
 from winecellar.upgrades.from_0_1.pages import adopt_old_pages
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 MONTROSE = "Château Montrose 2016"
 

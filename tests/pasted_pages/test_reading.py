@@ -30,6 +30,7 @@ def specified(*specifications, price=None):
     return page(product(offer(price, priceSpecification=specifications)))
 
 
+@pytest.mark.slow
 def test_json_ld_has_everything():
     details = {"brand": {"name": "Château Figeac"}, "image": ["/f.jpg"], "gtin13": "3760123456789", "category": "Red"}
     html = page(product(name="Ch&acirc;teau <b>Figeac</b> 2015", **details), body="<p>Bottle: <b>$154.00</b>")
@@ -193,6 +194,7 @@ def test_texts_and_links_can_always_be_stored():
     assert (found.name, found.selected.image_url, found.selected.url, found.selected.sku) == (NAME, "", "", "")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "bomb",
     ["<div>" * 400_000, "<p>" + "".join(f"<b a={number}>" for number in range(3_000)) + "<p>x" * 20_000],
@@ -204,6 +206,7 @@ def test_a_page_that_costs_too_much_is_refused(bomb, monkeypatch):
         reader.read_product(bomb.encode(), content_type="text/html", url=URL)
 
 
+@pytest.mark.slow
 def test_nested_properties_and_circular_references_are_read():
     circle = {"@graph": [{"@id": "#a", "about": [{"@id": "#a"}] * 20}, json.loads('{"a":' * 50 + "1" + "}" * 50)]}
     body = "<div itemscope>" + '<p itemprop="description"><div itemprop="text">' * 200 + "text " * 300_000

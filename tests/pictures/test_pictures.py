@@ -48,6 +48,7 @@ def make_due() -> None:
     WinePicture.objects.update(due_at=timezone.now() - timedelta(seconds=1))
 
 
+@pytest.mark.slow
 def test_a_wine_that_is_sold_only_by_the_case_has_a_picture(shop: Shop) -> None:
     url, now = shop.shows("/bottle.jpg", bottle_photo()), timezone.now()
     case = PriceObservation.of(wine().pk, Decimal(20), "USD", now, terms="case_6", image_url=url)
@@ -56,6 +57,7 @@ def test_a_wine_that_is_sold_only_by_the_case_has_a_picture(shop: Shop) -> None:
     assert state().picture_id
 
 
+@pytest.mark.slow
 def test_a_merchants_picture_is_shown_in_the_list_and_on_the_wines_page(shop: Shop) -> None:
     offer(shop.shows("/bottle.jpg", bottle_photo()))
     fetch_pictures()
@@ -69,6 +71,7 @@ def test_a_merchants_picture_is_shown_in_the_list_and_on_the_wines_page(shop: Sh
         assert not image.cookies
 
 
+@pytest.mark.slow
 def test_emails_get_an_absolute_address_of_a_jpeg(shop: Shop, settings: Any) -> None:
     offer(shop.shows("/bottle.jpg", bottle_photo()))
     fetch_pictures()
@@ -84,6 +87,7 @@ def test_an_unknown_picture_is_a_404_that_is_not_stored(db: None) -> None:
     assert Client().get(f"/pictures/{'0' * 32}-huge.webp").status_code == 404
 
 
+@pytest.mark.slow
 def test_the_same_file_of_two_merchants_is_stored_once(shop: Shop) -> None:
     offer(shop.shows("/a.jpg", bottle_photo()), of=wine("1"))
     offer(shop.shows("/b.jpg", bottle_photo()), of=wine("2"), at=merchant("083", "Merchant Y"))
@@ -91,6 +95,7 @@ def test_the_same_file_of_two_merchants_is_stored_once(shop: Shop) -> None:
     assert state("1").picture_id == state("2").picture_id == Picture.objects.get().pk
 
 
+@pytest.mark.slow
 def test_a_picture_is_fetched_once(shop: Shop) -> None:
     offer(shop.shows("/bottle.jpg", bottle_photo()))
     fetch_pictures()
@@ -99,6 +104,7 @@ def test_a_picture_is_fetched_once(shop: Shop) -> None:
     assert shop.paths == ["/bottle.jpg"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
@@ -127,6 +133,7 @@ def test_a_failure_is_recorded_and_tried_again_with_growing_pauses(
     assert (state().failures, state().error, state().picture_id is None) == (0, "", False)
 
 
+@pytest.mark.slow
 def test_a_changed_url_is_fetched_at_once_and_the_old_picture_stays_until_then(shop: Shop) -> None:
     offer(shop.shows("/old.jpg", bottle_photo()))
     fetch_pictures()
@@ -140,6 +147,7 @@ def test_a_changed_url_is_fetched_at_once_and_the_old_picture_stays_until_then(s
     assert shop.paths == ["/old.jpg", "/missing.jpg", "/new.jpg"]
 
 
+@pytest.mark.slow
 def test_the_cheapest_merchants_picture_is_kept_while_it_is_offered(shop: Shop) -> None:
     cheap, dear = merchant("1", "Cheap"), merchant("2", "Dear")
     offer(shop.shows("/cheap.jpg", bottle_photo()), at=cheap, usd="10.00")
@@ -153,6 +161,7 @@ def test_the_cheapest_merchants_picture_is_kept_while_it_is_offered(shop: Shop) 
     assert shop.paths == ["/cheap.jpg", "/dear.jpg"]
 
 
+@pytest.mark.slow
 def test_after_a_failure_another_merchants_picture_is_tried(shop: Shop) -> None:
     offer(shop.url("/missing.jpg"), at=merchant("1", "Cheap"), usd="10.00")
     offer(shop.shows("/dear.jpg", bottle_photo()), at=merchant("2", "Dear"), usd="20.00")
@@ -163,6 +172,7 @@ def test_after_a_failure_another_merchants_picture_is_tried(shop: Shop) -> None:
     assert state().picture_id
 
 
+@pytest.mark.slow
 def test_an_old_picture_is_refreshed_with_a_conditional_request(shop: Shop) -> None:
     offer(shop.shows("/bottle.jpg", bottle_photo(), headers={"ETag": '"1"'}))
     fetch_pictures()
@@ -176,6 +186,7 @@ def test_an_old_picture_is_refreshed_with_a_conditional_request(shop: Shop) -> N
     assert state().etag == '"1"'
 
 
+@pytest.mark.slow
 def test_pictures_of_a_busy_host_wait_in_the_queue(shop: Shop, settings: Any) -> None:
     settings.FETCH_PAUSE, settings.FETCH_MAX_WAIT = timedelta(hours=1), timedelta(0)
     for number in range(3):
@@ -189,6 +200,7 @@ def test_pictures_of_a_busy_host_wait_in_the_queue(shop: Shop, settings: Any) ->
     assert WinePicture.objects.filter(failures=0, error="").count() == 3
 
 
+@pytest.mark.slow
 def test_one_host_gets_a_limited_number_of_requests_at_a_time(shop: Shop, settings: Any) -> None:
     settings.PICTURES_PER_HOST = 2
     for number in range(5):
@@ -206,6 +218,7 @@ def move_last_run(*, hours: int) -> None:
     JobRun.objects.filter(pk=run.pk).update(scheduled_for=run.scheduled_for - timedelta(hours=hours))
 
 
+@pytest.mark.slow
 def test_a_run_looks_at_a_part_of_the_wines_and_the_next_one_goes_on(
     shop: Shop, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -231,6 +244,7 @@ def test_a_wine_is_queued_once(shop: Shop) -> None:
     assert Delivery.objects.filter(subscription__name="picture-fetching").count() == 1
 
 
+@pytest.mark.slow
 def test_pictures_without_a_wine_are_deleted_after_a_while(shop: Shop, settings: Any) -> None:
     offer(shop.shows("/old.jpg", bottle_photo()))
     fetch_pictures()
@@ -243,6 +257,7 @@ def test_pictures_without_a_wine_are_deleted_after_a_while(shop: Shop, settings:
     assert Picture.objects.get().pk == state().picture_id
 
 
+@pytest.mark.slow
 def test_a_picture_that_a_wine_has_again_is_kept(shop: Shop, settings: Any) -> None:
     offer(shop.shows("/bottle.jpg", bottle_photo()))
     fetch_pictures()

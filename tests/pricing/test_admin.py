@@ -37,6 +37,7 @@ def add_key(client, merchant, **fields):
     return client.post(reverse("admin:pricing_feedkey_add"), data, follow=True)
 
 
+@pytest.mark.slow
 def test_every_list_opens_and_searches(client, merchant, wine):
     make_offer(merchant, wine)
     credentials.create_key(merchant=merchant, note="", now=NOW)

@@ -28,6 +28,7 @@ def listing(merchant, wine):
     return Listing.objects.get()
 
 
+@pytest.mark.slow
 def test_unmatched_listings_can_be_filtered(client, merchant, listing):
     take(merchant, ask(id_="v2", price="170.00"))
     staff(client, "view_listing")
@@ -58,6 +59,7 @@ def test_a_chosen_wine_is_matched_and_its_price_recorded(client, wine, listing, 
     assert LogEntry.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_each_result_of_a_match_is_shown_as_one_message(client, wine, listing, monkeypatch):
     """The listing can change between the check of the form and the match."""
     staff(client, "view_listing", "change_listing")

@@ -271,6 +271,7 @@ def test_the_wine_of_a_listing_that_goes_may_be_retired(merchant, wine):
     assert offered() == []
 
 
+@pytest.mark.slow
 def test_of_two_listings_that_go_at_once_the_last_sees_the_other(merchant, wine):
     """Each locks its own listing, so neither sees what the other does until it has the wine."""
     for turn in range(12):

@@ -32,6 +32,7 @@ def in_sql(text):
         return cursor.fetchone()[0]
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 @settings(max_examples=300, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(

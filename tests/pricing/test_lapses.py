@@ -20,7 +20,7 @@ from pricing.offers.selectors import load_offers
 from pricing.offers.services import lapse_offers, record_observations, withdraw_offers
 from pricing.price_rules import PriceObservation
 from pricing.shopper import Shopper
-from tests.cast import alert, merchant, wine
+from tests.cast import alert, merchant, person, wine
 from tests.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
 pytestmark = pytest.mark.django_db
@@ -144,8 +144,8 @@ def test_a_wine_with_a_lapsed_offer_is_not_called_out_of_stock(client):
 @pytest.mark.parametrize(("days_ago", "is_said"), [(2, False), (4, True)])
 def test_an_email_says_when_we_last_saw_an_old_price(days_ago, is_said):
     send("45", days_ago=days_ago)
-    created = alert("50", state="pending")
-    alerts.recheck_alerts_of({created.user_id})
+    request = alerts.AlertRequest(target=Decimal(50))
+    alerts.create_alert(user=person("alice"), wine=wine(), alert_request=request, now=timezone.now())
     run_pending()
     (email,) = mail.outbox
     assert ("Last seen" in email.body) == ("Last seen" in email.alternatives[0].content) == is_said

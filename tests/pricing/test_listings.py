@@ -251,6 +251,7 @@ def test_suggestions_have_the_same_vintage_and_size_and_are_not_retired(merchant
     assert suggest_wines(Listing.objects.get()) == [wine]
 
 
+@pytest.mark.slow
 def test_the_wine_with_the_rarest_word_of_a_listing_is_suggested_first(merchant, wine):
     for n in range(60):
         cast.wine(f"{n}", name=f"Cuvée {n}", producer="Domaine Essai", region="Saint-Estèphe", vintage=2016)

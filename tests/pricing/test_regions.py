@@ -40,6 +40,7 @@ def test_each_region_has_its_format_and_english_words(region, currency, written)
         assert plain(f"{format_date(AT)}, {format_clock(AT)}: {amount}") == written
 
 
+@pytest.mark.slow
 def test_in_every_country_what_a_page_shows_is_read_back():
     for country in COUNTRIES:
         with written_for(country):

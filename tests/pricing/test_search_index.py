@@ -183,6 +183,7 @@ def test_search_texts_never_become_operators() -> None:
     assert keywords.query(keywords.read_search("x:* | !(montr'")) == "'x' & 'montr':*"
 
 
+@pytest.mark.slow
 @pytest.mark.cases(2)
 @pytest.mark.parametrize("order", [BY_MATCH, BY_NAME, BY_PRICE])
 @pytest.mark.parametrize("text", ["mont", "mont r"])

@@ -210,6 +210,7 @@ def test_a_secret_is_shown_once_when_it_is_made_in_the_admin(client, merchant):
     assert text not in LogEntry.objects.get().get_change_message()
 
 
+@pytest.mark.slow
 def test_a_given_secret_is_accepted_in_the_admin_and_never_shown(client, merchant):
     staff(client, "view_signingsecret", "add_signingsecret")
     assert GIVEN not in add(client, merchant, secret=GIVEN).content.decode()

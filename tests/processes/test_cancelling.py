@@ -11,7 +11,7 @@ from tests.processes.conftest import Processes, is_running, wait_until
 from tests.processes.test_children import Start, enqueue_quick, file, go_on, notes, outcome, start
 
 __all__ = ["file", "start"]
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 NO_RENEWAL = {"TEST_LEASE": "9000"}  # so that only the notification can tell the worker
 
 

@@ -24,7 +24,7 @@ from tests.processes import child_settings
 from tests.processes import child_tasks as tasks
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, is_running, wait_until
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 Start = Callable[..., Any]
 
 

@@ -20,7 +20,7 @@ from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 from tests.soak import choose
 from winecellar.embedded_postgres import Cluster
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 
 @pytest.fixture(scope="module")

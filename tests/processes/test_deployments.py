@@ -12,7 +12,7 @@ from tests.jobs.gate import Gate
 from tests.processes.conftest import WAIT_TIMEOUT, children, is_running, wait_until
 from tests.processes.test_worker import key_of_part
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.slow]
 UNDER_TEST = {"DJANGO_SETTINGS_MODULE": "tests.jobs.process_settings", "QUEUE_FAULTS": "1", "TEST_GRACE": "0.1"}
 LONG_LEASE = {**UNDER_TEST, "TEST_LEASE": "600"}  # so that a handler may wait at a gate
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.processes.conftest import Processes, children, wait_until
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.slow]
 
 # A process with a database session, signal handlers and an exit handler. It forks another one and reports both.
 PARENT = """

@@ -25,6 +25,7 @@ LEAK_SECONDS = 2  # after which the pooler closes an idle transaction's connecti
 pytestmark = [
     pytest.mark.processes,
     pytest.mark.skipif(PGBOUNCER is None, reason="pgbouncer is not installed (Debian: apt-get install pgbouncer)"),
+    pytest.mark.slow,
 ]
 
 

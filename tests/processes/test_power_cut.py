@@ -21,6 +21,8 @@ from tests.processes.conftest import wait_until
 from winecellar import embedded_postgres
 from winecellar.embedded_postgres import Cluster
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def _folder() -> Iterator[None]:

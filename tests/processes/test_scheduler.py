@@ -17,7 +17,7 @@ from tests.jobs.scheduler.conftest import DAY, chunks, known_since, schedule
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 
 __all__ = ["schedule"]
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.slow]
 JOB = "yearly"
 UNDER_TEST = {"DJANGO_SETTINGS_MODULE": "tests.jobs.scheduler.process_settings", "SCHEDULE_JOBS": JOB}
 

@@ -27,7 +27,7 @@ from winecellar.config.published_key import PUBLISHED_KEY
 from winecellar.deployment import serve as serving
 from winecellar.deployment.management.commands import serve
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.slow]
 PROGRAMS = {"worker", "scheduler", "monitor", "web"}
 MAX_MEGABYTES = 220  # of a small site, beside Postgres
 

@@ -7,6 +7,8 @@ import pytest
 
 from tests.processes.conftest import ROOT
 
+pytestmark = pytest.mark.slow
+
 # In a new process, since Django remembers the version of a server that it has asked once.
 CHECK_AS_AT_START = """
 import django

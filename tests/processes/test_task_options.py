@@ -14,7 +14,7 @@ from tests.processes.conftest import Processes, is_running, wait_until
 from tests.processes.test_children import Start, file, finished, go_on, notes, outcome, start
 
 __all__ = ["file", "start"]
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 
 def test_a_tasks_own_time_limit_replaces_a_longer_or_shorter_one_of_its_backend(start: Start, file: str) -> None:

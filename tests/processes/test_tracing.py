@@ -17,7 +17,7 @@ from jobs.outbox import publish
 from tests.jobs.test_tracing import THEIRS
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, wait_until
 
-pytestmark = pytest.mark.processes
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 
 class Collector:
@@ -41,7 +41,7 @@ class Collector:
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True).start()
 
     @property
     def environment(self) -> dict[str, str]:

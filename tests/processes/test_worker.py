@@ -14,7 +14,7 @@ from jobs.worker.worker import HUNG
 from tests.jobs.conftest import effects, rows
 from tests.processes.conftest import WAIT_TIMEOUT, Processes, children, is_running, wait_until
 
-pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.processes, pytest.mark.slow]
 DEADLY = {"exit", "segfault", "loop"}
 SLOW_MESSAGES = 4_000  # keeps a worker busy for 20 seconds, so that a test can interrupt it on a busy machine too
 UNDER_TEST = {"DJANGO_SETTINGS_MODULE": "tests.jobs.process_settings"}

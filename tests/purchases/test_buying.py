@@ -44,6 +44,7 @@ def at_once(count: int, call: Any) -> list[Any]:
         return [done.result(timeout=120) for done in [threads.submit(run, n) for n in range(count)]]
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 def test_four_times_as_many_concurrent_buyers_as_bottles_get_them_all(provider: PaymentServer) -> None:
     bottles = soak.number(15, 50)
@@ -90,6 +91,7 @@ def test_a_form_for_the_last_bottle_sent_twice_at_once_shows_the_one_purchase_tw
         assert answer.result(timeout=60).pk == first.pk
 
 
+@pytest.mark.slow
 def test_simultaneous_orders_of_different_wines_keep_the_buyers_limit(provider: PaymentServer, settings: Any) -> None:
     items, user = [stock(1, number=f"90{n}") for n in range(10)], buyer(provider)
     at_once(20, lambda n: buy(user, items[n % 10]))
@@ -113,6 +115,7 @@ def test_a_buyer_has_a_limit_for_a_day_and_a_lower_one_for_orders_that_are_undon
     buy(user, item, now=timezone.now() + timedelta(hours=25))
 
 
+@pytest.mark.slow
 def test_canceling_twice_says_the_same_and_has_a_rate(provider: PaymentServer, client: Client) -> None:
     user = buyer(provider)
     purchase = buy(user, stock(1))
@@ -135,6 +138,7 @@ def test_nothing_is_for_sale_without_a_seller(provider: PaymentServer, client: C
         buy(user, item)
 
 
+@pytest.mark.slow
 def test_reservations_that_expire_during_their_charge_oversell_nothing(provider: PaymentServer) -> None:
     """Runs the scheduled job and the workers on the same purchases at the same time."""
     item = stock(20)

@@ -65,6 +65,7 @@ def test_a_purchase_that_is_not_paid_is_cancelled_in_the_same_transaction(provid
     check_books(provider, bottles={item.pk: 3})
 
 
+@pytest.mark.slow
 def test_a_charge_in_progress_is_refunded(provider: PaymentServer, settings: Any) -> None:
     """The provider charged the card, and its answer was lost."""
     provider.script = PaymentScript("confirm: taken-reset")
@@ -81,6 +82,7 @@ def test_a_charge_in_progress_is_refunded(provider: PaymentServer, settings: Any
     check_books(provider, bottles={item.pk: 3})
 
 
+@pytest.mark.slow
 def test_a_paid_purchase_keeps_the_address_until_the_merchant_has_it(provider: PaymentServer) -> None:
     user = buyer(provider)
     purchase = buy(user, stock(3))
@@ -121,6 +123,7 @@ def test_no_state_leaves_a_buyer_charged_without_an_address(provider: PaymentSer
         }
 
 
+@pytest.mark.slow
 def test_an_operator_can_cancel_the_unshipped_order_of_an_erased_buyer(provider: PaymentServer) -> None:
     item, user = stock(3), buyer(provider)
     purchase = buy(user, item)
@@ -133,6 +136,7 @@ def test_an_operator_can_cancel_the_unshipped_order_of_an_erased_buyer(provider:
     check_books(provider, bottles={item.pk: 3})
 
 
+@pytest.mark.slow
 def test_tracking_numbers_are_erased_even_if_they_come_later(provider: PaymentServer) -> None:
     user = buyer(provider)
     purchase = buy(user, stock(3))
@@ -161,6 +165,7 @@ def test_purchases_of_a_former_administrator_are_cancelled_and_anonymized_too(pr
     assert (Purchase.objects.get().buyer, state_of(purchase)) == (None, PurchaseState.CALLING_OFF)
 
 
+@pytest.mark.slow
 def test_buying_and_erasing_at_once_leaves_no_charge(provider: PaymentServer) -> None:
     """Covers both orders, which must not deadlock."""
     item = stock(12)
@@ -240,6 +245,7 @@ def test_erasing_deletes_the_customer_at_the_provider(provider: PaymentServer) -
     assert not Removal.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_removed_card_is_detached_once_no_purchase_needs_it(provider: PaymentServer) -> None:
     user = buyer(provider)
     purchase = buy(user, stock(3))
@@ -275,6 +281,7 @@ def test_a_card_that_replaces_another_detaches_it(provider: PaymentServer) -> No
     assert attached(provider) == [new]
 
 
+@pytest.mark.slow
 @pytest.mark.cases(2)
 @pytest.mark.parametrize("trouble", ["taken-reset", "taken-error", "503:0", "reset", "500"])
 def test_a_deletion_is_retried_until_the_provider_has_done_it(provider: PaymentServer, trouble: str) -> None:

@@ -24,6 +24,7 @@ from winecellar.purchases.selectors import available_stock
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
+@pytest.mark.slow
 def test_the_buyer_is_asked_once_to_confirm_and_told_if_they_did_not(provider: PaymentServer, client: Client) -> None:
     user = buyer(provider, declines="authentication_required")
     purchase = buy(user, stock(1))
@@ -43,6 +44,7 @@ def test_the_buyer_is_asked_once_to_confirm_and_told_if_they_did_not(provider: P
     assert [email.subject.partition(":")[0] for email in mail.outbox[1:]] == ["Your order didn’t go through"]
 
 
+@pytest.mark.slow
 def test_the_buyer_hears_of_each_refund_in_the_dashboard_once(provider: PaymentServer, client: Client) -> None:
     purchase = paid(provider)
     mail.outbox.clear()
@@ -55,6 +57,7 @@ def test_the_buyer_hears_of_each_refund_in_the_dashboard_once(provider: PaymentS
     assert "Our team refunded the full amount." in client.get(f"/purchases/{purchase.pk}").text
 
 
+@pytest.mark.slow
 def test_a_refused_order_pauses_the_seller_until_the_address_is_corrected(
     provider: PaymentServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -138,6 +138,7 @@ def test_a_changed_total_is_shown_beside_the_confirmed_one(provider: PaymentServ
     assert Purchase.objects.values_list("amount", "shipping").get() == (Decimal("354.50"), Decimal("12.50"))
 
 
+@pytest.mark.slow
 def test_the_address_is_entered_before_the_first_order_and_saved_for_the_next(provider: PaymentServer) -> None:
     item, alice = stock(12), buyer(provider)
     User.objects.update(delivery_address={})
@@ -225,6 +226,7 @@ SPOILT = [
 ]
 
 
+@pytest.mark.slow
 def test_a_manipulated_form_buys_nothing(provider: PaymentServer) -> None:
     item = stock(12)
     client = signed_in(buyer(provider))
@@ -234,6 +236,7 @@ def test_a_manipulated_form_buys_nothing(provider: PaymentServer) -> None:
         assert not Purchase.objects.exists(), spoilt
 
 
+@pytest.mark.slow
 def test_the_page_explains_why_a_buyer_cannot_buy(provider: PaymentServer) -> None:
     item = stock(1)
     slow = signed_in(buyer(provider, "bob"))
@@ -260,6 +263,7 @@ def test_another_persons_purchase_is_a_404_and_visitors_must_sign_in(provider: P
     assert signed_in(person("bob")).get("/purchases?before=x").status_code == 200
 
 
+@pytest.mark.slow
 def test_every_state_has_a_page_with_its_description(provider: PaymentServer) -> None:
     from winecellar.purchases.labels import DESCRIPTIONS
 
@@ -285,6 +289,7 @@ def test_charge_and_refund_are_both_shown_with_the_residue(provider: PaymentServ
     assert "both the charge and the refund" in shown and "5 to 10 business days" in shown
 
 
+@pytest.mark.slow
 def test_a_card_is_added_on_the_providers_page_and_can_be_removed(provider: PaymentServer, settings: Any) -> None:
     user, item = person(), stock(1)
     services.save_address(buyer=user, address=ADDRESS)
@@ -333,6 +338,7 @@ def test_an_unavailable_provider_is_explained(provider: PaymentServer) -> None:
     assert "elsewhere" not in client.get("/purchases/card/back").headers["Location"]
 
 
+@pytest.mark.slow
 def test_the_pages_make_a_fixed_number_of_queries(provider: PaymentServer, django_assert_num_queries: Any) -> None:
     user = buyer(provider)
     for number in range(3):
@@ -349,6 +355,7 @@ def test_the_pages_make_a_fixed_number_of_queries(provider: PaymentServer, djang
         client.get(f"/buy/{item.pk}")
 
 
+@pytest.mark.slow
 def test_the_export_has_purchases_with_their_log_and_no_secrets(provider: PaymentServer) -> None:
     user = buyer(provider)
     purchase = buy(user, stock(1))
@@ -364,6 +371,7 @@ def test_the_export_has_purchases_with_their_log_and_no_secrets(provider: Paymen
     assert [card["label"] for card in document["cards"]] == ["Visa ending in 4242"]
 
 
+@pytest.mark.slow
 def test_purchases_of_an_erased_buyer_stay_without_a_name(provider: PaymentServer) -> None:
     from winecellar.accounts.personal_data import erase_account
 
@@ -400,6 +408,7 @@ def test_a_total_below_the_card_minimum_reserves_nothing(provider: PaymentServer
     assert client.post(f"/buy/{item.pk}", form_of(two)).status_code == 302
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("answer", "state"), [("yes", PurchaseState.COMPLETED), ("no", PurchaseState.RELEASED)])
 def test_a_buyer_confirms_the_payment_with_their_bank(
     provider: PaymentServer, settings: Any, answer: str, state: PurchaseState
@@ -424,6 +433,7 @@ def test_a_buyer_confirms_the_payment_with_their_bank(
     assert "Confirm with your bank" not in text
 
 
+@pytest.mark.slow
 def test_an_unconfirmed_payment_is_canceled_when_the_reservation_ends(provider: PaymentServer) -> None:
     purchase = buy(buyer(provider, declines="authentication_required"), stock(1))
     work()

@@ -76,6 +76,7 @@ def test_an_order_keeps_the_account_and_commission_that_it_began_with(provider: 
     assert merchant_holds(provider, purchase) == 27720
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lost", ["ok", "reset", "taken-reset", "500", "taken-error"])
 def test_a_refund_in_the_dashboard_is_taken_back_from_the_merchant_once(provider: PaymentServer, lost: str) -> None:
     purchase = paid(provider)
@@ -85,6 +86,7 @@ def test_a_refund_in_the_dashboard_is_taken_back_from_the_merchant_once(provider
     assert merchant_holds(provider, purchase) == 13860
 
 
+@pytest.mark.slow
 def test_two_workers_that_saw_the_same_transfer_reverse_it_once(provider: PaymentServer) -> None:
     purchase = paid(provider)
     provider.bank.refund(purchase.intent_id, amount=1000)
@@ -100,6 +102,7 @@ def test_two_workers_that_saw_the_same_transfer_reverse_it_once(provider: Paymen
     assert merchant_holds(provider, purchase) == 25920
 
 
+@pytest.mark.slow
 def test_a_refund_that_failed_is_repeated_without_a_second_reversal(provider: PaymentServer) -> None:
     purchase = paid(provider)
     provider.script = PaymentScript("refund: refund-fails")
@@ -109,6 +112,7 @@ def test_a_refund_that_failed_is_repeated_without_a_second_reversal(provider: Pa
     assert (state_of(purchase), merchant_holds(provider, purchase)) == (PurchaseState.REFUNDED, 0)
 
 
+@pytest.mark.slow
 def test_the_buyer_is_refunded_even_if_the_merchant_cannot_return_the_money(provider: PaymentServer) -> None:
     purchase = paid(provider)
     provider.bank.accounts[ACCOUNT] = "empty"
@@ -127,6 +131,7 @@ def reconcile() -> None:
     work(waits=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lost", ["ok", "reset", "taken-reset", "500", "taken-error"])
 def test_a_refused_reversal_is_tried_anew_each_hour_and_made_once(provider: PaymentServer, lost: str) -> None:
     purchase = paid(provider)
@@ -144,6 +149,7 @@ def test_a_refused_reversal_is_tried_anew_each_hour_and_made_once(provider: Paym
     assert merchant_holds(provider, purchase) == 25920
 
 
+@pytest.mark.slow
 def test_workers_from_before_and_after_a_refusal_reverse_a_transfer_once(provider: PaymentServer) -> None:
     purchase = paid(provider)
     provider.bank.accounts[ACCOUNT] = "empty"
@@ -178,6 +184,7 @@ def test_an_account_that_cannot_be_paid_charges_nobody_and_pauses_the_seller(
         buy(purchase.buyer, purchase.item)
 
 
+@pytest.mark.slow
 def test_a_skipped_transfer_raises_an_alarm_until_an_operator_has_paid_the_merchant(provider: PaymentServer) -> None:
     provider.script = PaymentScript("confirm: pending")
     purchase = order(provider)

@@ -116,6 +116,7 @@ def test_a_stored_500_is_retried_with_the_next_key(provider: PaymentServer) -> N
     check_books(provider, bottles={item.pk: 12})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("request_kind", ["open", "confirm"])
 def test_purchases_recover_after_many_stored_500s(provider: PaymentServer, request_kind: str) -> None:
     """Each 500 uses up a key for a day. The next unused key is always found, in the same order."""
@@ -130,6 +131,7 @@ def test_purchases_recover_after_many_stored_500s(provider: PaymentServer, reque
     check_books(provider, bottles={item.pk: 12})
 
 
+@pytest.mark.slow
 def test_an_expired_reservation_gives_its_bottles_to_others(provider: PaymentServer) -> None:
     item = stock(1)
     provider.script = PaymentScript("confirm: reset")
@@ -196,6 +198,7 @@ def test_a_pending_charge_that_is_declined_releases_the_bottles(provider: Paymen
     check_books(provider, bottles={item.pk: 1})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("still_there", [True, False])
 def test_a_late_charge_is_sold_if_bottles_are_left_and_refunded_otherwise(
     provider: PaymentServer, still_there: bool
@@ -218,6 +221,7 @@ def test_a_late_charge_is_sold_if_bottles_are_left_and_refunded_otherwise(
     check_books(provider, bottles={item.pk: 2})
 
 
+@pytest.mark.slow
 @pytest.mark.cases(3)
 @pytest.mark.parametrize("lost", ["hang:1", "taken-hang:1", "reset", "taken-reset", "500", "taken-error", "pending"])
 def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer, lost: str, settings: Any) -> None:
@@ -242,6 +246,7 @@ def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer,
     check_books(provider, bottles={item.pk: 1})
 
 
+@pytest.mark.slow
 @pytest.mark.cases(2)
 @pytest.mark.parametrize("then", ["ok", "reset", "taken-reset", "500", "taken-error"])
 def test_a_refund_that_fails_at_the_bank_can_be_retried_by_an_operator(provider: PaymentServer, then: str) -> None:
@@ -277,6 +282,7 @@ def test_a_refund_that_came_back_and_was_repeated_is_reported_once(provider: Pay
     assert happen(Event.RESUME, Event.REFUND_MADE) == ["Your refund"]
 
 
+@pytest.mark.slow
 def test_a_payment_that_is_unclear_for_a_day_waits_for_an_operator(provider: PaymentServer) -> None:
     item = stock(1)
     provider.script = PaymentScript("confirm: taken-reset; look: 503*60")
@@ -301,6 +307,7 @@ def test_a_payment_that_is_unclear_for_a_day_waits_for_an_operator(provider: Pay
     check_books(provider, bottles={item.pk: 1})
 
 
+@pytest.mark.slow
 def test_the_circuit_breaker_spares_an_unavailable_provider_and_no_purchase_is_lost(
     provider: PaymentServer, settings: Any
 ) -> None:

@@ -40,6 +40,7 @@ def subjects_to(address: str) -> list[str]:
     return [message.subject for message in mail.outbox if message.to == [address]]
 
 
+@pytest.mark.slow
 def test_the_merchant_confirms_shipping_by_the_link_in_the_email(provider: PaymentServer) -> None:
     purchase = paid(provider)
     (order,) = [message for message in mail.outbox if message.to == ["orders@merchant.example"]]
@@ -66,6 +67,7 @@ def test_the_merchant_confirms_shipping_by_the_link_in_the_email(provider: Payme
     check_books(provider, bottles={purchase.item_id: 12})
 
 
+@pytest.mark.slow
 def test_the_merchant_corrects_the_tracking_number_until_the_order_has_arrived(provider: PaymentServer) -> None:
     purchase = paid(provider)
     link = f"/ship/{SIGNER.sign(purchase.reference)}"
@@ -100,6 +102,7 @@ def test_a_merchants_link_does_not_fill_the_buyers_mailbox(provider: PaymentServ
     assert Client().get(link).status_code == 200
 
 
+@pytest.mark.slow
 def test_a_paid_order_is_canceled_and_refunded_until_it_is_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -123,6 +126,7 @@ def test_a_paid_order_is_canceled_and_refunded_until_it_is_shipped(provider: Pay
     check_books(provider, bottles={purchase.item_id: 12})
 
 
+@pytest.mark.slow
 def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider: PaymentServer) -> None:
     """It is carried out when they are sent, so that the merchant gets both emails in their order."""
     purchase = buy(buyer(provider), stock(12), 2)
@@ -150,6 +154,7 @@ def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider:
     check_books(provider, bottles={purchase.item_id: 12})
 
 
+@pytest.mark.slow
 def test_a_cancellation_of_a_completed_sale_is_carried_out(provider: PaymentServer) -> None:
     purchase = paid(provider)
     run_job("cancelled-sales")
@@ -162,6 +167,7 @@ def test_a_cancellation_of_a_completed_sale_is_carried_out(provider: PaymentServ
     check_books(provider, bottles={purchase.item_id: 12})
 
 
+@pytest.mark.slow
 def test_a_buyer_cancels_an_order_until_the_shop_confirms_shipping_however_late(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -174,6 +180,7 @@ def test_a_buyer_cancels_an_order_until_the_shop_confirms_shipping_however_late(
     check_books(provider, bottles={purchase.item_id: 12})
 
 
+@pytest.mark.slow
 def test_our_team_cancels_an_order_that_is_not_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -185,6 +192,7 @@ def test_our_team_cancels_an_order_that_is_not_shipped(provider: PaymentServer) 
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_reported", [True, False])
 def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: PaymentServer, is_reported: bool) -> None:
     """Somebody refunded a part in the provider's dashboard, whose report may arrive late."""
@@ -204,6 +212,7 @@ def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: Pa
     check_books(provider, bottles={purchase.item_id: 12})
 
 
+@pytest.mark.slow
 def test_an_order_is_canceled_while_its_payment_is_pending(provider: PaymentServer) -> None:
     provider.script = PaymentScript("confirm: pending")
     purchase = buy(buyer(provider), stock(12))
@@ -225,6 +234,7 @@ def test_an_order_names_the_producer_and_invents_no_vintage(provider: PaymentSer
     assert (bottle.vintage, bottle.non_vintage, bottle.colour) == (None, False, "")
 
 
+@pytest.mark.slow
 def test_only_the_buyer_cancels_or_receives_an_order(provider: PaymentServer) -> None:
     purchase = paid(provider)
     for action in ("cancel", "arrived"):
@@ -251,6 +261,7 @@ def at_once(*calls: Any) -> None:
             done.result(timeout=60)
 
 
+@pytest.mark.slow
 def test_of_a_cancellation_and_a_shipment_at_once_exactly_one_wins(provider: PaymentServer, settings) -> None:
     alice = buyer(provider)
     rounds = settings.UNDONE_PURCHASES_PER_DAY = 8  # the cancellation can win every time
@@ -270,6 +281,7 @@ def test_of_a_cancellation_and_a_shipment_at_once_exactly_one_wins(provider: Pay
         work(waits=True)
 
 
+@pytest.mark.slow
 def test_what_arrived_is_added_to_the_cellar_once_with_price_and_date(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -299,6 +311,7 @@ def test_a_full_cellar_keeps_the_order_on_the_way(provider: PaymentServer, setti
     assert purchase.arrived_at is None
 
 
+@pytest.mark.slow
 def test_a_purchase_of_an_earlier_release_ends_as_it_began(provider: PaymentServer) -> None:
     """Its merchant was asked to write to the buyer, and has no link to confirm shipping."""
     alice = buyer(provider)
@@ -318,6 +331,7 @@ def test_a_purchase_of_an_earlier_release_ends_as_it_began(provider: PaymentServ
     assert Bottle.objects.get().quantity == 1
 
 
+@pytest.mark.slow
 def test_an_operator_can_cancel_a_paid_order_that_is_not_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     services.intervene(purchase_id=purchase.pk, event=Event.COMPENSATE, by="1", note="n", now=timezone.now())

@@ -134,6 +134,7 @@ def test_only_merchants_that_sell_here_by_their_feeds_have_stock_from_them(selle
     assert item.on_hand == 3
 
 
+@pytest.mark.slow
 def test_a_merchant_that_begins_to_sell_brings_its_unchanged_rows_once_more(seller: Merchant) -> None:
     Seller.objects.update(stock_from_feed=False)
     text = f"{CSV},stock\n{MONTROSE},7\n".encode()
@@ -149,6 +150,7 @@ def test_a_merchant_that_begins_to_sell_brings_its_unchanged_rows_once_more(sell
 # --- Sales and counts -------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_sale_reduces_the_stock_and_the_next_feed_corrects_it(seller: Merchant, provider: PaymentServer) -> None:
     feed(10)
     alice = buyer(provider)
@@ -184,6 +186,7 @@ ENDINGS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.cases(3)
 @pytest.mark.parametrize(("left", "free_afterwards"), [("4", 1), ("", 0), ("9", 6)])
 @pytest.mark.parametrize("ending", ENDINGS.values(), ids=ENDINGS)
@@ -214,6 +217,7 @@ def test_of_two_listings_of_a_wine_only_the_bottles_of_the_offered_one_are_sold(
     assert free() == (free_afterwards - 2 if is_there else free_afterwards)
 
 
+@pytest.mark.slow
 def test_bottles_that_the_merchant_sold_before_the_payment_are_refunded(
     seller: Merchant, provider: PaymentServer
 ) -> None:

@@ -43,6 +43,7 @@ def checks() -> int:
     return LoggedMessage.objects.filter(type="check_payment").count()
 
 
+@pytest.mark.slow
 def test_a_repeated_report_is_processed_once(provider: PaymentServer) -> None:
     buy(buyer(provider), stock(1))
     work()
@@ -74,6 +75,7 @@ def test_a_report_ends_a_charge_that_was_pending(provider: PaymentServer) -> Non
     check_books(provider, bottles={item.pk: 1})
 
 
+@pytest.mark.slow
 def test_reports_have_the_same_result_in_every_order(provider: PaymentServer) -> None:
     """The payment is looked up each time, so it does not matter what a report says or when it arrives."""
     for order in itertools.permutations(range(3)):
@@ -100,6 +102,7 @@ def test_reports_have_the_same_result_in_every_order(provider: PaymentServer) ->
         assert set(charged) == {"charge", "refund", "returned"}
 
 
+@pytest.mark.slow
 def test_a_report_finds_a_purchase_without_a_known_intent(provider: PaymentServer) -> None:
     provider.script = PaymentScript("confirm: taken-reset; look: 503*40")
     purchase = buy(buyer(provider), stock(1))

@@ -22,6 +22,7 @@ from jobs.lib.deprecation import MOVED, RENAMED, SETTINGS
 from pricing.feeds.errors import FeedError
 from tests.released import HERE, RELEASES
 from tests.released.interface import list_interface
+from winecellar.config import mailers
 
 pytestmark = pytest.mark.promise
 ROOT = HERE.parents[1]
@@ -170,9 +171,9 @@ def test_a_stub_starts_by_its_released_command(stub: str) -> None:
     assert f"Use winecellar.demo.stubs.{stub}." in done.stderr
 
 
+@pytest.mark.slow
 def test_our_settings_modules_and_migrations_use_no_old_name() -> None:
     source = """
-from winecellar.config import mailers
 import django, importlib, pathlib, warnings
 warnings.filterwarnings("error", ".* is a name of an earlier release")
 django.setup()

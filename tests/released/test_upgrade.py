@@ -44,7 +44,7 @@ from winecellar.cellars import imports
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.upgrades import CONVERSIONS
 
-pytestmark = [pytest.mark.django_db, pytest.mark.promise]
+pytestmark = [pytest.mark.django_db, pytest.mark.promise, pytest.mark.slow]
 PERSON = "demo@winecellar.example"
 # Written by `migrate`, which adds to them.
 GROWING = {

@@ -12,7 +12,7 @@ from jobs.models import Process
 from tests.replicas.standby import Standby
 from winecellar.embedded_postgres import ROOT
 
-pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__")]
+pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
 
 
 @pytest.mark.soak

@@ -24,7 +24,7 @@ from tests.replicas.standby import Standby
 from winecellar.replicas import middleware
 from winecellar.replicas.replica import Replica
 
-pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__")]
+pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
 
 
 @pytest.fixture(autouse=True)

@@ -1,9 +1,12 @@
 """How old a replica is at most, whatever the primary wrote, and whenever somebody looked."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from winecellar.replicas.replica import LagStatus, ReplicaLagEstimate
+
+pytestmark = pytest.mark.slow
 
 LIMIT = 30.0
 # One step: seconds that pass, bytes that the primary writes, and the part of what it lacks that the replica replays.

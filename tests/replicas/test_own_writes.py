@@ -16,7 +16,7 @@ from winecellar.replicas import middleware
 from winecellar.replicas.replica import WRITTEN
 from winecellar.replicas.router import ReadRouting
 
-pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__")]
+pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
 
 
 def create_alert(client: Client, target: str) -> Alert:

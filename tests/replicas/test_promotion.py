@@ -8,7 +8,7 @@ from tests.replicas.conftest import Look
 from tests.replicas.standby import Standby
 from winecellar.replicas import middleware
 
-pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__")]
+pytestmark = [pytest.mark.processes, pytest.mark.django_db(transaction=True, databases="__all__"), pytest.mark.slow]
 
 
 @pytest.mark.soak

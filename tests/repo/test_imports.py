@@ -6,8 +6,10 @@
 from graphlib import TopologicalSorter
 
 import grimp
+import pytest
 
 
+@pytest.mark.slow
 def test_there_are_no_import_cycles() -> None:
     graph = grimp.build_graph("winecellar", "alerts", "pricing", "security", "jobs", cache_dir=None)
     imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}

@@ -36,6 +36,7 @@ def test_the_environment_variables_are_those_that_the_code_reads():
     assert set(re.findall(r"`([A-Z_]+)`", " ".join(rows))) == read
 
 
+@pytest.mark.slow
 def test_pages_name_only_settings_and_commands_that_exist():
     code = " ".join(path.read_text() for path in tracked("*.py", "Makefile", "deploy", "Containerfile"))
     code += " COMPOSE_FILE"  # Docker's

@@ -4,11 +4,14 @@ import ast
 from collections import defaultdict
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[2]
 # Django's own conventions, and tables whose names older releases use.
 SHARED = {"Command"}
 
 
+@pytest.mark.slow
 def test_no_two_classes_have_the_same_name() -> None:
     found: dict[str, list[str]] = defaultdict(list)
     for app in ("jobs", "pricing", "security", "alerts", "winecellar"):

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from importlib import metadata
 from pathlib import Path
 
+import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
@@ -34,6 +35,7 @@ def matching(pattern: re.Pattern[str]) -> list[str]:
     return found
 
 
+@pytest.mark.slow
 def test_sql_for_the_queues_tables_stays_in_its_app_and_out_of_pages_commands_and_workers() -> None:
     """The demo only reads them, to report what happened."""
     outside = [name for name in matching(QUEUE_SQL) if not name.startswith(("jobs/", "winecellar/demo/"))]
@@ -41,11 +43,13 @@ def test_sql_for_the_queues_tables_stays_in_its_app_and_out_of_pages_commands_an
     assert outside + at_the_edge == []
 
 
+@pytest.mark.slow
 def test_what_reports_on_the_queue_does_not_change_it() -> None:
     reports = ("jobs/metrics/", "jobs/event_history/", "winecellar/demo/")
     assert [name for name in matching(QUEUE_WRITE) if name.startswith(reports)] == []
 
 
+@pytest.mark.slow
 def test_leases_are_never_made_with_a_frozen_clock() -> None:
     """`now()` stands still in a long transaction."""
     frozen = re.compile(r"(?<![_a-z.`])(?<!def )now\(\)")

@@ -47,6 +47,7 @@ def python_text(source):
     return "\n".join(text for text in texts if " " in text or text.istitle())
 
 
+@pytest.mark.slow
 def test_templates_and_labels_are_in_british_english():
     found = {}
     for path in {path for app in APPS for path in (ROOT / app).rglob("*.*")} - FOREIGN:

@@ -33,6 +33,7 @@ SECTIONS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("page", "more_than"), [("tests/security/README.md", 80), ("docs/guarantees.md", 25)])
 def test_every_test_that_a_page_names_is_there(page: str, more_than: int) -> None:
     named = set(re.findall(r"`(tests/[\w/]+\.py)(?:::(\w+))?`", (ROOT / page).read_text()))

@@ -65,6 +65,7 @@ def test_woocommerce_is_found_with_plain_permalinks_and_without_asking_for_shopi
     assert len(site.paths) == 3
 
 
+@pytest.mark.slow
 def test_shops_in_folders_of_one_host_are_separate_but_languages_are_not(site):
     for folder in ("/north", "/south"):
         follow(woocommerce(site, folder, f"{folder}/wp-json/"))
@@ -72,6 +73,7 @@ def test_shops_in_folders_of_one_host_are_separate_but_languages_are_not(site):
     assert "already follow" in preview(woocommerce(site, "/de/north", "/de/north/wp-json/")).error
 
 
+@pytest.mark.slow
 def test_a_stopped_shop_that_is_added_again_may_have_another_system(site):
     shelf(1)
     old = follow(woocommerce(site, "/", "/wp-json/"))
@@ -81,6 +83,7 @@ def test_a_stopped_shop_that_is_added_again_may_have_another_system(site):
     assert (new.kind, new.merchant, quoted()) == ("shopify", old.merchant, {"wn_1": "30.00 GBP"})
 
 
+@pytest.mark.slow
 def test_feeds_on_one_host_are_separate_shops_unless_they_have_the_same_links(site):
     def feed(path, shop):
         return site.shows(path, f"id,name,price,link\n1,Cuvée 1 2019,20.00 EUR,{site.url(shop)}/1\n".encode())
@@ -95,6 +98,7 @@ def test_an_international_address_is_stored_in_ascii():
     assert services.read_address("müller.example/rosé") == "https://xn--mller-kva.example/ros%C3%A9"
 
 
+@pytest.mark.slow
 def test_a_shop_is_read_early_only_while_one_of_its_wines_has_an_alert(site):
     shelf(2)
     source = follow(market(site, "", "20.00", "USD"))

@@ -12,7 +12,7 @@ from pricing.models import AnyOffer, PriceSource
 from tests.sources.following import check, follow, quoted
 from winecellar.demo.stubs.scripts import EmailScript
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 MONTH = timedelta(days=30)
 
 

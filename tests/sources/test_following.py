@@ -45,6 +45,7 @@ def new_prices() -> list[str]:
     return [str(each["body"]["new_price_usd"]) for each in published() if each["type"] == "wine.price_changed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "path", "kind"),
     [
@@ -82,6 +83,7 @@ WINE_SEARCHER = """<wine-searcher-datafeed><product-list><row><name>Cuvée 1</na
 PRICE_TABLE = [["name", "vintage", "size", "price", "currency"], ["Cuvée 1", "2019", "75cl", "20.00", "USD"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
     [VIVINO.encode(), WINE_SEARCHER.encode(), workbook(PRICE_TABLE)],
@@ -102,6 +104,7 @@ def test_a_feed_in_any_format_of_price_lists_is_followed(open_shop: OpenShop, se
     feed.close()
 
 
+@pytest.mark.slow
 def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: OpenShop, settings: Any) -> None:
     feed = Shop()
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]
@@ -137,6 +140,7 @@ def test_only_servers_that_the_settings_name_may_be_private(open_shop: OpenShop,
     assert shop.requests == []
 
 
+@pytest.mark.slow
 def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenShop) -> None:
     shelf(1)
     options = {"75cl": "20.50", "Magnum": "45.00", "6 x 75cl": "110.00"}
@@ -148,6 +152,7 @@ def test_prices_of_variants_and_variations_count_by_their_size(open_shop: OpenSh
         assert {size: str(price) for size, price in prices} == {750: "20.50", 1500: "45.00"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("system", "path"), [("feed", "/google.xml"), ("shopify", ""), ("woocommerce", "")])
 def test_a_changed_price_is_published_and_an_unchanged_list_is_stored_once(
     open_shop: OpenShop, system: str, path: str
@@ -177,6 +182,7 @@ def two_per_page(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(f"{LISTS}.woocommerce.price_list.WOOCOMMERCE_PAGE", 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("system", "unchanged"), [("shopify", ["1", "3", "4"]), ("woocommerce", ["1", "3"])])
 def test_a_shop_sends_only_the_pages_that_have_changed(
     open_shop: OpenShop, two_per_page: None, system: str, unchanged: list[str]
@@ -192,6 +198,7 @@ def test_a_shop_sends_only_the_pages_that_have_changed(
     assert prices() == {**dict.fromkeys(("wn_1", "wn_2", "wn_4", "wn_5"), "20.00"), "wn_3": "18.00"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", ["shopify", "woocommerce"])
 def test_a_page_after_unchanged_ones_is_added_and_removed(open_shop: OpenShop, two_per_page: None, system: str) -> None:
     shelf(7)
@@ -205,6 +212,7 @@ def test_a_page_after_unchanged_ones_is_added_and_removed(open_shop: OpenShop, t
     assert (len(prices()), source.error) == (6, "")
 
 
+@pytest.mark.slow
 def test_a_failing_page_changes_nothing_and_is_tried_again(open_shop: OpenShop, settings: Any) -> None:
     shelf(3)
     shop = open_shop()
@@ -221,6 +229,7 @@ def test_a_failing_page_changes_nothing_and_is_tried_again(open_shop: OpenShop, 
     assert not DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_shrunken_list_ends_no_offers_until_an_operator_accepts_it(open_shop: OpenShop) -> None:
     shelf(10)
     shop = open_shop(count=10)
@@ -237,6 +246,7 @@ def test_a_shrunken_list_ends_no_offers_until_an_operator_accepts_it(open_shop: 
     assert (source.error, prices()) == ("", {"wn_1": "18.00", "wn_2": "18.00"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("system", "script"), [("shopify", ""), ("shopify", "ok*2, 400"), ("woocommerce", "")])
 def test_a_list_that_is_cut_off_changes_nothing_and_says_so(
     open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch, two_per_page: None, system: str, script: str
@@ -256,6 +266,7 @@ def test_a_list_that_is_cut_off_changes_nothing_and_says_so(
     assert "is cut off" in preview(open_shop(system, 7) if not script else shop.address + "/collections/red").error
 
 
+@pytest.mark.slow
 def test_a_product_has_to_be_missing_twice(open_shop: OpenShop) -> None:
     shelf(10)
     shop = open_shop(count=10)
@@ -274,6 +285,7 @@ def test_a_product_has_to_be_missing_twice(open_shop: OpenShop) -> None:
     assert len(prices()) == 9
 
 
+@pytest.mark.slow
 def test_a_list_in_another_format_is_not_misread(open_shop: OpenShop, settings: Any) -> None:
     shelf(1)
     feed = Shop()
@@ -287,6 +299,7 @@ def test_a_list_in_another_format_is_not_misread(open_shop: OpenShop, settings: 
     feed.close()
 
 
+@pytest.mark.slow
 def test_a_shop_that_disappears_raises_an_alarm_after_a_while(open_shop: OpenShop, settings: Any) -> None:
     shelf(3)
     shop = open_shop()
@@ -322,6 +335,7 @@ def read_robots(shop: LocalShop, text: str, source: PriceSource) -> PriceSource:
     return check(source)
 
 
+@pytest.mark.slow
 def test_offers_end_when_robots_txt_forbids_us_for_days_but_not_after_an_odd_answer(open_shop: OpenShop) -> None:
     shelf(3)
     shop = open_shop()
@@ -349,6 +363,7 @@ def test_offers_end_when_robots_txt_forbids_us_for_days_but_not_after_an_odd_ans
     assert len(prices()) == 3
 
 
+@pytest.mark.slow
 def test_a_shop_that_moved_is_followed_at_its_new_address(open_shop: OpenShop) -> None:
     shelf(3)
     shop = open_shop()
@@ -367,6 +382,7 @@ def test_a_shop_that_moved_is_followed_at_its_new_address(open_shop: OpenShop) -
     assert len(prices()) == 3
 
 
+@pytest.mark.slow
 def test_a_price_leads_back_to_the_list_that_we_downloaded(client: Client, open_shop: OpenShop) -> None:
     shelf(3)
     follow(open_shop())
@@ -378,6 +394,7 @@ def test_a_price_leads_back_to_the_list_that_we_downloaded(client: Client, open_
     assert "Cuvée 1 2019" not in page, "the document is shown from the product on"
 
 
+@pytest.mark.slow
 def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriven(
     open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
@@ -407,6 +424,7 @@ def test_a_list_that_our_code_cannot_process_is_a_dead_letter_until_it_is_redriv
     assert len(prices()) == 3
 
 
+@pytest.mark.slow
 def test_shops_are_checked_on_a_site_with_its_own_hooks(open_shop: OpenShop, settings: Any) -> None:
     source = follow(open_shop())
     settings.HOOKS = "tests.released.df7fc0de.own_hooks"
@@ -417,6 +435,7 @@ def test_shops_are_checked_on_a_site_with_its_own_hooks(open_shop: OpenShop, set
     assert source.succeeded_at is not None
 
 
+@pytest.mark.slow
 def test_an_unexpected_error_is_a_dead_letter_and_the_next_check_is_a_day_later(
     open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
@@ -433,6 +452,7 @@ def test_an_unexpected_error_is_a_dead_letter_and_the_next_check_is_a_day_later(
     assert source.due_at > timezone.now() + timedelta(hours=20)
 
 
+@pytest.mark.slow
 def test_a_preview_that_is_confirmed_days_later_is_imported(open_shop: OpenShop) -> None:
     shelf(3)
     source = preview(f"{open_shop('feed').address}/google.xml")
@@ -442,6 +462,7 @@ def test_a_preview_that_is_confirmed_days_later_is_imported(open_shop: OpenShop)
     assert len(prices()) == 3
 
 
+@pytest.mark.slow
 def test_a_corrected_currency_counts_for_an_unchanged_list(open_shop: OpenShop) -> None:
     shelf(1)
     source = follow(open_shop(count=1, currency="EUR"))
@@ -451,6 +472,7 @@ def test_a_corrected_currency_counts_for_an_unchanged_list(open_shop: OpenShop) 
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.slow
 def test_a_preview_that_was_interrupted_can_be_repeated(open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch) -> None:
     shelf(3)
     shop = open_shop()
@@ -476,6 +498,7 @@ def test_a_preview_that_failed_can_be_repeated(open_shop: OpenShop, settings: An
     feed.close()
 
 
+@pytest.mark.slow
 def test_cancelling_deletes_neither_a_followed_shop_nor_a_merchant_with_a_key(open_shop: OpenShop) -> None:
     source = preview(open_shop())
     assert source.merchant is not None
@@ -488,6 +511,7 @@ def test_cancelling_deletes_neither_a_followed_shop_nor_a_merchant_with_a_key(op
     assert PriceSource.objects.get() == followed
 
 
+@pytest.mark.slow
 def test_offers_end_when_the_shop_is_no_longer_followed(open_shop: OpenShop) -> None:
     shelf(3)
     shop = open_shop()
@@ -500,6 +524,7 @@ def test_offers_end_when_the_shop_is_no_longer_followed(open_shop: OpenShop) -> 
     assert len(prices()) == 3
 
 
+@pytest.mark.slow
 def test_a_shop_that_sends_its_own_files_is_no_longer_read(open_shop: OpenShop) -> None:
     shelf(3)
     shop = open_shop()
@@ -513,6 +538,7 @@ def test_a_shop_that_sends_its_own_files_is_no_longer_read(open_shop: OpenShop) 
     assert (len(shop.requests), prices()) == (requests, {"wn_1": "19.00"})
 
 
+@pytest.mark.slow
 def test_a_shop_is_followed_once(open_shop: OpenShop) -> None:
     shop = open_shop()
     follow(shop)
@@ -521,6 +547,7 @@ def test_a_shop_is_followed_once(open_shop: OpenShop) -> None:
     assert preview(f"{shop.address}/collections/red").error == f"You already follow this shop as {shop.address}."
 
 
+@pytest.mark.slow
 def test_due_shops_are_queued_once_and_forgotten_previews_are_deleted(open_shop: OpenShop, settings: Any) -> None:
     followed, looked_at = follow(open_shop()), preview(open_shop())
     PriceSource.objects.update(due_at=timezone.now(), created_at=timezone.now() - timedelta(days=30))

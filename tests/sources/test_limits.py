@@ -95,6 +95,7 @@ def _wines(monkeypatch):
     shelf(3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shop", [shopify, shopify_without_cookies, woocommerce, sitemap])
 @pytest.mark.parametrize("status", [429, 503])
 def test_a_shop_that_refuses_each_request_once_is_read_to_its_end_and_sends_nothing_twice(site, shop, status):
@@ -134,6 +135,7 @@ def test_a_check_waits_in_the_queue_as_long_as_the_shop_asks(site, retry_after, 
     assert before + wait <= timezone.now() + waits_for() <= timezone.now() + wait + timedelta(seconds=2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("shop", "list_page"), LISTS)
 @pytest.mark.parametrize("answer", [refusal(), refusal(500, "")], ids=["refused", "failing"])
 def test_the_prices_before_a_page_that_is_never_sent_count_and_no_offer_ends(site, shop, list_page, answer):
@@ -152,6 +154,7 @@ def test_the_prices_before_a_page_that_is_never_sent_count_and_no_offer_ends(sit
     assert (check(source).error, prices()) == ("", ["17.00"] * 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sends_cookie", [True, False])
 def test_a_part_of_a_list_in_a_new_currency_is_not_used(site, sends_cookie):
     source = follow(shopify(site))
@@ -163,6 +166,7 @@ def test_a_part_of_a_list_in_a_new_currency_is_not_used(site, sends_cookie):
     assert prices() == ["17.00 GBP"] * 3
 
 
+@pytest.mark.slow
 def test_prices_have_the_time_at_which_the_list_was_begun(site):
     source = follow(shopify(site))
     shopify(site, "18.00")
@@ -196,6 +200,7 @@ def test_a_long_list_is_read_in_turns(site, monkeypatch):
     assert len(site.paths) == len(set(site.paths))
 
 
+@pytest.mark.slow
 def test_a_damaged_page_is_not_kept_for_the_next_check(site):
     source = follow(shopify(site))
     site.first[SHOPIFY_PAGE.format(2)] = [Answer(b"{")]
@@ -203,18 +208,21 @@ def test_a_damaged_page_is_not_kept_for_the_next_check(site):
     assert check(source).error == ""
 
 
+@pytest.mark.slow
 def test_a_shop_is_read_although_it_never_sends_its_meta_file(site):
     address = shopify_without_cookies(site)
     site.answers["/meta.json"] = refusal()
     assert wait_to_the_end(preview(address)).preview["products"] == 3
 
 
+@pytest.mark.slow
 def test_a_shop_is_read_although_it_never_sends_one_product_page(site):
     address = sitemap(site)
     site.answers["/w2"] = refusal()
     assert wait_to_the_end(preview(address)).preview["products"] == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "cause"),
     [
@@ -237,6 +245,7 @@ def test_after_lasting_refusals_the_page_says_what_helps(client, site, answer, c
     assert check(source).resumes_at, "“Try again” waits again"
 
 
+@pytest.mark.slow
 def test_a_followed_shop_is_shown_as_waiting_and_is_not_queued_twice(client, site):
     source = follow(shopify(site))
     PriceSource.objects.update(due_at=timezone.now(), early_at=timezone.now())
@@ -249,6 +258,7 @@ def test_a_followed_shop_is_shown_as_waiting_and_is_not_queued_twice(client, sit
     assert all(part in text for part in ("Waiting", "2 pages read so far", "Shopify limits automated readers"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("shop", "list_page"), LISTS)
 def test_a_shop_whose_rest_takes_long_is_previewed_and_followed_with_what_it_has_sent(site, shop, list_page):
     address = shop(site)
@@ -269,6 +279,7 @@ def other_site(site, settings):
         yield other
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other_shop", "has_to_wait"), [(shopify, True), (woocommerce, False)])
 def test_a_refusal_by_shopify_pauses_all_its_shops_and_no_others(site, other_site, other_shop, has_to_wait):
     source, other = follow(shopify(site)), follow(other_shop(other_site))
@@ -315,6 +326,7 @@ def test_no_thread_waits_for_a_host_that_is_refusing_us(site):
         download_document(site.url("/"))
 
 
+@pytest.mark.slow
 def test_the_command_shows_its_progress_while_it_waits(site, monkeypatch):
     monkeypatch.setattr(follow_shop, "sleep", lambda _: FetchHost.objects.update(free_at=timezone.now()))
     site.first[SHOPIFY_PAGE.format(3)] = [refusal()]
@@ -324,6 +336,7 @@ def test_the_command_shows_its_progress_while_it_waits(site, monkeypatch):
     assert prices() == ["20.00"] * 3
 
 
+@pytest.mark.slow
 def test_a_worker_continues_when_the_command_is_stopped(site, monkeypatch):
     def interrupt(_):
         raise KeyboardInterrupt
@@ -335,6 +348,7 @@ def test_a_worker_continues_when_the_command_is_stopped(site, monkeypatch):
     assert after_the_wait(PriceSource.objects.get()).preview["products"] == 3
 
 
+@pytest.mark.slow
 def test_the_command_says_that_a_worker_has_taken_the_import(site, monkeypatch):
     run = importer.run
 

@@ -35,6 +35,7 @@ def _wine():
     shelf(1)
 
 
+@pytest.mark.slow
 def test_a_market_has_its_own_prices_currency_and_links(site):
     market(site, "", "30.00", "GBP")
     about(site, currency="GBP")
@@ -53,6 +54,7 @@ def test_a_market_without_a_currency_does_not_get_that_of_the_main_market(site):
     assert preview(market(site, "/en-ca", "52.00", "")).preview["currencies"] == {"": 1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("price", ["40.00", "30.00"])
 def test_a_new_currency_counts_with_the_first_list_in_it(site, price):
     source = follow(market(site, "", "40.00", "USD"))
@@ -61,6 +63,7 @@ def test_a_new_currency_counts_with_the_first_list_in_it(site, price):
     assert quoted() == {"wn_1": f"{price} CHF"}
 
 
+@pytest.mark.slow
 def test_a_list_is_read_again_if_the_currency_changes_meanwhile(site):
     source = follow(market(site, "", "40.00", "USD"))
     site.answers[f"{LIST}2"].before = lambda: market(site, "", "30.00", "GBP")
@@ -68,6 +71,7 @@ def test_a_list_is_read_again_if_the_currency_changes_meanwhile(site):
     assert quoted() == {"wn_1": "30.00 GBP"}
 
 
+@pytest.mark.slow
 def test_a_shop_of_an_earlier_release_gets_the_currency_of_its_list(site):
     source = follow(market(site, "", "30.00", "GBP"))
     PriceSource.objects.update(stated=None)
@@ -76,6 +80,7 @@ def test_a_shop_of_an_earlier_release_gets_the_currency_of_its_list(site):
     assert quoted() == {"wn_1": "30.00 GBP"}
 
 
+@pytest.mark.slow
 def test_no_price_is_imported_while_the_currency_is_in_doubt(site):
     source = follow(market(site, "", "40.00", "USD"))
     market(site, "", "30.00", "")
@@ -88,6 +93,7 @@ def test_no_price_is_imported_while_the_currency_is_in_doubt(site):
     assert (check(source).error, quoted()) == ("", {"wn_1": "30.00 GBP"})
 
 
+@pytest.mark.slow
 def test_the_currency_of_a_merchant_that_sends_prices_is_not_changed(site):
     source = follow(market(site, "", "40.00", "USD"))
     create_key(merchant=source.merchant, note="", now=timezone.now() - timedelta(days=1))
@@ -96,6 +102,7 @@ def test_the_currency_of_a_merchant_that_sends_prices_is_not_changed(site):
     assert (Merchant.objects.get().currency, quoted()) == ("USD", {"wn_1": "40.00 USD"})
 
 
+@pytest.mark.slow
 def test_countries_follow_the_shop_until_an_operator_changes_them(site):
     def countries():
         return Merchant.objects.values_list("country", "delivers_to").get()

@@ -45,6 +45,7 @@ def names() -> list[str]:
     return sorted(wine.full_name for wine in Wine.objects.all())
 
 
+@pytest.mark.slow
 def test_a_followed_shop_adds_its_wines(open_shop: OpenShop) -> None:
     cast.wine()
     shop = open_with(open_shop, CLEAR, KNOWN, GLASS, UNCLEAR, CRISTAL)
@@ -73,6 +74,7 @@ def test_a_followed_shop_adds_its_wines(open_shop: OpenShop) -> None:
     assert len(names()) == 3
 
 
+@pytest.mark.slow
 def test_the_figures_of_a_preview_add_up_to_the_wines_of_the_shop(open_shop: OpenShop) -> None:
     cast.wine()
     again = replace(CLEAR, title=f"{CLEAR.title} 75cl")
@@ -99,6 +101,7 @@ def test_a_stored_preview_with_fewer_figures_is_still_shown() -> None:
     assert [count for count, _ in describe(stored)] == [2, -1, 1]
 
 
+@pytest.mark.slow
 def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> None:
     follow(open_with(open_shop, CLEAR))
     other = open_with(
@@ -112,6 +115,7 @@ def test_two_shops_share_a_new_wine_and_its_new_vintage(open_shop: OpenShop) -> 
     assert Listing.objects.filter(wine__vintage=2016).count() == 2
 
 
+@pytest.mark.slow
 def test_a_merchant_adds_no_wines_if_that_is_turned_off(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, CLEAR, GLASS)
     source = preview(shop)
@@ -129,6 +133,7 @@ def test_a_merchant_adds_no_wines_if_that_is_turned_off(open_shop: OpenShop) -> 
     assert names() == ["Barolo Monprivato 2016"]
 
 
+@pytest.mark.slow
 def test_a_renamed_listing_keeps_its_wine(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, CLEAR)
     source = follow(shop)
@@ -138,6 +143,7 @@ def test_a_renamed_listing_keeps_its_wine(open_shop: OpenShop) -> None:
     assert list(prices().values()) == ["150.00"]
 
 
+@pytest.mark.slow
 def test_unclear_listings_are_deleted_when_the_shop_has_not_offered_them_for_long(open_shop: OpenShop) -> None:
     shop = open_with(open_shop, UNCLEAR, CLEAR, *cuvees(5))
     source = follow(shop)
@@ -212,6 +218,7 @@ def test_a_table_with_a_missing_quotation_mark_or_a_long_region(tmp_path, db: No
         import_wines(str(table))
 
 
+@pytest.mark.slow
 def test_the_starter_catalogue_is_complete(db: None) -> None:
     rows = [row for _, row in wine_tables.read_table(io.BytesIO(wine_tables.STARTER_FILE.read_bytes())).rows]
     expected = sum(len(row["vintage"].split()) for row in rows)  # type: ignore[index]
@@ -220,6 +227,7 @@ def test_the_starter_catalogue_is_complete(db: None) -> None:
     assert not Wine.objects.filter(region="").exists()
 
 
+@pytest.mark.slow
 def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -> None:
     assert "Follow a shop" not in client.get("/wines").content.decode()
     staff(client, "add_wine", "add_pricesource")
@@ -233,6 +241,7 @@ def test_an_empty_site_offers_operators_how_to_begin(client: Client, db: None) -
     assert "New wines appear" not in client.get("/wines").content.decode()
 
 
+@pytest.mark.slow
 def test_a_wine_that_another_import_adds_meanwhile_is_matched_at_once(
     open_shop: OpenShop, monkeypatch: pytest.MonkeyPatch
 ) -> None:

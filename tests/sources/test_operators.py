@@ -32,6 +32,7 @@ from winecellar.demo.stubs.shops import ShopBottle
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
+@pytest.mark.slow
 def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open_shop: OpenShop) -> None:
     shelf(2)
     shop = open_shop(currency="EUR")
@@ -62,6 +63,7 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     assert list(prices().values()) == ["20.00"] * 3
 
 
+@pytest.mark.slow
 def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     page = client.post(reverse("shop-add"), {"address": open_shop().address}, follow=True)
@@ -71,6 +73,7 @@ def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None
     assert not Merchant.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_currency_is_that_of_the_prices(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     shop = open_shop("woocommerce", currency="EUR")
@@ -85,6 +88,7 @@ def test_an_invalid_address_has_its_error_beside_the_field(client: Client, db: N
     assert "The address must start with https://." in page.content.decode()
 
 
+@pytest.mark.slow
 def test_a_preview_counts_wines_before_their_currency_is_known(client: Client, open_shop: OpenShop) -> None:
     shelf(1)
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
@@ -114,6 +118,7 @@ def test_the_list_shows_problems_and_the_pages_of_users_are_apart(client: Client
     assert "https://shop.example/krug" in pages and "salon" not in pages
 
 
+@pytest.mark.slow
 def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource")
     shop = open_shop("pages")
@@ -126,6 +131,7 @@ def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: 
     assert "Follow this shop" in client.get(url).text
 
 
+@pytest.mark.slow
 def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     client: Client, open_shop: OpenShop
 ) -> None:
@@ -153,6 +159,7 @@ def test_a_paused_shop_keeps_its_prices_and_is_not_read_until_it_is_resumed(
     ]
 
 
+@pytest.mark.slow
 def test_the_list_has_wines_and_checks_in_the_same_queries_for_any_number(client: Client, open_shop: OpenShop) -> None:
     staff(client, "view_pricesource")
     source = follow(open_shop(count=2).address)
@@ -177,6 +184,7 @@ def test_the_addresses_in_the_admin_lead_to_the_new_pages(client: Client, old: s
     assert client.get(f"/admin/pricing/pricesource/{old}").url == new
 
 
+@pytest.mark.slow
 def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop: OpenShop) -> None:
     staff(client, "view_pricesource", "view_heldprice")
     shop = open_shop(count=2)
@@ -192,6 +200,7 @@ def test_both_pages_of_a_shop_lead_to_its_held_prices(client: Client, open_shop:
     assert "looks wrong" not in client.get(reverse("followed-shop", args=[other.pk])).text
 
 
+@pytest.mark.slow
 def test_the_list_mentions_merchants_only_if_one_can_send_prices(client: Client) -> None:
     staff(client, "view_pricesource", "view_merchant")
     merchant = cast.merchant()
@@ -200,6 +209,7 @@ def test_the_list_mentions_merchants_only_if_one_can_send_prices(client: Client)
     assert "Merchants" in client.get("/shops").text
 
 
+@pytest.mark.slow
 def test_users_and_other_staff_see_no_shops(client: Client) -> None:
     source = PriceSource.objects.create(address="https://shop.example")
     pages = [
@@ -231,6 +241,7 @@ def command(*arguments: str) -> str:
     return out.getvalue()
 
 
+@pytest.mark.slow
 def test_the_command_shows_a_preview_and_imports_the_prices(open_shop: OpenShop) -> None:
     shelf(2)
     text = command(open_shop().address, "--yes")

@@ -65,6 +65,7 @@ def test_the_directory_has_the_bytes_of_the_drafts_test_vector():
     assert headers["Content-Digest"] == "sha-256=:CADMT2aBdV/rqQr/NIru64ERQkCobVvllA4V0fLFDu0=:"
 
 
+@pytest.mark.slow
 def test_the_published_key_verifies_the_directory_and_every_request(client, site):
     site.shows("/old", status=301, headers={"Location": shopify(site)})
     assert preview(site.url("/old")).error == ""
@@ -109,6 +110,7 @@ def test_a_host_name_that_cannot_be_signed_is_left_to_the_request():
     assert signing.signature_headers(urlsplit("https://sh<op.example/")) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("url", "advice"), [("https://cellar.example", "ask Shopify"), ("http://127.0.0.1:8000", "public https address")]
 )

@@ -57,6 +57,7 @@ def go_forward(**time):
         model.objects.update(**{name: F(name) - timedelta(**time) for name in names})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("write", "root", "part", "in_robots"),
     [
@@ -85,6 +86,7 @@ def test_each_shop_system_is_followed_by_its_home_address(site, write, root, par
     assert (site.paths.count("/terms"), site.paths.count("/account/orders")) == (1, 0)
 
 
+@pytest.mark.slow
 def test_the_preview_reads_a_sample_and_says_how_long_a_pass_takes(site, settings):
     settings.SITEMAP_SAMPLE = (2, timedelta(hours=1))
     address = stock(site, 2)
@@ -108,6 +110,7 @@ def test_a_shop_without_markup_or_with_too_many_pages_is_refused(site, settings)
     assert not SitemapPage.objects.exists()
 
 
+@pytest.mark.slow
 def test_of_a_large_index_only_the_parts_for_products_are_read(site):
     address = stock(site, 1)
     posts = [site.url(f"/post-sitemap{number}.xml") for number in range(600)]
@@ -118,6 +121,7 @@ def test_of_a_large_index_only_the_parts_for_products_are_read(site):
     assert not any(path.startswith("/post") for path in site.paths)
 
 
+@pytest.mark.slow
 def test_a_large_index_whose_names_say_nothing_is_read_whole_up_to_a_limit(site, monkeypatch):
     address = stock(site, 1)
     parts = [site.shows(f"/part{number}.xml", urlset()) for number in range(60)]
@@ -134,6 +138,7 @@ STORE_API = "/wp-json/wc/store/v1/products?per_page=100&page=1&orderby=id&order=
 SHOPIFY, SHOPIFY_LIST = '<script src="//cdn.shopify.com/a.js"></script>', "/products.json?limit=250&page=1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mark", "api", "status", "in_robots"),
     [
@@ -154,6 +159,7 @@ def test_a_shop_with_a_closed_api_is_read_by_its_sitemap(site, mark, api, status
     assert quoted() == {"wn_1": "20.00 EUR"}
 
 
+@pytest.mark.slow
 def test_no_system_is_guessed_at_if_robots_txt_names_a_sitemap(site):
     site.shows("/robots.txt", f"Sitemap: {site.url('/sitemap.xml')}".encode())
     follow(stock(site, 1))
@@ -172,6 +178,7 @@ def test_a_closed_home_page_ends_everything(site):
     assert site.paths == ["/robots.txt", "/"]
 
 
+@pytest.mark.slow
 def test_only_the_pages_of_one_market_and_site_are_read(site):
     shelf(1)
     pages = sell(site, 1, folder="/de"), sell(site, 1, "17.00", folder="/en-gb", currency="GBP")
@@ -198,6 +205,7 @@ def test_the_folder_is_that_of_the_home_page_in_one_language(home, paths, folder
     assert sitemaps.choose_folder(paths.split(), home, language="de-at") == folder
 
 
+@pytest.mark.slow
 def test_alerts_come_first_then_changes_then_new_pages_and_then_the_oldest(site, settings):
     source = follow(stock(site, 4))
     cast.alert(wine=Wine.objects.get(pk="wn_3"))
@@ -219,6 +227,7 @@ def test_checks_are_spread_so_that_the_budget_lasts_the_day(site, settings):
     assert pacing.pages_a_day(crawl_delay=3_599) == 12
 
 
+@pytest.mark.slow
 def test_a_long_crawl_delay_is_kept_between_pages(site, settings):
     source = follow(stock(site, 3))
     FetchHost.objects.update(robots="User-agent: *\nCrawl-delay: 600")
@@ -231,6 +240,7 @@ def test_a_long_crawl_delay_is_kept_between_pages(site, settings):
     assert len(quoted()) == 2, "a page that fails does not hold up the others"
 
 
+@pytest.mark.slow
 def test_only_the_pages_with_alerts_are_read_between_passes(site):
     follow(stock(site, 3))
     go_forward(hours=3)
@@ -244,6 +254,7 @@ def test_only_the_pages_with_alerts_are_read_between_passes(site):
         go_forward(hours=3)
 
 
+@pytest.mark.slow
 def test_a_restart_continues_where_it_was(site, monkeypatch):
     source = follow(stock(site, 4))
     for number in range(1, 5):
@@ -263,6 +274,7 @@ def test_a_restart_continues_where_it_was(site, monkeypatch):
     assert list(quoted().values()) == ["18.00 EUR"] * 4
 
 
+@pytest.mark.slow
 def test_the_offer_of_a_page_that_is_gone_or_forbidden_ends_and_comes_back(site):
     source = follow(stock(site, 6))
     site.shows("/w1", status=404)
@@ -277,6 +289,7 @@ def test_the_offer_of_a_page_that_is_gone_or_forbidden_ends_and_comes_back(site)
     assert (source.error, set(quoted())) == ("", {"wn_1", "wn_6"})
 
 
+@pytest.mark.slow
 def test_a_page_that_left_the_sitemap_is_read_while_it_sells_and_then_forgotten(site):
     source = follow(stock(site, 2))
     site.shows("/sitemap.xml", urlset(site.url("/w1")))
@@ -289,6 +302,7 @@ def test_a_page_that_left_the_sitemap_is_read_while_it_sells_and_then_forgotten(
     assert (source.error, set(quoted()), SitemapPage.objects.count()) == ("", {"wn_1"}, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "requests", "reason"),
     [
@@ -306,12 +320,14 @@ def test_a_shop_that_fails_as_a_whole_is_left_alone_and_keeps_its_offers(site, a
     assert len(quoted()) == 6
 
 
+@pytest.mark.slow
 def test_the_offer_of_a_page_ends_after_three_server_errors(site):
     source = follow(stock(site, 2))
     site.shows("/w1", status=500)
     assert [check(source) and len(quoted()) for _ in range(3)] == [2, 2, 1]
 
 
+@pytest.mark.slow
 def test_a_page_counts_in_the_currency_that_it_names_now(site):
     source = follow(stock(site, 2))
     sell(site, 1, "17.00", currency="GBP"), sell(site, 2, "17.00", currency="")
@@ -319,6 +335,7 @@ def test_a_page_counts_in_the_currency_that_it_names_now(site):
     assert quoted() == {"wn_1": "17.00 GBP"}
 
 
+@pytest.mark.slow
 def test_old_prices_do_not_return_when_a_shop_is_followed_again(site, settings):
     source = follow(stock(site, 3))
     services.stop(source=source, now=timezone.now())
@@ -331,6 +348,7 @@ def test_old_prices_do_not_return_when_a_shop_is_followed_again(site, settings):
     assert len(quoted()) == 1
 
 
+@pytest.mark.slow
 def test_the_merchant_delivers_where_the_markup_says(site):
     address = stock(site, 1)
     rates = [
@@ -341,6 +359,7 @@ def test_the_merchant_delivers_where_the_markup_says(site):
     assert follow(address).merchant.delivers_to == ["AT", "DE", "LU"]
 
 
+@pytest.mark.slow
 def test_the_terms_of_variants_reach_their_listings(site):
     address = stock(site, 1)
     variants = offer("20", name="Duty Paid"), offer("15", name="In Bond"), offer("108", name="Case of 6")
@@ -350,6 +369,7 @@ def test_the_terms_of_variants_reach_their_listings(site):
     assert len(set(Listing.objects.filter(wine="wn_1").values_list("terms", flat=True))) == 3
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_a_price_that_its_page_shows_without_tax_is_listed_so(site):
     shelf(1)

@@ -10,6 +10,8 @@ import pytest
 from tests import databases
 from tests.standalone.project import ROOT, empty_database, new_project
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = """
 INSTALLED_APPS += ["jobs", "orders"]
 DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "commands"}}

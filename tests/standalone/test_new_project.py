@@ -8,6 +8,8 @@ import pytest
 
 from tests.standalone.project import new_project
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = """
 import django
 INSTALLED_APPS += ["jobs", "people"]

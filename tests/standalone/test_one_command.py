@@ -14,6 +14,8 @@ from tests import databases
 from tests.processes.conftest import wait_until
 from tests.standalone.project import link, new_project
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = """
 from datetime import timedelta
 INSTALLED_APPS += ["jobs", "orders"]

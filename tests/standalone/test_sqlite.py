@@ -5,6 +5,8 @@ import pytest
 
 from tests.standalone.project import new_project
 
+pytestmark = pytest.mark.slow
+
 API = "django_tasks" if django.VERSION < (6, 0) else "django.tasks"
 SETTINGS = f"""
 INSTALLED_APPS += ["jobs"]

@@ -48,18 +48,21 @@ def test_each_kind_of_workbook_is_read_with_all_its_sheets(write):
     assert (second.name, second.hidden, old_rows) == ("Old", True, [Row(2, ["Krug", "2008"])])
 
 
+@pytest.mark.slow
 def test_a_formula_with_an_empty_result_is_empty_and_one_without_a_result_is_an_error():
     cells = b'<row r="3"><c r="A3" t="str"><f>""</f><v></v></c><c r="B3"><f>1+1</f></c></row>'
     [(_, rows)] = read(patched(SMALL, SHEET, ROWS_END, cells + ROWS_END))
     assert rows[1].cells == ["", "#UNCOMPUTED!"]
 
 
+@pytest.mark.slow
 def test_far_cells_are_read_if_they_are_within_the_limits():
     far = b'<row r="3"><c r="XFD3" s="0"/></row><row r="1048576"><c r="B1048576"><v>1</v></c></row>'
     [(_, rows)] = read(patched(SMALL, SHEET, ROWS_END, far + ROWS_END))
     assert [row.line for row in rows] == [2, 1_048_576]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("make", "reason"),
     [
@@ -84,6 +87,7 @@ def test_a_file_beyond_the_limits_is_refused_with_the_reason(make, reason):
         read(make())
 
 
+@pytest.mark.slow
 def test_rows_of_all_sheets_count_together():
     sheet = [["Wine", "Price"], *[["a", 1]] * 60]
     with pytest.raises(UnreadableFileError, match="100 rows"):

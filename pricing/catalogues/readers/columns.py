@@ -16,7 +16,7 @@ from pricing.catalogues.readers.packs import is_pack_cell
 from pricing.catalogues.readers.tax_cells import read_tax_cell
 from pricing.names.stated_terms import NO_TERMS, split_terms
 from pricing.tables import kinds
-from pricing.tables.columns import Kind, most, normalize_name
+from pricing.tables.columns import Kind, most
 from pricing.tables.kinds import split_names
 
 ColumnNames = Mapping[ColumnKind, tuple[str, ...]]
@@ -200,9 +200,3 @@ SEVERAL_KINDS = frozenset({ColumnKind.PUBLISHED, ColumnKind.TITLE_REST, ColumnKi
 def kinds_named(names: ColumnNames) -> Sequence[Kind]:
     """Returns the kinds of a format whose columns have fixed names."""
     return [Kind(kind.key, kind.label, names.get(ColumnKind(kind.key), ())) for kind in KINDS]
-
-
-def kind_of(name: str) -> ColumnKind | None:
-    """Returns the kind that has this name, such as that of a product's attribute."""
-    normalized = normalize_name(name)
-    return next((ColumnKind(kind.key) for kind in KINDS if kind.rank(normalized) is not None), None)

@@ -41,6 +41,7 @@ def test_opening_the_link_changes_nothing_and_shows_only_the_chosen_name() -> No
     assert (Invitation.objects.count(), Membership.objects.count()) == (1, 0)
 
 
+@pytest.mark.slow
 def test_a_link_works_once_and_its_creator_is_notified() -> None:
     bottle(name="Pommard")
     path = link()
@@ -128,6 +129,7 @@ def test_where_sign_up_is_closed_only_the_link_of_somebody_who_may_add_people_cr
     assert ("Ask the administrator" in words) == (accounts == 1)
 
 
+@pytest.mark.slow
 def test_nobody_takes_the_name_that_is_on_the_notes_of_a_former_member() -> None:
     bob = member("bob")
     post(bob, "/cellar/household/leave")
@@ -152,6 +154,7 @@ def test_of_two_people_who_accept_each_others_links_at_once_one_joins() -> None:
     assert (Membership.objects.count(), Invitation.objects.count()) == (1, 0)
 
 
+@pytest.mark.slow
 def test_a_member_cannot_invite_revoke_or_remove() -> None:
     bob = member("bob")
     member("charlie")

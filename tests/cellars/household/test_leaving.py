@@ -23,6 +23,7 @@ from winecellar.cellars.models import Bottle, Cellar, Consumption, Valuation
 pytestmark = pytest.mark.usefixtures("alice")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["leaves", "is removed"])
 def test_a_members_own_cellar_stays_private_and_comes_back(alice: Client, how: str) -> None:
     shared, private = bottle(name="Pommard", quantity=2), bottle(name="Rayas", inside=cellar("bob"))
@@ -48,6 +49,7 @@ def test_the_owner_cannot_leave(alice: Client) -> None:
     assert Membership.objects.get().cellar == cellar()
 
 
+@pytest.mark.slow
 def test_an_erased_members_notes_stay_without_their_name(alice: Client) -> None:
     bottle(name="Rayas", inside=cellar("bob"))
     bob = member()
@@ -60,6 +62,7 @@ def test_an_erased_members_notes_stay_without_their_name(alice: Client) -> None:
     assert [author.name for author in Author.objects.all()] == ["Ali"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("was_staff", [False, True])
 def test_the_first_member_inherits_the_cellar_of_an_erased_owner(*, was_staff: bool) -> None:
     shared = bottle(name="Pommard", note="From my father", own_value="40").cellar
@@ -77,6 +80,7 @@ def test_the_first_member_inherits_the_cellar_of_an_erased_owner(*, was_staff: b
     assert not Invitation.objects.exists()
 
 
+@pytest.mark.slow
 def test_an_heir_with_bottles_of_their_own_keeps_them_private_and_manages_the_shared_cellar() -> None:
     bottle(name="Pommard")
     bottle(name="Rayas", inside=cellar("bob"))
@@ -94,6 +98,7 @@ def test_an_heir_with_bottles_of_their_own_keeps_them_private_and_manages_the_sh
     assert Bottle.objects.get().name == "Rayas"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_own_bottles", [False, True])
 def test_people_who_erase_their_accounts_at_once_leave_the_cellar_to_the_last(*, has_own_bottles: bool) -> None:
     bottle(name="Pommard")
@@ -107,6 +112,7 @@ def test_people_who_erase_their_accounts_at_once_leave_the_cellar_to_the_last(*,
     assert not Cellar.objects.exists()
 
 
+@pytest.mark.slow
 def test_an_export_has_the_persons_own_notes_and_nothing_about_the_others(alice: Client) -> None:
     shared = bottle(name="Pommard", quantity=3, location="Garage")
     bob = member()
@@ -123,6 +129,7 @@ def test_an_export_has_the_persons_own_notes_and_nothing_about_the_others(alice:
     assert [word for word in ("bob", Invitation.objects.get().token_sha256) if word in json.dumps(alices)] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("email_url", "members"), [("smtp://localhost", 0), ("", 1)])
 def test_somebody_who_takes_back_their_address_is_not_in_the_strangers_household(
     settings: Any, email_url: str, members: int

@@ -13,7 +13,7 @@ from tests.cellars.household.cast import get, member, post
 from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.models import Bottle, Import
 
-pytestmark = pytest.mark.usefixtures("alice")
+pytestmark = [pytest.mark.usefixtures("alice"), pytest.mark.slow]
 RAYAS = "Wine,Vintage,Quantity\nRayas,2015,2\n"
 
 

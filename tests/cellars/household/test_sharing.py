@@ -38,6 +38,7 @@ def applies(client: Client, **choices: str) -> Import:
     return import_
 
 
+@pytest.mark.slow
 def test_a_member_sees_and_changes_the_same_bottles_and_a_stranger_none(alice: Client) -> None:
     montrose = bottle(wine(), quantity=3, location="Under the stairs", drink_from=2000, drink_until=2001)
     bob = member()
@@ -49,6 +50,7 @@ def test_a_member_sees_and_changes_the_same_bottles_and_a_stranger_none(alice: C
     assert browser("charlie").get(f"/cellar/bottles/{montrose.pk}").status_code == 404
 
 
+@pytest.mark.slow
 def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
     montrose = bottle(wine(), quantity=3, note="From my father")
     opens(alice, montrose, "Still closed")
@@ -65,6 +67,7 @@ def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
         assert "bob@" not in alice.get(path).text
 
 
+@pytest.mark.slow
 def test_a_new_name_shows_on_old_notes(alice: Client) -> None:
     bob = member()
     opens(bob, bottle(), "Lovely")
@@ -73,6 +76,7 @@ def test_a_new_name_shows_on_old_notes(alice: Client) -> None:
     assert "· B. Jones Lovely" in get(alice, "/cellar/diary")
 
 
+@pytest.mark.slow
 def test_a_note_changes_its_author_only_with_its_words() -> None:
     pommard = bottle(name="Pommard", quantity=3, note="One\nTwo")
     entry = Consumption.objects.create(bottle=pommard, quantity=1, on=NIGHT, note="One\nTwo")
@@ -84,6 +88,7 @@ def test_a_note_changes_its_author_only_with_its_words() -> None:
         assert (str(Bottle.objects.get().author), str(Consumption.objects.get().author)) == (author, author)
 
 
+@pytest.mark.slow
 def test_the_notes_of_a_file_are_those_of_who_imports_it_until_that_is_undone(alice: Client) -> None:
     bob = member()
     imports(alice, "Wine,Vintage,Quantity,Note\nPommard,2015,2,Firm\n")
@@ -104,6 +109,7 @@ def test_two_people_who_open_the_last_bottle_at_once_take_out_one(alice: Client)
     assert (Bottle.objects.get().quantity, Consumption.objects.get().note) == (0, f"Note {1 - late}")
 
 
+@pytest.mark.slow
 def test_a_form_that_was_open_meanwhile_brings_no_drunk_bottle_back(alice: Client) -> None:
     pommard = bottle(name="Pommard", quantity=2)
     path = f"/cellar/bottles/{pommard.pk}/edit"
@@ -114,6 +120,7 @@ def test_a_form_that_was_open_meanwhile_brings_no_drunk_bottle_back(alice: Clien
     assert "Saved." in post(alice, path, **DETAILS, version=version_on(alice, path))
 
 
+@pytest.mark.slow
 def test_of_two_notes_on_one_entry_the_later_writer_sees_the_first(alice: Client) -> None:
     bob = member()
     opens(alice, bottle())
@@ -126,6 +133,7 @@ def test_of_two_notes_on_one_entry_the_later_writer_sees_the_first(alice: Client
     assert Consumption.objects.get().note == "Cherries and plums"
 
 
+@pytest.mark.slow
 def test_a_wish_list_gives_alerts_to_the_member_and_only_they_see_the_result(alice: Client) -> None:
     wine()
     bob = member()
@@ -135,6 +143,7 @@ def test_a_wish_list_gives_alerts_to_the_member_and_only_they_see_the_result(ali
     assert "Alerts" not in get(alice, f"/cellar/imports/{import_.pk}").partition("wines.csv")[2].partition("Undo")[0]
 
 
+@pytest.mark.slow
 def test_a_member_changes_neither_the_currency_of_the_cellar_nor_that_of_its_owner(alice: Client) -> None:
     load_rates(timezone.now().date().isoformat(), USD="1.10")
     bob = member()
@@ -146,6 +155,7 @@ def test_a_member_changes_neither_the_currency_of_the_cellar_nor_that_of_its_own
     assert (cellar().currency, person().currency, person("bob").currency) == ("EUR", "EUR", "GBP")
 
 
+@pytest.mark.slow
 def test_the_weekly_email_has_the_shared_cellar_and_each_chooses_the_reminder(alice: Client) -> None:
     bottle(name="Pommard", own_value="40", drink_from=2000, drink_until=2001)
     bottle(name="Private", own_value="900", drink_from=2000, drink_until=2001, inside=cellar("bob"))
@@ -161,6 +171,7 @@ def test_the_weekly_email_has_the_shared_cellar_and_each_chooses_the_reminder(al
     ]
 
 
+@pytest.mark.slow
 def test_a_purchase_arrives_in_the_shared_cellar_and_stays_private(alice: Client) -> None:
     bob = member()
     item = StockItem.objects.create(merchant=merchant(), wine=wine(), on_hand=9, price=160, currency="USD")
@@ -181,6 +192,7 @@ def test_a_purchase_arrives_in_the_shared_cellar_and_stays_private(alice: Client
     assert alice.get(f"/purchases/{purchase.pk}").status_code == 404
 
 
+@pytest.mark.slow
 def test_a_member_copies_their_own_bottles_once_and_keeps_them(alice: Client) -> None:
     bottle(name="Pommard", vintage=2015, quantity=2)
     bottle(name="Pommard", vintage=2015, quantity=3, note="Mine", inside=cellar("bob"))
@@ -193,6 +205,7 @@ def test_a_member_copies_their_own_bottles_once_and_keeps_them(alice: Client) ->
     assert alice.post("/cellar/household/copy").status_code == 404
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["/cellar/household", "/cellar/diary", "/cellar/bottles/{bottle}"])
 def test_more_members_need_no_more_queries(alice: Client, path: str) -> None:
     shared, counts = bottle(quantity=6), []

@@ -42,6 +42,7 @@ def kept(client):
     return mine
 
 
+@pytest.mark.slow
 def test_the_labels_vintage_is_shown_with_its_price_and_my_bottles(alice, montrose):
     bottle(montrose, quantity=2, location="Garage")
     bottle(wine("2015"))
@@ -53,6 +54,7 @@ def test_the_labels_vintage_is_shown_with_its_price_and_my_bottles(alice, montro
     assert "In your cellar: 3 bottles 2016 · 2 × 75 cl · Garage Open one" in page
 
 
+@pytest.mark.slow
 def test_the_vintage_can_be_corrected_and_a_missing_one_is_named(alice, montrose):
     address = photograph(alice)
     assert "$120.00" in get(alice, f"{address}?vintage=2015")
@@ -61,6 +63,7 @@ def test_the_vintage_can_be_corrected_and_a_missing_one_is_named(alice, montrose
     assert "Enter a year" in get(alice, f"{address}?vintage=old")
 
 
+@pytest.mark.slow
 def test_one_tap_adds_a_bottle_with_its_picture(alice, montrose):
     page = post(alice, f"{photograph(alice)}/add/wn_2016", vintage="2016", keeps_photo="on")
     added = Bottle.objects.get()
@@ -70,6 +73,7 @@ def test_one_tap_adds_a_bottle_with_its_picture(alice, montrose):
     assert f"/cellar/bottles/{added.pk}/small.webp" in alice.get("/cellar").text
 
 
+@pytest.mark.slow
 def test_a_bottle_of_an_unlisted_vintage_gets_no_other_vintages_wine(alice, montrose):
     post(alice, f"{photograph(alice)}/add/wn_2016", vintage="2009")
     added = Bottle.objects.get()
@@ -85,6 +89,7 @@ def test_one_tap_opens_a_bottle_that_no_shop_sells(alice):
     assert Consumption.objects.get().bottle == mine
 
 
+@pytest.mark.slow
 def test_a_barcode_finds_its_size(alice, montrose):
     indexed(wine("magnum", size_ml=1500, gtin="04006381333931"))
     page = get(alice, photograph(alice, barcode="4006381333931"))
@@ -92,6 +97,7 @@ def test_a_barcode_finds_its_size(alice, montrose):
     assert "Magnum" in page
 
 
+@pytest.mark.slow
 def test_an_unknown_wine_leads_to_a_filled_form(alice, montrose):
     assert "No wine found We couldn’t read a name" in get(alice, photograph(alice, ""))
     indexed(wine("chinon", name="Chinon Les Granges", producer="Baudry"))
@@ -107,6 +113,7 @@ def test_an_unknown_wine_leads_to_a_filled_form(alice, montrose):
     assert BottlePhoto.objects.get().bottle.name == "Pommard"
 
 
+@pytest.mark.slow
 def test_a_form_is_saved_although_its_photo_is_gone(alice):
     address = photograph(alice)
     grow_older(timedelta(hours=1))
@@ -126,6 +133,7 @@ def test_the_page_shows_progress_and_the_web_process_reads_nothing(alice, monkey
     assert [set(message.body) for message in published("read_photo")] == [{"photo_id"}] * 2
 
 
+@pytest.mark.slow
 def test_a_damaged_photo_gets_its_reason_and_no_dead_letter(alice):
     address = upload(alice, BLANK[:-200])["Location"]
     run_pending("label-reading")
@@ -150,6 +158,7 @@ def test_too_many_waiting_photos_are_refused(alice, monkeypatch):
     assert "Many photos are waiting" in read(upload(bob))
 
 
+@pytest.mark.slow
 def test_without_the_extra_there_is_no_button(alice, monkeypatch):
     assert 'class="camera"' in alice.get("/wines").text
     mine, address = kept(alice), upload(alice)["Location"]
@@ -162,6 +171,7 @@ def test_without_the_extra_there_is_no_button(alice, monkeypatch):
     assert "can’t read labels" in get(alice, address)
 
 
+@pytest.mark.slow
 def test_a_photo_is_seen_by_its_sender_and_a_picture_by_the_household(alice):
     mine, address = kept(alice), photograph(alice)
     bob, charlie, picture = member(), browser("charlie"), f"/cellar/bottles/{mine.pk}/large.webp"
@@ -174,6 +184,7 @@ def test_a_photo_is_seen_by_its_sender_and_a_picture_by_the_household(alice):
     assert charlie.post(f"/cellar/bottles/{mine.pk}/delete-photo").status_code == 404
 
 
+@pytest.mark.slow
 def test_a_picture_follows_moved_bottles_and_can_be_deleted(alice):
     mine = kept(alice)
     post(alice, f"/cellar/bottles/{mine.pk}/move", quantity="1", location="Kitchen")
@@ -181,6 +192,7 @@ def test_a_picture_follows_moved_bottles_and_can_be_deleted(alice):
     assert BottlePhoto.objects.get().bottle.location == "Kitchen"
 
 
+@pytest.mark.slow
 def test_photos_are_deleted_within_an_hour_and_pictures_stay(alice):
     kept(alice)
     assert LabelPhoto.objects.get().file is None, "the file, with its metadata, is gone once it is read"
@@ -193,6 +205,7 @@ def test_photos_are_deleted_within_an_hour_and_pictures_stay(alice):
     assert BottlePhoto.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_pictures_are_exported_and_erased_with_the_account(alice):
     kept(alice)
     data = json.loads("".join(export(person=person(), now=timezone.now())))

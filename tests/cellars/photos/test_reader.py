@@ -59,12 +59,14 @@ def test_an_unusable_file_is_refused_with_the_reason(file, error):
         reader.decode(file, reader.detect_format(file))
 
 
+@pytest.mark.slow
 def test_a_photo_that_needs_too_much_memory_is_refused(monkeypatch):
     monkeypatch.setattr(reader, "MEMORY_BYTES", 100_000_000)
     with pytest.raises(reader.UnusablePhotoError, match="too long"):
         reader.read_photo(as_file(Image.new("RGB", (6_000, 6_000)), "PNG", compress_level=1))
 
 
+@pytest.mark.slow
 def test_a_label_and_its_barcode_are_read_on_their_side_and_the_picture_has_no_metadata():
     label = draw_label(SAMPLE_LABEL)
     code = zxingcpp.create_barcode("4006381333931", zxingcpp.BarcodeFormat.EAN13).to_image(scale=3)
@@ -78,6 +80,7 @@ def test_a_label_and_its_barcode_are_read_on_their_side_and_the_picture_has_no_m
     assert b"Alice" not in result.large + result.small
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_the_command_prints_the_labels_vintage_first(tmp_path):
     indexed(wine("1", vintage=2015), wine("2", vintage=2016), wine("3", name="La Dame de Montrose"))
@@ -95,6 +98,7 @@ def test_the_command_says_what_is_missing(tmp_path, monkeypatch):
         call_command("read_label", str(tmp_path / "none.jpg"))
 
 
+@pytest.mark.slow
 def test_web_server_and_worker_load_none_of_the_readers_libraries():
     program = (
         "import sys, django; django.setup(); import winecellar.urls, winecellar.routes;"

@@ -118,6 +118,7 @@ def test_the_page_of_a_dead_letter_shows_its_reason_body_attempts_and_siblings(s
     assert DeadLetter.objects.count() == 3, "looking consumes nothing"
 
 
+@pytest.mark.slow
 def test_the_list_filters_by_age_class_subscription_merchant_and_decision(staff: Staff) -> None:
     new, old = make_dead_letter(1), make_dead_letter(2, dead_lettered_at=timezone.now() - timedelta(days=2))
     other = make_dead_letter(3, origin="mch_007", subscription_name="alert-matching", error_class="KeyError")
@@ -192,6 +193,7 @@ def test_unknown_dead_letters_and_actions_are_not_found(staff: Staff, address: s
     assert staff("discard").get(f"/admin/jobs/deadletter/{address}").status_code == 404
 
 
+@pytest.mark.slow
 def test_staff_who_may_only_view_dead_letters_cannot_take_an_action(staff: Staff) -> None:
     one = make_dead_letter()
     dora = staff()
@@ -207,6 +209,7 @@ def test_staff_who_may_only_view_dead_letters_cannot_take_an_action(staff: Staff
     assert not AuditEntry.objects.filter(dead_letter_ids__contains=[one.pk]).exists()
 
 
+@pytest.mark.slow
 @pytest.mark.cases(3)
 @pytest.mark.parametrize("may", ["redrive", "readapt", "discard", "quarantine", "assign", "comment"])
 def test_each_permission_allows_only_its_own_actions(staff: Staff, may: str) -> None:
@@ -258,6 +261,7 @@ def test_a_decision_about_a_filter_excludes_dead_letters_that_arrive_after_the_c
     assert late.decision == ""
 
 
+@pytest.mark.slow
 def test_a_decision_about_many_dead_letters_continues_in_batches_with_the_same_input(
     staff: Staff, settings: Any
 ) -> None:
@@ -453,6 +457,7 @@ def test_the_advice_names_each_reason_with_its_count(staff: Staff) -> None:
     ) in page
 
 
+@pytest.mark.slow
 def test_the_advice_to_discard_says_what_is_lost_and_whether_the_merchant_has_to_send_it_again(staff: Staff) -> None:
     at = timezone.now().replace(microsecond=0)
     body = {"wine_id": "wn_1", "merchant_id": "mch_082", "occurred_at": at.isoformat()}
@@ -528,6 +533,7 @@ def test_the_fields_of_a_redrive_start_with_the_values_that_apply_and_explain_th
     assert "50 leaves the workers time for new messages. At most 1,000." in page
 
 
+@pytest.mark.slow
 def test_the_page_of_a_stopped_redrive_continues_with_the_others(staff: Staff) -> None:
     for n in range(12):
         make_dead_letter(n, subscription_name="search-index")
@@ -574,6 +580,7 @@ def test_dead_letters_older_than_the_ledger_need_a_second_confirmation(staff: St
     assert Redrive.objects.get().told == "support"
 
 
+@pytest.mark.slow
 def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) -> None:
     for n in range(1, 4):
         make_dead_letter(n, subscription_name="search-index")
@@ -619,6 +626,7 @@ def test_the_number_of_queries_does_not_depend_on_the_number_of_dead_letters(sta
     assert not [sql for sql in many if re.match(r"SELECT COUNT\(", sql, re.IGNORECASE)]
 
 
+@pytest.mark.slow
 def test_the_alarms_page_and_email_link_to_the_dead_letters_and_the_runbook(staff: Staff) -> None:
     now = timezone.now()
     make_dead_letter()
@@ -640,6 +648,7 @@ def test_the_alarms_page_and_email_link_to_the_dead_letters_and_the_runbook(staf
     assert client.get(runbook).status_code == 200
 
 
+@pytest.mark.slow
 def test_all_pages_of_an_incident_count_its_dead_letters_now(staff: Staff) -> None:
     now = timezone.now()
     dead_letters = [
@@ -684,6 +693,7 @@ def test_all_pages_of_an_incident_count_its_dead_letters_now(staff: Staff) -> No
         assert re.search(r"The problem ended at [^.]+\. Nothing to do: the incident closes automatically at \d", where)
 
 
+@pytest.mark.slow
 def test_an_incident_shows_how_many_dead_letters_are_undecided_and_can_be_resolved_when_none_is(staff: Staff) -> None:
     now = timezone.now()
     dead_letters = [make_dead_letter(number) for number in range(3)]

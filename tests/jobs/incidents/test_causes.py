@@ -25,6 +25,7 @@ from tests.jobs.incidents.test_monitor import add_dead_letter
 MINUTE = timedelta(minutes=1)
 
 
+@pytest.mark.slow
 def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(site: WatchedSite, send: Any) -> None:
     send(*"abcdefgh")
     site.monitor_for(seconds=30)
@@ -51,6 +52,7 @@ def test_a_dead_worker_is_one_email_within_a_minute_and_its_return_another_one(s
     assert "No other incidents are open." in mail.outbox[1].body
 
 
+@pytest.mark.slow
 def test_a_symptom_that_outlives_its_cause_becomes_an_alarm_of_its_own(site: WatchedSite, send: Any) -> None:
     send("a")
     site.running.remove("worker")
@@ -64,6 +66,7 @@ def test_a_symptom_that_outlives_its_cause_becomes_an_alarm_of_its_own(site: Wat
     assert site.subjects[3:] == ["Resolved: strict is late"]
 
 
+@pytest.mark.slow
 def test_after_their_cause_only_symptoms_that_nobody_was_notified_of_are_emailed(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
@@ -79,6 +82,7 @@ def test_after_their_cause_only_symptoms_that_nobody_was_notified_of_are_emailed
     assert "- strict is late: " in mail.outbox[3].body, "still open"
 
 
+@pytest.mark.slow
 def test_a_restart_of_the_worker_is_no_incident(site: WatchedSite) -> None:
     site.monitor_for(seconds=30)
     site.running.remove("worker")
@@ -96,6 +100,7 @@ def test_an_unavailable_provider_explains_what_waits_for_it_and_nothing_else() -
     assert find_cause(history, [outage, emails], ALARMS) is None
 
 
+@pytest.mark.slow
 def test_a_provider_that_just_became_unavailable_already_holds_its_symptoms_back(
     site: WatchedSite, send: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -124,6 +129,7 @@ def test_a_missing_scheduler_explains_every_job_that_does_not_run() -> None:
         assert find_cause(condition(alarm, "nightly", "…", depends_on=on_scheduler), [silent], ALARMS) is silent, alarm
 
 
+@pytest.mark.slow
 def test_the_broken_feed_of_one_merchant_is_one_alarm_for_all_subscriptions(site: WatchedSite) -> None:
     for subscription in ("history", "matching", "search"):
         add_dead_letter(subscription, timedelta(0))
@@ -137,6 +143,7 @@ def test_the_broken_feed_of_one_merchant_is_one_alarm_for_all_subscriptions(site
     assert site.subjects[1:] == ["Dead letters from merchant mch_082 still need a decision"], "now it is a page"
 
 
+@pytest.mark.slow
 def test_an_incident_about_dead_letters_ends_when_all_are_decided(site: WatchedSite) -> None:
     """A redrive restarts the time that the letters it left out may wait, and the alarm is silent meanwhile."""
     add_dead_letter("history", timedelta(0))
@@ -154,6 +161,7 @@ def test_an_incident_about_dead_letters_ends_when_all_are_decided(site: WatchedS
     assert f"The problem ended at {utc(DeadLetter.objects.get().decided_at)}" in mail.outbox[-1].body
 
 
+@pytest.mark.slow
 def test_new_dead_letters_that_are_decided_in_time_do_not_keep_an_incident_open(site: WatchedSite) -> None:
     add_dead_letter("history", timedelta(0))
     site.monitor_for(minutes=20)
@@ -166,6 +174,7 @@ def test_new_dead_letters_that_are_decided_in_time_do_not_keep_an_incident_open(
     assert "Resolved: Dead letters from history still need a decision" in site.subjects
 
 
+@pytest.mark.slow
 def test_alarms_of_one_kind_that_open_together_are_one_email(site: WatchedSite, send: Any) -> None:
     """Whatever holds up several subscriptions at once: a slow database, a lock, too few workers."""
     send("a")  # for two subscriptions
@@ -181,6 +190,7 @@ def test_alarms_of_one_kind_that_open_together_are_one_email(site: WatchedSite, 
     assert site.subjects[2:] == ["Resolved: second is late, and 1 more"]
 
 
+@pytest.mark.slow
 def test_subscriptions_without_a_worker_on_purpose_hide_no_other_cause(site: WatchedSite, send: Any) -> None:
     """Nobody handles pictures here, which somebody has acknowledged. Then the last worker dies."""
     unserved = condition("subscription-unserved", "pictures", "Nobody.", depends_on=frozenset({"worker"}))
@@ -242,6 +252,7 @@ def test_a_page_that_nobody_acknowledges_is_repeated_less_and_less_often(site: W
     assert len(site.subjects) == 3
 
 
+@pytest.mark.slow
 def test_who_has_acknowledged_the_warning_is_not_notified_when_it_becomes_a_page(site: WatchedSite, send: Any) -> None:
     send("a")
     drain(["second"])
@@ -254,6 +265,7 @@ def test_who_has_acknowledged_the_warning_is_not_notified_when_it_becomes_a_page
     assert (late.state, late.acknowledged_by) == ("acknowledged", "dora")
 
 
+@pytest.mark.slow
 def test_a_resolved_incident_that_is_still_true_opens_again_after_its_usual_delay_and_says_so(
     site: WatchedSite, send: Any
 ) -> None:
@@ -277,6 +289,7 @@ def test_a_resolved_incident_that_is_still_true_opens_again_after_its_usual_dela
 # --- Without a database -------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_an_unavailable_database_is_reported_without_it_and_explains_what_is_found_afterwards(
     site: WatchedSite, send: Any, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -306,6 +319,7 @@ def _refuse() -> Any:
     raise OperationalError("connection refused")
 
 
+@pytest.mark.slow
 def test_an_email_that_could_not_be_sent_before_all_was_over_is_left_out(
     site: WatchedSite, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from datetime import timedelta
 
+import pytest
 from django.core import mail
 
 from jobs.incidents import monitor
@@ -39,6 +40,7 @@ def check_after(site, *minutes):
         site.monitor.step(site.now)
 
 
+@pytest.mark.slow
 def test_a_site_that_was_off_sends_one_email_and_has_time_to_catch_up(site, send):
     send("a", "b")
     switch_off(site, 63 * DAY)
@@ -51,6 +53,7 @@ def test_a_site_that_was_off_sends_one_email_and_has_time_to_catch_up(site, send
     assert not Incident.objects.filter(closed_at=None).exists()
 
 
+@pytest.mark.slow
 def test_what_has_not_caught_up_in_time_gets_its_own_email(site, send):
     send("a")
     drain(["second"])
@@ -61,6 +64,7 @@ def test_what_has_not_caught_up_in_time_gets_its_own_email(site, send):
     assert site.subjects[1:] == ["strict is late"]
 
 
+@pytest.mark.slow
 def test_a_worker_that_does_not_come_back_is_reported_in_its_usual_time(site):
     site.running.remove("worker")
     switch_off(site, 3 * DAY)  # it was suspected already
@@ -76,6 +80,7 @@ def test_a_restart_sends_no_email(site):
     assert site.subjects == []
 
 
+@pytest.mark.slow
 def test_each_downtime_is_one_email_however_many_processes_notice_it(site):
     for _ in range(2):
         switch_off(site, DAY)
@@ -84,6 +89,7 @@ def test_each_downtime_is_one_email_however_many_processes_notice_it(site):
     assert site.subjects == ["The site was off for 24 hours"] * 2
 
 
+@pytest.mark.slow
 def test_a_site_whose_jobs_ran_while_only_the_monitor_was_gone_was_not_off(site, schedule):
     known_since("minutely", database.now() - MINUTE)
     scheduler(only(schedule, "minutely")).step(database.now())
@@ -93,6 +99,7 @@ def test_a_site_whose_jobs_ran_while_only_the_monitor_was_gone_was_not_off(site,
     assert site.subjects == []
 
 
+@pytest.mark.slow
 def test_a_job_that_does_not_catch_up_is_overdue_only_after_its_next_slot(site, schedule, monkeypatch):
     job = replace(schedule["nightly-skip"], heartbeat=26 * HOUR)
     monkeypatch.setattr(monitor, "load_schedule", lambda: {job.name: job})

@@ -38,6 +38,7 @@ def is_open():
     return Breaker.objects.get().opened_at is not None
 
 
+@pytest.mark.slow
 def test_the_incident_ends_when_the_mail_server_is_back_although_no_email_waits(site, outage, smtp, settings):
     settings.ALARM_MAIL_TO = []
     use_closed_port(settings, "smtp://127.0.0.1:{port}")

@@ -51,6 +51,7 @@ def test_a_healthy_site_raises_no_alarm(all_beat: None) -> None:
     assert opened() == []
 
 
+@pytest.mark.slow
 def test_a_nightly_job_not_completed_for_26_hours_is_an_incident_until_it_completes(
     schedule: Any, all_beat: None, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -104,6 +105,7 @@ def test_failed_stuck_and_unnoticed_are_found_in_the_tables(schedule: Any, all_b
     assert "no rate for CHF" in Incident.objects.get(alarm="job-failed").summary
 
 
+@pytest.mark.slow
 def test_a_slow_run_is_reported_while_it_runs(schedule: Any, all_beat: None) -> None:
     now = database.now()
     for n in range(6):
@@ -120,6 +122,7 @@ def test_a_slow_run_is_reported_while_it_runs(schedule: Any, all_beat: None) -> 
     assert run_of_all.get(alarm="job-slow").subject == "nightly"
 
 
+@pytest.mark.slow
 def test_a_silent_scheduler_is_one_incident_after_a_while_and_a_restart_is_none(schedule: Any, settings: Any) -> None:
     now = database.now()
     known_since("nightly", now - 3 * DAY)  # its slots are unnoticed, too
@@ -138,6 +141,7 @@ def test_a_silent_scheduler_is_one_incident_after_a_while_and_a_restart_is_none(
     assert opened() == [], "it came back before it was an incident"
 
 
+@pytest.mark.slow
 def test_dead_letters_are_incidents_by_subscription(all_beat: None) -> None:
     add_dead_letter("mails", 16 * MINUTE)
     add_dead_letter("mails", 1 * MINUTE)
@@ -222,6 +226,7 @@ def test_two_monitors_open_one_incident_and_send_one_email(schedule: Any, settin
     assert len([m for m in mail.outbox if "mails need a decision" in m.subject]) == 1
 
 
+@pytest.mark.slow
 def test_a_failing_health_check_hides_no_other_and_closes_no_incident(
     schedule: Any, all_beat: None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -239,6 +244,7 @@ def test_a_failing_health_check_hides_no_other_and_closes_no_incident(
     assert ("slot-unnoticed", "queued", "open") in opened()
 
 
+@pytest.mark.slow
 def test_the_outside_monitor_is_pinged_each_minute_and_at_once_after_a_failure(
     schedule: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

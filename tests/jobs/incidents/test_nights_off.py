@@ -19,6 +19,8 @@ from tests.downtimes import stay_off, stay_on
 from tests.jobs.incidents.test_downtime import check_after
 from tests.jobs.scheduler.conftest import DAY, HOUR, MINUTE, schedule
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["schedule"]
 
 

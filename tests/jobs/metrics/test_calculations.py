@@ -34,6 +34,7 @@ def test_a_duration_lies_below_its_buckets_bound_and_above_the_one_before(second
     assert number == 0 or seconds > bucket_bound(number - 1) * (1 - 1e-6)
 
 
+@pytest.mark.slow
 @given(st.lists(st.floats(0.001, 1_000), min_size=1, max_size=200), st.sampled_from([0.5, 0.9, 0.99, 1.0]))
 def test_a_quantile_is_at_most_a_fifth_above_the_true_one(durations: list[float], share: float) -> None:
     counts: dict[int, int] = {}

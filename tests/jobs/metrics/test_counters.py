@@ -276,6 +276,7 @@ def test_minutes_are_kept_for_two_days(counting: Count) -> None:
     assert not Occurrence.objects.filter(minute=old).exists()
 
 
+@pytest.mark.slow
 def test_a_worker_reports_its_batch_during_a_slow_handler(
     send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:

@@ -74,6 +74,7 @@ def locked_queue(queue_db: None, settings: Any) -> Iterator[psycopg.Connection[A
         other.rollback()
 
 
+@pytest.mark.slow
 def test_a_locked_table_stops_only_the_count_which_goes_on_as_soon_as_the_lock_is_gone(
     send: Any, counting: Count, locked_queue: psycopg.Connection[Any], settings: Any
 ) -> None:
@@ -90,6 +91,7 @@ def test_a_locked_table_stops_only_the_count_which_goes_on_as_soon_as_the_lock_i
     assert Sampler.objects.get().counted_at > database.now() - MINUTE
 
 
+@pytest.mark.slow
 def test_metrics_that_cannot_be_refreshed_are_shown_with_their_age_and_raise_no_alarm(
     send: Any, counting: Count, locked_queue: psycopg.Connection[Any]
 ) -> None:

@@ -39,6 +39,7 @@ def act(client: Client, model: str, action: str, pk: Any) -> str:
     return response.content.decode()
 
 
+@pytest.mark.slow
 def test_a_jobs_page_shows_its_policy_its_next_slots_and_its_durations(charlie: Client, schedule: Any) -> None:
     known_since("nightly-each", T - HOUR)
     scheduler(only(schedule, "nightly-each")).step(T)
@@ -71,6 +72,7 @@ def test_every_slot_is_listed_with_what_became_of_it(charlie: Client, schedule: 
     assert charlie.post(f"/admin/jobs/jobrun/{run.pk}/change/", {"outcome": "failed"}).status_code == 403
 
 
+@pytest.mark.slow
 def test_an_operator_pauses_resumes_and_runs_now_and_each_is_on_the_audit_log(charlie: Client, schedule: Any) -> None:
     assert " is paused. Its runs are skipped" in act(charlie, "scheduledjob", "pause", "nightly")
     assert "is already paused" in act(charlie, "scheduledjob", "pause", "nightly")
@@ -86,6 +88,7 @@ def test_an_operator_pauses_resumes_and_runs_now_and_each_is_on_the_audit_log(ch
     assert (run.origin, run.asked_by) == ("by_hand", str(User.objects.get().pk))
 
 
+@pytest.mark.slow
 def test_an_incident_is_acknowledged_once(charlie: Client) -> None:
     no_scheduler = Condition("scheduler-silent", "scheduler", Severity.PAGE, "No scheduler runs.")
     incidents_store.record(
@@ -102,6 +105,7 @@ def test_an_incident_is_acknowledged_once(charlie: Client) -> None:
         assert page.count("No scheduler runs.") == count, state
 
 
+@pytest.mark.slow
 def test_who_may_only_look_is_offered_no_action_and_cannot_take_one(dora: Client) -> None:
     page = dora.get("/admin/jobs/scheduledjob/").content.decode()
     assert "run_now" not in page

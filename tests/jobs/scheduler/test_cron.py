@@ -74,6 +74,7 @@ def test_plain_expressions_are_accepted(expression: str) -> None:
 FIELD = st.one_of(st.just(None), st.sets(st.integers(0, 59), min_size=1, max_size=4))
 
 
+@pytest.mark.slow
 @hypothesis_settings(deadline=None)
 @given(
     minutes=FIELD,
@@ -140,6 +141,7 @@ def host_zone() -> Iterator[object]:
     time.tzset()
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 def test_no_zones_clock_change_from_2024_to_2030_moves_drops_or_doubles_a_slot(host_zone) -> None:
     met = 0

@@ -74,6 +74,7 @@ def test_slots_missed_while_no_scheduler_ran_are_treated_as_written(
     assert [slot for slot, _ in outcomes(name)] == [f"{15 + n} 02:00" for n in range(len(expected))]
 
 
+@pytest.mark.slow
 def test_after_three_days_down_every_minute_has_its_row_and_the_latest_runs_once(
     schedule: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -162,6 +163,7 @@ def in_two_threads(act: Callable[[threading.Barrier], None]) -> None:
     assert errors == []
 
 
+@pytest.mark.slow
 def test_two_schedulers_race_for_fifty_slots_and_each_runs_once(schedule: Any) -> None:
     known_since("minutely", T)
 
@@ -177,6 +179,7 @@ def test_two_schedulers_race_for_fifty_slots_and_each_runs_once(schedule: Any) -
     assert {(r.outcome, r.attempt) for r in JobRun.objects.all()} == {("ran", 1)}
 
 
+@pytest.mark.slow
 def test_two_schedulers_share_a_queue_of_fifty_slots_and_never_run_two_at_once(schedule: Any) -> None:
     store.request_runs("queued", [T + n * HOUR for n in range(50)], by="charlie")
 

@@ -50,6 +50,7 @@ def _any_backlog(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(store, "MAX_CANDIDATES", request.param)
 
 
+@pytest.mark.slow
 @both_kinds
 @pytest.mark.usefixtures("_any_backlog")
 def test_each_status_finds_exactly_its_tasks(writer: Any, operator: Client) -> None:
@@ -111,6 +112,7 @@ def test_the_pages_show_each_task_once_even_if_all_have_the_same_time(
     assert pages == [ids[:2], ids[2:4], ids[4:]]
 
 
+@pytest.mark.slow
 def test_the_list_makes_as_many_queries_for_many_tasks_as_for_one(operator: Client) -> None:
     counts = []
     for names in ("a", "bcdefg"):
@@ -134,6 +136,7 @@ def test_the_page_of_a_task_that_does_not_exist_says_so(event_id: str, operator:
     assert "There is no task with this ID" in text_of(operator.get(f"{LIST}{event_id}/change/", follow=True))
 
 
+@pytest.mark.slow
 def test_the_pages_show_arguments_and_result_without_secrets(operator: Client) -> None:
     result, odd = echo.enqueue("<b>Ünal</b>", 1.5, password="hunter2"), return_odd_values.enqueue()
     drain()
@@ -166,6 +169,7 @@ def test_results_without_a_name_are_listed_and_get_it_from_the_hourly_job(operat
     assert listed(operator, name="unknown") == ["evt_without_message"]
 
 
+@pytest.mark.slow
 @both_kinds
 def test_a_retry_is_the_redrive_of_the_dead_letter_and_runs_the_task_once(writer: Any, operator: Client) -> None:
     [result] = fail(writer, "a")
@@ -188,6 +192,7 @@ def test_a_retry_is_the_redrive_of_the_dead_letter_and_runs_the_task_once(writer
     assert (effects(), listed(operator, status="successful")) == (["a"], [result.id])
 
 
+@pytest.mark.slow
 def test_a_task_that_fails_again_can_be_retried_again(operator: Client) -> None:
     [result] = fail(write, "a")
     act(operator, "retry", result)
@@ -199,6 +204,7 @@ def test_a_task_that_fails_again_can_be_retried_again(operator: Client) -> None:
     assert effects() == ["a"]
 
 
+@pytest.mark.slow
 def test_a_retry_leaves_out_tasks_that_have_not_failed_or_were_discarded(operator: Client) -> None:
     failed, discarded = fail(write, "a", "b")
     dead_letter_services.discard(selection=Selection(event_id=discarded.id), by="bob", note="no", now=database.now())
@@ -213,6 +219,7 @@ def test_a_retry_leaves_out_tasks_that_have_not_failed_or_were_discarded(operato
     assert sorted(effects()) == ["a", "c"]
 
 
+@pytest.mark.slow
 def test_the_retry_of_a_task_that_is_older_than_the_ledger_asks_who_agreed(operator: Client, settings: Any) -> None:
     [result] = fail(write, "a")
     settings.LEDGER_RETENTION = timedelta(0)
@@ -222,6 +229,7 @@ def test_the_retry_of_a_task_that_is_older_than_the_ledger_asks_who_agreed(opera
     assert Redrive.objects.get().told == "Bob"
 
 
+@pytest.mark.slow
 @both_kinds
 def test_cancelling_keeps_unfinished_tasks_from_running_and_is_audited(writer: Any, operator: Client) -> None:
     failed, retried = fail(writer, "failed", "retried")
@@ -255,6 +263,7 @@ def test_a_task_is_not_cancelled_without_its_audit_entry() -> None:
     assert effects() == ["a"]
 
 
+@pytest.mark.slow
 def test_viewing_and_each_action_need_their_permission(staff: Staff) -> None:
     [failed] = fail(write, "a")
     blind = staff("view_deadletter", "redrive_deadletter")

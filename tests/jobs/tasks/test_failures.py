@@ -60,6 +60,7 @@ def test_a_result_follows_its_retry_dead_letter_and_redrive(writer: Any, signals
     assert [each[1:] for each in signals] == sent
 
 
+@pytest.mark.slow
 def test_a_failing_atomic_task_leaves_no_trace_on_the_others_of_its_batch(signals: list[Any]) -> None:
     examples.broken.add("30")
     results = [write_atomic.enqueue(str(number), "k" if number <= 30 else None) for number in range(25, 60)]

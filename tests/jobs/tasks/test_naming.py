@@ -4,6 +4,7 @@ import json
 from io import StringIO
 from typing import Any
 
+import pytest
 from django.core.management import call_command
 from prometheus_client.parser import text_string_to_metric_families
 from structlog.testing import capture_logs
@@ -28,6 +29,7 @@ def output_of(*words: str) -> str:
     return output.getvalue()
 
 
+@pytest.mark.slow
 @both_kinds
 def test_the_pages_command_and_alarm_of_dead_letters_name_the_task(writer: Any, staff: Staff) -> None:
     fail(writer, "a")
@@ -78,6 +80,7 @@ def test_the_event_history_says_that_a_task_was_cancelled_while_it_has_its_resul
     assert "The task has succeeded or was cancelled." in output_of("journey", result.id)
 
 
+@pytest.mark.slow
 @both_kinds
 def test_the_metrics_count_attempts_by_task_and_outcome(writer: Any, send: Any) -> None:
     worker_counters.take()

@@ -139,6 +139,7 @@ def test_a_run_whose_task_was_deleted_frees_its_job():
     assert (run_of("report").outcome, run_of("report").reason) == ("failed", "the result of its task was deleted")
 
 
+@pytest.mark.slow
 def test_running_by_hand_enqueues_again_and_leaves_later_slots_to_the_scheduler():
     job = hourly()
 

@@ -38,6 +38,7 @@ def only_partition() -> Partition:
     return Partition(*Delivery.objects.values_list("subscription_id", "part").distinct().get())
 
 
+@pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("levels", [[-100, -1, 0, 1, 100], [0, 5], [-5, 0], [-9, -8]], ids=str)
 def test_higher_priorities_start_first(writer: Any, levels: list[int]) -> None:
@@ -55,6 +56,7 @@ def test_a_claim_ahead_goes_by_priority_then_by_age_and_passes_no_retry() -> Non
     assert [message.event_id for message in claim.messages] == [ids[2], ids[4], ids[5], ids[1]]
 
 
+@pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("priority", [0, 5])
 @pytest.mark.parametrize("after", ["retry", "redrive", "repartition", "replay"])
@@ -110,6 +112,7 @@ def test_an_urgent_task_waits_for_a_retry_of_its_key_and_holds_up_no_other() -> 
     assert effects() == ["b1", "a1", "a2"]
 
 
+@pytest.mark.slow
 def test_each_key_keeps_its_order_whatever_the_priorities() -> None:
     maintenance.repartition(name="atomic-tasks-default", partitions=2)
     chance = random.Random(2)

@@ -66,6 +66,7 @@ def test_two_transactions_at_once_enqueue_one_task(unique: Any, commits: bool, h
     assert Delivery.objects.get().event_id == second.id
 
 
+@pytest.mark.slow
 @both_kinds
 def test_a_task_starts_only_after_the_transactions_that_joined_it_and_sees_their_writes(unique: Any) -> None:
     first, other = unique.enqueue("a"), unique.enqueue("b")

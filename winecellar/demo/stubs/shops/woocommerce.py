@@ -72,6 +72,7 @@ def _woocommerce_product(shop: Shop, bottle: ShopBottle, number: int, price: Dec
         "brands": [{"id": 1, "name": bottle.producer, "slug": "brand"}] if bottle.producer else [],
         "attributes": attributes,
         "is_purchasable": True,
+        "is_password_protected": False,
         "is_in_stock": bottle.in_stock,
         "is_on_backorder": False,
     }
