@@ -23,6 +23,7 @@ WITHOUT_KEYS = "(keys_version < %(version)s OR keys_version > %(version)s)"  # <
 FIND_WITHOUT_KEYS = f"SELECT id FROM pricing_wine WHERE {WITHOUT_KEYS} LIMIT %(limit)s"  # noqa: S608
 FIND_WITHOUT_KEYS_AMONG = "SELECT id FROM pricing_wine WHERE id = ANY (%(ids)s) AND keys_version <> %(version)s"
 LOAD_KEYS = "SELECT array_agg(key) FROM pricing_winekey WHERE wine_id = ANY (%(ids)s)"
+# Postgres generates the column `words`, which the model does not have.
 FIND_BY_WORDS = """
 SELECT id FROM pricing_wine WHERE words && %(words)s::text[] AND keys_version <> %(version)s
 UNION SELECT id FROM pricing_wine WHERE gtin = ANY (%(codes)s) AND gtin <> ''

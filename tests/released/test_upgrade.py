@@ -52,7 +52,7 @@ GROWING = {
     *("jobs_job", "jobs_lock", "jobs_partition", "jobs_subscription"),
 }
 # Columns and tables that an upgrade rewrites on purpose, with the reason.
-REWRITTEN = {"pricing_wine.words": "dropped: Postgres generated it from the name, producer and region"}
+REWRITTEN: dict[str, str] = {}
 
 Values = dict[str, Any]
 
