@@ -172,8 +172,8 @@ def mark_missing(
             listing.missing_since, listing.details_digest, listing.price_digest = at, None, None
             state.remove_price(listing, at)
         state.save(new)
-        ended = _find_without_price(new, at, MISSING_REASON)
-        wine_offers.end_offers(merchant, ended, _lock_listed_wines(new, {}), attributes, now, is_lapse=True)
+        ended = _find_without_price(new, at, MISSING_REASON, is_lapse=True)
+        wine_offers.end_offers(merchant, ended, _lock_listed_wines(new, {}), attributes, now)
     return [listing.source_id for listing in listings if listing not in new]
 
 
@@ -203,13 +203,17 @@ def remove_from_file(
         if not withdrawal_reason:
             return []
         wines = _lock_listed_wines(listings, {})
-        ended = _find_without_price(listings, at, withdrawal_reason)
-        return wine_offers.end_offers(merchant, ended, wines, attributes, now, is_lapse=is_lapse)
+        ended = _find_without_price(listings, at, withdrawal_reason, is_lapse=is_lapse)
+        return wine_offers.end_offers(merchant, ended, wines, attributes, now)
 
 
-def _find_without_price(listings: Iterable[Listing], at: datetime, reason: str) -> list[EndedListing]:
+def _find_without_price(
+    listings: Iterable[Listing], at: datetime, reason: str, *, is_lapse: bool
+) -> list[EndedListing]:
     return [
-        EndedListing(each.wine_id, each.terms, at, reason) for each in listings if each.wine_id and each.price is None
+        EndedListing(each.wine_id, each.terms, at, reason, is_lapse)
+        for each in listings
+        if each.wine_id and each.price is None
     ]
 
 
@@ -402,7 +406,12 @@ def _find_ended(
             if listing.source_id in row_numbers:
                 since = wine_offers.row_time(since, last_row)
             ended += wine_offers.find_ended(
-                listing, old_wine_id=old["wine_id"], old_terms=old["terms"], reason=reason, since=since
+                listing,
+                old_wine_id=old["wine_id"],
+                old_terms=old["terms"],
+                reason=reason,
+                since=since,
+                is_lapse=reason is KeptReason.UNMATCHED,
             )
     return ended
 

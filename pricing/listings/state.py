@@ -10,6 +10,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
+from django.conf import settings
+
 from jobs.lib.database import execute
 from jobs.messages import dumps
 from pricing.models import Listing, Merchant
@@ -99,10 +101,7 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         return
     has_new_details = column_values(listing, DETAIL_COLUMNS) != detail_values(new.listed)
     if has_new_details and new.listed.unclear and listing.wine_id:
-        # Unclear details do not end a match. The new price is not used, but an offer that ended did end.
-        listing.details_digest = listing.price_digest = None
-        if not has_price(new):
-            listing.price, listing.occurred_at = None, new.occurred_at
+        _keep_despite_unclear_details(listing, new, confirmed_at=last)
         return
     for name, value in usable_details(new.offer_details, website=website).items():
         setattr(listing, name, value)
@@ -119,6 +118,15 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     quantity = None if price is None else new.quantity
     if listing.quantity != quantity:
         listing.quantity, listing.counted_at = quantity, new.occurred_at
+
+
+def _keep_despite_unclear_details(listing: Listing, new: ListedPrice, *, confirmed_at: datetime | None) -> None:
+    """Keeps the match, and does not use the new price. If that differs, the old one stays for the grace period."""
+    listing.details_digest = listing.price_digest = None
+    listing.occurred_at = confirmed_at
+    is_old = confirmed_at is not None and new.occurred_at - confirmed_at > settings.SOURCE_GRACE_PERIOD
+    if not has_price(new) or (is_old and new.price != listing.price):
+        listing.price, listing.occurred_at = None, new.occurred_at
 
 
 def set_details(listing: Listing, listed: ListingDetails) -> None:

@@ -112,6 +112,7 @@ class EndedListing:
     terms: str
     since: datetime
     reason: str
+    is_lapse: bool = False  # we do not know that it has sold out
 
     @property
     def wine_terms(self) -> WineTerms:
@@ -119,7 +120,7 @@ class EndedListing:
 
 
 def find_ended(
-    listing: Listing, *, old_wine_id: str | None, old_terms: str, reason: str, since: datetime
+    listing: Listing, *, old_wine_id: str | None, old_terms: str, reason: str, since: datetime, is_lapse: bool = False
 ) -> list[EndedListing]:
     """Returns the offers that a changed listing has left. `reason` is why it has no price, if it has none."""
     ended = []
@@ -127,7 +128,7 @@ def find_ended(
         why = "listed on other terms" if listing.wine_id == old_wine_id else "listed as something else"
         ended.append(EndedListing(old_wine_id, old_terms, since, why))
     if listing.wine_id and listing.price is None:
-        ended.append(EndedListing(listing.wine_id, listing.terms, since, str(reason)))
+        ended.append(EndedListing(listing.wine_id, listing.terms, since, str(reason), is_lapse))
     return ended
 
 
@@ -137,8 +138,6 @@ def end_offers(
     wines: Mapping[str, Wine],
     attributes: Mapping[str, str],
     now: datetime,
-    *,
-    is_lapse: bool = False,
 ) -> list[str]:
     """Withdraws the offers without another listing; the others get the price of the cheapest one that is left.
 
@@ -151,15 +150,15 @@ def end_offers(
     known_currency = _with_price(merchant, wine_ids).filter(currency__in=CURRENCIES)
     remaining = exchange_rates.cheapest_by_offer(_observations(known_currency, now))
     observations: list[PriceObservation] = []
-    withdrawals: dict[tuple[datetime, str, str], set[str]] = defaultdict(set)
+    withdrawals: dict[tuple[datetime, str, str, bool], set[str]] = defaultdict(set)
     for each in ended:
         other = remaining.get(each.wine_terms)
         if other is None:
-            withdrawals[each.since, each.reason, each.terms].add(each.wine_id)
+            withdrawals[each.since, each.reason, each.terms, each.is_lapse].add(each.wine_id)
         elif not wines[each.wine_id].retired_at:
             observations.append(replace(other, occurred_at=max(each.since, other.occurred_at)))
     withdrawn: list[str] = []
-    for (since, reason, terms), gone in sorted(withdrawals.items()):
+    for (since, reason, terms, is_lapse), gone in sorted(withdrawals.items()):
         withdrawn += withdraw_offers(
             merchant=merchant,
             wine_ids=gone,

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from pricing.listings import services as listings_services
-from pricing.models import Listing, Offer
+from pricing.models import AnyOffer, Listing, Offer
 from pricing.names.listed import ListedPrice, read_listing
 from pricing.offers.services import record_observations
 from tests.catalogues import importing
@@ -193,3 +193,17 @@ def test_a_row_with_an_unclear_size_keeps_the_offer(merchant, overrides):
     assert counts(taken(merchant, stock(row(1, 18, **overrides)), hours=96)) == {"unmatched": 1}
     assert counts(taken(merchant, stock(row(1, 18)), hours=120)) == {"changed": 1}
     assert prices() == {"wn_1": "18.00"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("price", "is_lapsed"), [(18, True), (20, False)])
+def test_an_offer_lapses_a_week_after_its_row_turned_unclear_if_the_price_is_another(merchant, price, is_lapsed):
+    shelf(1)
+    for day in (-30, -9):
+        taken(merchant, stock(row(1)), hours=24 * day)
+    for day in (-8, -2):
+        taken(merchant, stock(row(1, price, size="case")), hours=24 * day)
+        assert prices() == {"wn_1": "20.00"}
+    taken(merchant, stock(row(1, price, size="case")), hours=-24)
+    assert prices() == ({} if is_lapsed else {"wn_1": "20.00"})
+    assert (AnyOffer.objects.get().lapsed_at is not None) == is_lapsed
