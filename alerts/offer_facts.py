@@ -21,6 +21,9 @@ class LowRank(StrEnum):
     HIGHER = "higher"
 
 
+DAYS = frozenset({"rate_day", "last_seen_on"})  # the facts that are dates
+
+
 class OfferFacts(NamedTuple):
     """The conditions of an offer, and the merchant's own amounts where they are not in the alert's currency.
 
@@ -64,8 +67,9 @@ class OfferFacts(NamedTuple):
             for name, value in known.items()
             if isinstance(value, list)
         }
-        days = {name: date.fromisoformat(known[name]) for name in ("rate_day", "last_seen_on") if name in known}
-        return cls(**known | amounts | days)
+        days = {name: date.fromisoformat(value) for name, value in known.items() if name in DAYS}
+        values: dict[str, Any] = {**known, **amounts, **days}
+        return cls(**values)
 
 
 NO_FACTS = OfferFacts()

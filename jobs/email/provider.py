@@ -23,8 +23,9 @@ def create_backend() -> BaseEmailBackend:
 
 def backend_path() -> str:
     """Returns the dotted path of the class that `create_backend` uses, without importing it."""
-    if hasattr(mail, "mailers") and hasattr(settings, "MAILERS"):
-        return str(settings.MAILERS["default"].get("BACKEND", "django.core.mail.backends.smtp.EmailBackend"))
+    mailers = getattr(settings, "MAILERS", None)
+    if mailers is not None and hasattr(mail, "mailers"):
+        return str(mailers["default"].get("BACKEND", "django.core.mail.backends.smtp.EmailBackend"))
     return str(settings.EMAIL_BACKEND)
 
 

@@ -128,6 +128,7 @@ def test_every_notice_can_be_composed(kind: str) -> None:
     context = {"new_email": "a@b.example", "channel": "Slack", "changes": "password", "wine": "Ch. Montrose 2016"}
     context["activate_url"] = "https://c.example/alerts/activate/k"
     context |= {"host": "shop.example", "reason": "The page shows another vintage.", "name": "Nora"}
+    context |= {"heard_on": "14 Mar 2026", "ends_on": "13 May 2026"}
     email = emails.compose(kind, context)
     assert email.text.count("http") == 1
     assert "{" not in email.text

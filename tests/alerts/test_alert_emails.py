@@ -67,6 +67,7 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
         ["Your price", "$160.00"],
         ["Record low", "Yes, this is the lowest price in our 30 days of records"],
         ["Since", "14 Mar 2026, 9:13 AM UTC"],
+        ["Last seen", "14 Mar 2026"],
     ]
     assert 'src="https://cellar.example/static/bottles/bordeaux-red.png"' in part(message, "html")
     assert message["X-Winecellar-Event-ID"] == event.event_id

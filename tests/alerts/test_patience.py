@@ -37,6 +37,7 @@ def email(provider):
     provider.error = ConnectionRefusedError()
 
 
+@pytest.mark.slow
 @with_database
 @pytest.mark.usefixtures("email")
 @pytest.mark.parametrize("is_noticed", [True, False])
@@ -50,6 +51,7 @@ def test_an_email_outlasts_a_holiday_and_a_network_that_wakes_late(provider, is_
     assert len(mail.outbox) == 1
 
 
+@pytest.mark.slow
 @with_database
 @pytest.mark.usefixtures("email")
 def test_an_email_is_given_up_after_a_day_of_trying_on_several_days():
@@ -91,6 +93,7 @@ def test_time_in_which_no_worker_took_the_email_does_not_count(alarm, subject, w
     assert waiting().exists() == waits
 
 
+@pytest.mark.slow
 @with_database
 def test_a_push_is_tried_for_three_days_in_which_the_site_runs(receiver, settings):
     def attempt():

@@ -200,7 +200,7 @@ def test_the_weekly_digest_has_the_prices_of_the_time_it_is_sent() -> None:
             created_at=SLOT - timedelta(days=1),
         )
     assert make() == 1
-    Offer.objects.filter(wine=wine()).update(price_usd="170.00")
+    Offer.objects.filter(wine=wine()).update(price_usd="170.00", seen_at=timezone.now())
     Offer.objects.filter(wine=wine("2")).update(price_usd="95.00")
     drain()
     (message,) = mail.outbox

@@ -38,6 +38,7 @@ def fire(number: str, owner: str = "alice") -> None:
     collect(number=number)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("zone", "offset"), [("UTC", 0), ("America/Los_Angeles", -7), ("Pacific/Auckland", 13)])
 def test_the_summary_goes_out_at_the_first_run_after_8_am_and_once(zone: str, offset: int) -> None:
     subscriber(zone=zone)

@@ -71,6 +71,7 @@ def test_an_absent_listing_keeps_a_newer_price_from_a_feed(merchant, before):
     assert "wn_9" in prices()
 
 
+@pytest.mark.slow
 def test_the_price_of_another_listing_replaces_that_of_an_absent_one(merchant):
     shelf(2)
     taken(merchant, csv(row(1, 20), row(1, 25, id="sku-b"), row(2)), smallest_share=50)

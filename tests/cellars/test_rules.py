@@ -49,6 +49,7 @@ LINES = st.dictionaries(
 ).map(lambda rows: [ValuationLine(id_, *facts) for id_, facts in rows.items()])
 
 
+@pytest.mark.slow
 @given(LINES, LINES, st.decimals(D("0.1"), 10, places=6))
 def test_the_causes_add_up_to_the_difference_to_the_cent(
     before: list[ValuationLine], after: list[ValuationLine], rate: Decimal

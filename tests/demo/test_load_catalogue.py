@@ -19,6 +19,8 @@ from winecellar.demo.data.load import LoadedRows, load_catalogue
 from winecellar.demo.data.market import DAYS
 from winecellar.web.reader import reader_settings
 
+pytestmark = pytest.mark.slow
+
 NOW = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)
 NO_ROWS = LoadedRows(0, 0, 0, 0, 0, 0, 0)
 TABLES = (Alert, Merchant, Offer, PriceHistory, Wine, get_user_model())
@@ -40,7 +42,6 @@ def rows():
     return {model: list(model.objects.order_by("pk").values()) for model in TABLES}
 
 
-@pytest.mark.slow
 def test_loads_the_whole_catalogue(loaded):
     assert Wine.objects.count() == loaded.wines == len(catalogue.wines())
     assert Merchant.objects.count() == loaded.merchants == 5
@@ -58,7 +59,6 @@ def test_the_home_page_shows_price_drops_at_once(loaded):
     assert len(biggest_drops_of_all(4)) == 4
 
 
-@pytest.mark.slow
 def test_the_collector_sees_one_currency_wherever_the_browser_is(loaded, client):
     client.force_login(get_user_model().objects.get(email=catalogue.COLLECTOR.email))
     client.cookies["timezone"] = "Europe/London"
@@ -80,14 +80,12 @@ def test_fills_the_collectors_cellar_with_ninety_valuations(loaded):
     assert cellar.bottles.filter(consumptions__isnull=False).count() == 3
 
 
-@pytest.mark.slow
 def test_loading_twice_changes_nothing(loaded):
     before = rows()
     assert load_catalogue(now=datetime(2030, 6, 1, tzinfo=UTC)) == NO_ROWS
     assert rows() == before
 
 
-@pytest.mark.slow
 def test_history_ends_with_the_current_price_and_each_price_has_its_own_event(loaded):
     for offer in (*Offer.objects.all(), *SpecialOffer.objects.all()):
         series = PriceHistory.objects.filter(wine_id=offer.wine_id, merchant_id=offer.merchant_id, terms=offer.terms)
@@ -97,7 +95,6 @@ def test_history_ends_with_the_current_price_and_each_price_has_its_own_event(lo
     assert PriceHistory.objects.aggregate(last=Max("observed_at"))["last"] < NOW
 
 
-@pytest.mark.slow
 def test_a_deleted_alert_stays_deleted_and_a_changed_password_stays_changed(loaded):
     Alert.objects.filter(user__email=catalogue.COLLECTOR.email).delete()
     user = get_user_model().objects.get(email=catalogue.COLLECTOR.email)
@@ -108,7 +105,6 @@ def test_a_deleted_alert_stays_deleted_and_a_changed_password_stays_changed(load
     assert authenticate(username=catalogue.COLLECTOR.email, password="another-one-now") == user
 
 
-@pytest.mark.slow
 def test_only_a_missing_offer_and_its_history_are_added_again(loaded):
     offer = Offer.objects.get(wine_id="wn_4417", merchant_id="mch_082")
     PriceHistory.objects.filter(wine_id=offer.wine_id, merchant_id=offer.merchant_id).delete()

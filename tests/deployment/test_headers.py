@@ -40,6 +40,7 @@ def deployed() -> dict[str, Any]:
     return result
 
 
+@pytest.mark.slow
 def test_a_deployments_cookies_are_for_this_host_over_tls_alone(deployed: dict[str, Any]) -> None:
     for cookie in ("SESSION", "CSRF"):
         assert deployed[f"{cookie}_COOKIE_NAME"].startswith("__Host-")

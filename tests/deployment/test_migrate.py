@@ -98,7 +98,8 @@ def test_another_failure_is_not_tried_again(run: Callable[..., str]) -> None:
     assert tries == [1]
 
 
-def test_the_limit_is_set_on_the_database_that_is_migrated(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_limit_is_set_on_the_database_that_is_migrated(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    settings.MIGRATION_LOCK_LIMIT = timedelta(seconds=2)
     other, limits = connection.copy(), []
     monkeypatch.setattr("winecellar.deployment.management.commands.migrate.connections", {"other": other})
     monkeypatch.setattr(migrate.Command, "handle", lambda *_, **__: limits.extend([limit(other), limit()]))

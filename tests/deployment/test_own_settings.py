@@ -14,7 +14,7 @@ from django.conf import settings
 from jobs import default_settings
 from tests.processes.conftest import ROOT
 from winecellar.config import derived
-from winecellar.config.mailers import SMTP_BACKEND
+from winecellar.config.email_url import SMTP_BACKEND
 
 OVERRIDES = """
 from winecellar.settings import *

@@ -90,6 +90,7 @@ def test_any_value_in_any_field_is_accepted_or_refused_by_name(name, value):
         assert (refusal.status, refusal.field) in ((422, name), (403, "merchant_id"))
 
 
+@pytest.mark.slow
 @given(documents)
 def test_any_document_is_accepted_or_refused(document):
     try:

@@ -101,7 +101,7 @@ def test_a_lost_probe_is_made_by_another_when_its_lease_ends_and_one_given_back_
     due = NOW + 5 * S
     taken = state.with_probe(7, due)
     assert not state.may_probe(due - S)
-    assert taken.may_probe(due + 60 * S)
+    assert taken.may_probe(due + settings.EXTERNAL_TIME_LIMIT)
     assert taken.without_probe(7).may_probe(due)
     assert taken.without_probe(8) == taken
 

@@ -210,6 +210,7 @@ def test_renamed_listings_are_stored_as_the_previous_release_reads_them():
     assert [has_read_attributes(each) for each in (None, {"Geyserville": ""}, columns["taxes"])] == [False, False, True]
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(
     ("facts", "is_public"), [({"Vintage": "2015", "Producer": "Manoncourt"}, True), ({"Size": "1.5 l"}, False)]

@@ -87,6 +87,7 @@ def test_a_dead_shop_hides_no_drop_at_another():
     assert emails() == ["$45.00 at Merchant X", "$48.00 at La Cave"]
 
 
+@pytest.mark.slow
 def test_an_alert_from_the_time_of_a_lapse_hears_of_the_return_once():
     send("45", days_ago=20)
     lapse()

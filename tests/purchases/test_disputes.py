@@ -25,7 +25,7 @@ from winecellar.purchases.models import Purchase
 from winecellar.purchases.payments import handler
 from winecellar.purchases.state_machine import PurchaseState
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 def dispute(provider: PaymentServer, purchase: Purchase, status: str) -> list[str]:
@@ -49,7 +49,6 @@ def ship(purchase: Purchase) -> str:
     return text
 
 
-@pytest.mark.slow
 def test_a_dispute_holds_the_order_until_it_is_won(provider: PaymentServer) -> None:
     purchase = paid(provider)
     assert dispute(provider, purchase, "needs_response") == ["On hold, please don’t ship yet"]
@@ -68,7 +67,6 @@ def test_a_dispute_holds_the_order_until_it_is_won(provider: PaymentServer) -> N
     assert merchant_holds(provider, purchase) == 27720
 
 
-@pytest.mark.slow
 def test_an_inquiry_holds_the_order_and_moves_no_money(provider: PaymentServer) -> None:
     purchase = paid(provider)
     assert dispute(provider, purchase, "warning_needs_response") == ["On hold, please don’t ship yet"]
@@ -76,7 +74,6 @@ def test_an_inquiry_holds_the_order_and_moves_no_money(provider: PaymentServer) 
     assert {row.kind for row in purchase.money.all()} == {"charge", "transfer", "commission"}
 
 
-@pytest.mark.slow
 def test_a_lost_dispute_cancels_an_unshipped_order_in_any_order_of_the_webhooks(provider: PaymentServer) -> None:
     for numbers in list(itertools.permutations((-3, -2, -1)))[::2]:
         wipe(provider)
@@ -94,7 +91,6 @@ def test_a_lost_dispute_cancels_an_unshipped_order_in_any_order_of_the_webhooks(
     assert "This order was cancelled" in ship(purchase)
 
 
-@pytest.mark.slow
 def test_a_lost_dispute_about_a_shipped_order_is_taken_back_from_the_merchant(provider: PaymentServer) -> None:
     purchase = paid(provider)
     ship(purchase)
@@ -106,7 +102,6 @@ def test_a_lost_dispute_about_a_shipped_order_is_taken_back_from_the_merchant(pr
     assert list(alarms(timedelta(hours=4))) == ["transfer-unsettled"], "after a late win the merchant is owed money"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("outcome", "refunds"), [("won", 1), ("lost", 0)])
 def test_the_refund_of_a_disputed_charge_waits_for_the_outcome(
     provider: PaymentServer, outcome: str, refunds: int
@@ -124,7 +119,6 @@ def test_the_refund_of_a_disputed_charge_waits_for_the_outcome(
     assert merchant_holds(provider, purchase) == 0
 
 
-@pytest.mark.slow
 def test_a_late_win_refunds_the_order_that_the_loss_has_canceled(provider: PaymentServer) -> None:
     purchase = paid(provider)
     dispute(provider, purchase, "lost")
@@ -143,7 +137,6 @@ def test_the_merchant_hears_of_the_order_before_the_hold(provider: PaymentServer
     assert to_merchant == ["Sold:", "On"]
 
 
-@pytest.mark.slow
 def test_an_answer_that_is_recorded_late_does_not_reopen_a_dispute(provider: PaymentServer) -> None:
     purchase = paid(provider)
     dispute(provider, purchase, "needs_response")
@@ -156,7 +149,6 @@ def test_an_answer_that_is_recorded_late_does_not_reopen_a_dispute(provider: Pay
     assert (purchase.is_on_hold, purchase.disputes.get().status) == (False, "won")
 
 
-@pytest.mark.slow
 def test_a_dispute_that_the_last_release_only_stored_is_booked(provider: PaymentServer) -> None:
     purchase = paid(provider)
     provider.bank.dispute(purchase.intent_id, "lost")

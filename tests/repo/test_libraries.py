@@ -12,6 +12,7 @@ from packaging.version import Version
 from urllib3.connection import HTTPConnection
 
 ROOT = Path(__file__).resolve().parents[2]
+NARROW = {"django", "rapidocr"}  # of the latter we use two model files and no code
 
 
 @pytest.mark.parametrize("file", ["pyproject.toml", "jobs/pyproject.toml"])
@@ -22,7 +23,7 @@ def test_only_major_versions_are_bounded(file: str) -> None:
         str(requirement)
         for requirement in map(Requirement, [*project["dependencies"], *extras])
         for bound in requirement.specifier
-        if requirement.name != "django" and bound.operator not in {">=", "!="}
+        if requirement.name not in NARROW and bound.operator not in {">=", "!="}
         if bound.operator != "<" or len(Version(bound.version).release) > 1
     ]
     assert too_narrow == []

@@ -46,6 +46,7 @@ def collect_sql() -> Iterator[tuple[Migration, str]]:
         yield migration, "\n".join(statements)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)  # an index that is made concurrently is made outside of one
 def test_no_migration_holds_up_or_breaks_the_previous_release() -> None:
     found = []

@@ -17,8 +17,6 @@ from urllib.parse import parse_qs, unquote, urlsplit
 
 import environ
 
-from winecellar.config.mailers import SMTP_BACKEND
-
 # By scheme: the backend, anymail's settings for the key and the URL, and the provider's host.
 PROVIDERS = {
     "resend": ("jobs.email.backends.ResendBackend", "RESEND_API_KEY", "RESEND_API_URL", "api.resend.com"),
@@ -33,6 +31,7 @@ PROVIDERS = {
 RATE_LIMITS = {"resend": 2.0}
 EXAMPLE = "smtp://user:password@mail.example:587/?tls=true"
 MAILBOX = "winecellar.accounts.unsent_emails.MailboxBackend"
+SMTP_BACKEND = "jobs.email.backends.SmtpBackend"
 SMTP = {"django.core.mail.backends.smtp.EmailBackend": SMTP_BACKEND}
 
 

@@ -11,8 +11,9 @@ from typing import Any
 import django
 from django.conf import settings
 
-HAS_MAILERS = django.VERSION >= (6, 1)
-SMTP_BACKEND = "jobs.email.backends.SmtpBackend"
+from winecellar.config.email_url import SMTP_BACKEND
+
+HAS_MAILERS: bool = django.VERSION >= (6, 1)
 # The options of a mail server in MAILERS, and the settings that they replace.
 SMTP_OPTIONS = {
     "host": "EMAIL_HOST",
@@ -28,10 +29,11 @@ OLD_SETTINGS = ("EMAIL_BACKEND", "EMAIL_FILE_PATH", "EMAIL_SSL_CERTFILE", "EMAIL
 
 def configure_mailer() -> None:
     """Completes what a site's own module has not set. Call it after that module has run."""
-    if HAS_MAILERS and settings.is_overridden("MAILERS"):
+    is_overridden = settings.is_overridden  # type: ignore[misc]  # the stubs take every attribute for a setting
+    if HAS_MAILERS and is_overridden("MAILERS"):
         return
     provider = {**settings.MAIL_PROVIDER, "EMAIL_TIMEOUT": settings.MAIL_TIMEOUT.total_seconds()}
-    own = {name for name in OLD_SETTINGS if settings.is_overridden(name)}
+    own = {name for name in OLD_SETTINGS if is_overridden(name)}
     if HAS_MAILERS and not own:
         settings.MAILERS = as_mailers(provider)
         return

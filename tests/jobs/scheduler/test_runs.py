@@ -175,6 +175,7 @@ def test_a_stopped_run_ends_between_chunks_and_keeps_its_attempts(schedule: Any,
     assert execute_run(schedule["yearly"], begin()) is RunResult.RAN
 
 
+@pytest.mark.slow
 def test_a_run_is_renewed_for_as_long_as_its_handler_works(schedule: Any, begin: Any) -> None:
     """Rescue sooner than the job is long was how others ran a night's work three times."""
     run = begin()

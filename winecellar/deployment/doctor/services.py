@@ -17,7 +17,7 @@ from jobs.email.provider import backend_path, create_backend
 from jobs.lib.database import describe_error, is_unavailable
 from jobs.lib.tls import trusting_context
 from winecellar.config import email_url
-from winecellar.config.mailers import SMTP_BACKEND
+from winecellar.config.email_url import SMTP_BACKEND
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 
 DEFAULT_DOMAIN = "winecellar.example"  # in MAIL_FROM, unless it is set
