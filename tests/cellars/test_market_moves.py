@@ -102,6 +102,15 @@ def test_a_bottle_has_the_best_price_that_its_owner_sees(owner, unit):
     assert valuation(cellar("bob")).value == 45
 
 
+def test_another_country_is_neither_a_price_change_nor_a_new_match():
+    Merchant.objects.filter(pk=merchant().pk).update(delivers_to=["US"])
+    value()
+    User.objects.filter(pk=person("alice").pk).update(country="DE")
+    lines = selectors.list_values(cellar(), now=SLOT)
+    (row,) = selectors.compare_with_now(valuation(), lines, now=SLOT).change.rows
+    assert (row.revalued, row.matched, row.price) == (90, 0, 0)
+
+
 @pytest.mark.parametrize("order", list(permutations([0, 1, 2])))
 def test_the_order_in_which_nights_are_valued_does_not_matter(order):
     offered("40.00", hours=36)

@@ -24,8 +24,11 @@ NO_BOTTLE = 0
 # and whether the market explains its price since. Neither is known of a night without frozen prices.
 COMPARE_LINES = f"""
 SELECT line.bottle_id,
-       NOT coalesce(abs(earlier.usd * b.size_ml / earlier.size_ml * v.usd_rate - line.unit) <= 0.01, false)
-       AND EXISTS (SELECT FROM cellars_frozenprice WHERE day = v.day) AS is_rematched,
+       EXISTS (SELECT FROM cellars_frozenprice WHERE day = v.day) AND NOT EXISTS (
+           SELECT FROM cellars_frozenprice frozen  -- for any shopper: the owner may have changed their country since
+           WHERE frozen.day = v.day AND frozen.wine_id = b.wine_id
+             AND abs(frozen.usd * b.size_ml / frozen.size_ml * v.usd_rate - line.unit) <= 0.01
+       ) AS is_rematched,
        coalesce({IS_SAME_MARKET}, false) AND earlier.day IS NOT NULL AS is_same_market
 FROM cellars_valuation v JOIN cellars_valuationlines lines USING (cellar_id, day)
 LEFT JOIN (SELECT day, slot FROM cellars_night) night USING (day)

@@ -7,7 +7,7 @@ with the user, so that deleted ones stay deleted.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from decimal import ROUND_FLOOR, Decimal
 from typing import Any
 
@@ -66,7 +66,7 @@ def load_catalogue(*, now: datetime) -> LoadedRows:
         )
     with transaction.atomic():
         _add_rates(now)
-        merchants, wines = _add_merchants(), _add_wines(now)
+        merchants, wines = _add_merchants(now), _add_wines(now)
         offers, prices = _add_offers(now)
         people, alerts = _add_people(now)
         collector = get_user_model().objects.get(email=catalogue.COLLECTOR.email)
@@ -97,11 +97,13 @@ def _add_rates(now: datetime) -> None:
         ExchangeRate.objects.bulk_create(today, ignore_conflicts=True)
 
 
-def _add_merchants() -> int:
+def _add_merchants(now: datetime) -> int:
     existing = set(Merchant.objects.values_list("pk", flat=True))
     missing = [m for m in catalogue.MERCHANTS if m.id not in existing]
+    since = now - timedelta(days=365)  # before their past prices, which would otherwise be no moves of the market
     Merchant.objects.bulk_create(
-        Merchant(id=m.id, name=m.name, website=m.website, currency=m.currency, country=m.country) for m in missing
+        Merchant(id=m.id, name=m.name, website=m.website, currency=m.currency, country=m.country, created_at=since)
+        for m in missing
     )
     return len(missing)
 
