@@ -191,7 +191,6 @@ FIELDS = ["login", "email", "password", "password1", "oldpassword", "code", "nex
 
 
 @pytest.mark.slow
-@pytest.mark.cases(6)
 @pytest.mark.django_db
 @pytest.mark.parametrize("path", [*FOR_STRANGERS, *OWN])
 def test_no_input_causes_a_server_error(alice: User, path: str) -> None:

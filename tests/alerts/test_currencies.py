@@ -293,7 +293,6 @@ class RandomMarket:
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize("seed", range(12))
 def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
     market = RandomMarket(seed)
@@ -310,7 +309,6 @@ def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize("seed", range(12))
 def test_every_email_is_about_a_drop_and_has_only_amounts_that_a_shop_asked_or_marked_conversions(seed):
     market, count = RandomMarket(seed), 0

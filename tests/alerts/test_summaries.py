@@ -156,7 +156,6 @@ def test_after_an_unknown_outcome_the_same_summary_is_sent_again(monkeypatch: py
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     ("zone", "offset"), [("Pacific/Auckland", 13), ("Asia/Tokyo", 9), ("UTC", 0), ("Pacific/Honolulu", -10)]
 )

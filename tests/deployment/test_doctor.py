@@ -262,7 +262,6 @@ def test_a_healthy_site_is_healthy_for_every_role(
 
 @pytest.mark.slow
 @COMMITS
-@pytest.mark.cases(2)
 @pytest.mark.parametrize("role", Role)
 def test_a_healthy_site_is_healthy_for_the_roles_of_make_roles(
     well: None, acting: As, settings: Any, monkeypatch: pytest.MonkeyPatch, role: Role

@@ -264,7 +264,6 @@ def test_hsts_for_subdomains_is_opt_in(deploy: Any) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.cases(3)
 @pytest.mark.parametrize(
     "command",
     [

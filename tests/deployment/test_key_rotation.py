@@ -192,7 +192,6 @@ def test_the_list_has_every_address_with_a_key() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.cases(4)
 @pytest.mark.parametrize("make", [*LINKS.values(), connect_telegram])
 def test_every_kind_of_link_works_after_the_key_was_replaced(
     rotation: Rotation, make: Callable[[], Callable[[], bool]]

@@ -95,7 +95,6 @@ TYPES = {
 
 
 @pytest.mark.slow
-@pytest.mark.cases(1)
 @pytest.mark.parametrize("generic", [False, True])
 def test_no_more_than_the_window_is_touched_at_a_hundred_thousand_rows_with_stale_statistics(
     queue_db: None, generic: bool

@@ -184,7 +184,6 @@ def test_search_texts_never_become_operators() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize("order", [BY_MATCH, BY_NAME, BY_PRICE])
 @pytest.mark.parametrize("text", ["mont", "mont r"])
 def test_pages_are_the_same_when_there_are_too_many_results_to_count(

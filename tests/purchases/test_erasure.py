@@ -282,7 +282,6 @@ def test_a_card_that_replaces_another_detaches_it(provider: PaymentServer) -> No
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize("trouble", ["taken-reset", "taken-error", "503:0", "reset", "500"])
 def test_a_deletion_is_retried_until_the_provider_has_done_it(provider: PaymentServer, trouble: str) -> None:
     provider.script = PaymentScript(f"forget: {trouble}")

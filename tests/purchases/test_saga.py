@@ -222,7 +222,6 @@ def test_a_late_charge_is_sold_if_bottles_are_left_and_refunded_otherwise(
 
 
 @pytest.mark.slow
-@pytest.mark.cases(3)
 @pytest.mark.parametrize("lost", ["hang:1", "taken-hang:1", "reset", "taken-reset", "500", "taken-error", "pending"])
 def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer, lost: str, settings: Any) -> None:
     shorten_timeout_if_it_hangs(settings, lost)
@@ -247,7 +246,6 @@ def test_a_refund_is_made_once_even_if_answers_are_lost(provider: PaymentServer,
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize("then", ["ok", "reset", "taken-reset", "500", "taken-error"])
 def test_a_refund_that_fails_at_the_bank_can_be_retried_by_an_operator(provider: PaymentServer, then: str) -> None:
     """Even if the second refund's answer is lost, the first one's result is not mistaken for it."""

@@ -187,7 +187,6 @@ ENDINGS = {
 
 
 @pytest.mark.slow
-@pytest.mark.cases(3)
 @pytest.mark.parametrize(("left", "free_afterwards"), [("4", 1), ("", 0), ("9", 6)])
 @pytest.mark.parametrize("ending", ENDINGS.values(), ids=ENDINGS)
 def test_of_two_listings_of_a_wine_only_the_bottles_of_the_offered_one_are_sold(

@@ -210,7 +210,6 @@ def test_staff_who_may_only_view_dead_letters_cannot_take_an_action(staff: Staff
 
 
 @pytest.mark.slow
-@pytest.mark.cases(3)
 @pytest.mark.parametrize("may", ["redrive", "readapt", "discard", "quarantine", "assign", "comment"])
 def test_each_permission_allows_only_its_own_actions(staff: Staff, may: str) -> None:
     body = b'{"wine_id": "wn_1", "price": 154.0, "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}'

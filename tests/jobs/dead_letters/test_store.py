@@ -49,7 +49,6 @@ def count_rows_read(selection: Selection) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.cases(2)
 @pytest.mark.parametrize(
     "selection",
     [
