@@ -58,7 +58,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
         of_person.is_only_email |= row.state == COLLECTED
         if row.alert_id not in listed:
             listed.add(row.alert_id)
-            wine, merchant = one_line(str(row.wine)), one_line(row.merchant_name)
+            wine, merchant = one_line(str(row.wine)), _describe_shop(row.merchant_name, row.facts)
             alert = content.SentAlert(
                 row.alert_id,
                 wine,
@@ -66,7 +66,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
                 row.price,
                 chosen_price(row),
                 merchant,
-                _describe_conditions(row.facts),
+                row.facts.terms_label,
                 row.facts.title,
             )
             of_person.alerts.append(alert)
@@ -132,9 +132,9 @@ def find_drop(alert: Alert, offers: AlertOffers, *, before: Decimal | None) -> c
     best = offers.best(alert)
     if best is None or before is None or not has_dropped(before, best.price):
         return None
-    name, merchant = one_line(str(offers.wine_of(alert, best))), one_line(best.merchant_name)
+    name, merchant = one_line(str(offers.wine_of(alert, best))), _describe_shop(best.merchant_name, best)
     return content.DigestDrop(
-        best.wine_id, name, before, best.price, merchant, alert.currency, _describe_conditions(best), alert.pk
+        best.wine_id, name, before, best.price, merchant, alert.currency, best.terms_label, alert.pk
     )
 
 
@@ -144,9 +144,11 @@ def find_close(alert: Alert, offers: AlertOffers) -> content.NearTarget | None:
     if alert.state != Alert.State.ARMED or alert.target is None or best is None:
         return None
     name = one_line(str(offers.wine_of(alert, best)))
-    return content.NearTarget(alert.pk, name, alert.currency, best.price, alert.target, _describe_conditions(best))
+    conditions = ", ".join(filter(None, (best.terms_label, best.last_seen_label)))
+    return content.NearTarget(alert.pk, name, alert.currency, best.price, alert.target, conditions)
 
 
-def _describe_conditions(offer: CurrentOffer | OfferFacts) -> str:
-    """Returns what follows a price, such as “in bond, last seen 24 Nov 2026”."""
-    return ", ".join(filter(None, (offer.terms_label, offer.last_seen_label)))
+def _describe_shop(name: str, offer: CurrentOffer | OfferFacts) -> str:
+    """Returns the name, or “La Cave (last seen 24 Nov 2026)” if the offer has not been confirmed for days."""
+    last_seen = offer.last_seen_label
+    return f"{one_line(name)} ({last_seen})" if last_seen else one_line(name)
