@@ -17,6 +17,7 @@ from pricing.models import ExchangeRate
 from pricing.money.amounts import format_money
 from tests.alerts.market import CURRENCIES, ask, emails, page, plain, sell, sell_out, set_rates, subjects
 from tests.cast import person, wine
+from tests.soak import number
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.selectors import compare_with_now, list_values
 from winecellar.cellars.valuation import value_cellars
@@ -293,7 +294,8 @@ class RandomMarket:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.sampled
+@pytest.mark.parametrize("seed", range(number(2, 12)))
 def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
     market = RandomMarket(seed)
     notified = Notification.objects.count()
@@ -309,7 +311,8 @@ def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.sampled
+@pytest.mark.parametrize("seed", range(number(2, 12)))
 def test_every_email_is_about_a_drop_and_has_only_amounts_that_a_shop_asked_or_marked_conversions(seed):
     market, count = RandomMarket(seed), 0
     for _ in range(24):

@@ -213,7 +213,7 @@ def test_a_wine_that_sold_out_is_not_announced(outage: Any, kind: str) -> None:
     Offer.objects.update(withdrawn_at=timezone.now())
     outage()
     assert not mail.outbox
-    assert "Email not sent. It was out of stock by then." in log_of(price_alert)
+    assert "Email not sent. It was no longer on offer by then." in log_of(price_alert)
 
 
 @pytest.mark.parametrize(("now", "expected"), [("150.00", 1), ("156.00", 0)])

@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -24,12 +23,6 @@ REQUIRED = os.environ.get("BROWSER_TESTS") == "required"
 ZONE = "America/New_York"  # so that prices are in dollars
 WAIT_TIMEOUT = 60_000  # milliseconds until something that should be on a page is missed
 expect.set_options(timeout=WAIT_TIMEOUT)
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    for item in items:
-        if item.path.parent == Path(__file__).parent:
-            item.add_marker(pytest.mark.processes)
 
 
 @pytest.fixture(scope="package")

@@ -21,7 +21,7 @@ from tests.browser.test_pages import faults
 from tests.processes.conftest import wait_until
 from winecellar.demo.incident.broken_release import BROKEN, MESSAGES
 
-pytestmark = pytest.mark.soak
+pytestmark = [pytest.mark.processes, pytest.mark.soak]
 KINDS = "/admin/jobs/deadletter/"
 DEAD_LETTERS = f"{KINDS}letters/?subscription=price-history&decision=open"
 ACTS = ("redrive", "readapt", "discard", "superseded", "quarantine", "assign", "comment", "reopen")

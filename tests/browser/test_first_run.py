@@ -20,7 +20,7 @@ from tests.browser.test_pages import faults
 from tests.processes.conftest import ROOT, wait_until
 from winecellar.demo.stubs.shops import LocalShop, ShopBottle
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 BOTTLES = [ShopBottle("Château Montrose 2016", "154.00"), ShopBottle("Château Meyney 2019", "39.00")]
 SET_FOR_TESTS = ("EMAIL_URL", "LOG_LEVEL", "STAFF_NEED_SECOND_FACTOR", "WORKER_LISTEN")

@@ -12,7 +12,7 @@ from tests.browser.conftest import Visit
 from tests.browser.site import Site
 from tests.processes.conftest import wait_until
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 PASSWORD = "bottles-under-the-stairs"
 # Nobody else's alerts or prices meet these in this run.

@@ -11,7 +11,7 @@ from playwright.sync_api import Page
 from tests.browser.conftest import Visit
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 # What has the focus: its words, whether something of it is in sight, and whether a ring is drawn around it.
 FOCUSED = """() => {

@@ -20,7 +20,7 @@ from winecellar.accounts.models import User
 from winecellar.purchases import emails as purchases_emails
 from winecellar.purchases.state_machine import PurchaseState
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 LONG = "Trockenbeerenausleserieslingscheurebe" * 3  # of more letters than a line has, and no place to break
 RICH = Decimal("9999999.99")

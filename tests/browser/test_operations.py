@@ -14,7 +14,7 @@ from tests.browser.conftest import Visit
 from tests.browser.site import Site
 from tests.browser.test_pages import AXE, LOOKS, SIDEWAYS
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 SIGN_IN = """
 from django.test import Client

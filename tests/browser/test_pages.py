@@ -32,7 +32,7 @@ from winecellar.demo.label import SAMPLE_LABEL, draw_label
 from winecellar.purchases.emails import SIGNER as SHIPPING
 from winecellar.web.visitor_alerts import SIGNER
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 # Only the contrast depends on the palette, and it does not depend on the width.
 LOOKS = ((320, "light"), (1280, "dark"))

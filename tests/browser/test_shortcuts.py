@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.browser.test_pages import AXE, AXE_SCRIPT, SIDEWAYS
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.processes, pytest.mark.slow]
 
 
 def test_a_suggestion_is_chosen_with_the_keyboard(visit):

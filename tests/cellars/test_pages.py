@@ -475,7 +475,8 @@ def test_a_bottles_page_shows_its_value_with_source_and_date(alice: Client, full
     assert "This is the lowest shop price today." in words
     assert "This is the price you paid." in get(alice, f"/cellar/bottles/{talbot.pk}").words
     assert "We have no price for this wine yet." in get(alice, f"/cellar/bottles/{anon.pk}").words
-    Offer.objects.update(seen_at=today - timedelta(days=40), occurred_at=today - timedelta(days=50))
+    last_seen = today - timedelta(days=40)
+    Offer.objects.update(occurred_at=last_seen, seen_at=last_seen, withdrawn_at=last_seen)
     night(today - timedelta(days=3))
     assert "last shop price, 37 days ago" in get(alice, f"/cellar/bottles/{montrose.pk}").words
 
@@ -679,7 +680,7 @@ def test_the_preview_names_each_column_and_its_owner_can_change_them(alice: Clie
     assert list(Bottle.objects.values_list("name", "quantity", "paid_currency")) == [("Musar", 4, "CHF")]
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_the_columns_of_a_large_workbook_are_chosen_page_by_page(alice: Client) -> None:
     wide = [["Wine", "Qty", *(f"Extra {number}" for number in range(700))], ["Musar", 1, *["x"] * 699, 4]]
     upload(alice, workbook(wide, wide, [["Wine", "Qty"], ["Krug", 2]]))

@@ -267,14 +267,14 @@ def test_a_list_that_is_cut_off_changes_nothing_and_says_so(
 
 
 @pytest.mark.slow
-def test_a_product_has_to_be_missing_twice(open_shop: OpenShop) -> None:
+def test_a_missing_product_has_no_price_until_it_is_listed_again(open_shop: OpenShop) -> None:
     shelf(10)
     shop = open_shop(count=10)
     source = follow(shop)
     for _ in range(2):
         shop.bottles = cuvees(9)
         check(source)
-        assert len(prices()) == 10
+        assert "wn_10" not in prices()
         shop.bottles = cuvees(10)
         check(source)
         assert len(prices()) == 10

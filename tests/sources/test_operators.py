@@ -53,7 +53,7 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
     drain(SUBSCRIPTIONS)
     assert list(prices().values()) == ["20.00"] * 3
     assert Merchant.objects.get().name == "The Corner"
-    assert "mark all its offers as out of stock" in client.get(url).text
+    assert "end all its offers" in client.get(url).text
     client.post(url, {"act": "remove"})
     drain(SUBSCRIPTIONS)
     assert prices() == {}
