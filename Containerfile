@@ -1,4 +1,4 @@
-# The whole site in one container: docs/container.md. Postgres and a TLS proxy run beside it (deploy/compose.yaml).
+# The whole site in one container: docs/hosting/container.md. Postgres and a TLS proxy run beside it (deploy/compose.yaml).
 FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends postgresql-client python3-venv \

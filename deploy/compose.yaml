@@ -1,4 +1,4 @@
-# The site, its Postgres and a TLS proxy. docs/container.md says how to start them.
+# The site, its Postgres and a TLS proxy. docs/hosting/container.md says how to start them.
 name: winecellar
 x-logging: &logging  # 200 MB at most for each container
   driver: json-file
@@ -38,7 +38,7 @@ services:
     logging: *logging
 
   database:
-    image: postgres:15  # another major version cannot read this volume: docs/container.md
+    image: postgres:15  # another major version cannot read this volume: docs/hosting/container.md
     environment:
       POSTGRES_USER: winecellar
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD}

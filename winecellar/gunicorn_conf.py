@@ -352,7 +352,7 @@ bind = os.environ.get("BIND", "127.0.0.1:8000")
 worker_class = WebWorker
 # Each thread keeps a database connection, and slow clients briefly use half as many again: these must fit into
 # max_connections. One process for every two cores leaves the others to Postgres and the queue's workers
-# (docs/decisions.md).
+# (docs/internals/decisions.md).
 workers = read_number("WEB_CONCURRENCY", max((os.cpu_count() or 1) // 2, 1))
 threads = read_number("WEB_THREADS", 8)
 worker_connections = 600  # with the temporary files of slow clients, below the usual limit of 1,024 open files

@@ -38,7 +38,7 @@ PRODUCTION = env.choice("WINECELLAR_ENV", ["production", "development"], default
 PRODUCTION = PRODUCTION or bool(env.problems)  # if WINECELLAR_ENV has a typo, validate the rest as for production
 DEBUG = False  # always show our own error pages: a stack trace in the browser only helps the developer
 
-# --- Backups and disks (see docs/backup.md) -------------------------------------------------------------------------
+# --- Backups and disks (see docs/hosting/backup.md) ------------------------------------------------------------------
 
 # Whether the scheduler saves the database every night. Set it to false if you back up in another way.
 NIGHTLY_BACKUP = env.flag("NIGHTLY_BACKUP", default=True)
@@ -157,7 +157,7 @@ SHOP_GONE_AFTER = timedelta(days=90)
 # The offers of a merchant that sends nothing for this long end. It is warned after half of this time.
 MERCHANT_SILENCE_LIMIT = timedelta(days=60)
 
-# --- Catalogue files (see docs/catalogues.md) ------------------------------------------------------------------
+# --- Catalogue files (see docs/merchants/price-lists.md) -------------------------------------------------------------
 
 CATALOGUE_MAX_BYTES = 200_000_000  # the largest price list, as uploaded; a million gzipped rows take a quarter of this
 CATALOGUE_MAX_TEXT_BYTES = 2_000_000_000  # uncompressed: CATALOGUE_MAX_ROWS products of 1,000 bytes each
@@ -182,7 +182,7 @@ CATALOGUE_RETENTION = timedelta(days=14)  # how long the files of price lists ar
 CATALOGUE_REPORT_RETENTION = timedelta(days=400)  # reports: as long as the messages that the imports published
 CATALOGUE_ABANDONED_AFTER = timedelta(days=1)  # an incomplete upload is deleted after this time
 
-# --- Pictures of bottles (see docs/decisions.md) -------------------------------------------------------
+# --- Pictures of bottles (see docs/internals/decisions.md) -----------------------------------------------------------
 
 FETCH_PAUSE = timedelta(seconds=2)  # the pause between requests to a shop, across all workers; few people click faster
 FETCH_LONGEST_PAUSE = timedelta(hours=6)  # the pause doubles with each failure of a host, up to this limit
@@ -204,7 +204,7 @@ PICTURE_RETRY_DELAYS = (timedelta(hours=1), timedelta(hours=6), timedelta(days=1
 PICTURE_REFRESH = timedelta(days=30)
 PICTURE_RETENTION = timedelta(days=90)  # for pictures that no wine uses any more: old emails still show them
 
-# --- Followed shops (see docs/prices.md) -------------------------------------------------------------------------
+# --- Followed shops (see docs/operating/shops.md) --------------------------------------------------------------------
 
 SOURCE_MAX_BYTES = 50_000_000  # the largest download: a feed of 50,000 products, uncompressed
 SOURCES_AT_ONCE = 4  # shops that a worker process reads at the same time, each with a database connection
@@ -250,7 +250,7 @@ MAIL_SUBJECT_LONGEST = 160  # characters: more than phones show, and well below 
 # How often a user can re-enable an address that bounced. Each further bounce hurts our sender reputation.
 ADDRESS_WORKS_EVERY = timedelta(days=1)
 
-# --- Other notification channels (see docs/mail.md) --------------------------------------------------------
+# --- Other notification channels (see docs/hosting/mail.md) ----------------------------------------------------------
 
 CHANNELS_PER_USER = 5  # the most webhooks, chats and push services of one user
 NTFY_TOKEN = env.text("NTFY_TOKEN", default="")  # of an ntfy.sh account; without it, the quota is per IP address
@@ -299,7 +299,7 @@ CELLAR_JSON_RATES = "300/h/key,600/h/ip"  # of a JSON link; by default, Home Ass
 CELLAR_PREVIEW_RETENTION = timedelta(days=1)  # how long an unconfirmed upload is kept
 CELLAR_INVITATION_LIFETIME = timedelta(days=7)  # of a link to share a cellar; it may wait for the weekend
 
-# --- Purchases (see docs/purchases.md) --------------------------------------------------------------------------
+# --- Purchases (see docs/operating/purchases.md) ---------------------------------------------------------------------
 
 # How long bottles stay reserved while the card is charged. Banks respond in seconds, provider outages of 15 minutes are
 # rare, and other buyers may want the bottles.
@@ -407,7 +407,7 @@ ACTION_RATES = {
 }
 SUGGESTION_RATE = "120/m/ip"  # requests for suggestions while people type a search; beyond it, the form still searches
 
-# --- Replicas (see docs/sizing.md) ---------------------------------------------------------------------------
+# --- Replicas (see docs/hosting/scaling.md) --------------------------------------------------------------------------
 
 # Replicas that lag more are not used. This limits how long changes by other users or devices take to appear.
 REPLICA_MAX_LAG = timedelta(seconds=env.number("REPLICA_MAX_LAG_SECONDS", default=30))
@@ -559,8 +559,8 @@ DATABASE_CONNECTION = {
 # Statements of jobs.lib.database.run are prepared from their fifth use, which halves the server's work per price. Set
 # this to false behind a pooler that does not keep prepared statements (PgBouncer with max_prepared_statements 0).
 PREPARED_STATEMENTS = env.flag("PREPARED_STATEMENTS", default=True)
-# Streaming replicas that pages can read from (see docs/sizing.md). Each URL must point to a single server, not to a
-# pooler that switches between servers.
+# Streaming replicas that pages can read from (see docs/hosting/scaling.md). Each URL must point to a single server,
+# not to a pooler that switches between servers.
 REPLICAS = {
     f"replica{n}": replica
     for n, replica in enumerate(
@@ -572,7 +572,8 @@ for _replica in REPLICAS.values():
 DATABASES.update(REPLICAS)
 DATABASE_ROUTERS = ["winecellar.replicas.router.ReplicaRouter"] if REPLICAS else []
 
-# The prefix of database roles such as winecellar_web (see docs/security.md). Each deployment on a server needs its own.
+# The prefix of database roles such as winecellar_web (see docs/hosting/security.md). Each deployment on a server
+# needs its own.
 DATABASE_ROLES = env.read("DATABASE_ROLES", parsers.parse_role_prefix, default="winecellar", example="winecellar")
 # Postgres cancels page and feed statements that take longer. gunicorn's 30 s timeout only covers a hung worker.
 WEB_STATEMENT_LIMIT = timedelta(seconds=25)
@@ -762,7 +763,7 @@ DATABASE_SESSION = _derived["DATABASE_SESSION"]
 # More than FEED_MAX_BODY_BYTES: feed views check that limit, so that they can respond in the feeds' error format.
 DATA_UPLOAD_MAX_MEMORY_SIZE: int = _derived["DATA_UPLOAD_MAX_MEMORY_SIZE"]
 # Page requests, including files, are limited to DATA_UPLOAD_MAX_MEMORY_SIZE. These pages allow more for authorised
-# users. The proxy's limits in docs/sizing.md must match.
+# users. The proxy's limits in docs/hosting/scaling.md must match.
 UPLOAD_LIMITS: dict[str, int] = _derived["UPLOAD_LIMITS"]
 DEFAULT_FROM_EMAIL: str = _derived["DEFAULT_FROM_EMAIL"]
 SERVER_EMAIL: str = _derived["SERVER_EMAIL"]

@@ -75,7 +75,7 @@ CREATE INDEX jobs_message_trace ON jobs_message (substr(attributes ->> 'tracepar
 """
 UNDO_MESSAGE_INDEXES = "DROP INDEX jobs_message_caused_by; DROP INDEX jobs_message_trace;"
 
-# What only the tables' owner may do, as functions that the processes' own roles may call (docs/security.md).
+# What only the tables' owner may do, as functions that the processes' own roles may call (docs/hosting/security.md).
 # A month is named after its first day; the bounds are UTC midnights. Rights are held on the log, not on its months:
 # what the owner's default privileges give on a new table is taken back, or a month could be rewritten by its own name.
 OWNER_FUNCTIONS = """

@@ -23,7 +23,7 @@ from winecellar.cellars.models import Author, Bottle, JsonLink
 
 pytestmark = pytest.mark.django_db
 
-MANUAL = Path(__file__).parents[2] / "docs" / "cellar-json.md"
+MANUAL = Path(__file__).parents[2] / "docs/using/cellar-json.md"
 
 
 def create_link(client: Client) -> str:

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/server.md as they are written, from an empty Debian machine to the first alert email.
+"""Runs the commands of docs/hosting/server.md as written, from an empty Debian machine to the first alert email.
 
 The machine is a minimal Debian in namespaces of its own, without systemd (systemctl.py). Only the step that installs
 Debian's packages has a network. Caddy signs the certificate itself, as it does for every name below “localhost”.
@@ -22,7 +22,7 @@ from tests.processes.conftest import children, wait_until
 from tests.released import PREVIOUS_RELEASE
 from winecellar.embedded_postgres import ROOT, data_folder
 
-PAGE = ROOT / "docs" / "server.md"
+PAGE = ROOT / "docs/hosting/server.md"
 DOMAIN, EMAIL = "cellar.localhost", "nora@cellar.localhost"
 SMTP_PORT, MAILBOX_PORT = 2525, 8025
 # The reader's own values, and what the test says instead.

@@ -1,4 +1,4 @@
-"""The commands of docs/upgrade.md take a site at home back to the previous release."""
+"""The commands of docs/hosting/upgrade.md take a site at home back to the previous release."""
 
 import os
 import re
@@ -53,7 +53,7 @@ def test_the_previous_release_serves_the_data_of_this_one(tmp_path: Path) -> Non
     with terminal(set_up, code=ROOT, home=home, port=port):
         wait_until(lambda: "Solenne" in read_wines_page(port), what="the wine is listed")
 
-    section = (ROOT / "docs" / "upgrade.md").read_text().partition("## Go back")[2]
+    section = (ROOT / "docs/hosting/upgrade.md").read_text().partition("## Go back")[2]
     [commands] = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
     with terminal(commands, code=old, home=home, port=port):
         assert "Solenne" in read_wines_page(port)

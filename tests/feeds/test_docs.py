@@ -14,8 +14,8 @@ from pricing.following.shops.woocommerce import webhook as woocommerce
 from pricing.listings.services import KeptReason
 from winecellar import settings as defaults
 
-GUIDE = (settings.BASE_DIR / "docs" / "feeds.md").read_text()
-SHOP_GUIDE = (settings.BASE_DIR / "docs" / "shop-systems.md").read_text()
+GUIDE = (settings.BASE_DIR / "docs/merchants/api.md").read_text()
+SHOP_GUIDE = (settings.BASE_DIR / "docs/merchants/shop-systems.md").read_text()
 
 
 def test_the_reference_that_the_guide_names_lists_every_error(client, db):

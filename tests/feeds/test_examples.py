@@ -31,7 +31,7 @@ pytestmark = [
     pytest.mark.skipif(not (shutil.which("curl") and shutil.which("openssl")), reason="curl or openssl is missing"),
 ]
 
-GUIDES = ["feeds.md", "shop-systems.md", "catalogues.md"]
+GUIDES = ["api.md", "shop-systems.md", "price-lists.md"]
 OF_A_DAY = [
     (r'"evt_[0-9a-z]{26}"', '"evt_…"'),
     (r'"req_[0-9a-f]{32}"', '"req_…"'),
@@ -46,7 +46,7 @@ SHELL = 'set -eu -o pipefail; curl() { command curl -w "\\n%%{http_code}\\n" --m
 
 def blocks(guide: str) -> Iterator[tuple[int, str]]:
     """The indented blocks with the line at which each begins. Blank lines part blocks."""
-    text = (settings.BASE_DIR / "docs" / guide).read_text()
+    text = (settings.BASE_DIR / "docs/merchants" / guide).read_text()
     number, block = 0, ""
     for line_number, line in enumerate([*text.split("\n"), ""], start=1):
         if line.startswith("    "):
@@ -100,7 +100,7 @@ def shop(server: Server) -> dict[str, str]:
 
 def file_of_the_guide() -> int:
     """The file that the guide sends before it asks for its report, taken by a worker."""
-    upload = next(block for _, block in blocks("catalogues.md") if "curl " in block)
+    upload = next(block for _, block in blocks("price-lists.md") if "curl " in block)
     rows = re.findall(r"^  '(.*)'", upload, re.MULTILINE)
     file = files.receive(
         merchant=Merchant.objects.get(),

@@ -1,4 +1,4 @@
-"""The code and the commands of docs/use-the-queue.md work in a fresh project that has only the queue's wheel."""
+"""The code and the commands of docs/queue/tutorial.md work in a fresh project that has only the queue's wheel."""
 
 import re
 import shlex
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 
 BLOCK = re.compile(r"```(python|sh)\n(.*?)```", re.DOTALL)
 FILE = re.compile(r"# (?P<appends>at the end of )?(?P<name>[\w/.]+)(?P<is_for_older>, before Django 6\.1)?\n")
-GUIDE = (ROOT / "docs" / "use-the-queue.md").read_text()
+GUIDE = (ROOT / "docs/queue/tutorial.md").read_text()
 # `new_project` stands in for the first three. The server and the worker would not end.
 NOT_RUN = (
     "pip install ",

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from django.conf import global_settings
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE, QUEUE_PAGE = ROOT / "docs" / "settings.md", ROOT / "docs" / "queue-settings.md"
+PAGE, QUEUE_PAGE = ROOT / "docs/hosting/settings.md", ROOT / "docs/queue/workers.md"
 SITE, QUEUE = ROOT / "winecellar" / "settings.py", ROOT / "jobs" / "default_settings.py"
 MARK = "<!-- Written by `python -m tests.repo.settings_page`. Change the comments in the code. -->"
 BANNER = re.compile(r"# --- ")
@@ -104,9 +104,8 @@ def render(page: Path) -> str:
     module, sections = LISTED[page]
     by_name = {constant.name: constant for constant in constants(module)}
     lines = [page.read_text().partition(MARK)[0] + MARK]
-    level = "###" if page == PAGE else "##"
     for heading, names in sections.items():
-        lines += ["", f"{level} {heading}", "", "| setting | default | meaning |", "| --- | --- | --- |"]
+        lines += ["", f"### {heading}", "", "| setting | default | meaning |", "| --- | --- | --- |"]
         lines += [f"| `{name}` | {value} | {comment} |" for name, value, comment in map(by_name.get, names.split())]
     return "\n".join(lines) + "\n"
 

@@ -58,10 +58,10 @@ def test_leases_are_never_made_with_a_frozen_clock() -> None:
 
 
 def test_every_alarm_has_a_paragraph_for_operators_and_every_outcome_its_meaning() -> None:
-    text = (ROOT / "docs/monitoring.md").read_text()
+    text = (ROOT / "docs/hosting/monitoring.md").read_text()
     for name, alarm in all_alarms().items():
         severity = "urgent" if alarm.severity is alarms.PAGE else "warning"
-        assert f"| [`{name}`](runbooks/{alarm.runbook.partition('#')[0]}.md" in text, name
+        assert f"| [`{name}`](../runbooks/{alarm.runbook.partition('#')[0]}.md" in text, name
         assert name not in alarms.ALARMS or re.search(rf"`{name}`\]\S+ \| {severity} \|", text), name
     runbook = runbook_text("dead-letters-waiting")
     for act in ACTIONS:

@@ -61,7 +61,7 @@ def check_email_delivery(**_: Any) -> Iterable[CheckMessage]:
     if len(settings.ANYMAIL) > 1 and not settings.MAIL_WEBHOOK_SECRET:
         yield Warning(
             "MAIL_WEBHOOK_SECRET is not set, so bounces and complaints are not received.",
-            hint="Set up the provider's webhook (docs/mail.md).",
+            hint="Set up the provider's webhook (docs/hosting/mail.md).",
             id="jobs.W003",
         )
 

@@ -14,7 +14,7 @@ from jobs.lib.database import connection_is_lost, describe_error, tables_are_mis
 
 UNFINISHED_UPGRADE = (
     "This database is between two releases: it has only a part of {}. "
-    "Run manage.py migrate with the release that began the upgrade (see docs/upgrade.md), then with this one."
+    "Run manage.py migrate with the release that began the upgrade (see docs/hosting/upgrade.md), then with this one."
 )
 
 

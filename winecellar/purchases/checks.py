@@ -44,6 +44,6 @@ def check_webhook_secret(**_: Any) -> Iterable[CheckMessage]:
     if settings.PAYMENTS and not settings.PAYMENTS_WEBHOOK_SECRET:
         yield Warning(
             "PAYMENTS_WEBHOOK_SECRET is not set, so later changes to charges and refunds are not received.",
-            hint="Set up the provider's webhook (docs/purchases.md).",
+            hint="Set up the provider's webhook (docs/operating/purchases.md).",
             id="purchases.W001",
         )

@@ -1,4 +1,6 @@
-"""Estimates the price of a vintage from the nearest ones. docs/accuracy.md has the error behind each limit. Pure.
+"""Estimates the price of a vintage from the nearest ones. Pure.
+
+docs/operating/accuracy.md has the error behind each limit.
 
 >>> estimate_price(2010, {2009: Decimal(180), 2012: Decimal(205), 2019: Decimal(130)}, year=2026)
 VintageEstimate(amount=Decimal('192.00'), years=[2009, 2012])

@@ -1,6 +1,6 @@
 """Checks a deployment without changing anything, and explains how to fix each problem. Runs as `manage.py doctor`.
 
-A check that the database role is not allowed to run gives a note. docs/runbooks and docs/upgrade.md refer to
+A check that the database role is not allowed to run gives a note. docs/runbooks and docs/hosting/upgrade.md refer to
 the names of its findings.
 """
 

@@ -43,7 +43,7 @@ def check_version() -> Iterator[Finding]:
     major = int(get_setting("server_version_num")) // 10_000
     if major < OLDEST_MAJOR:
         message = f"Postgres {major} is not supported."
-        yield fail("database-version", message, f"Upgrade to {OLDEST_MAJOR} or later (docs/upgrade.md).")
+        yield fail("database-version", message, f"Upgrade to {OLDEST_MAJOR} or later (docs/hosting/upgrade.md).")
     else:
         yield ok("database-version", f"Postgres {major}")
 
@@ -92,7 +92,9 @@ def check_durability() -> Iterator[Finding]:
     elif not fetch_tuples("SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')"):
         message = "synchronous_standby_names is set, but no such standby is connected. Every commit waits."
         yield fail(
-            "durability", message, "Start the standby again, or remove its name from the setting (docs/sizing.md)."
+            "durability",
+            message,
+            "Start the standby again, or remove its name from the setting (docs/hosting/scaling.md).",
         )
     else:
         yield ok("durability", "committed data is on disk, here and on a standby")
@@ -105,7 +107,9 @@ def check_connections() -> Iterator[Finding]:
     if taken >= CONNECTIONS_WARN * limit:
         message = f"{taken} of {limit} connections are in use. Pages and workers fail when none are left."
         yield warn(
-            "connections", message, "Reduce WEB_THREADS, use a pooler, or raise max_connections (docs/sizing.md)."
+            "connections",
+            message,
+            "Reduce WEB_THREADS, use a pooler, or raise max_connections (docs/hosting/scaling.md).",
         )
     else:
         yield ok("connections", f"{taken} of {limit} in use")

@@ -20,7 +20,7 @@ COVERED = {"jobs.E018", "accounts.W001", "security.W020"}
 REMEDIES = {
     "security.W008": "Remove SECURE_SSL_REDIRECT=false, unless your proxy redirects from http:// to https://.",
     "security.W009": "Set SECRET_KEY to 50 random characters, and the old one in SECRET_KEY_FALLBACKS"
-    " (docs/security.md).",
+    " (docs/hosting/security.md).",
 }
 
 

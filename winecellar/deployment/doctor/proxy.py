@@ -78,7 +78,9 @@ def _check_proxy_report(report: dict[str, Any]) -> Iterator[Finding]:
         message = "The web server mistakes HTTPS requests for plain HTTP, so pages redirect to themselves forever."
         remedy = "Set BEHIND_TLS_PROXY=true and restart the web server."
         if report["forwarded_proto"] is None:
-            remedy = "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/sizing.md)."
+            remedy = (
+                "Let the proxy send X-Forwarded-Proto: https, and set BEHIND_TLS_PROXY=true (docs/hosting/scaling.md)."
+            )
         yield fail("proxy", message, remedy)
     proxies, trusted = report["forwarded_for"], report["trusted_proxies"]
     if proxies != trusted or (report["forwarded_proto"] and not proxies):

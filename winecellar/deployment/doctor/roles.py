@@ -15,7 +15,7 @@ from winecellar.deployment.grants import PROCESSES, TABLES
 
 MAKE_ROLES = (
     "Run manage.py make_roles as a superuser, and use the right role in the DATABASE_URL of each process"
-    " (docs/security.md)."
+    " (docs/hosting/security.md)."
 )
 COLUMN_RIGHTS = re.compile(r"\w+ \([^)]*\)")
 RIGHTS = ("SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE")
@@ -47,7 +47,9 @@ def _check_rights(user: str) -> Iterator[Finding]:
     if not any("INSERT" in rights for rights in has.values()):
         message = f"The database role {user} can only read. A process that uses it fails."
         yield note(
-            "role", message, "Use another role in the DATABASE_URL of web servers and workers (docs/security.md)."
+            "role",
+            message,
+            "Use another role in the DATABASE_URL of web servers and workers (docs/hosting/security.md).",
         )
         return
     if lacking := [table for table in needed if not needed[table] <= has[table]]:
@@ -72,7 +74,7 @@ def check_grants() -> Iterator[Finding]:
     prefix = settings.DATABASE_ROLES
     owner = fetch_tuples("SELECT pg_get_userbyid(relowner) FROM pg_class WHERE oid = to_regclass('jobs_audit')")
     if owner != [(role_name(prefix, Role.OWNER),)]:
-        yield ok("roles", "no separate roles per process (optional, docs/security.md)")
+        yield ok("roles", "no separate roles per process (optional, docs/hosting/security.md)")
         return
     differences = list(_differences(prefix))
     for table, role, excess, missing in differences:

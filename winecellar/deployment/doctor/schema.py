@@ -52,7 +52,7 @@ def check_migrations() -> Iterator[Finding]:
         )
     if found.newer:
         message = f"This host runs an old release. The database has newer migrations: {shorten(found.newer)}."
-        remedy = "Deploy the newer code here too (docs/upgrade.md)."
+        remedy = "Deploy the newer code here too (docs/hosting/upgrade.md)."
         yield warn("migrations", message, remedy)
     if not found.missing and not found.newer:
         yield ok("migrations", "all applied")
@@ -74,7 +74,7 @@ def check_columns() -> Iterator[Finding]:
             yield fail(
                 "schema",
                 f"The table {table} was removed, so queries that use it fail.",
-                "Restore this table from a backup (docs/backup.md).",
+                "Restore this table from a backup (docs/hosting/backup.md).",
             )
             continue
         for column in sorted(expected - columns[table]):

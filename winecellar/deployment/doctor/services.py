@@ -30,7 +30,7 @@ def check_email() -> Iterator[Finding]:
         yield from _check_sender()
     if not settings.EMAIL_URL or (backend_path() != SMTP_BACKEND and not api):
         if settings.PRODUCTION:
-            remedy = f"Set it, for example EMAIL_URL={email_url.EXAMPLE} (docs/mail.md)."
+            remedy = f"Set it, for example EMAIL_URL={email_url.EXAMPLE} (docs/hosting/mail.md)."
             yield fail("mail", "EMAIL_URL names no mail server or provider, so no alert emails are sent.", remedy)
         else:
             yield ok("mail", "not sent, which is fine in development")
@@ -42,7 +42,7 @@ def check_email() -> Iterator[Finding]:
         yield fail("mail", f"{host} refused the user name or password. Emails stay queued.", "Correct EMAIL_URL.")
     except (OSError, smtplib.SMTPException) as error:
         message = f"{host} cannot be reached: {type(error).__name__}. Alert emails stay queued for up to a day."
-        yield fail("mail", message, "Check EMAIL_URL and the firewall (docs/mail.md).")
+        yield fail("mail", message, "Check EMAIL_URL and the firewall (docs/hosting/mail.md).")
     else:
         yield ok("mail", f"{host} answers")
 

@@ -10,7 +10,7 @@ from winecellar.deployment.grants import make_roles
 
 
 class Command(BaseCommand):
-    help = "Create the database roles and set their rights (docs/security.md). Running it again is safe."
+    help = "Create the database roles and set their rights (docs/hosting/security.md). Running it again is safe."
 
     def handle(self, **_: Any) -> None:
         prefix = settings.DATABASE_ROLES

@@ -70,7 +70,7 @@ class Command(BackupCommand):
         self.say(f"Restored {archive.path}.")
         self._list_erasures(archive, known)
         self.say("\n".join(report))
-        self.say("Start the site again. docs/backup.md says what else to repeat.")
+        self.say("Start the site again. docs/hosting/backup.md says what else to repeat.")
 
     def _check_secret_key(self, archive: Archive, *, is_lost: bool) -> None:
         secrets = archive.count_secrets()
