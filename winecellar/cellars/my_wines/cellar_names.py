@@ -15,7 +15,7 @@ from pricing.names.likeness import Likeness, compare
 from winecellar.cellars.matching.candidates import BottleLabel, NearWines
 from winecellar.cellars.my_wines import own_rows
 from winecellar.cellars.my_wines.name_index import NameIndex
-from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, FamilyKey, OwnName, group_names, split_families
+from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, FamilyKey, OwnName, Row, group_names, split_families
 
 
 @dataclass(frozen=True, eq=False)
@@ -36,7 +36,7 @@ class MyWine:
         return [pk for name in self.names for pk in name.note_ids]
 
     @property
-    def anchor(self) -> tuple[str, int]:
+    def anchor(self) -> Row:
         """Returns the row that stands for the wine: its first bottle, or else its first note."""
         return (BOTTLE, min(self.bottle_ids)) if self.bottle_ids else (NOTE, min(self.note_ids))
 
@@ -71,11 +71,13 @@ class CellarNames:
     def index(self) -> NameIndex:
         return NameIndex(own_rows.list_titles(self._cellar_id))
 
-    def find_by_row(self, kind: str, pk: int) -> MyWine | None:
-        """Returns the wine of a bottle, or of a note without one."""
-        self._load(titles=own_rows.list_titles_of_row(self._cellar_id, kind, pk))
-        wines = self._find_wines([name for name in self._names.values() if name.has_row(kind, pk)])
-        return wines[0] if wines else None
+    def find_by_rows(self, rows: Collection[Row]) -> dict[Row, MyWine]:
+        """Returns the wines of those bottles, and notes without a bottle, that the cellar has."""
+        if not rows:
+            return {}
+        self._load(titles=own_rows.list_titles_of_rows(self._cellar_id, rows))
+        wines = self._find_wines([name for name in self._names.values() if any(name.has_row(*row) for row in rows)])
+        return {row: wine for wine in wines for row in rows if any(name.has_row(*row) for name in wine.names)}
 
     def find_by_titles(self, titles: Sequence[str]) -> list[MyWine]:
         """Returns the wines that have these titles of the index, in their order."""

@@ -7,14 +7,16 @@ from collections.abc import Collection
 from jobs.lib.database import fetch_tuples
 from pricing.names.bottle_sizes import BOTTLE_ML
 from winecellar.cellars.matching.candidates import BottleLabel
-from winecellar.cellars.my_wines.own_names import BOTTLE, FamilyKey, OwnName, split_families
+from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, FamilyKey, OwnName, Row, split_families
 
 READ_TITLES = """
 SELECT producer || ' ' || name FROM cellars_bottle WHERE cellar_id = %(cellar)s
 UNION SELECT producer || ' ' || name FROM cellars_consumption WHERE cellar_id = %(cellar)s AND bottle_id IS NULL
 """
-READ_TITLE_OF_BOTTLE = "SELECT producer || ' ' || name FROM cellars_bottle WHERE cellar_id = %s AND id = %s"
-READ_TITLE_OF_NOTE = "SELECT producer || ' ' || name FROM cellars_consumption WHERE cellar_id = %s AND id = %s"
+READ_TITLES_OF_ROWS = """
+SELECT producer || ' ' || name FROM cellars_bottle WHERE cellar_id = %(cellar)s AND id = ANY (%(bottles)s)
+UNION SELECT producer || ' ' || name FROM cellars_consumption WHERE cellar_id = %(cellar)s AND id = ANY (%(notes)s)
+"""
 # Each row begins with a BottleLabel: that of a standard bottle in the latest vintage.
 READ_NAMES = f"""
 SELECT b.name, b.producer, max(b.vintage), bool_and(b.non_vintage), {BOTTLE_ML}, b.colour, b.country, b.region,
@@ -40,10 +42,14 @@ def list_titles(cellar_id: int) -> list[str]:
     return [title for (title,) in fetch_tuples(READ_TITLES, {"cellar": cellar_id})]
 
 
-def list_titles_of_row(cellar_id: int, kind: str, pk: int) -> list[str]:
-    """Returns the title of a bottle or a note, or none if the cellar has no such row."""
-    statement = READ_TITLE_OF_BOTTLE if kind == BOTTLE else READ_TITLE_OF_NOTE
-    return [title for (title,) in fetch_tuples(statement, [cellar_id, pk])]
+def list_titles_of_rows(cellar_id: int, rows: Collection[Row]) -> list[str]:
+    """Returns the titles of those bottles and notes that the cellar has."""
+    values = {
+        "cellar": cellar_id,
+        "bottles": [pk for kind, pk in rows if kind == BOTTLE],
+        "notes": [pk for kind, pk in rows if kind == NOTE],
+    }
+    return [title for (title,) in fetch_tuples(READ_TITLES_OF_ROWS, values)]
 
 
 def load_names(cellar_id: int, *, titles: Collection[str], families: Collection[FamilyKey]) -> list[OwnName]:

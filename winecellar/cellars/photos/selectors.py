@@ -84,7 +84,9 @@ def _find_own_wines(
     cellar_names = CellarNames(cellar.pk)
     by_family = {wine.key: wine for wine in cellar_names.find_listed(row.wine for row in listed.values())}
     own: dict[str | int, MyWine | None] = {pk: by_family.get(family_key(row.wine)) for pk, row in listed.items()}
-    own |= {match: cellar_names.find_by_row(*row) for match in matches if (row := read_row(match))}
+    rows = {match: row for match in matches if (row := read_row(match))}
+    by_row = cellar_names.find_by_rows(rows.values())
+    own |= {match: by_row.get(row) for match, row in rows.items()}
     return {match: wine for match, wine in own.items() if wine}
 
 

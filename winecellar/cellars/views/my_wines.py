@@ -61,7 +61,8 @@ def create_alert(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> Ht
 
 
 def find_my_wine(cellar: Cellar, kind: str, pk: int) -> MyWine:
-    wine = CellarNames(cellar.pk).find_by_row(kind, pk)
+    row = (kind, pk)
+    wine = CellarNames(cellar.pk).find_by_rows([row]).get(row)
     if wine is None:
         raise Http404("Not a bottle or note of this user's cellar")
     return wine
