@@ -140,9 +140,11 @@ def in_child(what: str, size: Size) -> None:
 
 def measure(size: Size) -> None:
     from alerts.models import Alert
+    from jobs.lib.garbage_collection import freeze_loaded_objects
     from pricing.models import Wine
     from winecellar.accounts.models import User
 
+    freeze_loaded_objects()  # as wsgi.py does
     chance = random.Random(SEED)
     names = [name.split() for name in Wine.objects.order_by("pk").values_list("name", flat=True)[:2_000]]
     people = list(User.objects.order_by("pk")[:50])
@@ -195,7 +197,7 @@ def measure(size: Size) -> None:
 
 def measure_page(kind: str, path: Callable[[Any], str], people: list[Any], requests: int) -> None:
     """Prints a row of the table. The first ten requests warm the caches."""
-    from django.db import connection
+    from django.db import connection, reset_queries
     from django.test import Client
     from django.test.utils import CaptureQueriesContext
 
@@ -205,6 +207,7 @@ def measure_page(kind: str, path: Callable[[Any], str], people: list[Any], reque
         if number % 10 == 0 and kind != VISITOR:
             client.force_login(person)
         asked = path(person)
+        reset_queries()  # a full log would count none
         began, began_cpu = time.perf_counter(), time.process_time()
         with CaptureQueriesContext(connection) as queries:
             response = client.get(asked)

@@ -60,16 +60,19 @@ def list_pages(chance: random.Random) -> dict[str, Callable[[Any], str]]:
 
     owner = User.objects.get(email=EMAIL)
     key = create_link(cellar=owner.cellar, user=owner, now=timezone.now())
-    bottles = list(Bottle.objects.order_by("pk"))
+    bottles = list(Bottle.objects.order_by("pk").values_list("pk", "name", "wine_id", named=True))
     listed = [bottle for bottle in bottles if bottle.wine_id]
-    notes = list(Consumption.objects.filter(bottle=None).order_by("pk"))
+    notes = list(Consumption.objects.filter(bottle=None).order_by("pk").values_list("pk", flat=True))
 
     def word() -> str:
         return chance.choice(bottles).name.split()[2]
 
     return {
+        "a collector's first page": lambda _: "/",
+        "a collector's cellar": lambda _: "/cellar",
+        "a collector's bottle": lambda _: f"/cellar/bottles/{chance.choice(bottles).pk}",
         "a collector's wine, by a bottle": lambda _: f"/cellar/wines/bottle/{chance.choice(bottles).pk}",
-        "a collector's wine, by a note": lambda _: f"/cellar/wines/note/{chance.choice(notes).pk}",
+        "a collector's wine, by a note": lambda _: f"/cellar/wines/note/{chance.choice(notes)}",
         "a collector's search, a rare word": lambda _: f"/wines?q={word()}",
         "a collector's search, a common word": lambda _: "/wines?q=clos",
         "a collector's suggestions": lambda _: f"/wines/suggestions?q={word()[:3]}",
