@@ -29,6 +29,7 @@ EXAMPLES: dict[str, tuple[Any, Any]] = {
     "non_vintage": (False, True),
     "size_ml": (1500, 375),
     "colour": ("red", "white"),
+    "is_spirit": (False, False),  # a bottle with a colour is none; test_drink_next.py imports and exports a spirit
     "paid": (Decimal("10.50"), Decimal("11.00")),
     "paid_currency": ("EUR", "GBP"),
     "purchased_on": (date(2020, 1, 2), date(2021, 3, 4)),

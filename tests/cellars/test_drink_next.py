@@ -9,6 +9,7 @@ from django.utils import timezone
 
 from tests.cast import person
 from tests.cellars.cast import bottle, cellar
+from tests.cellars.household.cast import accept, browser, download, upload
 from tests.pages.html import Page
 from winecellar.cellars.bottles.browsing import list_overdue_bottles, list_ready_bottles
 from winecellar.cellars.matching.fact_rules import BottleTexts, WineTexts, read_facts
@@ -98,6 +99,18 @@ def test_spirits_get_no_colour_and_no_window(details: dict[str, Any]) -> None:
     assert (facts.colour, facts.drink_from, facts.drink_until) == ("", None, None)
 
 
+@pytest.mark.slow
+def test_a_bottle_that_only_its_file_calls_a_spirit_is_never_advised_also_after_an_export() -> None:
+    content = "Wine,Vintage,Type,Varietal,Region\nMorel Vieille,1979,Spirits,Pinot Noir,Burgundy\n"
+    content += "Morel Volnay,1979,Red,Pinot Noir,Burgundy\n"
+    for name in ("alice", "bob"):
+        client = browser(name)
+        accept(client, upload(client, content))
+        describe_cellars([cellar(name).pk])
+        assert [row.name for row in list_overdue_bottles(cellar(name), year=2026, limit=9)] == ["Morel Volnay"]
+        content = download(client, "/cellar/export")
+
+
 @pytest.mark.parametrize(
     "details",
     [
@@ -106,6 +119,7 @@ def test_spirits_get_no_colour_and_no_window(details: dict[str, Any]) -> None:
         {"name": "Ron Morel Pinot Noir"},
         {"name": "Morel Honey Creek"},
         {"name": "Whisky Creek", "colour": "red"},
+        {"name": "Morel Volnay", "colour": "red", "is_spirit": True},
     ],
     ids=lambda details: details["name"],
 )

@@ -115,7 +115,9 @@ def test_my_score_is_the_rating_of_the_bottles() -> None:
         ({"Type": "White - Sweet/Dessert"}, {"colour": "sweet"}),
         ({"Type": "Rosé - Sparkling"}, {"colour": "sparkling"}),
         ({"Type": "Rosé"}, {"colour": "rose"}),
-        ({"Type": "Spirits"}, {"colour": ""}),
+        ({"Type": "Spirits"}, {"colour": "", "is_spirit": True}),
+        ({"Type": "Wine & Spirits"}, {"colour": "", "is_spirit": False}),
+        ({"Type": "Beer"}, {"colour": "", "is_spirit": False}),
         ({"Wine": "  Krug Grande Cuvée "}, {"name": "Krug Grande Cuvée"}),
     ],
 )

@@ -11,6 +11,7 @@ from typing import Annotated, NamedTuple, get_type_hints
 
 MAX_NOTE_LENGTH = 10_000
 MAX_RATING = 100
+AUTHORS_FIELDS = ("rating", "note")  # in a shared cellar, only the member who wrote them can change them
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -102,6 +103,7 @@ class BottleDetails(NamedTuple):
     imported_value: Annotated[Decimal | None, BottleField(header="Market value", kind="market_value")] = None
     imported_currency: Annotated[str, BottleField(header="Market value currency", kind="market_currency")] = ""
     imported_value_on: Annotated[date | None, BottleField(header="Market value on", kind="valued_on")] = None
+    is_spirit: Annotated[bool, BottleField()] = False  # files say so in the column of the colour
 
 
 def _list_fields() -> Iterator[BottleField]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from datetime import date
 from decimal import ROUND_HALF_UP, Decimal
 from typing import NamedTuple
@@ -11,6 +12,7 @@ from winecellar.cellars.bottle_fields import MAX_RATING
 MAX_STARS = 5
 POINTS_PER_STAR = MAX_RATING // MAX_STARS  # a tenth of a star is two points, so no rating is rounded
 MAX_SOURCE_KEY_LENGTH = 200
+WINE_FIELDS = ("name", "producer", "vintage", "non_vintage", "colour", "country", "region")  # of a note, as of a bottle
 
 
 class NoteDetails(NamedTuple):
@@ -31,6 +33,12 @@ class NoteDetails(NamedTuple):
     in_stars: bool = False
     note: str = ""
     source_key: str = ""
+
+
+def make_content_key(note: NoteDetails) -> str:
+    """Returns the `source_key` of a note to which its file gives none."""
+    content = f"{note.name}|{note.vintage}|{note.on}|{note.rating}|{note.note}"
+    return f"row:{hashlib.blake2s(content.encode(), digest_size=16).hexdigest()}"
 
 
 def to_points(stars: Decimal) -> int:

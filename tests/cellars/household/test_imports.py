@@ -1,5 +1,6 @@
 """Rows know who added them, and a member's file leaves the bottles of the others alone."""
 
+import re
 from collections.abc import Iterator
 from datetime import timedelta
 from importlib import import_module
@@ -35,6 +36,12 @@ def alice(db: None) -> Iterator[Client]:
 
 def imports(client: Client, content: str) -> str:
     return accept(client, upload(client, content))
+
+
+def accepts_every_difference(client: Client, content: str) -> None:
+    preview = upload(client, content)
+    offered = re.findall(r'name="difference" value="(\w+)"', client.get(preview).text)
+    post(client, f"{preview}/apply", difference=offered)
 
 
 def compares(client: Client, preview: str, name: str | None, *, is_same: bool = True) -> str:
@@ -125,6 +132,41 @@ def test_a_file_adds_no_words_to_the_note_of_another_member(alice: Client, his: 
     for _ in range(2):
         imports(alice, DRUNK.format(note="Firm"))
     assert sorted(Consumption.objects.values_list("note", "author__name")) == notes
+
+
+@pytest.mark.parametrize(("cell", "changed"), [(",Firm,", ",Soft,"), (",93,", ",70,")], ids=["note", "rating"])
+def test_a_file_cannot_change_what_another_member_wrote_on_bottles(alice: Client, cell: str, changed: str) -> None:
+    bob = member()
+    post(bob, "/cellar/add/other", **DETAILS)
+    post(alice, f"/cellar/bottles/{Bottle.objects.get().pk}/edit", **DETAILS, note="Firm", rating="93")
+    export = download(alice, "/cellar/export")
+    assert cell in export
+    stored = Bottle.objects.values_list("note", "rating", "author__name")
+    accepts_every_difference(bob, export.replace(cell, changed))
+    assert stored.get() == ("Firm", 93, "Ali")
+    accepts_every_difference(alice, export.replace(cell, changed))
+    assert stored.get() in {("Soft", 93, "Ali"), ("Firm", 70, "Ali")}
+
+
+def test_a_files_words_on_bottles_with_another_members_note_stand_beside_it_once(alice: Client) -> None:
+    content = "Wine,Vintage,Quantity,Rating,Note\nBarolo,2018,6,{},{}\n"
+    imports(alice, content.format(93, "Firm"))
+    bob = member()
+    for words in ((93, "Firm"), (70, "Soft"), (70, "Soft")):
+        accept(bob, compares(bob, upload(bob, content.format(*words)), "Ali"))
+    columns = ("name", "rating", "note", "author__name")
+    assert Bottle.objects.values_list(*columns).get() == ("Barolo", 93, "Firm", "Ali")
+    assert Consumption.objects.values_list(*columns).get() == ("Barolo", 70, "Soft", "Bobby")
+
+
+def test_a_rating_from_a_file_belongs_to_the_member_who_imported_it(alice: Client) -> None:
+    bob = member()
+    imports(alice, "Wine,Vintage,Quantity\nBarolo,2018,6\n")
+    Bottle.objects.update(rating=70)
+    export = download(bob, "/cellar/export")
+    Bottle.objects.update(rating=None)
+    accepts_every_difference(bob, export)
+    assert Bottle.objects.values_list("rating", "author__name").get() == (70, "Bobby")
 
 
 def test_only_its_user_and_the_owner_undo_an_import(alice: Client) -> None:

@@ -96,10 +96,12 @@ def test_the_notes_of_a_file_are_those_of_who_imports_it_until_that_is_undone(al
     second = applies(bob)
     imports(bob, "Wine,Vintage,Consumed,Note\nChablis,2018,2024-01-13,Salty\n")
     notes = Bottle.objects.exclude(name="Chablis").values_list("note", "author__name")
-    assert set(notes.all()) == {("Soft", "Bobby"), ("Pale", "Bobby")}
-    assert str(Consumption.objects.get().author) == "Bobby"
+    entries = Consumption.objects.values_list("note", "author__name")
+    assert set(notes.all()) == {("Firm", "Ali"), ("Pale", "Bobby")}
+    assert set(entries.all()) == {("Soft", "Bobby"), ("Salty", "Bobby")}
     post(alice, f"/cellar/imports/{second.pk}/undo")
     assert set(notes.all()) == {("Firm", "Ali")}
+    assert set(entries.all()) == {("Salty", "Bobby")}
 
 
 def test_two_people_who_open_the_last_bottle_at_once_take_out_one(alice: Client) -> None:

@@ -6,8 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from winecellar.cellars.models import Author, Bottle, Cellar, Consumption
-
-WINE_FIELDS = ("name", "producer", "vintage", "non_vintage", "colour", "country", "region")  # of a note, as of a bottle
+from winecellar.cellars.note_fields import WINE_FIELDS
 
 
 def find_other_author(cellar: Cellar, row: Bottle | Consumption) -> Author | None:

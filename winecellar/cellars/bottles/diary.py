@@ -9,10 +9,9 @@ from django.db.models.functions import Coalesce
 
 from pricing.text import fold
 from winecellar.cellars.bottle_names import vintage_label
-from winecellar.cellars.bottles.authors import WINE_FIELDS
 from winecellar.cellars.bottles.bottle_list import MAX_SEARCH_WORDS
 from winecellar.cellars.models import Cellar, Consumption
-from winecellar.cellars.note_fields import format_rating
+from winecellar.cellars.note_fields import WINE_FIELDS, format_rating
 
 
 class DiaryEntry(NamedTuple):

@@ -18,7 +18,14 @@ from pricing.models import Wine
 from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import EARLIEST_VINTAGE, LATEST_VINTAGE
-from winecellar.cellars.bottle_fields import FIELDS, MAX_LENGTHS, MAX_NOTE_LENGTH, MAX_RATING, BottleField
+from winecellar.cellars.bottle_fields import (
+    AUTHORS_FIELDS,
+    FIELDS,
+    MAX_LENGTHS,
+    MAX_NOTE_LENGTH,
+    MAX_RATING,
+    BottleField,
+)
 from winecellar.cellars.bottles import labels
 from winecellar.cellars.bottles.cells import RowError, parse_rating, parse_size, parse_stars_or_points, parse_vintage
 from winecellar.cellars.models import Bottle, Cellar, Consumption
@@ -29,7 +36,6 @@ SIZES = (187, 200, 375, 500, 750, 1000, 1500, 3000, 4500, 5000, 6000, 9000, 12_0
 NUMBER_INPUT = forms.TextInput(attrs={"inputmode": "numeric", "autocomplete": "off", "size": 6})
 MAIN_FIELDS = ("name", "vintage", "size_ml", "quantity", "paid", "paid_currency", "purchased_on", "location")
 EDITED_FIELDS = [field for field in FIELDS.values() if field.label]
-AUTHORS_FIELDS = ("rating", "note")
 PRICES = (("paid", "paid_currency"), ("own_value", "own_currency"))
 MAX_MOVED_ROWS = 500  # each is a field of the form, and Django accepts 1,000
 

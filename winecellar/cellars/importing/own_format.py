@@ -107,4 +107,6 @@ def _format_field(details: BottleDetails, name: str) -> str:
     value: Any = getattr(details, name)
     if name == "vintage" and details.non_vintage:
         return "NV"
+    if name == "colour" and details.is_spirit:
+        return details.colour or "spirit"
     return "" if value is None else value.isoformat() if isinstance(value, date) else str(value)

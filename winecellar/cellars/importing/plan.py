@@ -12,7 +12,7 @@ from pricing.names.matching import Match
 from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.compare.differences import Changes, DiaryRow, DifferenceKind, compare_file
-from winecellar.cellars.importing.compare.members import count_common_wines
+from winecellar.cellars.importing.compare.members import count_common_wines, list_notes_beside
 from winecellar.cellars.importing.compare.pairs import HeldRow
 from winecellar.cellars.importing.compare.refreshes import Refresh, find_refreshes
 from winecellar.cellars.importing.match import BottleIdentity, FoundWines, WineFinder, identify
@@ -125,21 +125,32 @@ def make_plan(
     finder.find([*asked, *(each.pair.lot for each in changes.differences if each.pair and each.is_other_wine)])
     wines = finder.ask_about(asked) if matches is None else FoundWines(matches | dict(chosen or {}))
     common_wines = {} if options.is_additional else count_common_wines(changes.new, held, finder.find)
-    notes = compare_notes(cellar, parsed.notes)
+    notes = compare_notes(cellar, [*parsed.notes, *list_notes_beside(held)])
     return Plan(parsed, held, changes, wines, list(find_refreshes(held)), notes, common_wines)
 
 
 def _load_rows(cellar: Cellar, *, own: Collection[int | None]) -> Iterator[HeldRow]:
-    columns = ("id", "keys", "quantity", "on_order", "imported_by", "added_by", "changed_at", "file_values")
+    columns = ("id", "keys", "quantity", "on_order", "imported_by", "added_by", "author", "changed_at", "file_values")
     fields = {field.name: field for field in Bottle._meta.fields}
+    other_authors = set(cellar.authors.exclude(pk=cellar.author_id).values_list("pk", flat=True))
     for row in cellar.bottles.order_by("pk").values_list(*columns, *select_details()).iterator():
-        pk, keys, quantity, on_order, imported_by, added_by, changed_at, file_values, *values = row
+        pk, keys, quantity, on_order, imported_by, added_by, author, changed_at, file_values, *values = row
         details = BottleDetails._make(values)
         in_file = None if changed_at and file_values is None else details
         if file_values:
             in_file = details._replace(**{name: fields[name].to_python(value) for name, value in file_values.items()})
         yield HeldRow(
-            pk, keys, quantity, on_order, imported_by, changed_at, details, in_file, added_by, added_by in own
+            id=pk,
+            keys=keys,
+            quantity=quantity,
+            on_order=on_order,
+            imported_by=imported_by,
+            changed_at=changed_at,
+            details=details,
+            in_file=in_file,
+            added_by=added_by,
+            is_own=added_by in own,
+            has_others_note=author in other_authors and bool(details.rating or details.note),
         )
 
 

@@ -39,6 +39,7 @@ class BottleTexts(NamedTuple):
     drink_from: int | None
     drink_until: int | None
     purchased_on: date | None
+    is_spirit: bool = False
 
 
 class WineTexts(NamedTuple):
@@ -76,7 +77,8 @@ def read_facts(bottle: BottleTexts, wine: WineTexts, listings: tuple[AliasFacts,
     country = country or by_name.country
     region = region or by_name.region
     colour = bottle.colour or _colour_of(wine)
-    is_wine = bool(colour) or not is_spirit(full_name, region=region, vintage=bottle.vintage, size_ml=bottle.size_ml)
+    is_named_spirit = is_spirit(full_name, region=region, vintage=bottle.vintage, size_ml=bottle.size_ml)
+    is_wine = bool(colour) or not (bottle.is_spirit or is_named_spirit)
     if is_wine:
         colour = colour or by_name.colour or _usual_colour(region)
 

@@ -160,6 +160,9 @@ class Bottle(models.Model):
     non_vintage = models.BooleanField(default=False, help_text="A non-vintage wine (NV).")
     size_ml = models.PositiveIntegerField(default=750)
     colour = models.CharField(max_length=10, blank=True, choices=Wine.Colour)
+    is_spirit = models.BooleanField(
+        db_default=False, default=False, help_text="Its file called it a spirit. With a colour, it is a wine anyway."
+    )
     country = models.CharField(max_length=MAX_LENGTHS["country"], blank=True)
     region = models.CharField(max_length=MAX_LENGTHS["region"], blank=True)
     grapes = models.CharField(max_length=MAX_LENGTHS["grapes"], blank=True, db_default="", default="")

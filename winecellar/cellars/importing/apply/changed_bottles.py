@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any
 
 from pricing.names.matching import Match
-from winecellar.cellars.bottle_fields import MAX_NOTE_LENGTH, BottleDetails
+from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, MAX_NOTE_LENGTH, BottleDetails
 from winecellar.cellars.bottles.keys import make_keys, new_key, normalize_key
 from winecellar.cellars.importing.compare.differences import Changes, Difference, DifferenceKind
 from winecellar.cellars.importing.compare.pairs import HeldRow, Pair, Whereabouts
@@ -39,7 +39,7 @@ def update_bottles(
 ) -> list[dict[str, Any]]:
     """Changes the rows, and returns what undo.py needs. Leaves out those that were changed meanwhile.
 
-    In a shared cellar, the file's notes get `author_id`.
+    In a shared cellar, the file's ratings and notes get `author_id`.
     """
     by_row: defaultdict[HeldRow, list[Difference]] = defaultdict(list)
     for difference in accepted:
@@ -65,7 +65,7 @@ def update_bottles(
 
 def _sign_notes(parts: Iterable[_Part], author_id: int | None) -> None:
     for part in parts:
-        if author_id and "note" in part.values:
+        if author_id and not part.values.keys().isdisjoint(AUTHORS_FIELDS):
             part.values["author_id"] = author_id
 
 

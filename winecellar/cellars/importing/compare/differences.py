@@ -15,7 +15,7 @@ from enum import StrEnum
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from winecellar.cellars.bottle_fields import FIELDS, BottleDetails
+from winecellar.cellars.bottle_fields import AUTHORS_FIELDS, FIELDS, BottleDetails
 from winecellar.cellars.bottles.keys import new_key, normalize_key
 from winecellar.cellars.importing.compare.members import select_compared
 from winecellar.cellars.importing.compare.pairs import (
@@ -211,6 +211,8 @@ def _compare_details(row: HeldRow, pair: Pair, parsed: ParsedFile, doubt: Doubt 
         if not any(new) or parsed.fields.isdisjoint(names):
             continue
         if names == GRAPES and row.never_had_grapes:  # refreshes.py adds them
+            continue
+        if names[0] in AUTHORS_FIELDS and row.has_others_note:  # members.py adds the file's note beside it
             continue
         if names == WINDOW:
             new, before = _complete_window(new, old), _complete_window(before, old)

@@ -10,7 +10,8 @@ from collections.abc import Hashable, Iterator, Sequence
 
 from winecellar.cellars.bottles.keys import normalize_key
 from winecellar.cellars.importing.compare.pairs import FindWines, HeldRow, name_of, source_of
-from winecellar.cellars.importing.parsed_rows import Lot, ParsedFile
+from winecellar.cellars.importing.parsed_rows import FileNote, Lot, ParsedFile
+from winecellar.cellars.note_fields import WINE_FIELDS, NoteDetails, make_content_key
 
 
 def select_compared(parsed: ParsedFile, rows: Sequence[HeldRow]) -> Sequence[HeldRow]:
@@ -33,6 +34,23 @@ def _list_keys(parsed: ParsedFile) -> Iterator[str]:
 
 def _origin(row: HeldRow) -> Hashable:
     return (row.imported_by, name_of(row.listed_as)) if row.imported_by else row.id
+
+
+def list_notes_beside(rows: Sequence[HeldRow]) -> Iterator[FileNote]:
+    """Yields what the file says about paired bottles on which another member has written, as notes of their own.
+
+    Our export is left out: its words are that member's, even if they have changed them since.
+    """
+    for row in rows:
+        if not row.has_others_note:
+            continue
+        for pair in row.pairs.values():
+            listed = pair.lot.details
+            says_more = listed.note not in ("", row.details.note) or listed.rating not in (None, row.details.rating)
+            if says_more and not pair.lot.is_exported:
+                wine = {name: getattr(row.details, name) for name in WINE_FIELDS}
+                note = NoteDetails(**wine, rating=listed.rating, note=listed.note)
+                yield FileNote(note._replace(source_key=make_content_key(note)), alias="")
 
 
 def count_common_wines(new: Sequence[Lot], rows: Sequence[HeldRow], find_wines: FindWines) -> Counter[int | None]:

@@ -45,6 +45,7 @@ class HeldRow:
     """A row of bottles in the cellar. `in_file` are its details before the owner changed them, if we know them.
 
     It `is_own` if the user who imports the file added it, or has said that the file lists the bottles of `added_by`.
+    It `has_others_note` if another member wrote its rating and note.
     """
 
     id: int
@@ -57,6 +58,7 @@ class HeldRow:
     in_file: BottleDetails | None
     added_by: int | None
     is_own: bool
+    has_others_note: bool
     file_keys: list[str] = field(init=False)
     unpaired: dict[Whereabouts, int] = field(init=False)
     pairs: dict[int, Pair] = field(default_factory=dict)  # by the lot's id()

@@ -27,6 +27,7 @@ from winecellar.cellars.importing.read import price_cells, wine_names, words
 from winecellar.cellars.importing.read.date_cells import find_date, make_date_parser
 from winecellar.cellars.importing.read.price_cells import NO_PRICE, Price
 from winecellar.cellars.importing.read.sheet_cells import Cells, KeptSheet
+from winecellar.cellars.matching.spirits import is_kind_of_spirit
 from winecellar.cellars.note_fields import MAX_STARS
 
 Value = TypeVar("Value")
@@ -212,6 +213,7 @@ class DetailsReader:
             "non_vintage": non_vintage,
             "size_ml": size_ml,
             "colour": _parse_colour(row.colour),
+            "is_spirit": _is_kind_of_spirit(row.colour),
             "country": self.shorten("country", country),
             "region": self.shorten("region", region),
             "paid": paid[0],
@@ -236,6 +238,7 @@ class DetailsReader:
 
 _parse_vintage = lru_cache(maxsize=1_000)(cells.parse_vintage)
 _parse_colour = lru_cache(maxsize=1_000)(cells.parse_colour)
+_is_kind_of_spirit = lru_cache(maxsize=1_000)(is_kind_of_spirit)
 _parse_drink_window = lru_cache(maxsize=10_000)(cells.parse_drink_window)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import re
 
 from winecellar.cellars.bottle_fields import BottleDetails
@@ -16,7 +15,7 @@ from winecellar.cellars.importing.read.layout import NAMING
 from winecellar.cellars.importing.read.price_cells import NO_PRICE
 from winecellar.cellars.importing.read.programs import CELLARTRACKER, VIVINO
 from winecellar.cellars.importing.read.sheet_cells import Cells
-from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, NoteDetails
+from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, NoteDetails, make_content_key
 
 DATE_KINDS = ("tasted_on", "consumed_on", "purchased_on")  # a column that is only called “Date” has the last
 USED_KINDS = frozenset(
@@ -82,7 +81,7 @@ class NoteReader:
             note = FileNote(details._replace(source_key=key), alias)
             if len(key) <= MAX_SOURCE_KEY_LENGTH and self.by_key.setdefault(key, note) == note:
                 return note
-        return FileNote(details._replace(source_key=_make_content_key(details)), alias)
+        return FileNote(details._replace(source_key=make_content_key(details)), alias)
 
     def _find_keys(self, row: Cells) -> tuple[list[str], str]:
         """Returns the keys that the file gives a note, the best first, and its alias."""
@@ -95,8 +94,3 @@ class NoteReader:
             wine_number = row.wine_link.rpartition("/")[2]
             return [f"vivino:{wine_number}@{row.tasted_on}"], ""
         return [], ""
-
-
-def _make_content_key(note: NoteDetails) -> str:
-    content = f"{note.name}|{note.vintage}|{note.on}|{note.rating}|{note.note}"
-    return f"row:{hashlib.blake2s(content.encode(), digest_size=16).hexdigest()}"
