@@ -2,6 +2,7 @@ import pytest
 from django.core.cache import cache
 
 from tests.cellars.household.cast import browser
+from tests.schemas.published import every_event_is_of_its_schema  # noqa: F401
 
 
 @pytest.fixture
