@@ -26,7 +26,7 @@ def test_the_reference_that_the_guide_names_lists_every_error(client, db):
 
 def test_the_guide_has_the_numbers_of_the_settings():
     for text in (
-        f"Up to {settings.FEED_MAX_BATCH:,} at once, in at most {settings.FEED_MAX_BODY_BYTES:,} bytes",
+        f"up to {settings.FEED_MAX_BATCH:,} at once, in at most {settings.FEED_MAX_BODY_BYTES:,} bytes",
         f"at most {settings.FEED_CLOCK_TOLERANCE.seconds // 60} minutes ahead of our clock",
         f"at most {settings.FEED_SIGNATURE_TOLERANCE.seconds // 60} minutes away from our clock",
         f"base64 of {webhook_signatures.SHORTEST_SECRET} to {webhook_signatures.LONGEST_SECRET} bytes",

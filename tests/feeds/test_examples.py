@@ -40,15 +40,20 @@ OF_A_DAY = [
     (r'"http[^"]*(/feeds/v1/catalogues/)[0-9]+"', r'"…\g<1>12"'),
     (r'"id": [0-9]+', '"id": 12'),
 ]
+# Stands in the line after an example whose answer the guide does not repeat. It links to the section that shows it.
+SAME_ANSWER = re.compile(r"answer is the same as for \[[^\]]+\]\(#([a-z-]+)\)")
 # Written after each answer, so that status and body can be told apart.
 SHELL = 'set -eu -o pipefail; curl() { command curl -w "\\n%%{http_code}\\n" --max-time 20 "$@"; }\n%s'
 
 
+def read_lines(guide: str) -> list[str]:
+    return (settings.BASE_DIR / "docs/merchants" / guide).read_text().split("\n")
+
+
 def blocks(guide: str) -> Iterator[tuple[int, str]]:
     """The indented blocks with the line at which each begins. Blank lines part blocks."""
-    text = (settings.BASE_DIR / "docs/merchants" / guide).read_text()
     number, block = 0, ""
-    for line_number, line in enumerate([*text.split("\n"), ""], start=1):
+    for line_number, line in enumerate([*read_lines(guide), ""], start=1):
         if line.startswith("    "):
             number, block = (number or line_number), block + line[4:] + "\n"
         elif block:
@@ -56,13 +61,22 @@ def blocks(guide: str) -> Iterator[tuple[int, str]]:
             number, block = 0, ""
 
 
+def find_answer(guide: str, line: int, example: str) -> str:
+    """Returns the block after the example at this line, or the first answer of the section to which the text refers."""
+    lines = read_lines(guide)
+    if same := SAME_ANSWER.search(lines[line + example.count("\n")]):
+        headings = [text.lstrip("# ").lower().replace(" ", "-") if text.startswith("#") else "" for text in lines]
+        heading = headings.index(same[1])
+        line = next(number for number, block in blocks(guide) if number > heading and "curl " in block)
+    return next(block for number, block in blocks(guide) if number > line)
+
+
 def examples() -> Iterator[Any]:
-    """Each block with curl in it, and the block after it, which is what it answers."""
+    """Each block with curl in it, and its answer."""
     for guide in GUIDES:
-        found = list(blocks(guide))
-        for index, (line, block) in enumerate(found):
+        for line, block in blocks(guide):
             if "curl " in block:
-                yield pytest.param(block, found[index + 1][1], id=f"{guide}:{line}")
+                yield pytest.param(block, find_answer(guide, line, block), id=f"{guide}:{line}")
 
 
 def documents(text: str) -> list[Any]:
