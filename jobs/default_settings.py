@@ -19,31 +19,34 @@ JOURNEYS = ""  # the released way to replace EVENT_HISTORY: the module that defi
 
 # --- The queue ------------------------------------------------------------------------------------------------------
 
-# An alarm opens if a message waits longer than this, unless its route has a promise of its own.
+# The latency target, unless a route or task queue sets its own. A warning opens when a message has waited for half of
+# it, and an urgent alarm at four fifths.
 ALERT_PROMISE = timedelta(minutes=5)
-# How long a message in flight is hidden. A worker that is silent for this long is considered dead.
+# How long a lease hides a claimed message from other workers. A worker that is silent for this long is considered dead.
 VISIBILITY_TIMEOUT = timedelta(seconds=30)
-# A failing message is dead-lettered after this many receives.
+# How many attempts a message or task gets before it becomes a dead letter.
 MAX_RECEIVES = 5
-# Before receive n + 1 a message waits a random time in [0, base * 2**(n-1)]: up to 1, 2, 4, 8 s.
+# The longest random wait before the second attempt. It doubles for each further attempt: up to 1, 2, 4, 8 s.
 RETRY_BACKOFF_BASE = timedelta(seconds=1)
-# How long the ledger remembers processed events. It has to cover all retries (5 x 30 s) and routine redrives (five
+# How long the ledger remembers handled messages. It has to cover all retries (5 x 30 s) and routine redrives (five
 # business days). Downtimes do not count.
 LEDGER_RETENTION = timedelta(days=7)
-# How long the result of a finished task is kept. That of a failed one also stays as long as its dead letter.
+# How long the result of a finished task is kept. A failed task's result also stays as long as its dead letter.
 TASK_RESULT_RETENTION = timedelta(days=7)
 # How long the message log is kept: a year to rebuild projections from, plus a month to notice that a rebuild is needed.
 MESSAGE_RETENTION = timedelta(days=400)
 # How often an idle worker polls for work. Without LISTEN, this is the latency.
 WORKER_POLL_INTERVAL = timedelta(seconds=1)
 WORKER_LISTEN = True  # whether publishers wake workers with NOTIFY
-# Database consumers per worker process, each with its own connection. One computes while the other waits for Postgres.
+# Threads of each worker that run transactional handlers and atomic tasks, each with its own connection. With two, one
+# thread computes while the other waits for Postgres.
 WORKER_CONSUMERS = 2
 # How long a stopping worker has to finish its messages. systemd and Kubernetes wait for 30 s or longer.
 WORKER_GRACE = timedelta(seconds=20)
-# The server ends a handler's statement or idle transaction after this time, before its lease runs out.
+# The time limit of transactional handlers and atomic tasks: Postgres then ends their statement or idle transaction. It
+# must be shorter than VISIBILITY_TIMEOUT.
 HANDLER_TIME_LIMIT = timedelta(seconds=25)
-# If an effect outside Postgres takes longer, the worker process is replaced, because a thread cannot be killed.
+# If an External handler takes longer, the worker process is replaced, because a thread cannot be killed.
 EXTERNAL_TIME_LIMIT = timedelta(seconds=60)
 # A worker without a heartbeat for this long is killed and replaced.
 WORKER_WATCHDOG = timedelta(seconds=60)
@@ -86,10 +89,10 @@ OUTAGE_LONGEST_WAIT = timedelta(minutes=5)  # between two attempts of such a mes
 DEAD_LETTER_RETENTION = timedelta(days=14)
 DEAD_LETTER_WARN_EXPIRY = timedelta(days=2)  # warn this long before a dead letter is deleted
 DEAD_LETTER_WARN_AFTER = timedelta(minutes=5)  # warn if a dead letter has waited this long
-# The alarm becomes urgent if a dead letter is still undecided after this time.
+# An urgent alarm opens if nobody has decided about a dead letter after this time.
 DEAD_LETTER_PAGE_AFTER = timedelta(minutes=15)
 DEAD_LETTER_DECIDE_WITHIN_BUSINESS_DAYS = 5  # after that, a dead letter is overdue
-REDRIVE_RATE = 50  # messages that a redrive sends per second: an hour of failures takes minutes, beside live traffic
+REDRIVE_RATE = 50  # messages that a redrive sends per second, which leaves room for live traffic
 REDRIVE_MAX_RATE = 1_000  # more than the handlers can process while messages arrive at full rate
 REDRIVE_SAMPLE = 10  # this many are sent first, and the rest wait for their results
 REDRIVE_STOP_SHARE = 0.1  # a redrive stops if more than this share fails again
@@ -110,7 +113,7 @@ EVENT_HISTORY_SEARCH_LIMIT = 50_000  # how many of the newest messages are scann
 # --- The scheduler --------------------------------------------------------------------------------------------------
 
 SCHEDULER_POLL_INTERVAL = timedelta(seconds=5)  # how often to check for manual runs and expired locks
-SCHEDULER_RUNS_AT_ONCE = 3  # scheduled jobs that one scheduler runs at a time
+SCHEDULER_RUNS_AT_ONCE = 3  # how many scheduled jobs one scheduler runs at a time
 SCHEDULE_LATE_AFTER = timedelta(minutes=5)  # a slot that is noticed later counts as missed; longer than a restart
 SCHEDULE_RETRY_BASE = timedelta(minutes=1)  # before attempt n + 1: a random time in [0, base * 2**(n-1)]
 # How long runs and closed incidents are kept, to compare with the same season last year.
@@ -123,8 +126,8 @@ SLOW_RUN_FLOOR = timedelta(minutes=1)  # ... and only if it takes at least this 
 # --- Alarms ---------------------------------------------------------------------------------------------------------
 
 ALARM_MAIL_TO: list[str] = []  # who gets an email about incidents; by default, Django's ADMINS
-ALARM_WEBHOOK_URL = ""  # receives incidents, signed as Standard Webhooks
-ALARM_WEBHOOK_SECRET = ""  # the `whsec_…` that signs them
+ALARM_WEBHOOK_URL = ""  # a URL that receives incidents, signed as Standard Webhooks
+ALARM_WEBHOOK_SECRET = ""  # the `whsec_…` secret that signs those webhooks
 MONITOR_INTERVAL = timedelta(seconds=15)  # how often the monitor checks everything
 WORKER_MISSING_AFTER = timedelta(seconds=30)  # alarm if no worker runs for this long; longer than a restart
 PROCESS_SILENT_AFTER = timedelta(minutes=3)  # a scheduler or monitor that is silent for this long counts as missing
@@ -133,7 +136,8 @@ SITE_OFF_AFTER = timedelta(minutes=10)  # if nothing ran for this long, the site
 SITE_CATCH_UP_TIME = timedelta(minutes=30)  # for this long afterwards, late messages and jobs send no further email
 INCIDENT_CLOSES_AFTER = timedelta(minutes=5)  # so that a flapping condition is a single incident
 INCIDENT_REMINDER_AFTER = timedelta(hours=1)  # for urgent incidents; repeats after 2, 4, 8 hours and so on
-# An outside monitor like healthchecks.io: <url>/<job name>, with /start before a run and /fail after a failure.
+# The URL of an external monitor such as healthchecks.io. Each job pings <url>/<job name>, with /start before a run and
+# /fail after a failure. The queue's own monitor pings <url>/watchman.
 MONITOR_PING_URL = ""
 MONITOR_PING_INTERVAL = timedelta(minutes=1)  # how often the monitor pings that URL
 MONITOR_TIMEOUT = timedelta(seconds=5)  # for each ping, and for the webhook of alarms
@@ -150,13 +154,13 @@ MAX_DEAD_TUPLES = 1_000_000  # per hot table, if they also outnumber live rows: 
 MAX_NOTIFY_QUEUE_SHARE = 0.25  # of its 8 GB; when it is full, no transaction with a NOTIFY can commit
 MAX_CONNECTIONS_SHARE = 0.85  # of max_connections
 HOT_TABLES = ["jobs_delivery", "processed_messages"]  # tables whose dead rows are watched
-# A folder with the project's own runbooks, as Markdown. One with the name of a runbook of the queue takes its place.
+# A folder with the project's own runbooks, as Markdown. A file replaces the queue's runbook of the same name.
 RUNBOOKS: Path | None = None
 # The commands that emails and runbooks name on this installation, instead of the general ones. The keys are
 # "start-worker", "start-scheduler", "start-monitor", "logs" and "database" (find out why Postgres does not answer).
 RUNBOOK_COMMANDS: dict[str, str] = {}
-PROJECT_NAME = "jobs"  # the scrape job in the rules for Prometheus, and the User-Agent of the alarm webhook
-MANAGE_COMMAND = "python manage.py"  # how to run the commands in runbooks and emails on this installation
+PROJECT_NAME = "jobs"  # the scrape job's name in the Prometheus rules, and the User-Agent of the alarm webhook
+MANAGE_COMMAND = "python manage.py"  # how runbooks and alarm emails should write `manage.py` on this installation
 
 # --- Metrics --------------------------------------------------------------------------------------------------------
 
@@ -178,7 +182,7 @@ TRACES_SERVICE_NAME = "jobs"  # the service's name in traces
 
 # --- Email ----------------------------------------------------------------------------------------------------------
 
-SITE_URL = "http://127.0.0.1:8000"  # for links in emails about incidents
+SITE_URL = "http://127.0.0.1:8000"  # your site's URL, for links in emails about incidents
 MAIL_FROM = "webmaster@localhost"  # the sender of emails about incidents; by default, Django's DEFAULT_FROM_EMAIL
 MAIL_TIMEOUT = timedelta(seconds=10)  # a whole exchange with the provider
 # How long a mail server may take to answer after it has received the email (RFC 5321, 4.5.3.2.6).
