@@ -1,5 +1,6 @@
-"""The code and the commands of docs/queue/tutorial.md work in a fresh project that has only the queue's wheel."""
+"""The code and the commands of the queue's tutorial and README work in a fresh project that has only its wheel."""
 
+import json
 import re
 import shlex
 from collections.abc import Iterator
@@ -15,6 +16,7 @@ pytestmark = pytest.mark.slow
 BLOCK = re.compile(r"```(python|sh)\n(.*?)```", re.DOTALL)
 FILE = re.compile(r"# (?P<appends>at the end of )?(?P<name>[\w/.]+)(?P<is_for_older>, before Django 6\.1)?\n")
 GUIDE = (ROOT / "docs/queue/tutorial.md").read_text()
+README = (ROOT / "jobs/README.md").read_text()
 # `new_project` stands in for the first three. The server and the worker would not end.
 NOT_RUN = (
     "pip install ",
@@ -23,6 +25,13 @@ NOT_RUN = (
     "python manage.py runserver",
     "python manage.py run_worker ",
 )
+POSTGRES = 'DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "shop"}}\n'
+RUN_COMMANDS = """
+import json, sys
+from django.core.management import execute_from_command_line
+for arguments in json.load(sys.stdin):
+    execute_from_command_line(["manage.py", *arguments])
+"""
 RETRY_IN_THE_ADMIN = """
 from django.test import Client
 alice = Client(SERVER_NAME="localhost")
@@ -57,16 +66,36 @@ def write_code(project: Project, code: str) -> None:
         project.write(file["name"], code)
 
 
-def run_command(project: Project, line: str) -> str:
-    match shlex.split(line, comments=True):
-        case ["python", "manage.py", "createsuperuser"]:
-            return project.manage("createsuperuser", "--no-input", "--username=alice", "--email=alice@example.com")
-        case ["python", "manage.py", "shell" | "run_job" as command, *arguments]:
-            # The reader has left a worker running.
-            return project.manage(command, *arguments) + project.manage("run_worker", "--until-empty")
-        case ["python", "manage.py", *arguments]:
-            return project.manage(*arguments)
-    raise AssertionError(f"unknown command: {line}")
+def read_commands(script: str) -> Iterator[list[str]]:
+    """Yields the arguments of each call of manage.py that a block of commands stands for."""
+    for line in script.splitlines():
+        if line.startswith(NOT_RUN):
+            continue
+        match shlex.split(line, comments=True):
+            case ["python", "manage.py", "createsuperuser"]:
+                yield ["createsuperuser", "--no-input", "--username=alice", "--email=alice@example.com"]
+            case ["python", "manage.py", "shell" | "run_job" as command, *arguments]:
+                yield [command, *arguments]
+                yield ["run_worker", "--until-empty"]  # the reader has left a worker running
+            case ["python", "manage.py", *arguments]:
+                yield arguments
+            case _:
+                raise AssertionError(f"unknown command: {line}")
+
+
+def follow_in_one_process(project: Project, page: str) -> str:
+    """Writes all code of a page, and then runs all its commands. That spares a start of Django for each."""
+    commands = []
+    for kind, text in BLOCK.findall(page):
+        if kind == "python":
+            write_code(project, text)
+            continue
+        for command in read_commands(text):
+            if command[0] == "startapp":  # the code goes into its folder
+                project.manage(*command)
+            else:
+                commands.append(command)
+    return project.python("-c", RUN_COMMANDS, text=json.dumps(commands), DJANGO_SETTINGS_MODULE="shop.settings")
 
 
 def follow_the_guide(project: Project) -> dict[str, str]:
@@ -78,7 +107,7 @@ def follow_the_guide(project: Project) -> dict[str, str]:
             if kind == "python":
                 write_code(project, text)
             else:
-                printed += [run_command(project, line) for line in text.splitlines() if not line.startswith(NOT_RUN)]
+                printed += [project.manage(*command) for command in read_commands(text)]
         output[section.partition("\n")[0]] = "".join(printed)
     return output
 
@@ -87,6 +116,22 @@ def test_the_first_part_of_the_guide_needs_no_words_of_events() -> None:
     first_part, _ = GUIDE.split("\n## Events and subscriptions\n")
     words = r"(?i)\b(?:event|message|subscri|publish|route|handler|dead.letter|redriv|consumer|deliver)\w*"
     assert re.findall(words, first_part) == []
+
+
+def test_the_code_of_the_readme_and_of_the_guide_runs(project: Project) -> None:
+    """They share a project, since building and migrating one takes most of the time."""
+    settings = project.folder / "shop/settings.py"
+    new_settings = settings.read_text()
+    project.write("shop/settings.py", POSTGRES)  # the README takes that for granted
+    output = follow_in_one_process(project, README)
+    assert "Hello, Alice!\n" in output
+    assert "Receipt for alice@example.com\n" in output
+
+    settings.write_text(new_settings)
+    output = follow_in_one_process(project, GUIDE)
+    for printed in ("\ncancelled\n", "Subject: Welcome\n", "Ran 2 tests", "Subject: Receipt for $40\n"):
+        assert printed in output
+    assert {file.name for file in project.folder.glob("*.txt")} == {"customers.txt", "nightly.txt"}
 
 
 @pytest.mark.soak
