@@ -150,6 +150,13 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
             *("chosen_columns", "open_end", "absent", "smallest_share", "take_broken"),
         )
 
+    def __init__(self, *args: Any, **options: Any) -> None:
+        super().__init__(*args, **options)
+        self.fields["delimiter"].strip = False  # type: ignore[attr-defined]  # it may be a tab
+
+    def clean_columns(self) -> Any:
+        return self.cleaned_data["columns"] or {}
+
     def clean_chosen_columns(self) -> Any:
         return self.cleaned_data["chosen_columns"] or {}
 

@@ -261,6 +261,13 @@ def test_invalid_catalogue_settings_are_refused_at_their_fields(client, merchant
     assert client.post(reverse("admin:pricing_cataloguesettings_add"), form).status_code == 302
 
 
+def test_catalogue_settings_take_empty_columns_and_a_tab(client, merchant):
+    staff(client, "view_cataloguesettings", "add_cataloguesettings")
+    form = {"merchant": merchant.pk, "unit": "currency", "absent": "report", "smallest_share": "80"}
+    client.post(reverse("admin:pricing_cataloguesettings_add"), {**form, "columns": "", "delimiter": "\t"})
+    assert (merchant.catalogue_settings.columns, merchant.catalogue_settings.delimiter) == ({}, "\t")
+
+
 # --- In a terminal ----------------------------------------------------------------------------------------------
 
 
