@@ -99,9 +99,10 @@ class Command(QueueCommand):
             metrics = by_name[s.name]
             age = f"oldest {span(metrics.age)}" if metrics.depth else "empty"
             limits = ", ".join(f"{field} {value}" for field in LIMITS if (value := getattr(s, field)) is not None)
+            partitions = count_of(s.partitions, "partition")
             self.stdout.write(
-                f"{s.name:<24}{'paused' if s.paused_at else 'active':<8}{metrics.depth:>9} waiting  "
-                f"{metrics.total('in_flight'):>6} in flight  {age:<16}{s.partitions:>4} partitions  {limits}"
+                f"{s.name:<23} {'paused' if s.paused_at else 'active':<8}{metrics.depth:>9} waiting  "
+                f"{metrics.total('in_flight'):>6} in flight  {age:<16}{partitions:>15}  {limits}"
             )
 
         for b in Breaker.objects.filter(opened_at__isnull=False):
@@ -110,8 +111,9 @@ class Command(QueueCommand):
                 f" {b.probe_at:%H:%M:%S} UTC. Last error: {b.reason}"
             )
         for type_, count in message_log.unsubscribed(timezone.now() - timedelta(days=1)).items():
+            messages = count_of(count, "message")
             self.stdout.write(
-                f"No subscription received the {count:,} messages of type {type_} in the last day. They are in the log."
+                f"No subscription received the {messages} of type {type_} in the last day. The log keeps all messages."
             )
 
     def _waiting(self, running: int) -> None:
