@@ -14,7 +14,7 @@ import pytest
 
 from tests.deployment.test_rolling import answers, free_port
 from tests.processes.conftest import ROOT, WAIT_TIMEOUT, wait_until
-from tests.released import unpack_previous_release
+from tests.released import PREVIOUS_RELEASE, unpack_previous_release
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 
@@ -53,7 +53,8 @@ def test_the_previous_release_serves_the_data_of_this_one(tmp_path: Path) -> Non
     with terminal(set_up, code=ROOT, home=home, port=port):
         wait_until(lambda: "Solenne" in read_wines_page(port), what="the wine is listed")
 
-    section = (ROOT / "docs/hosting/upgrade.md").read_text().partition("## Go back")[2]
-    [commands] = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+    section = (ROOT / "docs/hosting/upgrade.md").read_text().partition("\n## Go back\n")[2].partition("\n## ")[0]
+    install, commands = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+    assert f"@{PREVIOUS_RELEASE}'" in install  # `old` has the code that it would install
     with terminal(commands, code=old, home=home, port=port):
         assert "Solenne" in read_wines_page(port)
