@@ -48,11 +48,9 @@ def test_pages_name_only_settings_and_commands_that_exist():
 
 
 def anchors(page: Path) -> set[str]:
-    """Returns those of the headings, and those that a moved section has left behind for links from outside."""
     text = re.sub(r"```.*?```", "", page.read_text(), flags=re.DOTALL)
     headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
-    of_moved_sections = set(re.findall(r'<a id="([\w-]+)">', text))
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings} | of_moved_sections
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
@@ -64,6 +62,14 @@ def test_links_lead_to_a_file_and_a_heading(page):
         if not target.exists() or (anchor and anchor not in anchors(target)):
             broken.append(link)
     assert broken == []
+
+
+def test_the_index_links_to_every_page():
+    manual = ROOT / "docs"
+    linked = {manual / link for link in re.findall(r"\]\(([^)#]+)\)", (manual / "README.md").read_text())}
+    pages = [page for page in PAGES if page.is_relative_to(manual) and page != manual / "README.md"]
+    assert pages
+    assert [page for page in pages if page not in linked and page.parent not in linked] == []
 
 
 def test_the_code_names_only_pages_that_exist():
