@@ -186,6 +186,11 @@ def test_line_numbers_are_correct_after_a_multiline_cell() -> None:
     assert reading.lots[0].details.note == "one\ntwo\r\nthree"
 
 
+def test_a_bottles_note_is_read_under_the_header_of_cellartrackers_website_too() -> None:
+    columns = {name: cell for name, cell in INVENTORY.items() if name != "BottleNote"} | {"Note": "Low fill"}
+    assert read(tabs(columns, {})).lots[0].details.note == "Low fill"
+
+
 def test_a_quotation_mark_in_a_tab_delimited_file_is_literal() -> None:
     content = inventory("1", "2").decode().replace("Château Montrose\tFrance", '"Le Grand\tFrance', 1)
     reading = read(content.encode())

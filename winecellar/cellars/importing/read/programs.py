@@ -80,7 +80,7 @@ CELLARTRACKER = ExportingProgram(
         "drink_from": ("BeginConsume",),
         "drink_until": ("EndConsume",),
         "rating": ("Rating", "MY", "PScore"),
-        "note": ("BottleNote", "PurchaseNote"),
+        "note": ("BottleNote", "Note", "PurchaseNote"),
         "tasting_note": ("TastingNotes", "ConsumptionNote"),
         "consumed_on": ("ConsumptionDate", "Consumed"),
         "tasted_on": ("TastingDate",),
