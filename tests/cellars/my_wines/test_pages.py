@@ -99,6 +99,16 @@ def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     ]
 
 
+def test_the_alert_for_a_name_is_still_the_wines_alert_after_a_shop_has_listed_it(alice):
+    page = page_of(note("Lovely"))
+    post(alice, f"{page}/alert")
+    sold("2022", "44.00", **MORGON, vintage=2022, region="")
+    words = get(alice, page)
+    assert "$44.00" in words
+    assert "See my alert" in words
+    assert "You already have this alert." in post(alice, f"{page}/alert")
+
+
 @pytest.mark.slow
 def test_the_search_finds_my_wine_first_and_no_far_off_guess(alice):
     listed("Bruno Paillard: Première Cuvée")

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from django.contrib.auth.base_user import AbstractBaseUser
+from django.db.models import Q
 
 from alerts.labels import one_line
 from alerts.models import ANY_VINTAGE, Alert
@@ -17,11 +18,13 @@ from winecellar.cellars.my_wines.cellar_names import MyWine
 
 
 def find_alert(*, user_id: int, wine: MyWine) -> Alert | None:
-    """Returns the user's alert for any vintage of the wine, or for its name: 1 query."""
-    alerts = Alert.live.filter(user=user_id).order_by("pk")
-    if wine.listed:
-        return alerts.filter(wine__in=wine.listed, vintage_name=ANY_VINTAGE).first()
-    return alerts.filter(search=_search_for(wine).to_json()).first()
+    """Returns the user's alert for any vintage of the wine, or for its name: 1 query.
+
+    An alert for its name still counts after a shop has listed the wine.
+    """
+    for_any_vintage = Q(wine__in=wine.listed, vintage_name=ANY_VINTAGE)
+    for_name = Q(search=_search_for(wine).to_json())
+    return Alert.live.filter(for_any_vintage | for_name, user=user_id).order_by("pk").first()
 
 
 def create_wine_alert(
