@@ -101,6 +101,7 @@ def test_the_key_is_shown_once_and_kept_nowhere() -> None:
     key = create_link(alice).rpartition("/")[2]
     email = mail_to(person().email)
     assert email.subject == "You have a new link to your cellar"
+    assert "can see your bottles, where they are and what they are worth" in email.body
     data = "".join(export(person=person(), now=timezone.now()))
     for text in (get(alice, "/cellar/settings"), str(list(JsonLink.objects.values())), email.body, data):
         assert key not in text

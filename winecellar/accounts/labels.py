@@ -137,7 +137,7 @@ ALLAUTH_EMAILS = {
     "account/email/password_reset": AccountEmail(
         subject="Your password was changed",
         text="Your Winecellar password was reset. You’re signed out on all devices. If you use chat "
-        "notifications, webhooks or a feed link, turn them on again.",
+        "notifications, webhooks, a feed link or a link to your cellar, turn them on again.",
         button="Open settings",
         link="channels",
         footer="Not you? Someone else can read your email. Secure your mailbox, then reset your password.",
@@ -206,7 +206,8 @@ NOTICES = {
     ),
     "json_link_created": AccountEmail(
         subject="You have a new link to your cellar",
-        text="You created a link for other apps. Anyone with the link can see your bottles and what they are worth.",
+        text="You created a link to your cellar at Winecellar for other apps. Anyone with the link can see your "
+        "bottles, where they are and what they are worth.",
         button="Open cellar settings",
         link="cellar_settings",
         footer="Not you? Change your password, which also ends the link.",
@@ -228,7 +229,8 @@ NOTICES = {
     "member_removed": AccountEmail(
         subject="You were removed from a shared cellar",
         text="The owner removed you from the cellar that you shared at Winecellar. You now use your own cellar again. "
-        "Any bottles that you added stay in the shared one, and you can download a copy of them.",
+        "It has a copy of your notes, under “What I drank”. Any bottles that you added stay in the shared cellar, and "
+        "you can download a copy of them.",
         button="Open household",
         link="household",
         footer="Didn’t expect this? Ask the owner for a new invitation.",

@@ -58,7 +58,10 @@ def test_a_removed_member_is_told_once_by_email_and_until_they_dismiss_it_on_the
     bob = member()
     for _ in range(2):
         remove_bob(alice)
-    assert mail_to(person("bob").email).subject == "You were removed from a shared cellar"
+    email = mail_to(person("bob").email)
+    assert email.subject == "You were removed from a shared cellar"
+    for words in (email.body, get(bob, "/cellar/household")):
+        assert "has a copy of your notes, under “What I drank”" in words
     dismiss, notice = path_of_copy().replace("export", "dismiss"), "The owner removed you"
     assert notice not in post(alice, dismiss)
     assert notice in get(bob, "/cellar")
