@@ -65,7 +65,7 @@ def facts(site: Site, browser: Any, collectors_cookies: Any) -> dict[str, Any]:
     page = context.new_page()
     page.goto("/cellar/import")
     page.locator("main input[type=file]").set_input_files(
-        {"name": "bottles.csv", "mimeType": "text/csv", "buffer": inventory("0100", "0101")}
+        {"name": "My_Bottles_from_CellarTracker.csv", "mimeType": "text/csv", "buffer": inventory("0100", "0101")}
     )
     with page.expect_navigation():
         page.locator("main form button[type=submit]").first.click()
