@@ -362,6 +362,25 @@ def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
     assert alice.get("/cellar/add/wn_none").status_code == 404
 
 
+def test_a_bottle_with_a_short_name_leads_to_the_listed_vintages(alice: Client) -> None:
+    wine(name="Cristal Brut", producer="Louis Roederer", vintage=2008)
+    search_index.rebuild()
+    cristal = bottle(name="Cristal", vintage=2010)
+    links = [link["href"] for link in get(alice, f"/cellar/bottles/{cristal.pk}").all("a")]
+    (search,) = [link for link in links if link.startswith("/wines?q=")]
+    words = get(alice, search).words
+    assert "We don’t have the 2010 vintage." in words
+    assert "Cristal Brut 2008" in words
+
+
+@pytest.mark.parametrize(("quantity", "on_order", "is_advised"), [(1, 0, True), (0, 1, True), (0, 0, False)])
+def test_finished_bottles_get_no_advice_to_drink_them(
+    alice: Client, quantity: int, on_order: int, is_advised: bool
+) -> None:
+    row = bottle(quantity=quantity, on_order=on_order, drink_until=2001)
+    assert ("Drinking window" in get(alice, f"/cellar/bottles/{row.pk}").words) is is_advised
+
+
 @pytest.mark.cases(8)
 @pytest.mark.parametrize(
     ("field", "value", "words"),
@@ -652,6 +671,10 @@ def test_the_preview_groups_wines_and_probable_ones_are_accepted_one_by_one_or_a
         post(alice, f"/cellar/imports/{pk}/apply", accept=accepted)
         assert Bottle.objects.filter(wine__isnull=False).count() == linked
         post(alice, f"/cellar/imports/{pk}/undo")
+
+
+def test_the_button_for_a_file_of_drunk_bottles_counts_its_entries(alice: Client) -> None:
+    assert "Import 1 entry" in upload(alice, b"Wine,Vintage,Consumed\nChablis,2018,2024-01-13\n").words
 
 
 def test_the_preview_is_truthful_when_every_row_fails(alice: Client) -> None:

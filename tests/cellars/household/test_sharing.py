@@ -67,6 +67,14 @@ def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
         assert "bob@" not in alice.get(path).text
 
 
+def test_the_page_of_shared_bottles_says_who_added_them(alice: Client) -> None:
+    montrose = f"/cellar/bottles/{bottle().pk}"
+    assert "Added by" not in get(alice, montrose)
+    bob = member()
+    assert "Added by Bobby" in post(bob, "/cellar/add/other", **DETAILS)
+    assert "Added by Ali" in get(bob, montrose)
+
+
 @pytest.mark.slow
 def test_a_new_name_shows_on_old_notes(alice: Client) -> None:
     bob = member()

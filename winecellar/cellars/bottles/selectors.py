@@ -16,7 +16,7 @@ def list_orders(cellar: Cellar) -> list[Bottle]:
 
 def find_bottle(cellar: Cellar, bottle_id: int) -> Bottle:
     """Raises Bottle.DoesNotExist, also for other users' bottles. 1 query."""
-    return Bottle.objects.select_related("wine", "author").get(pk=bottle_id, cellar=cellar)
+    return Bottle.objects.select_related("wine", "author", "added_by").get(pk=bottle_id, cellar=cellar)
 
 
 def is_bottle_of(wine: Wine) -> Q:

@@ -53,7 +53,7 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
             for valuation, line in bottle_value_history(bottle, cellar, before=today)
         ],
         "row": row,
-        "drink_window": labels.describe_drink_window(row, today.year),
+        "drink_window": labels.describe_drink_window(row, today.year) if bottle.quantity or bottle.on_order else None,
         "colour": Wine.Colour(row.colour).label if row.colour else "",
         "value": value,
         "worth": sum_worth(cellar, now=now, ids=[pk]),
