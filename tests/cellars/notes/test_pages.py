@@ -94,6 +94,14 @@ def test_only_its_author_deletes_a_note_while_they_are_in_the_household(alice):
     assert not Consumption.objects.exists()
 
 
+def test_a_member_cannot_delete_a_note_of_the_owner(alice):
+    path = f"/cellar/diary/{note('Lovely').pk}"
+    bob = member()
+    assert "Delete" not in get(bob, path)
+    assert "Only Ali can delete this note." in post(bob, f"{path}/delete")
+    assert notes() == {("Ali", None, "Lovely")}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["leaves", "is removed"])
 def test_a_member_who_goes_has_a_copy_of_their_own_notes(alice, how):
