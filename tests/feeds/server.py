@@ -13,11 +13,20 @@ from urllib.parse import urlsplit, urlunsplit
 
 from django.db import connection
 
+from jobs.processes.start_method import system_can_fork
 from tests import loaded
 from winecellar import embedded_postgres
 
 START_SECONDS = 60.0
 ANSWER_SECONDS = 30.0
+GUNICORN = ["-m", "gunicorn", "-c", "winecellar/gunicorn_conf.py", "winecellar.wsgi"]
+# gunicorn's main process can only fork, so `serve` runs one of its workers alone on macOS.
+WITHOUT_FORK = """
+from types import SimpleNamespace
+import winecellar.wsgi
+from winecellar.deployment.web_server import run_web_server
+run_web_server(SimpleNamespace(beat=lambda: True))
+"""
 
 
 def database_url() -> str:
@@ -33,7 +42,7 @@ class Server:
         with socket.create_server(("127.0.0.1", 0)) as listener, log.open("wb") as output:
             self.port = listener.getsockname()[1]
             self.process = loaded.start(
-                ["-m", "gunicorn", "-c", "winecellar/gunicorn_conf.py", "winecellar.wsgi"],
+                GUNICORN if system_can_fork() else ["-c", WITHOUT_FORK],
                 {
                     **os.environ,
                     "DATABASE_URL": database_url(),

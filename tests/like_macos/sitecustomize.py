@@ -38,6 +38,8 @@ def socketpair(*arguments):
     return ends
 
 
+if sys.argv[0].endswith("/mypy"):  # its compiled build for Linux makes this call whatever the system is
+    ONLY_ON_LINUX[os].remove("sched_getaffinity")
 for module, names in ONLY_ON_LINUX.items():
     for name in names:
         vars(module).pop(name, None)
