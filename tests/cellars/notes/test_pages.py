@@ -24,6 +24,13 @@ def test_a_number_up_to_five_is_stars(typed, rating):
     assert parse_stars_or_points(typed) == rating
 
 
+def test_a_rating_that_may_be_out_of_ten_or_twenty_needs_its_scale(alice):
+    for unclear in ("7", "17.5"):
+        assert "Add the scale of your rating" in post(alice, "/cellar/diary/new", name="Fleurie", rating=unclear)
+    post(alice, "/cellar/diary/new", name="Fleurie", rating="7/10")
+    assert Consumption.objects.get().rating == 70
+
+
 def test_a_wine_from_a_restaurant_needs_no_bottle(alice):
     assert "Enter the name of the wine." in post(alice, "/cellar/diary/new", note="Cherries")
     page = post(alice, "/cellar/diary/new", **MORGON, vintage="2020", rating="4.3", note="Cherries")
@@ -32,7 +39,7 @@ def test_a_wine_from_a_restaurant_needs_no_bottle(alice):
     assert not Bottle.objects.exists()
 
 
-@pytest.mark.parametrize(("rating", "in_stars"), [(86, True), (86, False), (4, False)])
+@pytest.mark.parametrize(("rating", "in_stars"), [(86, True), (86, False), (4, False), (20, False)])
 def test_saving_a_note_again_keeps_its_rating(alice, rating, in_stars):
     path = f"/cellar/diary/{note('Cherries', rating=rating, in_stars=in_stars).pk}"
     shown = {field.name: field.value() or "" for field in alice.get(path).context["form"]}

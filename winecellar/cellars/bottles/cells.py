@@ -41,6 +41,7 @@ _RATING = re.compile(
 )
 _STARS = re.compile("([★⭐*]{1,5})(½?)☆*")
 RATING_SCALES = (5, 10, 20, MAX_RATING)
+MAX_UNCLEAR_RATING = 20
 _FORMATTED_ID = re.compile(r"([0-9]+(?:[,.'\s][0-9]{3})*)(?:[.,]00?)?")
 _VOLUME = re.compile(r"([0-9]{1,5}(?:[.,][0-9]{1,3})?) ?(ml|cl|l)", re.ASCII | re.IGNORECASE)
 
@@ -167,6 +168,12 @@ def parse_rating(cell: str, scale: int = MAX_RATING) -> int | None:
     if points is None or points > scale:
         raise RowError(labels.NOT_A_RATING.format(cell=quote(cell), maximum=scale))
     return int((points * MAX_RATING / scale).quantize(Decimal(1), ROUND_HALF_UP)) or None
+
+
+def needs_scale(cell: str) -> bool:
+    """Returns whether a rating is a bare number such as 7 or 17, which is hardly meant out of 100."""
+    number, scale = split_rating(cell)
+    return number is not None and scale is None and MAX_STARS < number <= MAX_UNCLEAR_RATING
 
 
 def parse_stars_or_points(cell: str) -> tuple[int | None, bool]:

@@ -27,9 +27,17 @@ from winecellar.cellars.bottle_fields import (
     BottleField,
 )
 from winecellar.cellars.bottles import labels
-from winecellar.cellars.bottles.cells import RowError, parse_rating, parse_size, parse_stars_or_points, parse_vintage
+from winecellar.cellars.bottles.cells import (
+    MAX_UNCLEAR_RATING,
+    RowError,
+    needs_scale,
+    parse_rating,
+    parse_size,
+    parse_stars_or_points,
+    parse_vintage,
+)
 from winecellar.cellars.models import Bottle, Cellar, Consumption
-from winecellar.cellars.note_fields import MAX_STARS, to_stars
+from winecellar.cellars.note_fields import to_stars
 
 COUNT = re.compile(r"[0-9]{1,7}")
 SIZES = (187, 200, 375, 500, 750, 1000, 1500, 3000, 4500, 5000, 6000, 9000, 12_000, 15_000)
@@ -154,8 +162,11 @@ class StarsOrPointsField(forms.CharField):
         )
 
     def clean(self, value: Any) -> Any:
+        text = super().clean(value)
+        if needs_scale(text):
+            raise forms.ValidationError(labels.RATING_NEEDS_SCALE)
         try:
-            return parse_stars_or_points(super().clean(value))
+            return parse_stars_or_points(text)
         except RowError as error:
             raise forms.ValidationError(labels.INVALID_STARS_OR_POINTS) from error
 
@@ -300,7 +311,7 @@ def _format_rating(entry: Consumption) -> str:
         return ""
     if entry.in_stars:
         return str(to_stars(entry.rating))
-    return str(entry.rating) if entry.rating > MAX_STARS else f"{entry.rating}/{MAX_RATING}"
+    return str(entry.rating) if entry.rating > MAX_UNCLEAR_RATING else f"{entry.rating}/{MAX_RATING}"
 
 
 class ConsumeForm(EntryForm):

@@ -132,7 +132,7 @@ def make_plan(
 def _load_rows(cellar: Cellar, *, own: Collection[int | None]) -> Iterator[HeldRow]:
     columns = ("id", "keys", "quantity", "on_order", "imported_by", "added_by", "author", "changed_at", "file_values")
     fields = {field.name: field for field in Bottle._meta.fields}
-    other_authors = set(cellar.authors.exclude(pk=cellar.author_id).values_list("pk", flat=True))
+    other_authors = set(cellar.authors.values_list("pk", flat=True)) - {cellar.author_id}
     for row in cellar.bottles.order_by("pk").values_list(*columns, *select_details()).iterator():
         pk, keys, quantity, on_order, imported_by, added_by, author, changed_at, file_values, *values = row
         details = BottleDetails._make(values)
