@@ -14,6 +14,8 @@ from pricing.models import Merchant, Offer, PriceHistory, SpecialOffer, Wine
 from pricing.search.news import list_news
 from tests import clean
 from winecellar.cellars.models import Cellar
+from winecellar.cellars.valuation.history import compare_with_now
+from winecellar.cellars.valuation.values_now import list_values
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.load import LoadedRows, load_catalogue
 from winecellar.demo.data.market import DAYS
@@ -78,6 +80,15 @@ def test_fills_the_collectors_cellar_with_ninety_valuations(loaded):
     assert len({valuation.value for valuation in valuations}) > DAYS / 2
     assert {valuation.without_value for valuation in valuations} == {1}
     assert cellar.bottles.filter(consumptions__isnull=False).count() == 3
+
+
+def test_prices_explain_the_cellars_change_after_a_browser_has_set_the_time_zone(loaded):
+    get_user_model().objects.update(time_zone="Europe/Berlin")
+    cellar = Cellar.objects.get()
+    week_ago = cellar.valuations.get(day=NOW.date() - timedelta(days=7))
+    change = compare_with_now(week_ago, list_values(cellar, now=NOW), now=NOW).change
+    assert change.amount("price") != 0
+    assert change.amount("revalued") == 0
 
 
 def test_loading_twice_changes_nothing(loaded):

@@ -20,6 +20,7 @@ from django.db.models import Min
 from alerts.services import AlertRequest, create_alert
 from jobs.messages import new_event_id
 from pricing.constants import PRICE_CURRENCY
+from pricing.countries import ANYWHERE
 from pricing.currencies.exchange_rates import latest_rates
 from pricing.feeds.credentials import create_key, is_active, revoke
 from pricing.history import daily_store, price_drops
@@ -177,6 +178,7 @@ def _add_people(now: datetime) -> tuple[int, int]:
             confirmed=True,
             name=person.name,
             currency=PRICE_CURRENCY,  # that of their alerts and cellar, wherever the browser is
+            country=ANYWHERE,  # with the browser's, the cellar's first change of value would be no move of the market
             is_staff=person.is_operator,
             is_superuser=person.is_operator,
         )
