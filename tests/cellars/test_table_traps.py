@@ -294,6 +294,11 @@ def test_we_do_not_ask_if_no_choice_would_change_the_bottles(lines):
     assert table(*lines.split(" | ")).questions == []
 
 
+def test_a_spirit_takes_no_colour_from_the_heading_above_it():
+    parsed = table("Wine,Vintage,Qty,Type", "Red,,,", "Musar,2012,1,", "Morel Vieille,1979,1,Spirits")
+    assert [(lot.details.colour, lot.details.is_spirit) for lot in parsed.lots] == [("red", False), ("", True)]
+
+
 def test_a_column_with_kinds_of_drink_gives_the_colour_whatever_its_name():
     parsed = table("Wine,Qty,Class", "Musar,1,Red", "Macallan,1,Spirits", "Huet,1,White", "Orval,1,Beer")
     assert ([lot.details.colour for lot in parsed.lots], parsed.questions) == (["red", "", "white", ""], [])

@@ -77,8 +77,7 @@ def read_facts(bottle: BottleTexts, wine: WineTexts, listings: tuple[AliasFacts,
     country = country or by_name.country
     region = region or by_name.region
     colour = bottle.colour or _colour_of(wine)
-    is_named_spirit = is_spirit(full_name, region=region, vintage=bottle.vintage, size_ml=bottle.size_ml)
-    is_wine = bool(colour) or not (bottle.is_spirit or is_named_spirit)
+    is_wine = bool(colour) or not _is_spirit(bottle, full_name=full_name, region=region)
     if is_wine:
         colour = colour or by_name.colour or _usual_colour(region)
 
@@ -136,6 +135,11 @@ def read_own_words(texts: Sequence[str]) -> str:
     """Returns the words of places and notes as a tsvector. They are found as they are written, without synonyms."""
     words = dict.fromkeys(word for written in texts for word in text.words(written))
     return " ".join(f"'{word}'" for word in list(words)[:MAX_OWN_WORDS])
+
+
+def _is_spirit(bottle: BottleTexts, *, full_name: str, region: str) -> bool:
+    """Returns whether the bottle's file or its name says that it is a spirit."""
+    return bottle.is_spirit or is_spirit(full_name, region=region, vintage=bottle.vintage, size_ml=bottle.size_ml)
 
 
 def _read_name(bottle: BottleTexts, *, origin: str) -> WineProfile:

@@ -132,7 +132,7 @@ class SheetReader:
         details = self.fields.details(
             index, row, name=name, vintage=vintage, size_ml=packing.size_ml, paid=paid, pack=pack
         )
-        if self.section.colour and not details.colour:
+        if self.section.colour and not (details.colour or details.is_spirit):
             details = details._replace(colour=self.section.colour)
         details = self.fields.add_market_value(details, row, self._market_value(row, counts, pack))
         if row.keys and self._add_exported(row, details, counts):
