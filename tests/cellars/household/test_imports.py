@@ -134,8 +134,14 @@ def test_a_file_adds_no_words_to_the_note_of_another_member(alice: Client, his: 
     assert sorted(Consumption.objects.values_list("note", "author__name")) == notes
 
 
-@pytest.mark.parametrize(("cell", "changed"), [(",Firm,", ",Soft,"), (",93,", ",70,")], ids=["note", "rating"])
-def test_a_file_cannot_change_what_another_member_wrote_on_bottles(alice: Client, cell: str, changed: str) -> None:
+@pytest.mark.parametrize(
+    ("cell", "changed", "rewritten"),
+    [(",Firm,", ",Soft,", ("Soft", 93, "Ali")), (",93,", ",70,", ("Firm", 70, "Ali"))],
+    ids=["note", "rating"],
+)
+def test_only_its_author_changes_a_note_on_bottles_with_a_file(
+    alice: Client, cell: str, changed: str, rewritten: tuple[Any, ...]
+) -> None:
     bob = member()
     post(bob, "/cellar/add/other", **DETAILS)
     post(alice, f"/cellar/bottles/{Bottle.objects.get().pk}/edit", **DETAILS, note="Firm", rating="93")
@@ -145,7 +151,7 @@ def test_a_file_cannot_change_what_another_member_wrote_on_bottles(alice: Client
     accepts_every_difference(bob, export.replace(cell, changed))
     assert stored.get() == ("Firm", 93, "Ali")
     accepts_every_difference(alice, export.replace(cell, changed))
-    assert stored.get() in {("Soft", 93, "Ali"), ("Firm", 70, "Ali")}
+    assert stored.get() == rewritten
 
 
 def test_a_files_words_on_bottles_with_another_members_note_stand_beside_it_once(alice: Client) -> None:
