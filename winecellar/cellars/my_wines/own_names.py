@@ -15,7 +15,7 @@ from winecellar.cellars.my_wines.name_index import list_words
 
 FamilyKey = UUID | str  # a `family_id`, or the ID of a wine that has none
 BOTTLE, NOTE = "bottle", "note"  # the kinds of rows by which an address names a wine
-Row = tuple[str, int]  # such a kind and an ID
+Row = tuple[str, int]  # BOTTLE or NOTE, and the row's ID
 COLOURS = {"red", "white", "rose"}  # the others are styles: a white wine may also be called sparkling
 
 

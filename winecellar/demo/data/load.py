@@ -178,7 +178,8 @@ def _add_people(now: datetime) -> tuple[int, int]:
             confirmed=True,
             name=person.name,
             currency=PRICE_CURRENCY,  # that of their alerts and cellar, wherever the browser is
-            country=ANYWHERE,  # with the browser's, the cellar's first change of value would be no move of the market
+            # Otherwise the first sign-in sets a country, and the cellar no longer shows that night's price changes.
+            country=ANYWHERE,
             is_staff=person.is_operator,
             is_superuser=person.is_operator,
         )
