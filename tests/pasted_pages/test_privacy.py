@@ -40,6 +40,7 @@ from pricing.models import (
 from pricing.offers.services import UnknownWineError, record_observations
 from pricing.price_rules import PriceObservation
 from tests import cast
+from tests.pages.html import Page
 from tests.pasted_pages.markup import offer, show
 from tests.pasted_pages.user import follow_page, next_day, paste, signed_in, text_of, work
 from tests.pricing.test_admin import staff
@@ -176,6 +177,8 @@ def test_an_alert_follows_its_public_listing_to_another_wine(site):
 def test_an_operator_follows_a_requested_shop_and_its_list_takes_over(open_shop, client):
     shop = open_shop(count=2)
     follow_page(signed_in(), shop.page_of(shop.bottles[0]), target="15")
+    staff(client, "view_pagehost")
+    assert f"1 page of {shop.host}" in Page(client.get(reverse("requested-shops")).text).words
     staff(client, "change_pagehost", "add_pricesource", "change_pricesource")
     preview = client.post(reverse("requested-shop", args=[PageHost.objects.get().pk]), {"act": "follow"})["Location"]
     work()

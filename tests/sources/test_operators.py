@@ -64,6 +64,16 @@ def test_an_operator_enters_an_address_and_follows_the_shop(client: Client, open
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("count", "text"), [(1, "1 wine of"), (2, "2 wines of")])
+def test_a_screen_reader_hears_how_many_wines_a_shop_has(
+    client: Client, open_shop: OpenShop, count: int, text: str
+) -> None:
+    follow(open_shop(count=count))
+    staff(client, "view_pricesource")
+    assert text in Page(client.get("/shops").text).words
+
+
+@pytest.mark.slow
 def test_a_preview_can_be_cancelled(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource", "view_pricesource")
     page = client.post(reverse("shop-add"), {"address": open_shop().address}, follow=True)
