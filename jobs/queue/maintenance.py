@@ -76,8 +76,8 @@ def repartition(*, name: str, partitions: int, on_wait: Callable[[int], None] = 
     """Changes the number of partitions while the system runs, and keeps the order of every key.
 
     If effects outside Postgres are running, it pauses the subscription until they have ended, and calls `on_wait` with
-    their number. Then publishers and workers wait for about a second per 100,000 deliveries. Returns how many waiting
-    deliveries moved. Raises ValueError.
+    their number. Then publishers and workers wait while the waiting deliveries move. Returns how many deliveries
+    moved. Raises ValueError.
     """
     if not 1 <= partitions <= MAX_PARTITIONS:
         raise ValueError(f"partitions must be from 1 to {MAX_PARTITIONS:,}.")
