@@ -122,6 +122,8 @@ class Subject:
 
     `turns`: the work takes several transactions. Between them the state may be anything from which repeating leads to
     the same end.
+
+    `atomic_state`: the part of the state that changes in one transaction, if the rest follows later.
     """
 
     name: str
@@ -130,6 +132,7 @@ class Subject:
     state: Callable[[], Any]
     again: Callable[[], object] | None = None
     turns: bool = False
+    atomic_state: Callable[[], Any] | None = None
 
 
 # --- Handlers ---------------------------------------------------------------------------------------------------
@@ -142,9 +145,12 @@ def route(
     *,
     others: tuple[str, ...] = (),
     turns: bool = False,
+    queue_empties_later: bool = False,
 ) -> Subject:
     """Tests a subscription's handler with its ledger and queue. It has one partition, since the partitions of the
     messages would decide the number of claims.
+
+    `queue_empties_later`: the work is one transaction, but its queue is empty only after a further transaction.
     """
 
     def whole() -> Any:
@@ -159,7 +165,15 @@ def route(
         Subscription.objects.filter(name=name).update(partitions=1)
         prepare()
 
-    return Subject(f"route {name}", one_partition, lambda: drain([name]), whole, lambda: finish([name, *others]), turns)
+    return Subject(
+        f"route {name}",
+        prepare=one_partition,
+        act=lambda: drain([name]),
+        state=whole,
+        again=lambda: finish([name, *others]),
+        turns=turns,
+        atomic_state=state if queue_empties_later else None,
+    )
 
 
 def finish(subscriptions: Sequence[str]) -> None:
@@ -421,13 +435,15 @@ ROUTES = [
     route("vintage-alerts", joined_vintages, woken),
     route("search-alerts", a_search_and_its_wine, found_wines),
     route("found-wines", a_found_wine, found_wines),
-    route("family-joining", a_split_family, joined_families),
+    # Joining describes the wines again, so the subscription gets a second batch.
+    route("family-joining", a_split_family, joined_families, queue_empties_later=True),
     route("bottle-matching", a_bottle_and_its_new_wine, linked_bottles),
     route("account-mail", queue_account_email, account_mails),
     route("catalogue-refresh", a_list_of_wines, offered, turns=True),
     route("picture-fetching", a_new_picture, picture_attempts),
     route("label-reading", a_command_to_read_a_photo, task_states),
-    route("tasks-labels-default", a_damaged_photo, photo_states),
+    # An ordinary task is acknowledged after its own commit.
+    route("tasks-labels-default", a_damaged_photo, photo_states, queue_empties_later=True),
     route("atomic-tasks-default", lambda: add_breaker.enqueue("mail"), task_states),
     route("source-checking", a_followed_shop, shop_prices, others=("catalogue-refresh",), turns=True),
     route("page-reading", a_page, page_alerts, turns=True),

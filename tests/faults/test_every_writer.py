@@ -104,12 +104,13 @@ def sweep_writer(subject: Subject) -> None:
     """Raises for the first point at which the work is half done, or not done once after repeating."""
     subjects.audit_from[:] = [AuditEntry.objects.aggregate(last=Max("id"))["last"] or 0]
     subject.prepare()
-    prepared, untouched = SavedRows(), subject.state()
+    atomic_state = subject.atomic_state or subject.state
+    prepared, untouched = SavedRows(), atomic_state()
     subject.act()
     if subject.turns and subject.again:
         subject.again()
-    done = subject.state()
-    assert untouched != done, "it does nothing that is looked at"
+    committed, done = atomic_state(), subject.state()
+    assert untouched != committed, "it does nothing that is looked at"
     prepared.restore()
     mail_server.forget()
 
@@ -118,8 +119,8 @@ def sweep_writer(subject: Subject) -> None:
         subject.act()
 
     def not_half_done() -> None:
-        now = subject.state()
-        assert subject.turns or now in (untouched, done), f"half done: {now}"
+        now = atomic_state()
+        assert subject.turns or now in (untouched, committed), f"half done: {now}"
 
     def is_done(where: str) -> None:
         assert subject.state() == done, f"not as it should be after {where}"
