@@ -4,8 +4,9 @@ import pytest
 from django.utils import timezone
 
 from alerts.models import Alert
+from jobs.admin.base import change_url
 from pricing.corrections import services
-from pricing.models import Correction, Listing
+from pricing.models import Correction, Listing, Wine
 from tests import cast
 from tests.families.shops import ask, families, operator, sell, signed_in, subjects, wine_of, words
 
@@ -88,7 +89,7 @@ def test_a_wine_that_is_renamed_joins_the_vintages_of_its_new_name():
     ask(450, MINE, any_vintage=True)
     assert subjects() == []
     form = {"name": "Château d'Orvanne", "vintage": 2011, "size_ml": 750}
-    assert operator().post(f"/admin/pricing/wine/{wine_of(OTHER).pk}/change/", form).status_code == 302
+    assert operator().post(change_url(Wine, wine_of(OTHER).pk), form).status_code == 302
     assert subjects() == ["Château d'Orvanne 2011 is $344.00 at Shop b, below your $450.00"]
 
 

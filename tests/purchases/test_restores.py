@@ -12,6 +12,7 @@ from django.core.management import CommandError
 from django.db import transaction
 from django.utils import timezone
 
+from jobs.admin.base import change_url
 from tests.cast import person
 from tests.purchases.cast import alarms, buy, buyer, check_books, state_of, stock, work
 from tests.purchases.test_admin import operator
@@ -156,7 +157,7 @@ def test_the_report_names_lost_orders_and_memberships_and_the_alarm_needs_no_pro
     ]
     assert lost.reference in alarms()["payment-without-order"].details
     form = {"resolution": "The merchant has shipped it."}
-    operator("change_lostpayment").post(f"/admin/purchases/lostpayment/{lost.reference}/change/", form)
+    operator("change_lostpayment").post(change_url(LostPayment, lost.reference), form)
     assert (alarms(), provider.requests) == ({}, [])
 
 
