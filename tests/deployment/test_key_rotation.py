@@ -52,7 +52,7 @@ class Rotation:
         self.steps = re.findall(r"^\d\. .+?(?=^\d\. |\n\n)", text.partition("Replace `SECRET_KEY`")[2], re.M | re.S)[:4]
 
     def begin(self) -> None:
-        assert "`SECRET_KEY` to a new key and `SECRET_KEY_FALLBACKS` to the old one" in " ".join(self.steps[0].split())
+        assert "`SECRET_KEY` to a new key and `SECRET_KEY_FALLBACKS` to the old key" in " ".join(self.steps[0].split())
         self.settings.SECRET_KEY_FALLBACKS = [self.settings.SECRET_KEY]
         self.settings.SECRET_KEY = secrets.token_urlsafe(50)
         commands = re.findall(r"manage\.py (\w+)", self.steps[1])
