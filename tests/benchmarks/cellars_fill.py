@@ -15,8 +15,8 @@ WINES = 50_000
 ROUNDS, BOTTLES_PER_ROUND = 10, 10
 WRITERS = 2
 
-# One wine in twenty has no offer, and the others have three, one of them in euros. Half of the offers are too old to be
-# current. The night before has prices too, since the valuation compares with them.
+# One wine in twenty has no offer, and the others have three, one of them in euros. Half of the offers have been
+# withdrawn. The night before has prices too, since the valuation compares with them.
 CATALOGUE = """
 INSERT INTO pricing_exchangerate (currency, day, per_eur, source)
 SELECT currency, date '{slot}', per_eur, 'benchmark'
@@ -26,11 +26,12 @@ SELECT 'wn_c' || n, 'Wine ' || n, 'Producer ' || n % 5000, 1980 + n % 45, 750, '
        '', ''
 FROM generate_series(1, {wines}) n;
 INSERT INTO pricing_offer (merchant_id, wine_id, price_usd, native_price, native_currency, occurred_at, event_id,
-                           seen_at)
+                           seen_at, withdrawn_at)
 SELECT 'mch_' || m, 'wn_c' || n, usd, CASE WHEN m = 3 THEN usd / 1.25 END, CASE WHEN m = 3 THEN 'EUR' ELSE '' END,
-       timestamptz '{slot}' - interval '60 days', 'evt', timestamptz '{slot}' - ((n * m) % 60) * interval '1 day'
+       timestamptz '{slot}' - interval '60 days', 'evt', seen_at, CASE WHEN age >= 30 THEN seen_at END
 FROM generate_series(1, {wines}) n, generate_series(1, 3) m,
-     LATERAL (SELECT 10 + (n * 7919 + m * 104729) % 6000 * 0.05 AS usd) price
+     LATERAL (SELECT 10 + (n * 7919 + m * 104729) % 6000 * 0.05 AS usd, (n * m) % 60 AS age) price,
+     LATERAL (SELECT timestamptz '{slot}' - age * interval '1 day' AS seen_at) last_check
 WHERE n % 20 <> 0;
 INSERT INTO cellars_night (day, slot, rates, frozen_at, valued_to)
 VALUES (date '{slot}' - 1, timestamptz '{slot}' - interval '1 day', '{{"USD": "1", "EUR": "0.81", "GBP": "0.63"}}',
