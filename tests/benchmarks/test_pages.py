@@ -22,4 +22,4 @@ def test_every_kind_of_page_is_measured() -> None:
     table = pages.child("measure", SIZE)
     assert table.count("| search, ") == 8
     assert "| a wine, all |" in table and "| an alert |" in table
-    assert table.count("| a collector's ") == 10
+    assert table.count("| a collector's ") == 13

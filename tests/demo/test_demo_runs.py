@@ -134,7 +134,10 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
     )
     assert sent == accepted >= events > 50
     withdrawn = sum(map(int, re.findall(r"before sending: ([0-9]+)", output)))
-    assert emails <= acked - 4 * events <= emails + withdrawn, "withdrawn notifications can share a command"
+    price_subscriptions = ("price-history", "alert-matching", "search-alerts", "search-index", "analytics-rollup")
+    assert [name for name in price_subscriptions if f"{name} {events:,}" not in output] == []
+    email_commands = acked - len(price_subscriptions) * events
+    assert emails <= email_commands <= emails + withdrawn, "withdrawn notifications can share a command"
     assert emails >= 1
     assert duplicates >= 1
     assert re.search(r"price to email +p50 [0-9,]+ ms, p99 [0-9,]+ ms", output)
