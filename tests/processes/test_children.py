@@ -31,6 +31,7 @@ Start = Callable[..., Any]
 @pytest.fixture
 def start(queue_db: None, settings: Any, processes: Processes) -> Iterator[Start]:
     """Starts a worker for the ordinary tasks of one backend."""
+    site_backends = settings.TASKS
     settings.TASKS = child_settings.TASKS
     load_routes.cache_clear()
     ensure_subscriptions()
@@ -41,7 +42,7 @@ def start(queue_db: None, settings: Any, processes: Processes) -> Iterator[Start
 
     yield start_worker
     processes.end()
-    del settings.TASKS
+    settings.TASKS = site_backends
     load_routes.cache_clear()
 
 
