@@ -182,7 +182,7 @@ def test_its_history_regains_the_shops_own_amounts(upgraded: Values) -> None:
     load_schedule()["history-amounts"].handler(run)
     assert set(PriceHistory.objects.values_list("pk", "price_usd")) == dollars
     assert set(DailyPrice.objects.values_list("wine", "day", "close")) == days
-    assert not DailyPrice.objects.filter(amounts=None).exists()
+    assert not DailyPrice.objects.filter(amounts__isnull=True).exists()
     with compare_with_log(wines=None) as difference:
         assert not difference.wrong
     riesling = PriceHistory.objects.filter(merchant_id="mch_701", wine__name__contains="Rieslingberg")
