@@ -16,6 +16,7 @@ from security.encryption import seal, unseal
 from security.signed_links import LinkSigner
 from tests.run import PRODUCTION
 from winecellar.config import environment, log_config
+from winecellar.config.mailers import HAS_MAILERS
 from winecellar.config.published_key import PUBLISHED_KEY
 
 PROGRAM = Path(settings.BASE_DIR) / "winecellar" / "settings.py"
@@ -240,7 +241,10 @@ def test_several_wrong_variables_are_listed_together(deploy: Any) -> None:
 def test_values_that_worked_in_the_released_version_still_do(
     deploy: Any, name: str, value: str, setting: str, expected: object
 ) -> None:
-    found = deploy(METRICS_TOKEN="another-variable", **{name: value})[setting]
+    deployed = deploy(METRICS_TOKEN="another-variable", **{name: value})
+    if HAS_MAILERS:  # Django 6.1 has no EMAIL_… settings beside MAILERS, which is made from this
+        deployed |= deployed["MAIL_PROVIDER"]
+    found = deployed[setting]
     assert found == (value.split(",") if expected is None and "," in value else expected)
 
 
