@@ -17,7 +17,7 @@ from django.shortcuts import redirect
 from django.urls import path
 from django.utils import timezone
 
-from alerts.email import suppressions
+from alerts.deliver.email import suppressions
 from alerts.models import Alert, Channel, ChannelDelivery, Decision, Notification, Suppression
 from jobs.admin.base import ReadOnlyAdmin
 

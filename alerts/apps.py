@@ -6,13 +6,14 @@ class AlertsConfig(AppConfig):
     verbose_name = "Alerts"
 
     def ready(self) -> None:
-        from alerts import corrections, erasure, hooks, watched
-        from alerts.channels import services as channels
+        from alerts import corrections, services
+        from alerts.cover import watched
+        from alerts.deliver.channels import services as channels
         from pricing import callbacks as pricing_callbacks
         from winecellar.accounts import callbacks as account_callbacks
 
         pricing_callbacks.move_alerts.connect(corrections.move_alerts)
-        pricing_callbacks.wines_with_alerts.connect(hooks.wines_with_alerts)
+        pricing_callbacks.wines_with_alerts.connect(watched.wines_with_alerts)
         pricing_callbacks.list_watched.connect(watched.list_watched)
         account_callbacks.pause_channels.connect(channels.pause_all)
-        account_callbacks.delete_pending_alerts.connect(erasure.delete_pending_alerts)
+        account_callbacks.delete_pending_alerts.connect(services.delete_pending_alerts)

@@ -13,7 +13,7 @@ from django.db.models import Q, QuerySet
 from django.utils import timezone
 
 from alerts import services
-from alerts.alert_offers import AlertOffers
+from alerts.cover.offers import AlertOffers
 from alerts.models import Alert, Notification, PageRequest
 from jobs.messages import Message
 from pricing.models import IN_CATALOGUE, FollowedBottle, Wine

@@ -1,4 +1,4 @@
-"""Tells other apps which wines have alerts, and adds decisions and deliveries to event histories, without addresses."""
+"""Adds decisions and deliveries to event histories, without addresses, and tells an alarm the alerts' currencies."""
 
 from __future__ import annotations
 
@@ -7,23 +7,20 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from django.conf import settings
-from django.db.models import Model, QuerySet
+from django.db.models import Model
 
-from alerts.email.compose import message_id
+from alerts.deliver.email.compose import message_id
 from alerts.events import DELIVER_TO_CHANNEL, SEND_ALERT_EMAIL, SEND_DIGEST_EMAIL, SEND_FOUND_WINES_EMAIL
 from alerts.models import Alert, ChannelDelivery, Decision, Digest, Notification
 from jobs.admin.base import change_url
 from jobs.hooks import FoundEvent, LoggedEvent, Note, Section
 from jobs.lib.plurals import count_of
+from pricing.constants import PRICE_CURRENCY
 from pricing.money.amounts import format_price
 
 NOT_KEPT = "When an alert or its owner’s account is deleted, its decisions and notifications are deleted too."
 MESSAGE_ID = re.compile(r"<?alert-[0-9]+\.([^@<>\s]+)@[^<>\s]+>?")
 NOTIFICATION_ID = re.compile(r"(?:notification|e?mail)?[ #]*([0-9]{1,18})", re.IGNORECASE)
-
-
-def wines_with_alerts() -> QuerySet[Alert, Any]:
-    return Alert.live.exclude(state=Alert.State.PAUSED).exclude(wine=None).values("wine")
 
 
 def event_sections(message: LoggedEvent) -> list[Section]:
@@ -105,3 +102,10 @@ def find_events(text: str) -> Sequence[FoundEvent]:
         rows = Notification.objects.filter(pk=int(found[1]))
         return [FoundEvent(row.event_id, f"event of email {row.pk}", row.created_at) for row in rows]
     return []
+
+
+def list_alert_currencies() -> set[str]:
+    """Returns the currencies of the alerts that are not paused: 2 queries, since the index leaves out dollars."""
+    active = Alert.live.exclude(state=Alert.State.PAUSED).order_by()
+    others = set(active.exclude(currency=PRICE_CURRENCY).values_list("currency", flat=True).distinct())
+    return others | {PRICE_CURRENCY} if active.filter(currency=PRICE_CURRENCY).exists() else others

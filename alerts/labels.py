@@ -12,11 +12,11 @@ from django.conf import settings
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.digest.content import Week
+from alerts.decide.rules import format_days, format_percent
+from alerts.deliver.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.offer_facts import LowRank, OfferFacts, marked
-from alerts.rules import format_days, format_percent
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts

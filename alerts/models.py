@@ -18,9 +18,9 @@ from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
+from alerts.decide.rules import OfferView
 from alerts.offer_facts import OfferFacts, marked
-from alerts.rules import OfferView
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, PriceSource, Wine
 from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, PRICE_DIGITS, terms_field
@@ -57,7 +57,7 @@ class Alert(models.Model):
         PERCENT = "percent", "Percentage below today’s price"
         LOW = "low", "New low"
         BACK = "back", "Back in stock"
-        ANY = "any", "New wines and price drops"  # a search without a price
+        ANY = "any", "New wines and price drops"  # without a price
 
     class State(models.TextChoices):
         PENDING = "pending", "Checking"  # matching has not compared it with the current price yet
@@ -158,7 +158,7 @@ class Alert(models.Model):
             ),
             models.CheckConstraint(
                 name="alerts_alert_wine_or_search",
-                condition=Q(wine__isnull=False, search__isnull=True) & ~Q(kind="any")
+                condition=Q(wine__isnull=False, search__isnull=True)
                 | Q(wine__isnull=True, search__isnull=False, kind__in=["threshold", "any"]),
             ),
             models.CheckConstraint(name="alerts_alert_target", condition=Q(target__gt=0)),
@@ -207,7 +207,7 @@ class Alert(models.Model):
 class SearchKey(models.Model):
     """Leads from a word of a wine to an alert whose search may cover the wine. It has all that is needed to tell.
 
-    alerts/searches/coverage.py writes and reads these rows.
+    alerts/cover/searches.py writes and reads these rows.
     """
 
     alert = models.ForeignKey(Alert, on_delete=models.CASCADE, related_name="+")
@@ -382,7 +382,7 @@ class Notification(models.Model):
     """Notifies an alert's owner about one event, once: the unique constraint ensures it.
 
     Has everything that its email says. The price is checked again before the first attempt to send the email, and does
-    not change while an attempt may have succeeded (matching/price_check.py).
+    not change while an attempt may have succeeded (deliver/price_check.py).
     """
 
     class State(models.TextChoices):

@@ -9,9 +9,9 @@ from django.conf import settings
 from django.db.models import QuerySet
 
 from alerts import labels, services
-from alerts.email.eligibility import gets_alert_emails
+from alerts.eligibility import gets_alert_emails
 from alerts.models import Alert, Decision, Digest, PageRequest, PendingAlert
-from alerts.pages.scheduled_jobs import stop_unwatched_pages
+from alerts.pasted.scheduled_jobs import stop_unwatched_pages
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks, delete_first
 from jobs.scheduler.job import Run

@@ -20,12 +20,12 @@ from django.db import transaction
 from django.db.models import Q, QuerySet
 
 from alerts import labels
-from alerts.alert_offers import AlertOffers
+from alerts.cover.countries import find_country
+from alerts.cover.offers import AlertOffers
+from alerts.cover.twins import with_twins
 from alerts.events import ALERT_CREATED, check_search_command
-from alerts.models import ANY_VINTAGE, Alert, AlertMatch, SearchKey
-from alerts.searches.saved_search import SavedSearch
-from alerts.shoppers import find_country
-from alerts.twins import with_twins
+from alerts.models import ANY_VINTAGE, Alert, AlertMatch, PendingAlert, SearchKey
+from alerts.saved_search import SavedSearch
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
@@ -185,6 +185,11 @@ def resume(*, alert: Alert, now: datetime) -> None:
 def delete_alert(*, alert: Alert, now: datetime) -> None:
     """Deletes an alert, which can be restored for ALERT_UNDO. Does nothing if it is gone already."""
     Alert.live.filter(pk__in=with_twins(alert.user_id, [alert.pk])).update(deleted_at=now)
+
+
+def delete_pending_alerts(*, user_id: int, email: str) -> None:
+    """Deletes the alerts that a person asked for as a visitor and never activated. Only their address names them."""
+    PendingAlert.objects.filter(email__iexact=email).delete()
 
 
 def restore(*, user_id: int, ids: Iterable[int], now: datetime) -> list[Alert]:

@@ -2,8 +2,8 @@
 
 from django.urls import path
 
-from alerts.channels import telegram
-from alerts.email import bounce_webhooks
+from alerts.deliver.channels import telegram
+from alerts.deliver.email import bounce_webhooks
 from alerts.views import (
     actions,
     alerts,

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from django.conf import settings
 
 from alerts import hooks as alert_hooks
-from alerts.currencies import list_alert_currencies
+from alerts.hooks import list_alert_currencies
 from jobs.hooks import DeadLetterHooks, EventHistoryHooks
 from pricing import hooks as pricing_hooks
 from pricing import missing_prices

@@ -3,9 +3,10 @@
 from django.conf import settings
 
 from alerts import corrections as alerts_corrections
-from alerts.channels import handler as channels_handler
-from alerts.digest import handler as digest_handler
-from alerts.email import handler as email_handler
+from alerts.decide.replay import parse_event
+from alerts.deliver.channels import handler as channels_handler
+from alerts.deliver.digest import handler as digest_handler
+from alerts.deliver.email import handler as email_handler
 from alerts.events import (
     ALERT_CREATED,
     CHECK_SEARCH,
@@ -16,10 +17,9 @@ from alerts.events import (
     SEND_FOUND_WINES_EMAIL,
 )
 from alerts.found import reports
-from alerts.found.waiting import ReportRequest
 from alerts.matching import handler as matching_handler
-from alerts.matching.replay import parse_event
-from alerts.pages import upkeep as pages_upkeep
+from alerts.pasted import upkeep as pages_upkeep
+from alerts.report.waiting import ReportRequest
 from alerts.searches import handler as searches_handler
 from jobs.email.transport import BREAKER, deliver
 from jobs.subscriptions import External, OnFailure, Perform, Prepare, Record, Route

@@ -10,8 +10,8 @@ from functools import partial
 from django.conf import settings
 
 from alerts import scheduled_jobs as alerts_scheduled_jobs
-from alerts.digest import generate
-from alerts.pages import scheduled_jobs as pages_scheduled_jobs
+from alerts.deliver.digest import generate
+from alerts.pasted import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
 from pricing import lapses
 from pricing.catalogues import scheduled_jobs as catalogues_scheduled_jobs

@@ -8,9 +8,9 @@ from datetime import datetime
 
 from django.db.models import Exists, OuterRef
 
-from alerts.found.waiting import request_reports
+from alerts.decide.rules import AlertKind, AlertSnapshot, AlertState
 from alerts.models import Alert, AlertMatch, Decision
-from alerts.rules import AlertKind, AlertSnapshot, AlertState
+from alerts.report.waiting import request_reports
 from jobs.lib.database import run
 from jobs.messages import dumps
 from pricing.models import Wine

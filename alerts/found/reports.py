@@ -16,17 +16,17 @@ from typing import NamedTuple
 from django.db.models import Exists, OuterRef, Q, QuerySet
 from django.utils import timezone
 
-from alerts.channels.deliveries import insert_deliveries, publish_deliveries
-from alerts.email.eligibility import is_still_wanted
+from alerts.cover.countries import find_countries
+from alerts.decide.context import MatchingContext, load_current, load_repeat_rules
+from alerts.decide.replay import FirstCheck
+from alerts.decide.rules import AlertSnapshot, AlertState, DecisionOutcome, OfferView, decide_on_offer
+from alerts.eligibility import is_still_wanted
 from alerts.events import SEND_FOUND_WINES_EMAIL
 from alerts.found.matches import MatchWriter, snapshot_for, update_states
-from alerts.found.waiting import ReportRequest, find_ready, importing_files, request_reports
-from alerts.matching.context import MatchingContext, load_current, load_repeat_rules
-from alerts.matching.replay import FirstCheck
 from alerts.models import Alert, AlertMatch, Notification
 from alerts.offer_facts import OfferFacts, original
-from alerts.rules import AlertSnapshot, AlertState, DecisionOutcome, OfferView, decide_on_offer
-from alerts.shoppers import find_countries
+from alerts.report.deliveries import insert_deliveries, publish_deliveries
+from alerts.report.waiting import ReportRequest, find_ready, importing_files, request_reports
 from jobs.messages import Message, NewMessage, new_event_id
 from jobs.outbox import follow_up, publish
 from pricing.money.conversion import original_of

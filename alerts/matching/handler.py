@@ -16,19 +16,18 @@ from typing import NamedTuple
 from django.utils import timezone
 
 from alerts import services
-from alerts.matching.candidates import (
+from alerts.cover.countries import AlertWines, Vintages, find_countries
+from alerts.decide.candidates import (
     LockedAlert,
     find_alerts,
     find_wines_with_alerts,
     group_alerts,
     lock_alerts,
 )
-from alerts.matching.context import MatchingContext, load_context, load_repeat_rules
-from alerts.matching.last_prices import forget_last_prices, save_last_prices
-from alerts.matching.replay import Event, EventContext, FirstCheck, latest_offers, parse_event
-from alerts.matching.store import DecisionWriter, find_decided
-from alerts.models import Alert, Notification
-from alerts.rules import (
+from alerts.decide.context import MatchingContext, load_context, load_repeat_rules
+from alerts.decide.last_prices import forget_last_prices, save_last_prices
+from alerts.decide.replay import Event, EventContext, FirstCheck, latest_offers, parse_event
+from alerts.decide.rules import (
     AlertDecision,
     AlertSnapshot,
     AlertState,
@@ -40,7 +39,8 @@ from alerts.rules import (
     decide_on_offer,
     decide_on_withdrawal,
 )
-from alerts.shoppers import AlertWines, Vintages, find_countries
+from alerts.decide.store import DecisionWriter, find_decided
+from alerts.models import Alert, Notification
 from jobs.lib.database import pipelined
 from jobs.lib.garbage_collection import gc_disabled
 from jobs.messages import Message

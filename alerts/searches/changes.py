@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from alerts.matching.replay import key_of, offer_after, old_offer, parse_event
+from alerts.decide.replay import key_of, offer_after, old_offer, parse_event
 from alerts.searches.rules import OfferCause
 from jobs.messages import Message
 from pricing.events import (

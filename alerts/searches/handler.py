@@ -16,19 +16,19 @@ from django.db.models import Count, Q
 from django.utils import timezone
 
 from alerts import labels
-from alerts.email.eligibility import has_confirmed_address
+from alerts.cover import searches as coverage
+from alerts.cover.countries import find_countries
+from alerts.decide.context import load_repeat_rules
+from alerts.decide.replay import parse_event
+from alerts.decide.rules import AlertDecision, AlertSnapshot, DecisionOutcome, OfferView
+from alerts.eligibility import has_confirmed_address
 from alerts.events import CHECK_SEARCH, check_search_command
 from alerts.found.matches import MatchWriter, load_matches, snapshot_for, update_states
-from alerts.found.waiting import request_reports
-from alerts.matching.context import load_repeat_rules
-from alerts.matching.replay import parse_event
 from alerts.models import Alert, AlertMatch, Decision
 from alerts.offer_facts import OfferFacts, original
-from alerts.rules import AlertDecision, AlertSnapshot, DecisionOutcome, OfferView
-from alerts.searches import coverage
+from alerts.report.waiting import request_reports
 from alerts.searches.changes import OfferChange, WineChange, read_changes
 from alerts.searches.rules import NOTE_PRICE, OfferCause, WineSituation, decide_on_wine
-from alerts.shoppers import find_countries
 from jobs.lib.database import fetch_tuples
 from jobs.messages import Message
 from jobs.outbox import publish

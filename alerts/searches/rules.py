@@ -1,6 +1,6 @@
 """Decides what a wine's offers mean for an alert whose search covers it. Pure.
 
-Each wine has a state of its own, and follows the rules of an alert for that one wine (alerts/rules.py). An alert
+Each wine has a state of its own, and follows the rules of an alert for that one wine (alerts/decide/rules.py). An alert
 without a price would report every wine in stock. So it only notes the price of a wine that we have merely got to know,
 and reports what shops have done since: arrivals, returns to stock and drops.
 """
@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum, auto
 
-from alerts.rules import (
+from alerts.decide.rules import (
     AlertDecision,
     AlertKind,
     AlertSnapshot,

@@ -19,10 +19,10 @@ from django.views.decorators.http import require_POST
 
 from alerts import labels, services
 from alerts.models import Alert
-from alerts.selectors import PAGE_SIZE, AlertView
 from alerts.services import AlertAction
 from alerts.views.alerts import UNDO, find_alert, read_id
 from alerts.views.person import is_confirmed, user_id
+from alerts.views.selectors import PAGE_SIZE, AlertView
 
 # Released values that snooze an alert. No page offers them.
 SNOOZES = {"day": timedelta(days=1), "week": timedelta(days=7), "rise": None}

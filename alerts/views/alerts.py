@@ -7,10 +7,14 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
-from alerts import labels, promises, services
-from alerts.found.selectors import list_found
+from alerts import labels, services
+from alerts.cover.found import list_found
 from alerts.models import Alert
-from alerts.selectors import (
+from alerts.views import promises
+from alerts.views.forms import AlertForm, BaseAlertForm
+from alerts.views.person import is_confirmed, user_id
+from alerts.views.search_form import SearchAlertForm
+from alerts.views.selectors import (
     DEFAULT_SORT,
     FILTERS,
     OLD_FILTERS,
@@ -21,9 +25,6 @@ from alerts.selectors import (
     last_alert_price,
     list_alerts,
 )
-from alerts.views.forms import AlertForm, BaseAlertForm
-from alerts.views.person import is_confirmed, user_id
-from alerts.views.search_form import SearchAlertForm
 from alerts.views.similar_wines import list_similar_wines
 from pricing.pictures.selectors import find_pictures
 from pricing.selectors import merchant_names

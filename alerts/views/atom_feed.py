@@ -19,7 +19,7 @@ from django.utils.http import http_date, quote_etag
 from django.views.decorators.http import require_safe
 
 from alerts import labels
-from alerts.channels.services import hash_token
+from alerts.deliver.channels.services import hash_token
 from alerts.labels import alert_url, headline, wine_url
 from alerts.models import AtomFeed, Notification
 from pricing.regions.formats import written_for

@@ -14,7 +14,7 @@ from django.views.decorators.debug import sensitive_post_parameters
 from django.views.decorators.http import require_POST
 
 from alerts import labels
-from alerts.channels import apprise_services, services
+from alerts.deliver.channels import apprise_services, services
 from alerts.models import Channel
 from alerts.views.forms import ChannelForm
 from alerts.views.person import user_id

@@ -241,7 +241,7 @@ class ReaderForm(forms.Form):
 
 
 class ChannelForm(forms.Form):
-    """Takes the address of a new channel, which alerts.channels.services checks."""
+    """Takes the address of a new channel, which alerts.deliver.channels.services checks."""
 
     address = forms.CharField(
         label="Channel address",

@@ -21,7 +21,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 
 from alerts import labels
-from alerts.digest import content as digest_content
+from alerts.deliver.digest import content as digest_content
 from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, Notification
 from alerts.views.person import user_id
 from jobs.lib.database import fetch_tuples

@@ -12,11 +12,12 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods
 
-from alerts import labels, promises
+from alerts import labels
 from alerts.models import PageRequest
-from alerts.pages import requests, sharing
-from alerts.pages.forms import ConfirmationForm, PageForm, list_choices
+from alerts.pasted import requests, sharing
+from alerts.pasted.forms import ConfirmationForm, PageForm, list_choices
 from alerts.services import AlertRefusedError
+from alerts.views import promises
 from alerts.views.person import is_confirmed, user_id
 from pricing.currencies.display_currency import shown_currency
 from pricing.following.pasted import stored

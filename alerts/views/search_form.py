@@ -9,7 +9,7 @@ from django import forms
 
 from alerts import labels
 from alerts.models import Alert
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest
 from alerts.views.forms import BaseAlertForm
 from pricing import labels as pricing_labels

@@ -15,12 +15,13 @@ from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
-from alerts import promises, services
-from alerts.found.selectors import list_found
-from alerts.searches.selectors import SearchCoverage, find_coverage
+from alerts import services
+from alerts.cover.found import list_found
+from alerts.views import promises
 from alerts.views.alerts import find_alert, read_id
 from alerts.views.person import is_confirmed, user_id
 from alerts.views.search_form import SearchAlertForm
+from alerts.views.search_preview import SearchCoverage, find_coverage
 from pricing.currencies.display_currency import current_reader
 from pricing.pictures.selectors import find_pictures
 from pricing.shopper import Shopper

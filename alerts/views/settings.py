@@ -18,9 +18,9 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST, require_safe
 
 from alerts import labels
-from alerts.channels import apprise_services, services, telegram
-from alerts.email import suppressions
-from alerts.email.unsubscribe import Scope, UnsubscribeRequest, resubscribe, unsubscribe
+from alerts.deliver.channels import apprise_services, services, telegram
+from alerts.deliver.email import suppressions
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, resubscribe, unsubscribe
 from alerts.models import AtomFeed, Channel, ChannelDelivery, EmailPreference
 from alerts.views.forms import ChannelForm, ReaderForm
 from alerts.views.person import user_id

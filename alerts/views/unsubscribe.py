@@ -11,7 +11,7 @@ from django.views.decorators.csrf import csrf_exempt
 from django.views.decorators.http import require_http_methods
 
 from alerts import labels
-from alerts.email.unsubscribe import (
+from alerts.deliver.email.unsubscribe import (
     Scope,
     UnsubscribeRequest,
     get_status,

@@ -15,11 +15,12 @@ from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
-from alerts import labels, promises, services
+from alerts import labels, services
 from alerts.models import Alert
-from alerts.selectors import list_alerts_on_wine
+from alerts.views import promises
 from alerts.views.forms import AlertForm
 from alerts.views.person import is_confirmed
+from alerts.views.selectors import list_alerts_on_wine
 from alerts.views.similar_wines import list_similar_wines
 from alerts.views.widgets import YES
 from pricing.currencies import display_currency

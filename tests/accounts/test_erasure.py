@@ -376,7 +376,7 @@ def test_an_email_claimed_before_and_sent_after_the_erasure_leaves_no_rows(
 
 def test_erasing_during_matching_leaves_no_orphans_and_no_errors(alice: User, monkeypatch: pytest.MonkeyPatch) -> None:
     """Matching has locked the alert and not written yet. Erasure waits for it, and deletes what it wrote."""
-    from alerts.matching.store import DecisionWriter
+    from alerts.decide.store import DecisionWriter
 
     alert("160.00")
     price("150.00")

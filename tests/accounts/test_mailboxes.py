@@ -10,7 +10,7 @@ from django.db import transaction
 from django.test import Client
 from django.utils import timezone
 
-from alerts.email import suppressions
+from alerts.deliver.email import suppressions
 from alerts.models import PendingAlert, Suppression
 from tests.accounts.conftest import PASSWORD, mail_to, mails
 from tests.cast import wine, with_app

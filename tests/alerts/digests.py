@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from django.db import transaction
 
-from alerts.digest.generate import make_digests
+from alerts.deliver.digest.generate import make_digests
 from alerts.models import Alert
 from pricing.models import Offer, PriceHistory
 from tests.cast import alert, merchant, wine

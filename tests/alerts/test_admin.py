@@ -8,8 +8,8 @@ from django.contrib.auth.models import Permission
 from django.test import Client
 from django.utils import timezone
 
-from alerts.channels import services
-from alerts.email import suppressions
+from alerts.deliver.channels import services
+from alerts.deliver.email import suppressions
 from alerts.models import Channel, Suppression
 from jobs.models import Breaker
 from tests.cast import NOW, person, with_app

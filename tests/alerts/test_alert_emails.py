@@ -12,7 +12,7 @@ from django.core import mail
 from django.core.mail import EmailMultiAlternatives
 from django.core.mail.backends import locmem
 
-from alerts.email.compose import compose
+from alerts.deliver.email.compose import compose
 from alerts.models import Alert, Notification, Suppression
 from jobs.models import DeadLetter, Delivery
 from jobs.worker.worker import drain

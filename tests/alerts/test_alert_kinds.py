@@ -11,7 +11,7 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from alerts import scheduled_jobs, services
-from alerts.matching import candidates
+from alerts.decide import candidates
 from alerts.models import Alert, Decision, Notification, SeenPrice
 from alerts.services import AlertRefusedError, AlertRequest
 from jobs.worker.worker import drain

@@ -7,9 +7,9 @@ from urllib.parse import urlsplit
 import pytest
 import requests
 
-from alerts.channels import apprise_services
-from alerts.channels.apprise_limits import ServiceRateLimitError
-from alerts.channels.apprise_services import SERVICES, RefusedServiceError, read_address, send
+from alerts.deliver.channels import apprise_services
+from alerts.deliver.channels.apprise_limits import ServiceRateLimitError
+from alerts.deliver.channels.apprise_services import SERVICES, RefusedServiceError, read_address, send
 
 GOOD = {
     "discord": "discord://4174216298/JHMHI8qBe7bk2ZwO5U711o3dV_js",

@@ -10,7 +10,7 @@ from django.db import connection
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
-from alerts.channels import services
+from alerts.deliver.channels import services
 from alerts.models import Notification
 from jobs.worker.worker import drain
 from tests.cast import NOW, alert, merchant, person, price, wine

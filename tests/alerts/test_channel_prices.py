@@ -11,7 +11,7 @@ from django.core import mail
 from django.core.mail.backends import locmem
 from django.utils import timezone
 
-from alerts.channels import apprise_services, services
+from alerts.deliver.channels import apprise_services, services
 from alerts.models import Alert, Channel, ChannelDelivery, Notification
 from jobs.models import Breaker, Delivery
 from jobs.worker.worker import drain

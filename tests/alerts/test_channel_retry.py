@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from alerts.channels.retry import (
+from alerts.deliver.channels.retry import (
     FAILING,
     GONE,
     UNREADABLE,

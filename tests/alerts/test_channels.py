@@ -14,10 +14,11 @@ from django.db import IntegrityError, connection, transaction
 from django.test.utils import CaptureQueriesContext, override_settings
 from django.utils import timezone
 
-from alerts.channels import deliveries, services
-from alerts.channels import handler as channels_handler
-from alerts.channels.retry import AttemptResult, ChannelResult
+from alerts.deliver.channels import handler as channels_handler
+from alerts.deliver.channels import services
+from alerts.deliver.channels.retry import AttemptResult, ChannelResult
 from alerts.models import Channel, ChannelDelivery, Notification
+from alerts.report import deliveries
 from jobs.lib import webhook_signatures
 from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage
@@ -108,7 +109,7 @@ def test_the_deliveries_and_the_notification_are_committed_together(
         raise RuntimeError("after the notifications")
 
     with monkeypatch.context() as patch:
-        patch.setattr("alerts.matching.store.publish_deliveries", fail)
+        patch.setattr("alerts.decide.store.publish_deliveries", fail)
         drain(["alert-matching"])
     assert not Notification.objects.exists()
     assert not LoggedMessage.objects.filter(type="send_alert_email").exists()

@@ -9,7 +9,7 @@ import pytest
 from django.db import transaction
 from django.utils import timezone
 
-from alerts.digest import content, generate
+from alerts.deliver.digest import content, generate
 from alerts.models import Alert, Digest, Notification
 from jobs.worker.worker import drain
 from pricing.history import price_drops

@@ -16,8 +16,8 @@ from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.digest import content
-from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
+from alerts.deliver.digest import content
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
 from alerts.models import Alert, Digest, DigestWeek, Notification
 from jobs.models import Delivery, JobRun, LoggedMessage
 from jobs.scheduler.job import CatchUp, load_schedule
@@ -214,7 +214,7 @@ def test_the_digest_email_is_the_same_on_every_attempt(monkeypatch: pytest.Monke
     fell()
     watcher()
     make()
-    from alerts.digest.handler import compose
+    from alerts.deliver.digest.handler import compose
 
     digest = Digest.objects.select_related("user").get()
     first, second = compose(digest), compose(digest)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from alerts.digest.content import (
+from alerts.deliver.digest.content import (
     CellarChange,
     DigestDrop,
     NearTarget,

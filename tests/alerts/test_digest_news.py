@@ -10,7 +10,7 @@ from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.digest import content, generate
+from alerts.deliver.digest import content, generate
 from alerts.models import Digest, DigestWeek
 from jobs.worker.worker import drain
 from pricing.models import ExchangeRate, Merchant, Offer, Wine

@@ -10,8 +10,8 @@ import pytest
 from django.db import connection, transaction
 from django.test.utils import CaptureQueriesContext
 
+from alerts.decide import context, store
 from alerts.events import ALERT_CREATED
-from alerts.matching import context, store
 from alerts.models import Alert, Decision, Notification, SeenPrice
 from jobs.messages import NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage

@@ -5,8 +5,15 @@ from datetime import timedelta
 import pytest
 from django.core import mail
 
-from alerts.channels import services
-from alerts.channels.retry import AttemptResult, ChannelResult, DeliveryEnd, DeliveryRetry, DeliveryTimes, decide_next
+from alerts.deliver.channels import services
+from alerts.deliver.channels.retry import (
+    AttemptResult,
+    ChannelResult,
+    DeliveryEnd,
+    DeliveryRetry,
+    DeliveryTimes,
+    decide_next,
+)
 from alerts.models import ChannelDelivery
 from jobs.lib import database
 from jobs.models import DeadLetter, Incident

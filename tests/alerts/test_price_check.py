@@ -15,7 +15,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts import services
-from alerts.email import handler as email_handler
+from alerts.deliver.email import handler as email_handler
 from alerts.models import Alert, AtomFeed, Notification
 from alerts.services import AlertRequest
 from alerts.views.inbox import count_unread
@@ -141,7 +141,7 @@ def test_what_was_not_sent_is_in_no_inbox_and_no_feed(outage: Any) -> None:
 
 
 def services_feed(user_id: int) -> str:
-    from alerts.channels import services as channels
+    from alerts.deliver.channels import services as channels
 
     token = channels.open_feed(user_id=user_id, now=timezone.now())
     assert AtomFeed.objects.exists()
@@ -357,7 +357,7 @@ def _decimal(text: str) -> Any:
 
 def test_a_price_that_changes_while_it_is_checked_is_seen(outage: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """The first look sees a new price. By the time that the alert is locked, there is another."""
-    from alerts.matching import price_check
+    from alerts.deliver import price_check
 
     alert("160.00")
     change_price("154.00", 1)

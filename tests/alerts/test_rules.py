@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from alerts.rules import (
+from alerts.decide.rules import (
     SUPERSEDED,
     AlertDecision,
     AlertKind,

@@ -12,9 +12,9 @@ from django.db import connection
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
-from alerts.digest import generate
-from alerts.digest import handler as digest_handler
-from alerts.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
+from alerts.deliver.digest import generate
+from alerts.deliver.digest import handler as digest_handler
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, unsubscribe
 from alerts.models import Alert, Digest, DigestWeek, EmailPreference, Notification
 from jobs.errors import UnknownOutcomeError
 from jobs.messages import Message

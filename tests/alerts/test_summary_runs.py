@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from alerts.digest import generate, handler
+from alerts.deliver.digest import generate, handler
 from alerts.models import Digest, Notification
 from jobs.models import JobRun
 from tests.alerts.digests import DAY, SLOT, fell, make, watcher

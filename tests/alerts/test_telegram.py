@@ -14,7 +14,7 @@ from django.core.management import CommandError, call_command
 from django.test import Client
 from django.utils import timezone
 
-from alerts.channels import services, telegram
+from alerts.deliver.channels import services, telegram
 from alerts.models import Channel
 from security.encryption import unseal
 from tests.alerts.receiver import NAME, answers, breaks_off, receiving

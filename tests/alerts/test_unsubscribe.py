@@ -10,7 +10,7 @@ from django.core import mail, signing
 from django.test import Client
 from django.utils import timezone
 
-from alerts.email.unsubscribe import (
+from alerts.deliver.email.unsubscribe import (
     Scope,
     UnsubscribeRequest,
     make_token,

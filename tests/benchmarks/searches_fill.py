@@ -12,9 +12,9 @@ import django
 django.setup()
 from django.utils import timezone
 
+from alerts.cover.searches import make_keys
 from alerts.models import Alert, SearchKey
-from alerts.searches.coverage import make_keys
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, create_alert
 from pricing.models import Wine
 from winecellar.accounts.models import User

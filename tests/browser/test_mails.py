@@ -10,9 +10,9 @@ import pytest
 from django.core.mail import EmailMultiAlternatives
 from playwright.sync_api import Browser
 
-from alerts.digest import content as digest_content
-from alerts.digest import handler as digest_handler
-from alerts.email import compose
+from alerts.deliver.digest import content as digest_content
+from alerts.deliver.digest import handler as digest_handler
+from alerts.deliver.email import compose
 from alerts.models import Alert, Digest, Notification
 from pricing.models import Wine
 from winecellar.accounts import emails as accounts_emails

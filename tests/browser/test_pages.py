@@ -13,8 +13,8 @@ from axe_playwright_python.base import AXE_SCRIPT
 from django.urls import URLPattern, URLResolver, get_resolver
 from playwright.sync_api import Page
 
-from alerts.digest.content import CellarChange, DigestDrop, NearTarget, SentAlert, Week, to_json
-from alerts.email.unsubscribe import Scope, UnsubscribeRequest, make_token
+from alerts.deliver.digest.content import CellarChange, DigestDrop, NearTarget, SentAlert, Week, to_json
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, make_token
 from alerts.models import Channel
 from pricing.following.pasted import stored
 from pricing.following.pasted.pins import Reading

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import psycopg
 
-from alerts.email.compose import message_id
+from alerts.deliver.email.compose import message_id
 from alerts.models import Notification
 from jobs.email.transport import stable_message_id
 from tests.chaos.checks import AcceptedMail, Effect, FinalDeadLetter, FinalState, LoggedRow

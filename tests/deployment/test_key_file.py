@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from alerts.email import unsubscribe
+from alerts.deliver.email import unsubscribe
 from security.encryption import seal, unseal
 from security.signed_links import LinkSigner
 from tests.processes.conftest import ROOT

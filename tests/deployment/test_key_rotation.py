@@ -16,7 +16,7 @@ from django.core.management import call_command
 from django.test import Client
 from django.utils import timezone
 
-from alerts.channels import services, telegram
+from alerts.deliver.channels import services, telegram
 from alerts.models import Alert, Channel, EmailPreference
 from jobs.worker.worker import drain
 from tests.accounts.conftest import link_in, mail_to

@@ -15,7 +15,7 @@ from django.db import OperationalError, connection
 from django.test import Client
 from django.urls import URLPattern, URLResolver, get_resolver, reverse
 
-from alerts.email.unsubscribe import Scope, UnsubscribeRequest, make_token
+from alerts.deliver.email.unsubscribe import Scope, UnsubscribeRequest, make_token
 from tests.cast import person
 from winecellar.config.log_config import configure_logging, mask_link_keys
 

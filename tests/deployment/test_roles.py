@@ -11,7 +11,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Alert
-from alerts.pages import upkeep
+from alerts.pasted import upkeep
 from jobs.queue import months
 from jobs.scheduler.job import load_schedule
 from jobs.testing import run_job

@@ -6,8 +6,8 @@ import pytest
 from django.utils import timezone
 
 from alerts import labels
-from alerts.digest import content
-from alerts.digest.refresh import load_fired_alerts
+from alerts.deliver.digest import content
+from alerts.deliver.digest.refresh import load_fired_alerts
 from alerts.models import Notification
 from tests import cast
 from tests.families.shops import ask, emails, sell, signed_in, wine_of, words

@@ -28,7 +28,7 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.channels import services as channels
+from alerts.deliver.channels import services as channels
 from alerts.models import Alert, AlertMatch, Channel, ChannelDelivery, Digest, Notification
 from jobs.dead_letters.filters import Selection
 from jobs.dead_letters.services import ACTIONS

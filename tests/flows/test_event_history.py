@@ -11,8 +11,8 @@ from django.db import connection
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
-from alerts.channels import services
-from alerts.email.compose import message_id
+from alerts.deliver.channels import services
+from alerts.deliver.email.compose import message_id
 from alerts.models import Alert, Channel, Decision, Notification
 from jobs.event_history import selectors
 from jobs.models import Delivery

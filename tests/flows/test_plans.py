@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from django.db import connection, transaction
 
-from alerts.matching import candidates, context
+from alerts.decide import candidates, context
 from jobs.lib import database
 from jobs.queue import leases, ready
 from pricing.history import daily_store

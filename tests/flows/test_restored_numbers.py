@@ -14,10 +14,10 @@ from django.db import connection
 from django.test import Client, RequestFactory
 from django.utils import timezone
 
-from alerts.channels import services, telegram
-from alerts.channels.handler import webhook_id
-from alerts.digest.handler import compose
-from alerts.email.unsubscribe import Scope, make_token, request_for
+from alerts.deliver.channels import services, telegram
+from alerts.deliver.channels.handler import webhook_id
+from alerts.deliver.digest.handler import compose
+from alerts.deliver.email.unsubscribe import Scope, make_token, request_for
 from alerts.models import Alert, Channel, ChannelDelivery, Digest, DigestWeek, EmailPreference, PendingAlert
 from jobs.incidents.emails import incident_reference
 from jobs.models import Incident

@@ -16,7 +16,7 @@ from django.db import Error as DatabaseError
 from django.db import connection, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from alerts.email import compose
+from alerts.deliver.email import compose
 from jobs import outbox
 from jobs.dead_letters import redrive, store
 from jobs.messages import Message

@@ -9,7 +9,7 @@ from django.db import OperationalError, connection, transaction
 from django.test import Client
 from django.utils import timezone
 
-from alerts.email import compose
+from alerts.deliver.email import compose
 from alerts.models import Notification
 from jobs.messages import NewMessage
 from jobs.outbox import publish

@@ -11,7 +11,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Alert, Decision, Notification
-from alerts.selectors import FILTERS, LOG_LENGTH, SORTS
+from alerts.views.selectors import FILTERS, LOG_LENGTH, SORTS
 from jobs.models import LoggedMessage
 from pricing.models import Offer, PriceSource
 from tests import cast

@@ -12,7 +12,7 @@ from django.test.utils import CaptureQueriesContext
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.channels import services
+from alerts.deliver.channels import services
 from alerts.models import AtomFeed, Channel, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.views.inbox import count_unread
 from tests.cast import NOW, alert, person, wine

@@ -7,7 +7,7 @@ from decimal import Decimal
 import pytest
 from django.test import Client
 
-from alerts.digest.content import DigestDrop, NearTarget, SentAlert, Week, to_json
+from alerts.deliver.digest.content import DigestDrop, NearTarget, SentAlert, Week, to_json
 from alerts.models import Alert, Digest
 from pricing.models import Offer
 from tests.cast import NOW, alert

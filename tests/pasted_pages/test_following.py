@@ -8,7 +8,7 @@ from django.test import Client
 from django.utils import timezone
 
 from alerts.models import Alert, PageRequest
-from alerts.pages.scheduled_jobs import stop_unwatched_pages
+from alerts.pasted.scheduled_jobs import stop_unwatched_pages
 from jobs.apps import sync_after_migrate
 from jobs.models import Delivery
 from jobs.testing import run_pending

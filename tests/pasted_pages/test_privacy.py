@@ -12,7 +12,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.models import Alert, PageRequest
-from alerts.pages.scheduled_jobs import stop_unwatched_pages
+from alerts.pasted.scheduled_jobs import stop_unwatched_pages
 from pricing import labels
 from pricing.corrections import services as corrections
 from pricing.feeds import raw_requests

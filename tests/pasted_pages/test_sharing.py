@@ -5,7 +5,7 @@ from django.contrib.staticfiles import finders
 from django.test import Client
 
 from alerts.models import PageRequest
-from alerts.pages.sharing import find_shared_address
+from alerts.pasted.sharing import find_shared_address
 from jobs.models import Delivery
 from pricing.models import PriceSource
 from tests.pages.html import Page

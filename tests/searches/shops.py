@@ -8,7 +8,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from alerts.models import Alert
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, create_alert
 from jobs.testing import run_pending
 from pricing.listings.wines import describe

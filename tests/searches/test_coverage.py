@@ -5,9 +5,9 @@ import random
 import pytest
 from django.utils import timezone
 
+from alerts.cover import searches as coverage
 from alerts.models import Alert
-from alerts.searches import coverage
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from pricing.search.query import Query, find
 from tests.cast import person
 from tests.searches.shops import bottle, emails

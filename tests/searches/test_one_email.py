@@ -10,9 +10,9 @@ from django.db.models import F
 from django.test import Client
 from django.utils import timezone
 
-from alerts.channels import apprise_services
-from alerts.channels import services as channels
-from alerts.digest.generate import create_summaries
+from alerts.deliver.channels import apprise_services
+from alerts.deliver.channels import services as channels
+from alerts.deliver.digest.generate import create_summaries
 from alerts.found import reports
 from alerts.models import Alert, AlertMatch, EmailPreference
 from jobs.testing import run_pending

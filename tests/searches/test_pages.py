@@ -11,8 +11,8 @@ from django.core.cache import cache
 from django.test import Client
 from django.utils import timezone
 
-from alerts import selectors
 from alerts.models import Alert, AlertMatch, SearchKey
+from alerts.views import selectors
 from tests.accounts.conftest import link_in, mail_to
 from tests.alerts.market import ask, plain, set_rates
 from tests.cast import person

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from django.utils import timezone
 
-from alerts.digest.content import DrinkReminder
+from alerts.deliver.digest.content import DrinkReminder
 from pricing.money.amounts import format_money
 from pricing.names.display_names import with_producer
 from winecellar.cellars.bottles.bottle_list import HeldBottles

@@ -8,7 +8,7 @@ from django.urls import reverse
 from django.views.decorators.cache import cache_control
 from django.views.decorators.http import require_safe
 
-from alerts.pages.sharing import SHARED_FIELDS
+from alerts.pasted.sharing import SHARED_FIELDS
 
 ICON_SIZES = (192, 512)  # Chrome installs a site only with both
 PAPER = "#fbf9f6"

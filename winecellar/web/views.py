@@ -18,9 +18,9 @@ from django.shortcuts import render
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
+from alerts.cover.countries import vintages_of_alerts
 from alerts.models import Alert
-from alerts.selectors import AlertView, list_met_alerts
-from alerts.shoppers import vintages_of_alerts
+from alerts.views.selectors import AlertView, list_met_alerts
 from pricing.currencies.display_currency import current_reader
 from pricing.family_lists import list_families
 from pricing.feeds.credentials import has_merchant_with_credentials

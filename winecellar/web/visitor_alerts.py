@@ -27,8 +27,8 @@ from django.views.decorators.http import require_http_methods, require_POST
 from alerts import labels
 from alerts import services as alerts
 from alerts.models import Alert, PendingAlert
-from alerts.promises import confirm_creation, describe_promise, interval_of_alert
 from alerts.views.forms import AlertForm, BaseAlertForm
+from alerts.views.promises import confirm_creation, describe_promise, interval_of_alert
 from alerts.views.search_form import SearchAlertForm
 from alerts.views.searches import render_search_form
 from alerts.views.wine import load_wine_page, render_wine_page

@@ -3,7 +3,7 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
-from alerts.channels import telegram
+from alerts.deliver.channels import telegram
 from jobs.lib.http.client import NoAnswerError
 
 

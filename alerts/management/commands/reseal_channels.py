@@ -1,6 +1,6 @@
 from typing import Any
 
-from alerts.email.unsubscribe import keep_old_keys
+from alerts.deliver.email.unsubscribe import keep_old_keys
 from alerts.models import Channel
 from security.encryption import ResealCommand
 

@@ -9,7 +9,7 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
-from alerts.digest.content import DrinkReminder
+from alerts.deliver.digest.content import DrinkReminder
 from alerts.models import Alert
 from tests.cast import NOW, merchant, person, wine
 from tests.cellars.cast import NIGHT, bottle, cellar, value

@@ -9,7 +9,7 @@ from django.conf import settings
 from django.db import transaction
 from django.db.models import QuerySet
 
-from alerts.channels.services import hash_token
+from alerts.deliver.channels.services import hash_token
 from winecellar.accounts.models import User
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.household import labels

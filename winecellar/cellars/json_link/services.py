@@ -8,7 +8,7 @@ from datetime import datetime
 from allauth.account.adapter import get_adapter
 from django.db import transaction
 
-from alerts.channels.services import hash_token
+from alerts.deliver.channels.services import hash_token
 from winecellar.accounts.models import User
 from winecellar.cellars.models import Cellar, JsonLink, Membership
 from winecellar.cellars.user_cellars import select_cellar

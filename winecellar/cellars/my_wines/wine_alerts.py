@@ -10,7 +10,7 @@ from django.db.models import Q
 
 from alerts.labels import one_line
 from alerts.models import ANY_VINTAGE, Alert
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, DuplicateAlertError, create_alert
 from pricing.names.titles import clean_title
 from pricing.selectors import ListedWine

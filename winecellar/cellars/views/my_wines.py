@@ -7,9 +7,9 @@ from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_POST, require_safe
 
-from alerts.promises import confirm_creation
 from alerts.services import AlertRefusedError, DuplicateAlertError
 from alerts.views.person import is_confirmed
+from alerts.views.promises import confirm_creation
 from pricing.currencies.display_currency import shown_currency
 from pricing.views import page_number
 from winecellar.cellars.models import Cellar

@@ -9,9 +9,9 @@ from decimal import Decimal
 
 from django.db.models import Count, QuerySet
 
+from alerts.decide.rules import SUPERSEDED
 from alerts.events import ALERT_CREATED, SEND_ALERT_EMAIL
 from alerts.models import Alert, Decision, Notification
-from alerts.rules import SUPERSEDED
 from jobs.lib.database import now
 from jobs.models import DeadLetter, Delivery, LoggedMessage, Process, ProcessedMessage
 from pricing.constants import PRICE_CURRENCY

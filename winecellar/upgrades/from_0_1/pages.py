@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from django.db import transaction
 
 from alerts.models import Alert, PageRequest
-from alerts.pages import upkeep
+from alerts.pasted import upkeep
 from jobs.lib import database
 from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from django.db import transaction
 
-from alerts.pages import upkeep
+from alerts.pasted import upkeep
 from jobs.lib import database
 from jobs.scheduler.job import Run
 from pricing.following.pasted import prices, services, stored

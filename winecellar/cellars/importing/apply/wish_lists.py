@@ -11,7 +11,7 @@ from django.contrib.auth.base_user import AbstractBaseUser
 
 from alerts import labels
 from alerts.models import Alert
-from alerts.searches.saved_search import SavedSearch
+from alerts.saved_search import SavedSearch
 from alerts.services import AlertRefusedError, AlertRequest, create_alert
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML, format_volume

@@ -1,0 +1,70 @@
+"""Lists the wines that alerts have reported, as long as they meet them."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from django.db.models import Count, F, QuerySet, Window
+from django.db.models.functions import RowNumber
+
+from alerts import labels
+from alerts.cover.countries import find_country
+from alerts.models import Alert, AlertMatch
+from pricing.models import Wine
+from pricing.offers.selectors import CurrentOffer, load_offers
+
+PAGE_SIZE = 24
+CHEAPEST_PER_ALERT = 3  # by their lowest price at any shop, so the alert's best offer is sought among several
+
+
+class CheapestFound(NamedTuple):
+    total: int
+    wines: list[Wine]
+
+
+@dataclass(frozen=True, slots=True)
+class FoundRow:
+    """A reported wine with its best offer for the alert, which may have ended since."""
+
+    match: AlertMatch
+    offer: CurrentOffer | None
+
+    @property
+    def alert_title(self) -> str:
+        return labels.title(self.match.alert)
+
+
+def _reported() -> QuerySet[AlertMatch]:
+    return AlertMatch.objects.filter(reported_at__isnull=False, state=AlertMatch.State.FIRED, wine__retired_at=None)
+
+
+def find_cheapest(alerts: Collection[Alert]) -> dict[int, CheapestFound]:
+    """Returns the cheapest wines of those alerts that are for searches, by alert: 1 query, or none."""
+    rows = _reported().filter(alert__in=[alert.pk for alert in alerts if alert.is_search])
+    rows = rows.annotate(
+        total=Window(Count("*"), partition_by="alert"),
+        place=Window(RowNumber(), partition_by="alert", order_by=F("wine__document__best_usd").asc()),
+    )
+    wines: dict[tuple[int, int], list[Wine]] = defaultdict(list)
+    for row in rows.filter(place__lte=CHEAPEST_PER_ALERT).select_related("wine"):
+        wines[row.alert_id, row.total].append(row.wine)
+    return {alert_id: CheapestFound(total, cheapest) for (alert_id, total), cheapest in wines.items()}
+
+
+def list_found(
+    *, user_id: int, alert_id: int | None = None, page: int = 1, size: int = PAGE_SIZE
+) -> tuple[list[FoundRow], bool]:
+    """Returns a page of a person's wines, the last to be reported first, and whether there is another: 2 queries."""
+    rows = _reported().filter(alert__user=user_id, alert__deleted_at=None)
+    if alert_id is not None:
+        rows = rows.filter(alert=alert_id)
+    start = (page - 1) * size
+    found = list(rows.select_related("alert__wine", "wine").order_by("-reported_at", "price", "pk")[start:][: size + 1])
+    wine_ids = [row.wine_id for row in found[:size]]
+    offers = load_offers(wine_ids)
+    country = find_country(user_id, offers.of(*wine_ids))
+    listed = [FoundRow(row, offers.best(row.alert.shopper(country), row.wine_id)) for row in found[:size]]
+    return listed, len(found) > size

@@ -1,0 +1,128 @@
+"""Finds the searches that cover a wine, and the wines that a search covers. Both read the search index.
+
+The index has no private wines. It publishes `wine.indexed` when a wine's words change, so a wine that it does not have
+yet is compared later.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from django.db import router
+
+from alerts.decide.context import CURRENCIES
+from alerts.models import Alert, SearchKey
+from alerts.saved_search import ANY_WORD, LONGEST_KEY, SHORTEST_KEY, SavedSearch
+from jobs.lib.database import by_index, fetch_tuples, pipelined, run
+from pricing.constants import LARGEST_NATIVE_PRICE, PRICE_CURRENCY
+from pricing.models import WineDocument
+from pricing.search.documents import VERSION_TAG
+from pricing.search.index import DOLLARS_TODAY, dollar_values
+from pricing.search.keywords import NAME_MARK, TAG_MARK
+
+ROUNDING_MARGIN = 0.99  # the rules compare exactly, so a few alerts too many do no harm
+# Whether the `search` covers the `document`.
+COVERS = """
+document.words @@ search.query AND (search.vintage IS NULL OR search.vintage = document.vintage)
+AND search.colour IN ('', document.colour)
+"""
+# What a document's searches can have as their key word: its tags, and the beginnings of its words.
+KEY_WORDS = f"""
+SELECT lexeme FROM unnest(tsvector_to_array(document.words)) lexeme WHERE starts_with(lexeme, '{TAG_MARK}')
+UNION
+SELECT left(lexeme, letters)
+FROM unnest(tsvector_to_array(document.words)) lexeme, generate_series({SHORTEST_KEY}, {LONGEST_KEY}) letters
+WHERE left(lexeme, 1) NOT IN ('{TAG_MARK}', '{NAME_MARK}')
+UNION
+SELECT '{ANY_WORD}'
+"""  # noqa: S608  (constants)
+# The alerts that have found these wines before, and those whose price the wines' lowest offers reach. The index of keys
+# leads to the latter by word, currency and price, so that other searches are not read.
+COVERING = f"""
+WITH currency (code, dollars) AS MATERIALIZED (
+    SELECT code, (%(dollars)s::jsonb ->> code)::numeric
+    FROM (SELECT '{PRICE_CURRENCY}' UNION ALL ({CURRENCIES})) used (code)
+)
+SELECT search.alert_id, document.wine_id FROM pricing_winedocument document
+CROSS JOIN LATERAL (
+    SELECT min({DOLLARS_TODAY}) AS usd FROM pricing_anyoffer WHERE wine_id = document.wine_id AND withdrawn_at IS NULL
+) lowest
+CROSS JOIN LATERAL ({KEY_WORDS}) possible (word)
+CROSS JOIN LATERAL (SELECT word FROM alerts_searchkey WHERE word = possible.word LIMIT 1) used
+CROSS JOIN currency
+CROSS JOIN LATERAL (
+    SELECT alert_id FROM alerts_searchkey search
+    WHERE search.word = used.word AND search.currency = currency.code
+      AND search.highest_price >= least(lowest.usd / currency.dollars * {ROUNDING_MARGIN}, {LARGEST_NATIVE_PRICE})
+      AND {COVERS} OFFSET 0
+) search
+WHERE document.wine_id = ANY(%(wines)s)
+UNION
+SELECT found.alert_id, found.wine_id FROM alerts_alertmatch found
+JOIN pricing_winedocument document ON document.wine_id = found.wine_id
+CROSS JOIN LATERAL (SELECT FROM alerts_searchkey search WHERE alert_id = found.alert_id AND {COVERS} LIMIT 1) search
+WHERE found.wine_id = ANY(%(wines)s)
+"""  # noqa: S608
+COVERED = f"""
+SELECT wine_id FROM (
+    SELECT wine_id, best_usd FROM pricing_winedocument document,
+        (SELECT %(query)s::tsquery AS query, %(vintage)s::integer AS vintage, %(colour)s::text AS colour) search
+    WHERE {COVERS} AND wine_id > %(after)s OFFSET 0
+) covered ORDER BY {{order}} LIMIT %(limit)s
+"""  # noqa: S608
+
+
+class CoveredWine(NamedTuple):
+    alert_id: int
+    wine_id: str
+
+
+def find_covering(wine_ids: Collection[str]) -> list[CoveredWine]:
+    """Returns the alerts that the offers of these wines may concern: 1 query on a site without searches, else 3."""
+    if not wine_ids or not SearchKey.objects.exists():
+        return []
+    values = {"wines": list(wine_ids), "dollars": dollar_values()}
+    with pipelined(), by_index():
+        covering = run(COVERING, values)
+    return list(map(CoveredWine._make, covering.fetchall()))
+
+
+def list_covered(search: SavedSearch, *, limit: int, after: str = "") -> list[str]:
+    """Returns the IDs of the wines that a search covers, in order, whatever their shops and prices: 1 query."""
+    return _list_covered(search, order="wine_id", limit=limit, after=after)
+
+
+def list_cheapest_covered(search: SavedSearch, *, limit: int) -> list[str]:
+    """Like `list_covered`, but by price. Wines without an offer come last."""
+    return _list_covered(search, order="best_usd, wine_id", limit=limit, after="")
+
+
+def _list_covered(search: SavedSearch, *, order: str, limit: int, after: str) -> list[str]:
+    values = {"query": search.tsquery(), "vintage": search.vintage, "colour": search.colour}
+    values |= {"limit": limit, "after": after}
+    rows = fetch_tuples(COVERED.format(order=order), values, using=router.db_for_read(WineDocument))
+    return [wine_id for (wine_id,) in rows]
+
+
+def save_keys(alerts: Sequence[Alert]) -> None:
+    """Lets `find_covering` find these alerts by their present searches."""
+    SearchKey.objects.filter(alert__in=alerts).delete()
+    SearchKey.objects.bulk_create(key for alert in alerts for key in make_keys(alert))
+
+
+def make_keys(alert: Alert) -> list[SearchKey]:
+    search = alert.saved_search
+    return [
+        SearchKey(
+            alert=alert,
+            word=word,
+            currency=alert.currency,
+            highest_price=alert.target or LARGEST_NATIVE_PRICE,
+            query=search.tsquery(),
+            vintage=search.vintage,
+            colour=search.colour,
+            version=VERSION_TAG,
+        )
+        for word in sorted(search.key_words())
+    ]

@@ -1,0 +1,128 @@
+"""Says which wines alerts watch, and which alerts watch a wine.
+
+An alert for a wine watches that bottle and the similar wines that its owner has ticked, and for “any vintage” the other
+vintages of each. The bottle on a pasted page is a wine too. An alert for a search watches what the search finds.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection
+from dataclasses import dataclass, field
+
+from alerts.cover import searches
+from alerts.models import Alert
+from jobs.lib.database import by_index, pipelined, run
+from pricing.models import Wine
+from pricing.vintages import find_other_vintages
+
+# Looks up each wine by itself (LIMIT). With EXISTS the planner may read all alerts, and keep that plan.
+WINES_WITH_OWN_ALERTS = """
+SELECT wine.id FROM unnest(%(wines)s::text[]) AS wine (id) CROSS JOIN LATERAL (
+    SELECT FROM alerts_alert WHERE wine_id = wine.id AND NOT (state = 'paused') AND deleted_at IS NULL LIMIT 1
+) AS alert
+"""
+# The alerts for any vintage or with similar wines that may watch one of these wines: as their own, as a similar one
+# that may have been merged since, or as another vintage of either. Those with the same wines share a row.
+ALERTS_WITH_OTHER_WINES = """
+WITH related (id) AS (
+    SELECT unnest(%(wines)s::text[]) UNION SELECT other.id FROM pricing_wine wine, LATERAL (
+        SELECT id FROM pricing_wine WHERE family_id = wine.family_id AND size_ml = wine.size_ml OFFSET 0
+    ) other WHERE wine.id = ANY(%(wines)s)
+), ticked (id) AS (
+    SELECT id::text FROM related UNION SELECT id FROM pricing_wine WHERE merged_into_id = ANY(ARRAY(TABLE related))
+)
+SELECT array_agg(id), wine_id, vintage_name, similar_wine_ids FROM alerts_alert WHERE id = ANY(ARRAY(
+    SELECT id FROM alerts_alert WHERE NOT (vintage_name = '') AND wine_id = ANY(ARRAY(TABLE related))
+    UNION
+    SELECT id FROM (
+        SELECT id FROM alerts_alert WHERE similar_wine_ids IS NOT NULL AND wine_id = ANY(ARRAY(TABLE related))
+        UNION
+        SELECT id FROM alerts_alert WHERE similar_wine_ids IS NOT NULL AND similar_wine_ids && ARRAY(TABLE ticked)
+    ) alert WHERE EXISTS (SELECT FROM alerts_alert WHERE similar_wine_ids IS NOT NULL)
+)) GROUP BY wine_id, vintage_name, similar_wine_ids
+"""
+HAS_SEARCHES = "SELECT EXISTS (SELECT FROM alerts_searchkey)"
+
+AlertWines = dict[int, tuple[str, ...]]  # the IDs of wines, by alert
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedWines:
+    """The wines of an alert for a wine. `similar` includes their vintages, where these count."""
+
+    own_id: str
+    vintages: list[Wine]
+    similar: list[Wine]
+
+    @property
+    def ids(self) -> tuple[str, ...]:
+        """Returns each ID once, the alert's own first."""
+        others = (wine.pk for wine in (*self.vintages, *self.similar))
+        return tuple(dict.fromkeys([self.own_id, *others]))
+
+
+@dataclass(frozen=True, slots=True)
+class Cover:
+    """The alerts that watch some wines. `wine_ids` are those of the wines that have any.
+
+    `by_alert` has all wines of an alert with other wines than its own, and for a search those that were asked for. It
+    leaves out alerts for one bottle: a wine may have a hundred thousand, which an index finds by wine and price.
+    """
+
+    wine_ids: set[str] = field(default_factory=set)
+    by_alert: AlertWines = field(default_factory=dict)
+    site_has_searches: bool = False
+
+
+def wines_of(alerts: Collection[Alert]) -> dict[int, WatchedWines]:
+    """Returns the wines of the alerts that are not for a search: 2 queries, or none if each is for one bottle."""
+    named_ids = {wine_id for alert in alerts for wine_id in alert.similar_wine_ids or ()}
+    named_ids |= {alert.wine_id for alert in alerts if alert.wine_id and alert.any_vintage}
+    rows = Wine.objects.filter(pk__in=named_ids).select_related("merged_into") if named_ids else ()
+    named = {wine.pk: wine.merged_into or wine for wine in rows}
+    vintages = find_other_vintages(list(named.values())) if named else {}
+    watched = {}
+    for alert in alerts:
+        if alert.wine_id is None:
+            continue
+        ticked = [named[wine_id] for wine_id in alert.similar_wine_ids or () if wine_id in named]
+        if alert.any_vintage:
+            similar = [each for wine in ticked for each in (wine, *vintages[wine.pk])]
+            watched[alert.pk] = WatchedWines(alert.wine_id, vintages.get(alert.wine_id, []), similar)
+        else:
+            watched[alert.pk] = WatchedWines(alert.wine_id, vintages=[], similar=ticked)
+    return watched
+
+
+def alerts_covering(wine_ids: set[str]) -> Cover:
+    """Returns the alerts that a change of these wines may concern. Call it in a transaction.
+
+    Makes one round trip, and more queries only for searches and for alerts with other wines.
+    """
+    wines = {"wines": list(wine_ids)}
+    with pipelined(), by_index():
+        with_own_alerts = run(WINES_WITH_OWN_ALERTS, wines)
+        with_other_wines = run(ALERTS_WITH_OTHER_WINES, wines)
+        any_search = run(HAS_SEARCHES, [])
+    alike = {
+        Alert(pk=ids[0], wine_id=wine_id, vintage_name=vintage_name, similar_wine_ids=similar_ids): ids
+        for ids, wine_id, vintage_name, similar_ids in with_other_wines.fetchall()
+    }
+    watched = wines_of(alike)
+    by_alert: AlertWines = {}
+    for alert, alert_ids in alike.items():
+        by_alert |= dict.fromkeys(alert_ids, watched[alert.pk].ids)
+    [(site_has_searches,)] = any_search.fetchall()
+    if site_has_searches:
+        by_alert |= searches_covering(wine_ids)
+    covered = {wine_id for (wine_id,) in with_own_alerts.fetchall()}.union(*set(by_alert.values()))
+    return Cover(covered & wine_ids, by_alert, site_has_searches)
+
+
+def searches_covering(wine_ids: Collection[str]) -> AlertWines:
+    """Returns the searches that a change of these wines may concern, each with those of the wines that it finds."""
+    found: dict[int, list[str]] = defaultdict(list)
+    for alert_id, wine_id in sorted(searches.find_covering(wine_ids)):
+        found[alert_id].append(wine_id)
+    return {alert_id: tuple(of_alert) for alert_id, of_alert in found.items()}

@@ -1,0 +1,93 @@
+"""Sends notifications to chat and push services with Apprise.
+
+Accepts only services whose host is fixed in Apprise's code, so that nobody can choose a host on our network; no
+options, which could read a file, disable certificate checks or extend a timeout; and no redirects. Apprise is optional:
+without it no service can be added, and deliveries to existing ones fail.
+"""
+
+from __future__ import annotations
+
+import re
+from importlib.util import find_spec
+from typing import Any
+
+from django.conf import settings
+
+from alerts import labels
+from alerts.deliver.channels import apprise_limits, plain_text
+
+if find_spec("apprise") is not None:
+    import apprise as installed
+else:  # pragma: no cover (the tests install it)
+    installed = None  # type: ignore[assignment]
+
+# By scheme: the name, and the only hosts that may be contacted (the tests check the actual requests).
+SERVICES = {
+    "discord": ("Discord", {"discord.com"}),
+    "ntfy": ("ntfy.sh", {"ntfy.sh"}),
+    "pbul": ("Pushbullet", {"api.pushbullet.com"}),
+    "pover": ("Pushover", {"api.pushover.net"}),
+    "prowl": ("Prowl", {"api.prowlapp.com"}),
+    "slack": ("Slack", {"slack.com", "hooks.slack.com"}),
+    "tgram": ("Telegram", {"api.telegram.org"}),
+}
+LONGEST_ADDRESS = 500
+_ADDRESS = re.compile(r"([a-z]+)://[A-Za-z0-9@/_:.#+=-]+")
+# The topics that we create. With others, users could post to topics that are reserved for the site's ntfy account.
+_OUR_TOPIC = re.compile(r"ntfy://winecellar-[0-9a-f]+")
+
+
+class RefusedServiceError(Exception):
+    """We do not accept this address. The message tells its owner why."""
+
+
+def available_services() -> list[str]:
+    """Returns the names of the services that can be added: none without Apprise."""
+    return [name for name, _ in SERVICES.values()] if installed is not None else []
+
+
+def read_address(text: str) -> str:
+    """Returns the name of the service that an address belongs to. Raises RefusedServiceError."""
+    if installed is None:
+        raise RefusedServiceError(labels.HTTPS_ONLY)
+    scheme = text.partition("://")[0]
+    if scheme not in SERVICES:
+        *others, last = (f"{each}://" for each in ("https", *SERVICES))
+        raise RefusedServiceError(labels.UNKNOWN_SCHEME.format(others=", ".join(others), last=last))
+    if len(text) > LONGEST_ADDRESS or not _ADDRESS.fullmatch(text):
+        raise RefusedServiceError(labels.INVALID_ADDRESS)
+    name = SERVICES[scheme][0]
+    service = _open(text)
+    if service is None:
+        raise RefusedServiceError(labels.INVALID_FOR_SERVICE.format(service=name))
+    if getattr(service, "mode", "") == "private":  # a self-hosted ntfy
+        raise RefusedServiceError(labels.SELF_HOSTED.format(service=name))
+    return name
+
+
+def send(address: str, *, title: str, text: str) -> bool:
+    """Returns whether the service accepted the message, which it shows as plain text. Raises ServiceRateLimitError."""
+    scheme = address.partition("://")[0]
+    if settings.NTFY_TOKEN and _OUR_TOPIC.fullmatch(address):
+        address += f"?mode=cloud&auth=token&token={settings.NTFY_TOKEN}"
+    service = _open(address)
+    title, text = plain_text.escape_title(scheme, title), plain_text.escape_body(scheme, text)
+    return service is not None and apprise_limits.notify(service, title=title, text=text)
+
+
+def _open(address: str) -> Any:
+    if installed is None:
+        return None
+    asset = installed.AppriseAsset(
+        app_id="Winecellar",
+        app_desc="Winecellar",
+        image_url_mask="",  # or the reader's app would load Apprise's logo from GitHub
+        image_url_logo="",
+        async_mode=False,
+        http_redirects=False,
+        storage_mode="memory",  # nothing on the disk
+        secure_logging=True,
+        pgp_autogen=False,
+        pem_autogen=False,
+    )
+    return installed.Apprise.instantiate(address, asset=asset)

@@ -1,0 +1,108 @@
+"""Sends the emails about alerts (the notification-delivery subscription).
+
+Just before the first attempt, an email is checked again: whether it is still wanted, and what the wine costs now
+(deliver/price_check.py). An attempt is written down before it begins. While its outcome is not known, because the
+answer was lost or the worker died, each further attempt sends the same email with the same Message-ID, so that a
+provider or mailbox that knows it shows one email.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from django.conf import settings
+from django.core.mail import EmailMultiAlternatives
+from django.db.models import QuerySet
+from django.utils import timezone
+
+from alerts.deliver.attempts import begin_attempts, end_attempts
+from alerts.deliver.email import suppressions
+from alerts.deliver.email.compose import compose
+from alerts.deliver.email.found_wines import compose_found_wines
+from alerts.deliver.price_check import check_prices, withdraw_turned_off
+from alerts.eligibility import gets_alert_emails, gets_summaries, is_still_wanted, with_owner
+from alerts.models import Digest, Notification, Suppression
+from jobs.email.transport import REFUSED, SENT
+from jobs.errors import PermanentError
+from jobs.messages import Message
+from pricing.pictures.selectors import BottlePicture, find_pictures
+
+State = Notification.State
+
+
+def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
+    """Returns the email for each command, or None if it is no longer wanted, no longer true, or already sent."""
+    now = timezone.now()
+    commands = [notification_ids(message) for message in messages]
+    ids = [pk for command in commands for pk in command]
+    wanted = Notification.objects.filter(
+        is_still_wanted(now), gets_alert_emails("alert__user"), ~gets_summaries("alert__user"), pk__in=ids
+    )
+    rows = _load(wanted)
+    unsent = check_prices([row for row in rows.values() if not row.open_attempts], by_email=True, now=now)
+    rows = {pk: row for pk, row in rows.items() if pk not in unsent}
+    possibly_sent = {pk for pk, row in rows.items() if row.open_attempts}
+    repeated = {pk for command in commands if possibly_sent.intersection(command) for pk in command}
+    if repeated - rows.keys():  # an alert was turned off, but the email stays the same while another one needs it
+        rows |= _load(Notification.objects.filter(pk__in=repeated - rows.keys(), open_attempts__gt=0))
+    begin_attempts(rows.values())
+    emails = [[rows[pk] for pk in command if pk in rows] for command in commands]
+    pictures = find_pictures({row.wine_id for row in rows.values()}) if rows else {}
+    return [_compose(notifications, pictures) if notifications else None for notifications in emails]
+
+
+def _compose(notifications: Sequence[Notification], pictures: Mapping[str, BottlePicture]) -> EmailMultiAlternatives:
+    if notifications[0].is_found_wine:
+        return compose_found_wines(notifications)
+    return compose(*notifications, picture=pictures.get(notifications[0].wine_id))
+
+
+def _load(rows: QuerySet[Notification]) -> dict[int, Notification]:
+    queued = rows.filter(state=State.QUEUED).select_related("alert__wine", "vintage")
+    return {row.pk: row for row in with_owner(queued, "alert__user")}
+
+
+def on_failure(message: Message) -> None:
+    """Ends an attempt that certainly sent nothing, so that the next one checks the price again."""
+    end_attempts(Notification.objects.filter(pk__in=notification_ids(message)))
+
+
+def record(results: Sequence[tuple[Message, str | None]]) -> None:
+    """Saves which notifications were sent, refused, left for a summary, or no longer wanted."""
+    unsent = [pk for message, result in results if result is None for pk in notification_ids(message)]
+    if unsent:
+        now = timezone.now()
+        withdraw_turned_off(unsent, now=now)
+        queued = Notification.objects.filter(pk__in=unsent, state=State.QUEUED)
+        collected = queued.filter(is_still_wanted(now), gets_alert_emails("alert__user"), gets_summaries("alert__user"))
+        ids = list(collected.values_list("pk", flat=True))
+        Notification.objects.filter(pk__in=ids).update(state=State.COLLECTED, settled_at=now)
+    settle(Notification, "alert__user__email", [(notification_ids(message), result) for message, result in results])
+
+
+def settle(
+    model: type[Notification | Digest], email_path: str, results: Iterable[tuple[Sequence[int], str | None]]
+) -> None:
+    """Saves the results of emails, by the ids of their rows. Suppresses addresses that the provider refused."""
+    now = timezone.now()
+    results = list(results)
+    for result, state in {SENT: "sent", REFUSED: "refused", None: "unwanted"}.items():
+        ids = [pk for pks, each in results if each == result for pk in pks]
+        if not ids:
+            continue
+        queued = model._default_manager.filter(pk__in=ids, state="queued")
+        if result is REFUSED:
+            for address in set(queued.values_list(email_path, flat=True)):
+                suppressions.suppress(address=address, why=Suppression.Reason.BOUNCED, at=now)
+        queued.update(state=state, settled_at=now, is_only_stored=not settings.EMAIL_URL)
+
+
+def notification_ids(message: Message) -> list[int]:
+    """Returns the notifications that one email is about: those of one person's alerts that one event or list met.
+
+    Raises PermanentError for an invalid command.
+    """
+    also = message.body.get("also", [])
+    if not isinstance(also, list) or not all(isinstance(pk, int) for pk in also):
+        raise PermanentError("also must be a list of numbers")
+    return [message.number("notification_id"), *also]

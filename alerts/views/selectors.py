@@ -1,0 +1,381 @@
+"""Reads a person's alerts for the pages. Each function says how many queries it makes."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+
+from django.db.models import F, Func, Q, QuerySet, TextField, Value
+from django.db.models.expressions import OrderBy
+from django.db.models.fields.json import KT
+from django.db.models.functions import Coalesce, Collate
+from django.urls import reverse
+from django.utils.text import capfirst
+
+from alerts import labels
+from alerts.cover.offers import AlertOffers
+from alerts.cover.twins import Twins, find_twins
+from alerts.decide.rules import format_percent
+from alerts.models import Alert, Decision, Notification
+from alerts.offer_facts import OfferFacts, marked
+from alerts.views import sparklines
+from alerts.views.sparklines import Sparkline
+from pricing.history.observations import load_observations
+from pricing.models import Wine
+from pricing.money.amounts import format_original
+from pricing.money.conversion import Converted
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
+from pricing.names.display_names import missing_producer
+from pricing.offers.price_steps import best_price_steps
+from pricing.offers.selectors import CurrentOffer
+from pricing.selectors import CHART_PERIOD
+
+PAGE_SIZE = 24
+LOG_LENGTH = 100
+# Sorts wines as the wine list does, where Île comes before Zell. Retired wines have no search document.
+COMPARABLE = Func("wine__name", function="pricing_comparable", output_field=TextField())
+SEARCHED = Func(KT("search__text"), function="pricing_comparable", output_field=TextField())
+WINE_PLACE = Collate(Coalesce("wine__document__place", COMPARABLE, SEARCHED, Value(""), output_field=TextField()), "C")
+# The filters and orders of the list, by their names in the URL.
+FILTERS = {
+    "all": "All",
+    "watching": "Active",
+    "met": "At your price",
+    "paused": "Paused",
+    "expired": "Expired",
+    "deleted": "Deleted",
+}
+OLD_FILTERS = {"checking": "watching", "snoozed": "paused"}  # in bookmarks and sent links
+SORTS = {"met": "At your price first", "newest": "Newest first", "told": "Latest email first", "wine": "Wine name"}
+DEFAULT_SORT = "met"
+
+
+@dataclass(frozen=True, slots=True)
+class AlertView:
+    """An alert with its best offer, priced in its currency. `wine` is that of the offer, or the alert's."""
+
+    alert: Alert
+    wine: Wine | None
+    status: str
+    offer: CurrentOffer | None = None
+    has_other_offers: bool = False
+    has_lapsed_offer: bool = False
+    spark: Sparkline | None = None
+    other_vintages: Sequence[Wine] = ()  # that the alert covers
+    similar_wines: Sequence[Wine] = ()
+    found_count: int = 0  # of a search
+
+    @property
+    def title(self) -> str:
+        return labels.title(self.alert)
+
+    @property
+    def byline(self) -> str:
+        """Returns the line below the title: “Raveneau · Magnum”."""
+        wine = self.alert.wine
+        if wine is None:
+            return ""
+        credit = missing_producer(wine.name, wine.producer) if self.alert.any_vintage else wine.credit
+        size = "" if wine.size_ml == BOTTLE_ML else format_size(wine.size_ml)
+        return " · ".join(filter(None, (credit, size)))
+
+    @property
+    def search_url(self) -> str:
+        """Returns the address of the search page with an alert's search."""
+        search = self.alert.saved_search.to_json()
+        limits = labels.price_limits(self.alert)
+        words = " ".join(filter(None, (search.pop("text", ""), limits)))
+        search.pop("low", None)
+        return reverse("wines", query={"q": words, **search})
+
+    @property
+    def price(self) -> Decimal | None:
+        return self.offer.price if self.offer else None
+
+    @property
+    def scope(self) -> str:
+        return labels.scope(self.alert)
+
+    @property
+    def offer_note(self) -> str:
+        """Returns what the price alone does not say, such as “2022 vintage, £115.00 in bond”."""
+        if self.offer is None or self.wine is None:
+            return ""
+        vintage = f"{self.wine.vintage_label} vintage" if self.alert.any_vintage and self.wine.vintage else ""
+        if self.alert.is_search or self.wine in self.similar_wines:
+            vintage = str(self.wine)
+        stated = " ".join(filter(None, (format_original(self.offer.price), self.offer.terms_label)))
+        note = ", ".join(filter(None, (vintage, stated)))
+        comma = "," if self.offer.terms_label else ""
+        return note and capfirst(f"{note}{comma} at {self.offer.merchant_name}")
+
+    @property
+    def chip(self) -> str:
+        """Returns the CSS class of the status."""
+        if self.status.startswith(labels.INACTIVE):
+            return "calm"
+        return {labels.UNCONFIRMED: "pending", labels.ACTIVE: "armed"}.get(self.status, self.alert.state)
+
+    @property
+    def is_paused(self) -> bool:
+        return self.status.startswith(labels.PAUSED)
+
+    @property
+    def target_label(self) -> str:
+        """Returns “Your price”, or “10% less” for a target that we calculated."""
+        return "Your price" if self.alert.percent is None else f"{format_percent(self.alert.percent)} less"
+
+    @property
+    def condition(self) -> str:
+        return labels.condition(self.alert)
+
+    @property
+    def above(self) -> Decimal | None:
+        """Returns how far the price has to fall: zero or less if the target is reached."""
+        if self.price is None or self.alert.target is None:
+            return None
+        above = self.price - self.alert.target
+        return Converted(above) if isinstance(self.price, Converted) else above
+
+    @property
+    def is_met(self) -> bool:
+        return self.above is not None and self.above <= 0
+
+    @property
+    def percent_above(self) -> Decimal | None:
+        return None if self.above is None or not self.alert.target else self.above / self.alert.target * 100
+
+
+@dataclass(frozen=True, slots=True)
+class AlertPage:
+    """One page of a user's alerts.
+
+    `next_after` is the id of the last alert if there is another page. `counts` are by filter.
+    """
+
+    views: list[AlertView]
+    next_after: int | None
+    counts: dict[str, int]
+
+
+@dataclass(frozen=True, slots=True)
+class LogEntry:
+    """What was decided about an alert for one event, and the notification that followed, if any."""
+
+    at: datetime
+    amount: Decimal | None
+    facts: OfferFacts
+    merchant_name: str
+    event_id: str
+    decision: Decision | None
+    notification: Notification | None
+
+    @property
+    def price(self) -> Decimal | None:
+        return self.amount and marked(self.amount, self.facts.original)
+
+    @property
+    def wine(self) -> Wine | None:
+        """Returns the wine of the price, if it is not that of the alert."""
+        decided = self.decision.wine if self.decision else None
+        return decided or (self.notification.vintage if self.notification else None)
+
+    @property
+    def reason(self) -> str:
+        if self.notification and self.notification.is_found_wine:
+            return self.notification.reason
+        return self.decision.reason if self.decision else ""
+
+    @property
+    def terms_label(self) -> str:
+        return self.facts.terms_label
+
+    @property
+    def email_status(self) -> str:
+        return labels.email_status(self.notification, decided_price=self.price) if self.notification else ""
+
+
+def list_alerts(
+    *, user_id: int, confirmed: bool, filter_name: str, sort: str, after: int | None, now: datetime
+) -> AlertPage:
+    """Returns a page of a person's alerts: 5 queries, and one more behind the first page and for other currencies.
+
+    Pages by the last alert instead of an offset, so that every page costs the same.
+    """
+    twins = find_twins(user_id)
+    own = Alert.objects.filter(user_id=user_id).exclude(pk__in=[pair.hidden.pk for pair in twins])
+    if sort == "wine":
+        own = own.annotate(wine_place=WINE_PLACE, wine_key=Coalesce("wine_id", Value(""), output_field=TextField()))
+    elif sort == "met":
+        own = own.annotate(is_met=_filter("met", now))
+    rows = own.filter(_filter(filter_name, now)).select_related("wine", "merchant").order_by(*_order(sort))
+    if after is not None:
+        rows = rows.filter(_is_after(own.filter(pk=after).select_related("wine").first(), sort))
+    alerts = list(rows[: PAGE_SIZE + 1])
+    next_after = alerts[PAGE_SIZE - 1].pk if len(alerts) > PAGE_SIZE else None
+    views = _make_views(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
+    return AlertPage(views, next_after, _count_by_filter(own, now))
+
+
+def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> AlertView:
+    """Returns a person's alert, deleted or not: 3 queries. Raises Alert.DoesNotExist for another person's."""
+    alert = Alert.objects.select_related("wine", "merchant").get(user_id=user_id, pk=pk)
+    return _make_views([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
+
+
+def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertView]:
+    """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 3 queries."""
+    fired = Alert.live.filter(user_id=user_id, state=Alert.State.FIRED, wine__retired_at=None)
+    alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * limit])
+    twins = find_twins(user_id) if alerts else []
+    hidden_ids = {pair.hidden.pk for pair in twins}
+    views = _make_views([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
+    return [view for view in views if view.offer and (view.is_met or view.alert.target is None)][:limit]
+
+
+def list_alerts_on_wine(*, user_id: int | None, wine_id: str, confirmed: bool, now: datetime) -> list[AlertView]:
+    """Returns a person's alerts on a wine without prices, highest target first: 1 query, or none for a visitor."""
+    if user_id is None:
+        return []
+    alerts = Alert.live.filter(user_id=user_id, wine_id=wine_id).select_related("wine", "merchant")
+    ordered = alerts.order_by(F("target").desc(nulls_last=True), "-pk")
+    return [AlertView(each, each.wine, labels.status(each, confirmed=confirmed, now=now)) for each in ordered]
+
+
+def get_log(alert: Alert) -> list[LogEntry]:
+    """Returns the last LOG_LENGTH events of an alert, newest first: 2 queries."""
+    decisions = {row.event_id: row for row in Decision.objects.filter(alert=alert).select_related("wine")[:LOG_LENGTH]}
+    notifications = {
+        row.event_id: row for row in Notification.objects.filter(alert=alert).select_related("vintage")[:LOG_LENGTH]
+    }
+    entries = [
+        LogEntry(
+            row.decided_at,
+            row.price,
+            OfferFacts.from_json(row.offer),
+            row.merchant_name,
+            event_id,
+            row,
+            notifications.get(event_id),
+        )
+        for event_id, row in decisions.items()
+    ]
+    entries += [
+        LogEntry(row.created_at, row.new_price, row.facts, row.merchant_name, event_id, None, row)
+        for event_id, row in notifications.items()
+        if event_id not in decisions
+    ]
+    return sorted(entries, key=lambda entry: entry.at, reverse=True)[:LOG_LENGTH]
+
+
+def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
+    """Returns the price of the last notification, with the shop's own amount if the log still has it."""
+    sent = (entry.notification for entry in log if entry.notification and not entry.notification.withdrawn)
+    return next((row.price for row in sent if not row.is_found_wine), alert.last_notified_price)
+
+
+def _make_views(
+    alerts: Sequence[Alert], twins: Sequence[Twins], *, confirmed: bool, now: datetime, spark: bool = False
+) -> list[AlertView]:
+    since = now - CHART_PERIOD
+    twins = [pair for pair in twins if pair.for_all_shops in alerts]
+    found = AlertOffers([*alerts, *(pair.for_page for pair in twins)], earlier=since if spark else None)
+    best = {alert.pk: found.best(alert) for alert in alerts}
+    wines = {alert.pk: found.wine_of(alert, best[alert.pk]) for alert in alerts}
+    for for_page, for_all_shops in twins:
+        pasted, other = found.best(for_page), best[for_all_shops.pk]
+        if pasted and (other is None or pasted.price < other.price):
+            best[for_all_shops.pk], wines[for_all_shops.pk] = pasted, for_all_shops.wine
+    drawn = sorted({wine.pk for wine in wines.values() if wine}) if spark else []
+    observations = load_observations(drawn, found.offers, since=since, until=now)
+    views = []
+    for alert in alerts:
+        wine = wines[alert.pk]
+        wine_id = wine.pk if wine and not alert.is_search else ""
+        price_of = found.offers.price_for(found.shopper(alert), wine_id)
+        steps = best_price_steps(observations.get(wine_id, ()), since=since, until=now, price_of=price_of)
+        status, offer = labels.status(alert, confirmed=confirmed, now=now), best[alert.pk]
+        if status == labels.AT_YOUR_PRICE and alert.target and (offer is None or offer.price > alert.target):
+            status = labels.ACTIVE  # matching is behind, or an exchange rate has moved
+        views.append(
+            AlertView(
+                alert=alert,
+                wine=wine,
+                status=status,
+                offer=offer,
+                has_lapsed_offer=found.offers.last_lapsed(*found.wine_ids(alert)) is not None,
+                has_other_offers=any(
+                    not each.withdrawn_at and alert.merchant_id in (None, each.merchant_id)
+                    for each in found.offers.of(*found.wine_ids(alert))
+                ),
+                spark=sparklines.draw(steps, until=now),
+                other_vintages=found.other_vintages(alert),
+                similar_wines=found.similar_wines(alert),
+                found_count=found.count_found(alert),
+            )
+        )
+    return views
+
+
+def _filter(name: str, now: datetime) -> Q:
+    """Returns the condition of one of FILTERS. An alert that is not deleted has exactly one besides “all”."""
+    live = Q(deleted_at__isnull=True)
+    is_expired = Q(expires_at__isnull=False, expires_at__lte=now)
+    is_snoozed = Q(snoozed_until__isnull=False, snoozed_until__gt=now) | Q(snoozed_until_rise=True)
+    is_active = live & ~is_expired & ~is_snoozed
+    return {
+        "all": live,
+        "watching": is_active & Q(state__in=[Alert.State.PENDING, Alert.State.ARMED]),
+        "met": is_active & Q(state=Alert.State.FIRED),
+        "paused": live & ~is_expired & (is_snoozed | Q(state=Alert.State.PAUSED)),
+        "expired": live & is_expired,
+        "deleted": ~live,
+    }[name]
+
+
+def _count_by_filter(alerts: QuerySet[Alert], now: datetime) -> dict[str, int]:
+    """Returns the number of alerts for each of FILTERS: 1 query."""
+    rows = alerts.order_by().values_list("state", "deleted_at", "expires_at", "snoozed_until", "snoozed_until_rise")
+    counts: Counter[str] = Counter()
+    for state, deleted_at, expires_at, snoozed_until, until_rise in rows:
+        if deleted_at is not None:
+            counts["deleted"] += 1
+            continue
+        counts["all"] += 1
+        if expires_at is not None and expires_at <= now:
+            counts["expired"] += 1
+        elif state == Alert.State.PAUSED or until_rise or (snoozed_until is not None and snoozed_until > now):
+            counts["paused"] += 1
+        else:
+            counts["met" if state == Alert.State.FIRED else "watching"] += 1
+    return dict(counts)
+
+
+def _order(sort: str) -> tuple[str | OrderBy, ...]:
+    if sort == "wine":
+        return ("wine_place", "wine_key", "-pk")
+    if sort == "met":
+        return ("-is_met", "-pk")
+    return (F("last_notified_at").desc(nulls_last=True), "-pk") if sort == "told" else ("-pk",)
+
+
+def _is_after(last: Alert | None, sort: str) -> Q:
+    """Selects the alerts after `last` in this order, or all if it is gone."""
+    if last is None:
+        return Q()
+    is_older = Q(pk__lt=last.pk)
+    if sort == "wine":
+        place, key = last.wine_place, last.wine_id or ""  # type: ignore[attr-defined]
+        return Q(wine_place__gt=place) | Q(wine_place=place) & (Q(wine_key__gt=key) | Q(wine_key=key) & is_older)
+    if sort == "met":
+        is_met = last.is_met  # type: ignore[attr-defined]
+        return Q(is_met__lt=is_met) | Q(is_met=is_met) & is_older
+    if sort == "told":
+        at = last.last_notified_at
+        if at is None:
+            return Q(last_notified_at__isnull=True) & is_older
+        return Q(last_notified_at__isnull=True) | Q(last_notified_at__lt=at) | Q(last_notified_at=at) & is_older
+    return is_older
