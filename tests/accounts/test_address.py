@@ -11,7 +11,7 @@ from tests.cast import alert, person, price
 from tests.pages.html import Page
 from winecellar.accounts.models import User
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 NEW = "alice@new.example"
 
 
@@ -24,7 +24,6 @@ def change_to(client: Client, email: str = NEW) -> Any:
     return client.post("/account/email", {"email": email, "action_add": "1"}, follow=True)
 
 
-@pytest.mark.slow
 def test_the_old_address_stays_until_the_new_one_is_confirmed_and_is_then_notified(
     alice: User, as_alice: Client
 ) -> None:
@@ -59,7 +58,6 @@ def test_changing_the_address_asks_for_the_password_and_keeps_the_form(as_alice:
     assert EmailAddress.objects.filter(email=NEW, verified=False, primary=False).exists()
 
 
-@pytest.mark.slow
 def test_a_second_request_replaces_the_first_and_its_link(alice: User, as_alice: Client) -> None:
     change_to(as_alice, "mistyped@new.example")
     change_to(as_alice, NEW)
@@ -70,7 +68,6 @@ def test_a_second_request_replaces_the_first_and_its_link(alice: User, as_alice:
     assert alice.email == NEW
 
 
-@pytest.mark.slow
 def test_a_requested_change_can_be_canceled(alice: User, as_alice: Client) -> None:
     change_to(as_alice)
     message = mail_to(NEW)
@@ -80,7 +77,6 @@ def test_a_requested_change_can_be_canceled(alice: User, as_alice: Client) -> No
     assert alice.email == "alice@winecellar.example"
 
 
-@pytest.mark.slow
 def test_an_address_mistyped_at_sign_up_can_be_changed(stranger: Client) -> None:
     stranger.post("/sign-up", {"email": "dora@mistyped.example", "password1": PASSWORD})
     stranger.post("/sign-in", {"login": "dora@mistyped.example", "password": PASSWORD})
@@ -106,7 +102,6 @@ def test_requesting_a_taken_address_changes_and_reveals_nothing(alice: User, as_
     assert alice.email == "alice@winecellar.example"
 
 
-@pytest.mark.slow
 def test_an_unconfirmed_address_of_another_account_is_refused(alice: User, as_alice: Client) -> None:
     person("squatter", confirmed=False)
     change_to(as_alice, "squatter@winecellar.example")
@@ -119,7 +114,6 @@ def test_an_unconfirmed_address_of_another_account_is_refused(alice: User, as_al
     assert alice.address_is_confirmed
 
 
-@pytest.mark.slow
 def test_a_requested_address_can_still_sign_up(as_alice: Client) -> None:
     change_to(as_alice, "dora@winecellar.example")
     mails()

@@ -47,6 +47,7 @@ def test_add_fails_for_an_existing_key() -> None:
     assert cache.get("a") == 3
 
 
+@pytest.mark.slow
 def test_concurrent_adds_succeed_once() -> None:
     barrier, won = threading.Barrier(8), []
 
@@ -92,6 +93,7 @@ def test_writing_deletes_expired_rows() -> None:
     assert CacheEntry.objects.count() == 10
 
 
+@pytest.mark.slow
 def test_the_scheduled_job_deletes_expired_entries_and_sessions(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(scheduled_jobs, "BATCH", 1)
     for days in (-2, -1, 1):

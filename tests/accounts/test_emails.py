@@ -47,6 +47,7 @@ def refuse(patch: pytest.MonkeyPatch, error: Exception, *, to: str = "dora@winec
     return message_ids
 
 
+@pytest.mark.slow
 def test_a_slow_mail_server_stops_neither_sign_ups_nor_alerts(monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as patch:
         refuse(patch, TimeoutError())
@@ -61,6 +62,7 @@ def test_a_slow_mail_server_stops_neither_sign_ups_nor_alerts(monkeypatch: pytes
     assert [message.subject for message in mails()] == ["Confirm your email address"]
 
 
+@pytest.mark.slow
 def test_each_attempt_sends_the_same_message_id(monkeypatch: pytest.MonkeyPatch) -> None:
     message_ids = refuse(monkeypatch, smtplib.SMTPServerDisconnected())
     sign_up()
@@ -81,6 +83,7 @@ def test_an_unknown_mailbox_needs_no_operator(alice: User, name: str, monkeypatc
     assert (DeadLetter.objects.count(), Delivery.objects.count(), AccountMail.objects.count()) == (0, 0, 0)
 
 
+@pytest.mark.slow
 def test_an_email_that_no_key_decrypts_is_a_dead_letter_and_others_are_sent(settings: Any) -> None:
     sign_up("one@winecellar.example")
     key, settings.SECRET_KEY = settings.SECRET_KEY, "n" * 50

@@ -151,6 +151,7 @@ def test_a_failed_erasure_changes_nothing(alice: User, monkeypatch: pytest.Monke
     assert rows_of(alice.pk) == before
 
 
+@pytest.mark.slow
 def test_administrators_cannot_erase_their_account(alice: User, as_alice: Client) -> None:
     User.objects.update(is_staff=True)
     response = as_alice.post("/account/delete", {"password": PASSWORD})
@@ -175,6 +176,7 @@ def test_a_former_administrator_stays_in_the_admin_log_as_a_number(alice: User) 
     assert mails() == []
 
 
+@pytest.mark.slow
 def test_the_address_can_be_used_for_a_new_account(alice: User) -> None:
     personal_data.erase_account(user=alice)
     Client().post("/sign-up", {"email": alice.email, "password1": "claret-and-port"})
@@ -240,6 +242,7 @@ def test_each_erasure_is_logged_by_number_and_only_if_it_happened(alice: User) -
     assert lines == []
 
 
+@pytest.mark.slow
 def test_a_list_of_numbers_is_erased_again(alice: User) -> None:
     bob, dora = person("bob"), person("dora")
     output = erase_again(alice.pk, 999_999, alice.pk)
@@ -354,6 +357,7 @@ def test_waiting_emails_are_not_sent_after_the_erasure(alice: User, monkeypatch:
     assert rows_of(alice.pk) == {}
 
 
+@pytest.mark.slow
 def test_an_email_claimed_before_and_sent_after_the_erasure_leaves_no_rows(
     alice: User, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -374,6 +378,7 @@ def test_an_email_claimed_before_and_sent_after_the_erasure_leaves_no_rows(
     assert len(provider.log) == 1
 
 
+@pytest.mark.slow
 def test_erasing_during_matching_leaves_no_orphans_and_no_errors(alice: User, monkeypatch: pytest.MonkeyPatch) -> None:
     """Matching has locked the alert and not written yet. Erasure waits for it, and deletes what it wrote."""
     from alerts.matching.store import DecisionWriter

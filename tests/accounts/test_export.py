@@ -125,6 +125,7 @@ def test_the_export_has_every_column_except_secrets(alice: User, as_alice: Clien
     assert (len(document["sessions"]), len(document["account mails"])) == (1, 1)
 
 
+@pytest.mark.slow
 def test_the_export_has_a_cellar_with_its_valuations_and_an_open_import_preview(alice: User) -> None:
     content = inventory("0100").replace(b"Cellar", b"Cave \xc3\xa9")
     bottle(wine(), quantity=3)
@@ -176,6 +177,7 @@ def test_a_long_log_is_read_page_by_page(alice: User, monkeypatch: pytest.Monkey
     assert [row["event_id"] for row in exported(alice)["decisions"]] == [f"evt_{number}" for number in range(10)]
 
 
+@pytest.mark.slow
 def test_the_download_asks_for_the_password_and_has_only_ones_own_data(as_alice: Client) -> None:
     alert("150.00", owner="bob")
     response = as_alice.get("/account/data")

@@ -121,6 +121,7 @@ def test_changing_the_password_lists_channels_for_review_and_pauses_none(alice: 
     assert Client().get(feed).status_code == 200
 
 
+@pytest.mark.slow
 def test_without_channels_there_is_nothing_to_review(alice: User) -> None:
     assert change_password(alice).redirect_chain[-1][0] == "/account"
 
@@ -196,6 +197,7 @@ def test_a_link_for_another_account_is_refused_and_keeps_the_user_signed_in(alic
 # --- Notices to the owner ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_present_address_is_notified_of_a_requested_change(alice: User, as_alice: Client) -> None:
     as_alice.post("/account/confirm-password", {"password": PASSWORD})
     as_alice.post("/account/email", {"email": EVIL, "action_add": "1"})

@@ -127,6 +127,7 @@ def test_a_header_shorter_than_our_proxies_is_no_error(settings: Any, header: st
 # --- Signing in --------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_five_wrong_passwords_from_any_browser_lock_an_account(alice: User) -> None:
     for number in range(5):
         assert "Wrong email or password." in words(sign_in_wrongly(alice.email, REMOTE_ADDR=f"192.0.2.{number}"))
@@ -138,6 +139,7 @@ def test_five_wrong_passwords_from_any_browser_lock_an_account(alice: User) -> N
     assert "Wrong email or password." in words(sign_in_wrongly("nobody@winecellar.example", REMOTE_ADDR="192.0.2.99"))
 
 
+@pytest.mark.slow
 def test_an_address_without_an_account_is_locked_too(alice: User) -> None:
     responses = [
         words(sign_in_wrongly("nobody@winecellar.example", REMOTE_ADDR=f"192.0.2.{number}")) for number in range(6)
@@ -146,6 +148,7 @@ def test_an_address_without_an_account_is_locked_too(alice: User) -> None:
     assert all("Too many failed attempts." not in response for response in responses[:-1])
 
 
+@pytest.mark.slow
 def test_another_spelling_or_host_has_the_same_counter(alice: User, settings: Any) -> None:
     settings.ALLOWED_HOSTS = ["*"]
     hosts = ["testserver", "testserver:81", "testserver:82", "a.example", "b.example"]
@@ -227,6 +230,7 @@ def test_wrong_codes_of_others_do_not_lock_a_known_device(alice: User) -> None:
     assert "_auth_user_id" in known.session
 
 
+@pytest.mark.slow
 def test_the_lockout_ends_by_itself(alice: User) -> None:
     for number in range(6):
         sign_in_wrongly(alice.email, REMOTE_ADDR=f"192.0.2.{number}")
@@ -234,6 +238,7 @@ def test_the_lockout_ends_by_itself(alice: User) -> None:
     assert Client().post("/sign-in", {"login": alice.email, "password": PASSWORD}).status_code == 302
 
 
+@pytest.mark.slow
 def test_reset_links_are_limited(alice: User) -> None:
     responses = [
         Client().post("/new-password", {"email": alice.email}, REMOTE_ADDR=f"192.0.2.{n}").status_code for n in range(5)

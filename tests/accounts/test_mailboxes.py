@@ -54,6 +54,7 @@ def test_all_forms_and_spellings_share_one_limit() -> None:
     assert len(mails()) == 3
 
 
+@pytest.mark.slow
 def test_a_complaint_without_an_account_stops_them_and_the_visitor_sees_it() -> None:
     complain("Nora+1@winecellar.example")
     use_every_form(NORA)
@@ -63,6 +64,7 @@ def test_a_complaint_without_an_account_stops_them_and_the_visitor_sees_it() -> 
     assert not PendingAlert.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_reader_who_complained_can_still_reset_the_password_and_allow_emails_again(alice: User) -> None:
     complain(alice.email)
     use_every_form(alice.email)
@@ -89,6 +91,7 @@ def test_the_link_in_such_an_email_stops_them_and_can_be_undone() -> None:
     assert len(mails()) == 3
 
 
+@pytest.mark.slow
 def test_an_operator_finds_a_block_by_the_address_and_deletes_it() -> None:
     complain(NORA)
     complain("dora@winecellar.example")

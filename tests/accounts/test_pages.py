@@ -69,6 +69,7 @@ def test_visitors_are_redirected_to_sign_in(stranger: Client, path: str) -> None
     assert response.redirect_chain[-1][0].startswith("/sign-in")
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_no_page_shows_another_persons_account(as_alice: Client) -> None:
     """No page about accounts takes an id, and other people's alerts are a 404."""
@@ -97,6 +98,7 @@ def test_ones_own_form_without_its_token_is_refused(alice: User, path: str) -> N
     assert User.objects.get(pk=alice.pk).check_password(PASSWORD)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_token_from_before_signing_in_is_refused_after_it(alice: User) -> None:
     client = Client(enforce_csrf_checks=True)

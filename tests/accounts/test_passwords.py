@@ -32,6 +32,7 @@ def form_behind(client: Client, link: str) -> str:
     return str(response["Location"])
 
 
+@pytest.mark.slow
 def test_an_emailed_link_resets_the_password_and_the_owner_is_notified(alice: User) -> None:
     signed_in = Client()
     signed_in.force_login(alice)
@@ -49,6 +50,7 @@ def test_an_emailed_link_resets_the_password_and_the_owner_is_notified(alice: Us
     assert [notice.subject for notice in mails()] == ["Your password was changed"]
 
 
+@pytest.mark.slow
 def test_an_unknown_address_gets_the_same_answer(alice: User) -> None:
     known, unknown = ask(alice.email), ask("nobody@winecellar.example")
     assert (known.status_code, known["Location"], known.content) == (
@@ -64,6 +66,7 @@ def test_an_unknown_address_gets_the_same_answer(alice: User) -> None:
     }
 
 
+@pytest.mark.slow
 def test_a_link_works_once(alice: User) -> None:
     ask(alice.email)
     (message,) = mails()
@@ -108,6 +111,7 @@ def test_a_closed_account_gets_no_link(alice: User) -> None:
     assert [message.subject for message in mails()] == ["There is no account with this email address"]
 
 
+@pytest.mark.slow
 def test_an_unconfirmed_new_address_cannot_reset_the_password(as_alice: Client) -> None:
     as_alice.post("/account/confirm-password", {"password": PASSWORD})
     as_alice.post("/account/email", {"email": "mistyped@winecellar.example", "action_add": "1"})
@@ -116,6 +120,7 @@ def test_an_unconfirmed_new_address_cannot_reset_the_password(as_alice: Client) 
     assert [message.subject for message in mails()] == ["There is no account with this email address"]
 
 
+@pytest.mark.slow
 def test_changing_the_password_signs_out_other_browsers_and_notifies_the_owner(alice: User, as_alice: Client) -> None:
     other = Client()
     other.force_login(alice)

@@ -123,6 +123,7 @@ def test_guessing_codes_ends_soon(as_alice: Client, phone: Phone) -> None:
     assert not signed_in(client)
 
 
+@pytest.mark.slow
 def test_the_page_shows_a_qr_code_and_the_key_as_text(as_alice: Client, phone: Phone) -> None:
     as_alice.post("/account/confirm-password", {"password": PASSWORD})
     html = page(as_alice.get("/account/two-step/turn-on"))
@@ -146,6 +147,7 @@ def test_adding_and_removing_ask_for_the_password_first(as_alice: Client, phone:
     assert signed_in(sign_in()[0])
 
 
+@pytest.mark.slow
 def test_an_address_that_is_not_confirmed_gets_no_second_factor(phone: Phone) -> None:
     """It may belong to somebody else, who could then never recover the account by email."""
     dora = person("dora", confirmed=False)

@@ -114,6 +114,7 @@ def test_signing_out_is_by_post_only(as_alice: Client) -> None:
     assert not signed_in(as_alice)
 
 
+@pytest.mark.slow
 def test_the_header_depends_on_being_signed_in(stranger: Client, as_alice: Client) -> None:
     assert "Wines My cellar My alerts Sign in" in page(stranger.get("/")).words
     assert "Wines My cellar My alerts Account" in page(as_alice.get("/")).words

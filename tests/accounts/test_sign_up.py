@@ -48,6 +48,7 @@ def test_the_link_signs_in_the_browser_that_signed_up(stranger: Client) -> None:
     assert User.objects.get().address_is_confirmed
 
 
+@pytest.mark.slow
 def test_in_another_browser_the_link_only_confirms(stranger: Client) -> None:
     sign_up(stranger)
     (message,) = mails()
@@ -57,6 +58,7 @@ def test_in_another_browser_the_link_only_confirms(stranger: Client) -> None:
     assert User.objects.get().address_is_confirmed
 
 
+@pytest.mark.slow
 def test_a_link_works_once(stranger: Client) -> None:
     sign_up(stranger)
     (message,) = mails()
@@ -226,6 +228,7 @@ def test_alerts_wait_until_the_address_is_confirmed(stranger: Client) -> None:
     assert chip not in stranger.get("/alerts").content.decode()
 
 
+@pytest.mark.slow
 def test_an_alert_created_during_the_confirmation_is_checked(stranger: Client) -> None:
     """Its first check comes before the confirmation, which therefore triggers another one."""
     wine()
@@ -238,6 +241,7 @@ def test_an_alert_created_during_the_confirmation_is_checked(stranger: Client) -
     assert len(mails()) == 1
 
 
+@pytest.mark.slow
 def test_confirming_activates_pending_alerts_only() -> None:
     dora = person("dora", confirmed=False)
     states = {state: alert("100.00", state=state, owner="dora") for state in ("pending", "armed", "fired", "paused")}
@@ -265,6 +269,7 @@ def test_no_email_goes_to_an_address_that_is_no_longer_confirmed() -> None:
     assert not Delivery.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_link_can_be_sent_again_after_a_while() -> None:
     client = Client()
     client.force_login(person("dora", confirmed=False))

@@ -80,12 +80,14 @@ def test_staff_change_nothing_about_staff(charlie: User, dave: User) -> None:
     assert list(Authenticator.objects.filter(user=dave)) == factors
 
 
+@pytest.mark.slow
 def test_staff_can_view_staff_but_no_password_hash(charlie: User, dave: User) -> None:
     page = signed_in_as(charlie).get(f"/admin/accounts/user/{dave.pk}/change/").content.decode()
     assert dave.email in page
     assert dave.password not in page
 
 
+@pytest.mark.slow
 def test_staff_change_no_group(charlie: User) -> None:
     client, group = signed_in_as(charlie), Group.objects.create(name="operators")
     charlie.groups.add(group)
@@ -119,6 +121,7 @@ def test_a_change_that_gives_no_rights_is_not_emailed(alice: User, dave: User) -
     assert mails() == []
 
 
+@pytest.mark.slow
 def test_the_old_address_is_notified_of_the_new_one(charlie: User, dave: User) -> None:
     change(signed_in_as(dave), charlie, email="charlie@new.example", is_staff="on")
     subjects = {message.to[0]: message.subject for message in mails()}
@@ -150,6 +153,7 @@ def test_a_password_is_switched_off(charlie: User, dave: User) -> None:
     assert not User.objects.get(pk=charlie.pk).has_usable_password()
 
 
+@pytest.mark.slow
 def test_a_second_factor_that_an_administrator_removes_is_emailed(alice: User, charlie: User, dave: User) -> None:
     with_app(alice)
     for operator, owner in ((charlie, alice), (dave, charlie)):
@@ -161,6 +165,7 @@ def test_a_second_factor_that_an_administrator_removes_is_emailed(alice: User, c
         assert (notice.to, "second factor" in str(notice.body)) == ([owner.email], True)
 
 
+@pytest.mark.slow
 def test_the_form_hides_fields_that_staff_cannot_change(alice: User, charlie: User) -> None:
     page = Page(signed_in_as(charlie).get(f"/admin/accounts/user/{alice.pk}/change/").content.decode())
     fields = {tag.get("name") for kind in ("input", "select") for tag in page.all(kind)}

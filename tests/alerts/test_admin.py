@@ -15,7 +15,7 @@ from jobs.models import Breaker
 from tests.cast import NOW, person, with_app
 from winecellar.accounts.models import User
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 LOOK = ("view_suppression", "view_breaker", "view_channel", "view_channeldelivery")
 
 
@@ -48,7 +48,6 @@ def lift(client: Client, known: Suppression, **given: str) -> Any:
     return client.post(f"/admin/alerts/suppression/{known.pk}/lift/", given, follow=True)
 
 
-@pytest.mark.slow
 def test_staff_lift_a_suppression_with_a_reason_that_is_kept(bounced: Suppression) -> None:
     client = staff("change_suppression")
     assert bounced.address in page(client, "/admin/alerts/suppression/?state=holds")
@@ -81,7 +80,6 @@ def test_a_bounce_after_lifting_suppresses_the_address_again(bounced: Suppressio
     assert is_suppressed(bounced)
 
 
-@pytest.mark.slow
 def test_staff_with_the_permission_retry_an_unavailable_provider() -> None:
     now = timezone.now()
     Breaker.objects.create(name="mail", failed=5, opened_at=now, probe_at=now, last_failed_at=now, reason="401 no key")

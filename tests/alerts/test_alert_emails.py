@@ -20,7 +20,7 @@ from tests.cast import alert, merchant, person, price, wine
 from tests.pages.html import rows
 from winecellar.accounts.models import User
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 @pytest.fixture(autouse=True)
@@ -143,7 +143,6 @@ def test_a_permanent_refusal_becomes_a_dead_letter_without_the_address(monkeypat
     assert "@" not in dead_letter.reason
 
 
-@pytest.mark.slow
 def test_a_refused_address_is_suppressed(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is not a message that an operator could mend."""
     alert("160.00")

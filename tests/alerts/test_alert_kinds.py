@@ -164,6 +164,7 @@ def test_a_percentage_without_a_current_price_is_refused() -> None:
     assert refused.value.field == "percent"
 
 
+@pytest.mark.slow
 def test_a_new_low_is_below_every_price_that_was_valid_in_its_period() -> None:
     observe_price("100.00", 0)
     observe_price("120.00", 10)
@@ -185,6 +186,7 @@ def test_a_new_low_is_below_every_price_that_was_valid_in_its_period() -> None:
     assert list_decisions(month) == [("mailed", "the lowest price we’ve seen in 30 days")]
 
 
+@pytest.mark.slow
 def test_first_and_late_prices_are_no_new_low() -> None:
     one = alert(None, kind="low")
     observe_price("100.00", 0)
@@ -197,6 +199,7 @@ def test_first_and_late_prices_are_no_new_low() -> None:
     assert list_notifications(one) == [("USD", Decimal("90.00"))]
 
 
+@pytest.mark.slow
 def test_new_lows_count_prices_that_the_history_does_not_have_yet() -> None:
     observe_price("100.00", 0)
     run_matching()
@@ -225,6 +228,7 @@ def test_a_held_price_changes_no_alert() -> None:
 # --- Sleeping ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_price_during_a_snooze_is_emailed_when_the_snooze_ends(settings: Any) -> None:
     settings.ALERT_WAKE_CHUNK = 1
     one, expired, bobs = alert("160.00"), alert("159.00", expires_at=NOW), alert("158.00", owner="bob")
@@ -247,6 +251,7 @@ def withdraw_offer(days: int) -> None:
     offers_services.withdraw_offers(merchant=merchant(), wine_ids=[wine().pk], at=NOW + days * DAY, why="gone", now=NOW)
 
 
+@pytest.mark.slow
 def test_a_return_during_the_cooldown_is_emailed_when_that_ends_if_the_wine_is_still_in_stock(settings: Any) -> None:
     settings.ALERT_COOLDOWN = timedelta(hours=6)
     one = alert(None, kind="back")
@@ -271,6 +276,7 @@ def test_a_return_during_the_cooldown_is_emailed_when_that_ends_if_the_wine_is_s
     assert list_decisions(one)[-1] == ("mailed", "back in stock")
 
 
+@pytest.mark.slow
 def test_a_return_during_the_cooldown_is_not_emailed_if_the_wine_has_sold_out_again(settings: Any) -> None:
     settings.ALERT_COOLDOWN = timedelta(hours=6)
     one = alert(None, kind="back")

@@ -78,6 +78,7 @@ def test_the_feed_has_the_owners_newest_entries_first(settings: Any) -> None:
     assert sum("alerts_" in query["sql"] for query in queries) <= 5  # making the address among them
 
 
+@pytest.mark.slow
 def test_readers_with_the_newest_entries_get_304_until_something_changes() -> None:
     rows, address, client = create_notifications(2), create_feed(), Client()
     first = client.get(address)

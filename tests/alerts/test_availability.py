@@ -45,6 +45,7 @@ def run_matching() -> None:
     drain(["alert-matching"])
 
 
+@pytest.mark.slow
 def test_an_alert_arms_when_the_only_offer_at_its_target_ends() -> None:
     price_alert = alert("160.00")
     observe_price("154.00", 0)
@@ -70,6 +71,7 @@ def test_an_alert_stays_fired_while_another_offer_is_at_its_target() -> None:
     assert Notification.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_a_withdrawn_offer_does_not_count_as_the_best_price() -> None:
     """Two are at the target; one ends, the other rises: nothing is left, so the alert watches again."""
     price_alert = alert("160.00")
@@ -98,6 +100,7 @@ def test_a_return_at_the_price_of_the_last_email_sends_none() -> None:
     assert ("not_mailed", "Back in stock at $154.00, the price of your last alert.") in list_decisions()
 
 
+@pytest.mark.slow
 def test_a_return_at_another_price_sends_an_email() -> None:
     alert("160.00")
     observe_price("154.00", 0)
@@ -136,6 +139,7 @@ def test_an_alert_on_a_wine_out_of_stock_fires_when_it_returns() -> None:
     assert (mail.merchant_name, mail.new_price, mail.old_price) == ("Merchant 082", 154, None)
 
 
+@pytest.mark.slow
 def test_a_return_at_another_merchant_sends_an_email() -> None:
     observe_price("155.00", 0, at="083")
     withdraw_offer(1, at="083")
@@ -148,6 +152,7 @@ def test_a_return_at_another_merchant_sends_an_email() -> None:
     assert [mail.merchant_name for mail in Notification.objects.order_by("id")] == ["Merchant 082", "Merchant 083"]
 
 
+@pytest.mark.slow
 def test_similar_alerts_with_different_last_emails_are_decided_separately() -> None:
     notified, other = alert("160.00", owner="alice"), alert("160.00", owner="bob")
     observe_price("154.00", 0)
@@ -182,6 +187,7 @@ def test_a_price_of_an_offer_that_has_ended_sends_no_email() -> None:
     assert not Notification.objects.exists()
 
 
+@pytest.mark.slow
 def test_single_messages_give_the_same_result_as_a_batch() -> None:
     price_alert = alert("160.00")
     maintenance.limit(name="alert-matching", batch=1)

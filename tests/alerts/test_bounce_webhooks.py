@@ -126,6 +126,7 @@ def test_a_suppressed_address_gets_no_email_until_its_owner_lifts_it(settings: A
     assert [message.to for message in mail.outbox[1:]] == [["alice@winecellar.example"]]
 
 
+@pytest.mark.slow
 def test_a_new_address_is_not_suppressed(settings: Any) -> None:
     price_alert = alert("160.00")
     report()
@@ -136,6 +137,7 @@ def test_a_new_address_is_not_suppressed(settings: Any) -> None:
     assert [message.to for message in mail.outbox] == [["alice@elsewhere.example"]]
 
 
+@pytest.mark.slow
 def test_repeated_and_older_reports_do_not_suppress_a_lifted_address(as_alice: Client) -> None:
     report(id="msg_1")
     as_alice.post("/account/email/resume")

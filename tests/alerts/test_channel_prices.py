@@ -114,6 +114,7 @@ def test_an_alert_that_a_webhook_has_announced_is_not_taken_back_with_its_email(
     assert str(price_alert.last_notified_price) == "154.00"
 
 
+@pytest.mark.slow
 def test_a_push_that_no_longer_holds_is_not_sent(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """The channel pauses, and the price rises meanwhile. Nobody was told, so the alert begins anew."""
     settings.ALERT_COOLDOWN = timedelta(hours=6)

@@ -231,6 +231,7 @@ def test_a_rate_limit_never_switches_a_channel_off(
     assert (delivery.channel.off_at, delivery.channel.given_up) == (None, 0)
 
 
+@pytest.mark.slow
 def test_the_response_410_switches_the_channel_off(receiver: Receiver) -> None:
     receiver.then(answers(410))
     channel, _ = webhook(receiver)
@@ -264,6 +265,7 @@ def test_notifications_wait_while_a_failed_channel_pauses(receiver: Receiver) ->
     assert len(receiver.requests) == 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", ["off", "remove", "leave", "erase alert"])
 def test_notifications_that_are_no_longer_wanted_are_not_delivered(receiver: Receiver, change: str) -> None:
     channel, _ = webhook(receiver)
@@ -326,6 +328,7 @@ def test_two_attempts_that_end_together_settle_a_delivery_once(receiver: Receive
     assert (get_delivery().state, get_delivery().tries) == ("taken", 1)
 
 
+@pytest.mark.slow
 def test_an_address_that_became_private_is_refused(receiver: Receiver, monkeypatch: pytest.MonkeyPatch) -> None:
     webhook(receiver)
     resolve_to(monkeypatch, "10.0.0.7")
@@ -382,6 +385,7 @@ def test_a_test_is_not_retried_and_only_one_is_queued(receiver: Receiver) -> Non
     assert get_delivery().state == "taken"
 
 
+@pytest.mark.slow
 def test_a_channel_that_no_key_decrypts_is_switched_off(receiver: Receiver, settings: Any) -> None:
     channel, _ = webhook(receiver)
     alert("160.00")

@@ -23,11 +23,10 @@ from winecellar.cellars.valuation.history import compare_with_now
 from winecellar.cellars.valuation.nightly import value_cellars
 from winecellar.cellars.valuation.values_now import list_values
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 LOW = Alert.Kind.LOW
 
 
-@pytest.mark.slow
 def test_a_rise_is_no_low_when_the_currency_has_fallen():
     set_rates(9)
     sell("DE", "39.00", days_ago=9)
@@ -48,7 +47,6 @@ def test_a_rise_is_no_low_when_the_currency_has_fallen():
     assert "≈" not in shown
 
 
-@pytest.mark.slow
 def test_a_drop_is_a_low_although_the_currency_has_risen():
     set_rates(9)
     sell("DE", "39.00", days_ago=9)
@@ -61,7 +59,6 @@ def test_a_drop_is_a_low_although_the_currency_has_risen():
     assert "Previous price: €39.00 (now 1.3% less)" in email.body
 
 
-@pytest.mark.slow
 def test_a_site_with_one_currency_needs_no_rates():
     sell("DE", "39.00", days_ago=1)
     alert = ask("35")
@@ -73,7 +70,6 @@ def test_a_site_with_one_currency_needs_no_rates():
     assert not ExchangeRate.objects.exists()
 
 
-@pytest.mark.slow
 def test_a_converted_price_is_the_same_everywhere_with_the_shops_own_beside_it():
     set_rates(9)
     sell("GB", "115.00", days_ago=9)
@@ -90,7 +86,6 @@ def test_a_converted_price_is_the_same_everywhere_with_the_shops_own_beside_it()
         assert "out of date" not in shown
 
 
-@pytest.mark.slow
 def test_an_old_rate_is_labelled():
     set_rates(30)
     sell("GB", "115.00")
@@ -101,7 +96,6 @@ def test_an_old_rate_is_labelled():
     assert "rate" not in page(zone="Europe/London")
 
 
-@pytest.mark.slow
 def test_a_price_is_no_low_if_another_currency_was_cheaper_on_its_day():
     set_rates(20, GBP="0.90")
     sell("GB", "90.00", days_ago=20)  # €100
@@ -116,7 +110,6 @@ def test_a_price_is_no_low_if_another_currency_was_cheaper_on_its_day():
     assert subjects() == ["Ch. Montrose 2016 is €99.00 at Shop DE, the lowest price we’ve seen"]
 
 
-@pytest.mark.slow
 def test_a_further_fall_is_measured_in_the_shops_currency():
     set_rates(1)
     sell("GB", "100.00", days_ago=1)
@@ -150,7 +143,6 @@ def test_a_converted_drop_is_emailed_if_a_small_rise_overtakes_it():
     assert subjects() == ["Ch. Montrose 2016 is ≈ €110.00 (£93.50) at Shop GB, below your €120.00"]
 
 
-@pytest.mark.slow
 def test_an_email_compares_with_one_earlier_price():
     sell("DE", "45.00", days_ago=3)
     ask(kind=LOW)
@@ -162,7 +154,6 @@ def test_an_email_compares_with_one_earlier_price():
     assert set(re.findall(r"€[0-9.]+[0-9]", email.body)) == {"€40.00", "€43.00"}
 
 
-@pytest.mark.slow
 def test_an_email_for_two_alerts_compares_with_one_earlier_price_too():
     sell("DE", "45.00", days_ago=3)
     ask("41"), ask(kind=LOW)
@@ -222,7 +213,6 @@ def test_a_weekly_summary_has_the_shops_amounts_and_no_drop_by_the_rate():
     assert "≈ €80.00 (£80.00) at Shop GB, was ≈ €85.00 (£85.00) (6% less)" in plain(email.body)
 
 
-@pytest.mark.slow
 def test_a_cellar_is_worth_the_shops_amount_whatever_the_rate():
     cellar = Cellar.objects.create(owner=person(), currency="EUR")
     Bottle.objects.create(cellar=cellar, wine=wine(), name="Montrose", quantity=2, linked_by="person")
@@ -294,7 +284,6 @@ class RandomMarket:
                 assert amount in asked or amount in self.targets
 
 
-@pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("seed", range(number(2, 12)))
 def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
@@ -311,7 +300,6 @@ def test_moving_rates_and_rising_prices_make_no_drop_no_low_and_no_alert(seed):
     assert price_drops.biggest_drops([wine().pk], earlier=now - timedelta(days=7), limit=1) == []
 
 
-@pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize("seed", range(number(2, 12)))
 def test_every_email_is_about_a_drop_and_has_only_amounts_that_a_shop_asked_or_marked_conversions(seed):

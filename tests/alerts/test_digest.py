@@ -42,6 +42,7 @@ def parts(message: Any) -> tuple[str, str]:
     return tuple(str(parsed.get_body((kind,)).get_content()) for kind in ("plain", "html"))  # type: ignore[union-attr, return-value]
 
 
+@pytest.mark.slow
 def test_the_email_has_drops_alerts_close_targets_and_the_cellars_value(settings: Any) -> None:
     settings.SITE_URL = "https://cellar.example"
     fell()
@@ -87,6 +88,7 @@ def test_a_week_without_news_creates_no_digest() -> None:
     assert not LoggedMessage.objects.exists()
 
 
+@pytest.mark.slow
 def test_repeated_runs_create_one_digest_per_person_and_week() -> None:
     fell()
     watcher()
@@ -135,6 +137,7 @@ def test_unsubscribing_from_alerts_keeps_the_digest() -> None:
     assert make() == 1
 
 
+@pytest.mark.slow
 def test_the_link_in_the_email_unsubscribes_with_one_click() -> None:
     fell()
     user = watcher().user
@@ -233,6 +236,7 @@ def test_the_job_runs_on_mondays_at_eight_and_by_hand() -> None:
     assert JobRun.objects.get().counts["digests"] == 1
 
 
+@pytest.mark.slow
 def test_the_page_shows_only_the_owners_digest() -> None:
     fell()
     watcher()
@@ -260,6 +264,7 @@ def test_an_older_summary_does_not_call_its_change_one_of_prices() -> None:
     assert not content.from_json(stored).cellar.by_prices
 
 
+@pytest.mark.slow
 def test_people_who_ask_for_it_are_reminded_what_to_drink_next() -> None:
     """Also in a week without other news, with the most urgent first, the overdue apart, and young wines left out."""
     from tests.cellars.cast import bottle, cellar

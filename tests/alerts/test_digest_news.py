@@ -24,7 +24,7 @@ from tests.pages.html import rows
 from tests.pages.test_news import new, reduced, update
 from winecellar.accounts.models import User
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 @pytest.fixture(autouse=True)
@@ -113,7 +113,6 @@ def test_no_email_is_sent_if_only_other_producers_are_left():
     assert not Digest.objects.exists()
 
 
-@pytest.mark.slow
 def test_a_chunk_makes_the_same_queries_for_few_and_many_collectors():
     def count_queries(people):
         Digest.objects.all().delete()

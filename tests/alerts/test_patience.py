@@ -66,6 +66,7 @@ def test_an_email_is_given_up_after_a_day_of_trying_on_several_days():
     assert DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 @with_database
 @pytest.mark.usefixtures("email")
 def test_the_patience_begins_with_the_first_attempt():
@@ -74,6 +75,7 @@ def test_the_patience_begins_with_the_first_attempt():
     assert waiting().get().receive_count == 0
 
 
+@pytest.mark.slow
 @with_database
 @pytest.mark.usefixtures("email")
 @pytest.mark.parametrize(

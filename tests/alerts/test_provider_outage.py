@@ -168,6 +168,7 @@ def test_an_operator_closes_the_breaker(provider: Provider) -> None:
         call_command("subscriptions", "retry", "another")
 
 
+@pytest.mark.slow
 def test_the_breaker_writes_nothing_without_failures(provider: Provider) -> None:
     mails_to_send(3)
     drain(["notification-delivery"])

@@ -20,6 +20,7 @@ def retire() -> None:
     Wine.objects.filter(pk=wine().pk).update(retired_at=timezone.now())
 
 
+@pytest.mark.slow
 def test_their_owner_gets_one_email_for_all_alerts_of_the_wine() -> None:
     mail.outbox = []
     alert("160.00"), alert("150.00"), alert("160.00", owner="bob", state="paused"), alert("9.00", wine=wine("2"))
@@ -44,6 +45,7 @@ def test_people_whose_address_is_not_confirmed_get_none() -> None:
     assert mail.outbox == []
 
 
+@pytest.mark.slow
 def test_their_pages_say_so() -> None:
     one = alert("160.00")
     retire()

@@ -47,6 +47,7 @@ def stored(one: Alert) -> tuple[str, Decimal]:
 # --- Creating ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_new_alert_is_pending_with_the_best_price_and_gets_checked() -> None:
     price("168.00", at=merchant("083", "Y"))
@@ -229,6 +230,7 @@ def test_restoring_respects_the_limit(settings: Any) -> None:
         services.restore(user_id=one.user_id, ids=[one.pk], now=NOW)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_the_nightly_job_purges_old_deleted_alerts(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(scheduled_jobs, "DELETED_AT_ONCE", 1)
@@ -278,6 +280,7 @@ def in_thread(act: Callable[[], object]) -> threading.Thread:
     return thread
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("act", ["create", "change", "resume"])
 def test_requests_for_a_check_wait_for_the_lock_on_the_wine(act: str) -> None:
@@ -332,6 +335,7 @@ def test_creating_does_not_wait_for_readers_of_the_wine_nor_block_new_offers() -
         thread.join(WAIT_TIMEOUT)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_the_limit_holds_when_one_person_creates_many_at_once(settings: Any) -> None:
     settings.ALERTS_PER_USER = 3
@@ -354,6 +358,7 @@ def test_the_limit_holds_when_one_person_creates_many_at_once(settings: Any) -> 
     assert len(published_checks()) == 3
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_a_double_click_makes_one_alert() -> None:
     user, bottle = person(), wine()

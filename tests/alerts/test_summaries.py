@@ -251,6 +251,7 @@ def test_sending_makes_the_same_queries_for_few_and_many_digests() -> None:
     assert cost(["a", "b"]) == cost([f"p{number}" for number in range(20)])
 
 
+@pytest.mark.slow
 def test_a_summary_that_nobody_wants_any_more_takes_its_alerts_along() -> None:
     user = subscriber()
     alert("160.00")

@@ -14,7 +14,7 @@ from tests.alerts.digests import DAY, SLOT, fell, make, watcher
 from tests.alerts.test_summaries import FRIDAY, DailyRun, collect, run_daily, subscriber
 from tests.cast import alert, wine
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HOUR = timedelta(hours=1)
 
 
@@ -38,7 +38,6 @@ def fire(number: str, owner: str = "alice") -> None:
     collect(number=number)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("zone", "offset"), [("UTC", 0), ("America/Los_Angeles", -7), ("Pacific/Auckland", 13)])
 def test_the_summary_goes_out_at_the_first_run_after_8_am_and_once(zone: str, offset: int) -> None:
     subscriber(zone=zone)

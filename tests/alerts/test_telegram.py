@@ -21,7 +21,7 @@ from tests.alerts.receiver import NAME, answers, breaks_off, receiving
 from tests.cast import person
 from winecellar.accounts.services import set_password
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 TOKEN = "12345:AAE-secret_of_the_bot"
 CHAT = {"id": 678, "type": "private"}
 
@@ -56,7 +56,6 @@ def sends(text: str | None, *, secret: str | None = None, **changes: Any) -> Any
     return Client().post("/telegram", json.dumps(update), content_type="application/json", headers=headers)
 
 
-@pytest.mark.slow
 def test_pressing_start_connects_the_chat(as_alice: Client) -> None:
     answer = sends(f"/start {key_on_page(as_alice)}").json()
     assert answer == {"method": "sendMessage", "chat_id": 678, "text": "Connected. You’ll get your price alerts here."}
@@ -97,7 +96,6 @@ def test_without_a_valid_key_the_bot_says_where_to_get_one(as_alice: Client, mon
     assert not Channel.objects.exists()
 
 
-@pytest.mark.slow
 def test_only_telegram_can_call_the_webhook(as_alice: Client, settings: Any) -> None:
     key = key_on_page(as_alice)
     assert sends(f"/start {key}", secret="").status_code == 401
@@ -115,7 +113,6 @@ def test_groups_and_messages_without_text_get_no_answer(as_alice: Client, change
     assert not Channel.objects.exists()
 
 
-@pytest.mark.slow
 def test_the_command_registers_the_webhook_and_never_shows_the_token(
     monkeypatch: pytest.MonkeyPatch, settings: Any, tmp_path: Path
 ) -> None:

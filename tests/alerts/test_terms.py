@@ -88,6 +88,7 @@ def test_a_price_without_tax_is_listed_and_counts_only_for_those_who_ask():
     assert "≈ €135.29 £115.00 in bond, at Shop GB" in page("/wines", user=person())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("country", "fields", "counts"),
     [
@@ -152,6 +153,7 @@ def test_one_shops_offers_end_and_return_independently():
     assert "£100.00 at Shop GB" in page(zone="Europe/London")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sent", "options"),
     [

@@ -56,6 +56,7 @@ def is_stopped(choice: UnsubscribeRequest) -> bool:
     return bool(row and (row.alerts_off_at if choice.scope is Scope.ALERTS else row.digest_off_at))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scope", Scope)
 def test_get_changes_nothing_and_post_unsubscribes_with_undo(mailbox: Client, scope: Scope) -> None:
     choice = unsubscribe_request(scope)
@@ -87,6 +88,7 @@ def test_unsubscribing_from_one_kind_of_email_keeps_the_others(mailbox: Client) 
     assert is_stopped(unsubscribe_request(Scope.ALERTS))
 
 
+@pytest.mark.slow
 def test_unsubscribed_people_get_no_alert_emails(mailbox: Client) -> None:
     alert("160.00")
     alert("160.00", owner="bob")
@@ -98,6 +100,7 @@ def test_unsubscribed_people_get_no_alert_emails(mailbox: Client) -> None:
     assert sorted(Notification.objects.values_list("state", flat=True)) == ["sent", "unwanted"]
 
 
+@pytest.mark.slow
 def test_the_email_has_one_click_headers_and_both_links(mailbox: Client) -> None:
     price_alert = alert("160.00")
     price("154.00")
@@ -175,6 +178,7 @@ def test_a_forged_link_does_nothing(mailbox: Client, tamper: Any) -> None:
     assert not EmailPreference.objects.exists()
 
 
+@pytest.mark.slow
 def test_links_to_deleted_alerts_and_accounts_say_so(mailbox: Client) -> None:
     """Also an alert that is another person's by now cannot be: its id is signed with its owner's."""
     price_alert = alert("160.00")

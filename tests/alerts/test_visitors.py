@@ -60,6 +60,7 @@ def test_a_visitors_alert_waits_until_the_link_is_used() -> None:
     assert link_in(message).startswith("/alerts/activate/")
 
 
+@pytest.mark.slow
 def test_opening_the_link_changes_nothing() -> None:
     link, scanner = link_for(), Client()
     for _ in range(2):
@@ -72,6 +73,7 @@ def test_opening_the_link_changes_nothing() -> None:
     assert not User.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_button_creates_the_account_and_the_alert_and_signs_in_on_another_device() -> None:
     at_home, phone = Client(), Client()
     at_home.cookies["timezone"] = "Europe/Berlin"
@@ -88,6 +90,7 @@ def test_the_button_creates_the_account_and_the_alert_and_signs_in_on_another_de
     assert not PendingAlert.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_alert_of_a_visitor_sends_an_email() -> None:
     Client().post(link_for())
     mails()
@@ -95,6 +98,7 @@ def test_the_alert_of_a_visitor_sends_an_email() -> None:
     assert "Ch. Montrose 2016 is $149.00 at Merchant X" in mail_to(NORA).subject
 
 
+@pytest.mark.slow
 def test_the_activation_page_says_that_the_owners_emails_are_off() -> None:
     alice = person()
     alice.set_password(PASSWORD)
@@ -103,6 +107,7 @@ def test_the_activation_page_says_that_the_owners_emails_are_off() -> None:
     assert "You’ve turned off alert emails" in Client().post(link_for(alice.email)).content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("secret", ["password", "authenticator app"])
 def test_an_account_with_a_password_or_a_second_factor_gets_the_alert_but_is_not_signed_in(secret: str) -> None:
     alice, browser = person(), Client()
@@ -147,6 +152,7 @@ def test_an_unconfirmed_account_becomes_confirmed_and_its_creator_is_locked_out(
     assert intruder.get("/alerts").status_code == 302
 
 
+@pytest.mark.slow
 def test_confirming_your_own_account_by_an_alert_keeps_your_password_and_session() -> None:
     alice, browser = person(confirmed=False), Client()
     alice.set_password(PASSWORD)
@@ -159,6 +165,7 @@ def test_confirming_your_own_account_by_an_alert_keeps_your_password_and_session
     assert alice.check_password(PASSWORD)
 
 
+@pytest.mark.slow
 def test_someone_signed_in_to_another_account_stays_there() -> None:
     alice, bobs = person(), Client()
     alice.set_password(PASSWORD)
@@ -169,6 +176,7 @@ def test_someone_signed_in_to_another_account_stays_there() -> None:
     assert "You don’t have any alerts yet." in words(bobs.get("/alerts"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pressed", "signed_in"), [({}, "bob@winecellar.example"), ({"switch": ""}, NORA)])
 def test_the_link_switches_the_account_only_if_asked_to(pressed: dict[str, str], signed_in: str) -> None:
     link, bobs = link_for(), Client()
@@ -179,6 +187,7 @@ def test_the_link_switches_the_account_only_if_asked_to(pressed: dict[str, str],
     assert User.objects.get(pk=bobs.session["_auth_user_id"]).email == signed_in
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["alert", "confirmation", "reset", "confirmation in their own browser"])
 def test_the_owner_of_an_address_does_not_inherit_a_delivery_address(how: str) -> None:
     first, nora = Client(), Client()

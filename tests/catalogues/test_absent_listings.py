@@ -117,6 +117,7 @@ def test_a_file_is_shrunken_below_a_share_of_the_last_complete_one(merchant, bef
     assert taken(merchant, csv(*map(row, range(1, rows + 1))), hours=24, smallest_share=80).shrunken is shrunken
 
 
+@pytest.mark.slow
 def test_a_file_that_was_cut_off_is_refused(merchant, before):
     whole = csv(*(row(n, 18) for n in range(1, 11)))
     file = taken(merchant, whole[:-8], hours=24, absent="withdraw")

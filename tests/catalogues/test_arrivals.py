@@ -13,6 +13,7 @@ def arrived():
     return set(Arrival.objects.values_list("wine_id", flat=True))
 
 
+@pytest.mark.slow
 def test_only_a_wine_that_a_later_list_adds_arrives(merchant):
     shelf(3)
     taken(merchant, csv(row(1), row(2)))
@@ -20,6 +21,7 @@ def test_only_a_wine_that_a_later_list_adds_arrives(merchant):
     assert list(Arrival.objects.values_list("wine_id", "arrived_at")) == [("wn_3", at(24))]
 
 
+@pytest.mark.slow
 def test_a_wine_that_returns_does_not_arrive(merchant):
     shelf(2)
     for hours, rows in enumerate([(row(1), row(2)), (row(1),), (row(1), row(2, 25))]):
@@ -35,6 +37,7 @@ def test_the_next_vintage_under_the_same_id_arrives(merchant):
     assert arrived() == {Listing.objects.get(wine__vintage=2020).wine_id}
 
 
+@pytest.mark.slow
 def test_a_listing_that_is_matched_late_does_not_arrive(merchant):
     shelf(2)
     taken(merchant, csv(row(1), row(9, title="Unknown")))

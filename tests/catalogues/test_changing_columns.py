@@ -81,6 +81,7 @@ def test_confirming_the_columns_ends_the_question_and_withdraws_nothing(shop, co
     assert (again.is_correction, len(offers()), list(find_open_questions(at(25)))) == (False, 2, [])
 
 
+@pytest.mark.slow
 def test_a_new_column_that_could_make_prices_false_still_stops_a_file(shop):
     taken(shop, csv("Hollin Barolo,2019,70", head="Name,Vintage,Price"))
     file = taken(shop, csv("Hollin Barolo,2019,420,Case", head="Name,Vintage,Price,Supplied"), hours=24)

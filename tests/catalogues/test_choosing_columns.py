@@ -64,6 +64,7 @@ def test_a_choice_corrects_an_imported_file_and_the_setting_that_caused_it(clien
     assert CatalogueSettings.objects.get().columns == {"source_id": "Nr"}
 
 
+@pytest.mark.slow
 def test_choosing_needs_the_right_to_change_settings(client, merchant):
     file = taken(merchant, unclear(20))
     staff(client, *RIGHTS[:2])
@@ -88,6 +89,7 @@ def test_the_report_names_sheets_columns_and_the_sheet_of_a_rejected_row(merchan
     assert {"Sheet “Sheet 1”:", "    Size: Bottle size", "    Not used: Shelf"} <= set(report.as_lines(file))
 
 
+@pytest.mark.slow
 def test_a_dry_run_names_the_columns_and_the_question(merchant, tmp_path):
     (path := tmp_path / "list.csv").write_bytes(unclear(20))
     with pytest.raises(CommandError, match="Nothing was imported"):

@@ -109,6 +109,7 @@ def test_a_held_price_is_held_once_and_counted_in_each_file(merchant):
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.slow
 def test_a_row_with_a_new_title_is_matched_again(merchant):
     shelf(2)
     taken(merchant, csv(row(1)))
@@ -139,6 +140,7 @@ def test_a_match_by_a_person_stays_while_the_details_are_the_same(merchant):
     assert (Listing.objects.get().matched_by, prices()) == ("person", {"wn_4417": "154.00"})
 
 
+@pytest.mark.slow
 def test_new_settings_interpret_every_row_again(merchant):
     shelf(2)
     data = csv(row(1, 2000), row(2, 2100))
@@ -147,6 +149,7 @@ def test_new_settings_interpret_every_row_again(merchant):
     assert counts(file) == {"held": 2}  # a hundredth of yesterday's: read anew, and not believed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hours", [23, 25])
 def test_the_later_price_of_a_webhook_and_a_file_counts(merchant, hours):
     """The shop says 18 an hour before the file that still says 20, or an hour after it."""
@@ -159,6 +162,7 @@ def test_the_later_price_of_a_webhook_and_a_file_counts(merchant, hours):
     assert prices() == {"wn_1": "20.00" if hours == 23 else "18.00"}
 
 
+@pytest.mark.slow
 def test_a_feed_price_for_the_same_wine_is_detected(merchant):
     shelf(1)
     data = csv(row(1))
@@ -168,6 +172,7 @@ def test_a_feed_price_for_the_same_wine_is_detected(merchant):
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.slow
 def test_a_late_webhook_does_not_replace_a_price_that_a_file_has_confirmed(merchant):
     data = csv("sku-1,Cuvée 1,75cl,2019,20.00,USD")
     for hours in (0, 24):
@@ -223,6 +228,7 @@ def test_all_rejected_rows_are_counted_and_the_first_thousand_are_reported(merch
     assert list(lines) == list(range(3, 1003))
 
 
+@pytest.mark.slow
 def test_prices_without_a_currency_use_the_merchants_and_are_reported(merchant):
     shelf(3)
     merchant.currency = "USD"
@@ -243,6 +249,7 @@ def test_small_chunks_and_windows_give_the_same_result(merchant, settings):
     assert len(published()) == 11
 
 
+@pytest.mark.slow
 def test_a_finished_file_is_not_imported_again(merchant):
     shelf(1)
     file = taken(merchant, csv(row(1)))

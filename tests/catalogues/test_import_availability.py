@@ -13,7 +13,7 @@ from tests.catalogues import importing
 from tests.catalogues.importing import at, counts, csv, prices, shelf, taken
 from tests.pricing.observed import published, seen
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HEAD = f"{importing.HEAD},availability"
 
 
@@ -29,7 +29,6 @@ def events_since(since=0):
     return [(message["type"].removeprefix("wine."), message["key"]) for message in published()[since:]]
 
 
-@pytest.mark.slow
 def test_a_sold_out_row_withdraws_the_offer_once_and_it_returns_when_in_stock(merchant):
     shelf(2)
     taken(merchant, stock(row(1), row(2)))
@@ -60,7 +59,6 @@ def test_an_offer_that_was_withdrawn_since_the_last_file_returns(merchant):
     assert prices() == {"wn_1": "20.00"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("hours", [36, 60])
 def test_an_unchanged_sold_out_row_withdraws_older_feed_prices_only(merchant, hours):
     shelf(1)
@@ -75,7 +73,6 @@ def test_an_unchanged_sold_out_row_withdraws_older_feed_prices_only(merchant, ho
     assert prices() == ({} if hours == 36 else {"wn_1": "18.00"})
 
 
-@pytest.mark.slow
 def test_a_sold_out_row_does_not_withdraw_the_offer_of_another_listing(merchant):
     shelf(1)
     taken(merchant, stock(row(1)))
@@ -88,7 +85,6 @@ def test_a_sold_out_row_does_not_withdraw_the_offer_of_another_listing(merchant)
     assert events_since() == [("price_changed", "wn_1")]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("chunk", [1, 2, 1_000])
 def test_swapped_titles_swap_prices_with_any_chunk_size(merchant, settings, chunk):
     settings.CATALOGUE_WINDOW = settings.CATALOGUE_CHUNK = chunk
@@ -101,7 +97,6 @@ def test_swapped_titles_swap_prices_with_any_chunk_size(merchant, settings, chun
     assert counts(taken(merchant, stock(*rows), hours=48)) == {"unchanged": 3}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("chunk", [1, 2, 1_000])
 def test_the_cheapest_remaining_listing_sets_the_price_with_any_chunk_size(merchant, settings, chunk):
     settings.CATALOGUE_WINDOW = settings.CATALOGUE_CHUNK = chunk
@@ -116,7 +111,6 @@ def test_the_cheapest_remaining_listing_sets_the_price_with_any_chunk_size(merch
     assert prices() == {}
 
 
-@pytest.mark.slow
 def test_a_rejected_row_does_not_change_a_sold_out_listing(merchant):
     shelf(1)
     taken(merchant, stock(row(1, 24), row(1, 20, id="sku-b")))
@@ -140,7 +134,6 @@ def test_a_vintage_written_as_a_number_is_the_same(merchant, vintage):
     assert prices() == {"wn_1": "18.00"}
 
 
-@pytest.mark.slow
 def test_a_listing_with_more_words_in_its_title_stays_matched(merchant):
     shelf(1)
     taken(merchant, stock(row(1)))
@@ -160,7 +153,6 @@ def test_an_id_without_its_leading_zeros_is_the_same_listing(merchant):
     assert prices() == {"wn_1": "18.00", "wn_2": "18.00", "wn_3": "20.00"}
 
 
-@pytest.mark.slow
 def test_shortened_ids_withdraw_no_offer(merchant):
     shelf(3)
     taken(merchant, stock(row(1, id="4006381333931"), row(2, id="4006381333948")))
@@ -170,7 +162,6 @@ def test_shortened_ids_withdraw_no_offer(merchant):
     assert sorted(prices()) == ["wn_1", "wn_2", "wn_3"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("overrides", [{"vintage": "2O19"}, {"vintage": "2019/20"}, {"title": "Cuvée 1 Magnum"}])
 def test_a_row_whose_vintage_or_size_becomes_doubtful_gives_its_wine_no_price(merchant, overrides):
     shelf(1)
@@ -180,7 +171,6 @@ def test_a_row_whose_vintage_or_size_becomes_doubtful_gives_its_wine_no_price(me
     assert counts(taken(merchant, stock(row(1, 18)), hours=48)) == {"changed": 1}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("overrides", [{"size": "case"}, {"title": "OWC Cuvée 1"}])
 def test_a_row_with_an_unclear_size_keeps_the_offer(merchant, overrides):
     shelf(1)
@@ -195,7 +185,6 @@ def test_a_row_with_an_unclear_size_keeps_the_offer(merchant, overrides):
     assert prices() == {"wn_1": "18.00"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("price", "is_lapsed"), [(18, True), (20, False)])
 def test_an_offer_lapses_a_week_after_its_row_turned_unclear_if_the_price_is_another(merchant, price, is_lapsed):
     shelf(1)

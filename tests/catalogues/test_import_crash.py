@@ -25,6 +25,7 @@ from tests.pricing.observed import published
 pytestmark = [
     pytest.mark.django_db(transaction=True),
     pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning"),
+    pytest.mark.slow,
 ]
 BEFORE = [row(n) for n in range(1, 5)]
 AFTER = [row(1, 18), row(2), row(3, "a lot"), "sku-2,too short", row(5)]
@@ -48,7 +49,6 @@ def let_the_lease_end():
     CatalogueFile.objects.update(leased_until=timezone.now() - timedelta(seconds=1))
 
 
-@pytest.mark.slow
 @pytest.mark.sampled
 def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(merchant, settings, monkeypatch):
     monkeypatch.setattr(importer, "Prefetcher", OneAfterTheOther)
@@ -81,7 +81,6 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
     sweep(act=act, check_after_crash=check_after_crash, recover=recover, check_end=check_end)
 
 
-@pytest.mark.slow
 def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant, settings):
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
     shelf(7)

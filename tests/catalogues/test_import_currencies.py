@@ -11,7 +11,7 @@ from pricing.offers.services import record_observations
 from tests.catalogues.importing import at, counts, csv, prices, row, shelf, taken
 from tests.pricing.observed import as_an_older_release, load_rates, published, seen
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 DAYS = ("2026-03-14", "2026-03-15", "2026-03-16")
 
 
@@ -63,7 +63,6 @@ def test_a_new_exchange_rate_alone_changes_no_price(merchant):
     assert set(Offer.objects.values_list("seen_at", flat=True)) == {at(24)}
 
 
-@pytest.mark.slow
 def test_a_changed_price_is_published_at_the_rate_of_the_new_day(merchant):
     load_rates(DAYS[0], USD="1.10")
     shelf(2)
@@ -73,7 +72,6 @@ def test_a_changed_price_is_published_at_the_rate_of_the_new_day(merchant):
     assert prices() == {"wn_1": "22.00", "wn_2": "22.50"}
 
 
-@pytest.mark.slow
 def test_a_price_that_an_older_release_held_is_published_once(merchant):
     shelf(1)
     data = csv(euros(1))
@@ -90,7 +88,6 @@ def test_a_price_that_an_older_release_held_is_published_once(merchant):
     assert len(published()) == 1
 
 
-@pytest.mark.slow
 def test_a_merchant_can_change_its_currency(merchant):
     load_rates(DAYS[0], USD="1.10")
     shelf(2)
@@ -112,7 +109,6 @@ def test_the_same_amount_in_another_currency_is_another_price(merchant):
     assert offers() == [("wn_1", "22.00", "20.00", "EUR")]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("dollars", "cheapest"), [(21, "21.00"), (23, "22.00")])
 def test_the_cheaper_of_two_currencies_stays_when_rates_change(merchant, dollars, cheapest):
     load_rates(DAYS[0], USD="1.10")

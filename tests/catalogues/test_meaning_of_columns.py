@@ -154,6 +154,7 @@ def test_a_column_of_kinds_of_drink_is_the_category_whatever_its_name(name, cell
     assert fields(data, "category") == list(cells)
 
 
+@pytest.mark.slow
 def test_the_reading_does_not_depend_on_the_order_of_the_rows():
     rows = [f"Hollin {n};Red;1;20" for n in range(1_200)] + ["Marten 1992;Spirits;1;400", "Salon;White;4;900"]
     readings = []

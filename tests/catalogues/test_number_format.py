@@ -105,6 +105,7 @@ STYLES = [NumberStyle(sign, between) for sign in ".," for between in ("", ",", "
 AMOUNTS = st.lists(st.decimals("0.01", "9999999.99", places=2, allow_nan=False), min_size=1, max_size=12)
 
 
+@pytest.mark.slow
 @given(AMOUNTS, st.sampled_from(STYLES), st.sampled_from([None, 0, 1, 2, 3, 4]), st.sampled_from(["", "€ ", "CHF "]))
 @example([Decimal(8750), Decimal(16000)], NumberStyle(".", ","), 0, "")
 @example([Decimal("0.75")], NumberStyle(",", "."), 3, "")
@@ -125,6 +126,7 @@ def test_a_column_with_cents_and_a_price_below_a_thousand_is_never_ambiguous(amo
     assert detect_numbers(column).decimal == style.decimal
 
 
+@pytest.mark.slow
 @given(AMOUNTS, st.randoms(use_true_random=False))
 def test_the_style_does_not_depend_on_the_order_of_the_cells(amounts, random):
     column = [written(amount, NumberStyle(",", "."), 2) for amount in amounts]

@@ -21,6 +21,7 @@ def read(head, rows):
     return {row.price: row._replace(line=0) for row in take(lines(head, *rows)).raw}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ids", ["unique", "none"])
 def test_a_row_is_read_alike_in_any_order_and_without_any_other_rows(ids):
     for seed in range(8):

@@ -95,11 +95,13 @@ def test_a_price_without_tax_does_not_hide_the_one_with_tax(merchant, is_togethe
     assert offers() == {"": 120, "ex_vat": 100}
 
 
+@pytest.mark.slow
 def test_a_wine_that_is_sold_only_by_the_case_is_added():
     shop("1,Château Lestage 2016 (Case of 12),600")
     assert (Wine.objects.get().display_name, offers()) == ("Château Lestage 2016", {"case_12": 50})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "title",
     [
@@ -120,11 +122,13 @@ def test_mixed_and_unclear_cases_are_no_offer(title):
     assert (Wine.objects.count(), offers()) == (1, {"": 50})
 
 
+@pytest.mark.slow
 def test_a_case_from_a_father_and_son_is_an_offer():
     shop('1,"Chablis Vaillons 1er Cru, Ambrecourt Père & Fils 2020 6 x 75 cl",240')
     assert offers() == {"case_6": 40}
 
 
+@pytest.mark.slow
 def test_a_case_at_the_price_of_a_bottle_waits_for_a_person():
     assert shop("1,Château Lestage 2016 OWC 6,52", "2,Château Lestage 2016,50") == {"changed": 1, "unmatched": 1}
     assert offers() == {"": 50}
@@ -132,6 +136,7 @@ def test_a_case_at_the_price_of_a_bottle_waits_for_a_person():
     assert offers() == {"": 50, "case_6": 8.67}
 
 
+@pytest.mark.slow
 def test_only_the_stock_of_single_bottles_can_be_bought(merchant):
     cast.wine()
     Seller.objects.create(merchant=merchant, stock_from_feed=True)
@@ -142,6 +147,7 @@ def test_only_the_stock_of_single_bottles_can_be_bought(merchant):
     assert list(StockItem.objects.values_list("on_hand", "price")) == [(2, 160)]
 
 
+@pytest.mark.slow
 def test_a_case_that_an_older_release_set_aside_becomes_an_offer(merchant):
     old = {"merchant": merchant, "currency": "USD", "occurred_at": NOW, "set_aside_at": NOW, "pack": 6, "size_ml": 750}
     Listing.objects.create(source_id="1", title="Ch. Montrose 2016 6 x 75cl IB", vintage=2016, price=900, **old)
@@ -159,6 +165,7 @@ def no_usual_size():
     Merchant.objects.bulk_create(Merchant(pk=f"mch_{name}", name=name, currency="USD") for name in "abc")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_usual_size")
 def test_a_price_en_primeur_at_less_than_half_of_another_shops_is_the_same_wine():
     shop("1,Château Lestage 2016,189", name="b")

@@ -39,6 +39,7 @@ def test_utf_16_is_detected_by_its_mark():
     assert text_of(b"\xff\xfe" + CSV.encode("utf-16-le")) == CSV
 
 
+@pytest.mark.slow
 @given(st.text(st.characters(exclude_characters="\0\ufeff", exclude_categories=["Cs"]), min_size=1), st.integers(1, 9))
 def test_utf_8_is_decoded_unchanged(text, at_most):
     if text.strip():
@@ -143,6 +144,7 @@ def test_gzip_is_detected_by_its_content():
     assert whole(PACKED, name="list.csv") == whole(CSV, name="list.csv.gz")
 
 
+@pytest.mark.slow
 def test_a_gzip_bomb_is_stopped_by_ratio_and_by_size():
     bomb = gzip.compress(b"id,name,price\n" + b"1,a,2\n" * 4_000_000)
     assert "200 times" in fault_of(bomb).reason

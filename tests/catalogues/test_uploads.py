@@ -56,6 +56,7 @@ def error_of(response):
 # --- By the merchant's own program ------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("method", ["PUT", "POST"])
 def test_a_worker_imports_an_uploaded_file_and_the_report_is_available(merchant, key, method):
     shelf(2)
@@ -76,6 +77,7 @@ def test_a_worker_imports_an_uploaded_file_and_the_report_is_available(merchant,
     assert prices() == {"wn_1": "20.00"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("media_type", [each for each in FILE_MEDIA_TYPES if each in EXAMPLES])
 def test_the_example_files_of_the_api_description_are_imported(merchant, key, media_type):
     cast.wine()
@@ -99,6 +101,7 @@ def test_a_long_file_is_imported_in_several_turns(merchant, key, settings):
     assert not Delivery.objects.filter(subscription__name="catalogue-refresh").exists()
 
 
+@pytest.mark.slow
 def test_a_file_waits_for_a_running_import_without_using_up_attempts(merchant, key):
     shelf(1)
     first = received(merchant, csv(row(1)))
@@ -124,6 +127,7 @@ def test_the_next_file_does_not_replace_one_that_waits_for_its_next_turn(merchan
     assert not DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_gzip_file_with_a_time_is_imported(merchant, key):
     shelf(1)
     file = send(key, gzip.compress(csv(row(1))), "?as_of=2026-03-14T02:00:00%2B01:00", media_type="application/gzip")
@@ -132,6 +136,7 @@ def test_a_gzip_file_with_a_time_is_imported(merchant, key):
     assert (report["status"], report["as_of"]) == ("done", "2026-03-14T01:00:00+00:00")
 
 
+@pytest.mark.slow
 def test_the_declared_charset_of_an_upload_is_used(merchant, key):
     data = csv("sku-1,Disznókő Tokaji Aszú,50cl,2013,49.00,USD").decode().encode("cp1250")
     refused = send(key, data).json()
@@ -249,6 +254,7 @@ def test_accepting_the_size_of_a_shrunken_file_needs_a_permission(client, mercha
     assert CatalogueSettings.objects.get().rows == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("field", "value"),
     [("delimiter", "x"), ("encoding", "klingon"), ("columns", '{"taste": "Nose"}'), ("format", "xls")],
@@ -282,6 +288,7 @@ def run(*arguments, **options):
     return out.getvalue()
 
 
+@pytest.mark.slow
 def test_the_command_imports_a_file_and_prints_a_report(merchant, stock):
     shelf(2)
     stock.write_bytes(csv(row(1), row(2, "a lot")))

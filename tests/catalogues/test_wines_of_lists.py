@@ -13,7 +13,7 @@ from tests.cast import NOW
 from tests.catalogues.importing import counts, csv, taken
 from tests.queries import count_queries
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HEAD = "id,title,producer,category,barcode,price"
 
 
@@ -91,7 +91,6 @@ def test_the_next_vintage_under_the_same_id_is_another_wine_with_the_same_name()
     assert WineAlias.objects.get(wine__vintage=2016).title == "Château Lestage 2016"
 
 
-@pytest.mark.slow
 def test_a_wine_is_found_by_what_a_later_listing_has_told_it():
     send("a", "1,Hollin Swan 2020,,,,30")
     send("b", "1,Hollin Swan 2020,,Red wine Barossa,4006381333931,31")
@@ -113,7 +112,6 @@ def test_the_price_of_a_sold_out_listing_is_evidence_too():
     assert Wine.objects.count() == 2
 
 
-@pytest.mark.slow
 def test_an_impossible_size_or_year_stops_no_import():
     rows = ["Solenne 2019,1012361000100750,90", "Hollin Swan 2020,1012362202000005,30"]
     assert send("a", *rows, head="title,lwin,price") == {"changed": 2}
@@ -135,7 +133,6 @@ def test_wines_without_keys_are_found_too(most, monkeypatch):
     assert Offer.objects.get().wine_id == "wn_4417"
 
 
-@pytest.mark.slow
 def test_the_job_gives_old_wines_keys_and_aliases_and_waiting_listings_their_wines():
     send("a", "1,Château Lestage 2016,,,4006381333931,50")
     for model in (WineAlias, WineKey):
@@ -155,7 +152,6 @@ def test_the_job_gives_old_wines_keys_and_aliases_and_waiting_listings_their_win
     assert pages()["Château Lestage 2016"] == [50, 55]
 
 
-@pytest.mark.slow
 def test_waiting_listings_get_their_wines_once_their_merchant_may_add_some():
     send("a", "1,Château Lestage 2016,,,,50")
     Merchant.objects.update(adds_wines=False)
@@ -167,7 +163,6 @@ def test_waiting_listings_get_their_wines_once_their_merchant_may_add_some():
     assert pages() == {"Château Lestage 2016": [50], "Hollin Shiraz 2020": [12]}
 
 
-@pytest.mark.slow
 def test_the_number_of_statements_does_not_grow_with_the_rows():
     def statements(shop, count):
         rows = [f"{n},Château {shop}{'abcdefghij'[n % 10]}{'klmnop'[n // 10]}ac 2016,,,,50" for n in range(count)]

@@ -61,6 +61,7 @@ def exported() -> BottleDetails:
     return lot.details
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_each_field_is_imported_changed_undone_and_exported() -> None:
     import_details(OLD)

@@ -51,6 +51,7 @@ def test_the_choice_mixes_colours_and_regions() -> None:
     assert [name.split()[0] for name in advised(limit=3)] == ["Claret", "Chablis", "Rioja"]
 
 
+@pytest.mark.slow
 def test_the_choice_changes_on_mondays_but_keeps_a_wine_whose_window_ends_soon(monkeypatch: pytest.MonkeyPatch) -> None:
     def advised_after(days: int) -> list[str]:
         monkeypatch.setattr(timezone, "localdate", lambda: MONDAY + timedelta(days=days))
@@ -63,6 +64,7 @@ def test_the_choice_changes_on_mondays_but_keeps_a_wine_whose_window_ends_soon(m
     assert {advised_after(days)[0] for days in (0, 7, 14, 21)} == {"Fading"}
 
 
+@pytest.mark.slow
 def test_the_page_shows_place_and_value_and_links_to_both_whole_lists(client: Client) -> None:
     def words(path: str) -> str:
         return Page(client.get(path).content.decode()).words

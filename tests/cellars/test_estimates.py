@@ -68,6 +68,7 @@ def take_estimate(client: Client, row: Bottle) -> str:
     return Page(client.post(f"/cellar/bottles/{row.pk}/estimate", data, follow=True).content.decode()).words
 
 
+@pytest.mark.slow
 def test_an_estimate_changes_the_total_only_while_its_owner_has_chosen_it(alice: Client) -> None:
     listed(-1, "100"), listed(2, "140"), listed(8, "60")
     row = unlisted(quantity=2, paid="50")
@@ -85,6 +86,7 @@ def test_an_estimate_changes_the_total_only_while_its_owner_has_chosen_it(alice:
     assert sum_worth(cellar(), now=SLOT).value == 100
 
 
+@pytest.mark.slow
 def test_an_estimate_is_no_move_of_the_market_and_does_not_follow_it(alice: Client) -> None:
     neighbour, row = listed(1, "100"), unlisted(paid="50")
     value(SLOT)
@@ -97,6 +99,7 @@ def test_an_estimate_is_no_move_of_the_market_and_does_not_follow_it(alice: Clie
     assert "Replace my estimate" in page_of(alice, row).words
 
 
+@pytest.mark.slow
 def test_an_estimate_counts_for_equal_bottles_that_have_no_other(alice: Client) -> None:
     listed(1, "100")
     rows = [
@@ -122,6 +125,7 @@ def test_only_current_offers_that_count_for_the_reader_are_used(alice: Client) -
     assert f"Use as my estimate {VINTAGE + 3} $100.00 Details" in words
 
 
+@pytest.mark.slow
 def test_a_bottle_with_a_shop_price_or_of_another_size_gets_the_prices_but_no_estimate(alice: Client) -> None:
     listed(1, "100")
     for row in (unlisted(size_ml=1500), bottle(listed(0, "130"), own_value="90")):
@@ -131,6 +135,7 @@ def test_a_bottle_with_a_shop_price_or_of_another_size_gets_the_prices_but_no_es
     assert "The lowest shop price today is $130.00" in words
 
 
+@pytest.mark.slow
 def test_a_wrong_amount_or_another_cellars_bottle_gets_no_estimate(alice: Client) -> None:
     mine, theirs = unlisted(), unlisted(inside=cellar("bob"))
     for amount in ("0", "NaN", "1e20", "1.234"):
@@ -140,6 +145,7 @@ def test_a_wrong_amount_or_another_cellars_bottle_gets_no_estimate(alice: Client
     assert not Bottle.objects.exclude(own_value=None).exists()
 
 
+@pytest.mark.slow
 def test_a_bottles_page_begins_with_its_window_and_names_its_value_once(alice: Client) -> None:
     row = bottle(own_value="70", drink_from=2000, drink_until=VINTAGE + 30)
     words = page_of(alice, row).words

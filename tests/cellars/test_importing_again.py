@@ -80,6 +80,7 @@ def is_settled(content):
     return (report["new"], report["ordered"], report["differences"]) == (0, 0, [])
 
 
+@pytest.mark.slow
 def test_corrected_prices_and_dates_are_differences():
     bring(sheet(MUSAR, TONDONIA))
     newer = sheet(MUSAR.replace(",30,", ",32.50,"), TONDONIA.replace("06-01", "06-02"))
@@ -97,6 +98,7 @@ def test_corrected_prices_and_dates_are_differences():
     assert is_settled(newer)
 
 
+@pytest.mark.slow
 def test_only_the_accepted_differences_are_made_and_the_others_are_offered_again():
     bring(sheet(MUSAR, TONDONIA))
     newer = sheet(MUSAR.replace(",30,", ",31,"), TONDONIA.replace(",3,", ",1,"))
@@ -106,6 +108,7 @@ def test_only_the_accepted_differences_are_made_and_the_others_are_offered_again
     assert offered(look(newer)) == [("Tondonia 2010", "Remove 2 bottles that the file doesn’t have.", True)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("finished", [[], [BAROLO.replace(",2,", ",0,")]], ids=["deleted", "zero"])
 def test_bottles_that_the_newer_file_lacks_are_named_and_removed(finished):
     bring(sheet(MUSAR, TONDONIA, BAROLO))
@@ -119,6 +122,7 @@ def test_bottles_that_the_newer_file_lacks_are_named_and_removed(finished):
     assert bring(sheet(MUSAR, TONDONIA)).report["new"] == 2
 
 
+@pytest.mark.slow
 def test_a_second_purchase_of_a_wine_is_new_wherever_its_row_is():
     bring(sheet(MUSAR))
     report = bring(sheet("Musar,2012,3,35,2024-05-01,Cellar", MUSAR)).report
@@ -126,6 +130,7 @@ def test_a_second_purchase_of_a_wine_is_new_wherever_its_row_is():
     assert held("paid") == [("Musar", 3, D(35)), ("Musar", 6, D(30))]
 
 
+@pytest.mark.slow
 def test_an_order_arrives_although_it_was_delivered_on_another_day():
     bring(tabs(BOTTLES, {"BottleState": "-1", "Quantity": "6"}))
     preview = look(tabs(BOTTLES, {"Quantity": "6", "DeliveryDate": "9/9/2020", "Location": "Rack"}))
@@ -137,6 +142,7 @@ def test_an_order_arrives_although_it_was_delivered_on_another_day():
     assert list(Bottle.objects.values_list("quantity", "on_order", "location")) == [(6, 0, "Rack")]
 
 
+@pytest.mark.slow
 def test_a_change_to_some_bottles_of_a_row_splits_it():
     bring(sheet(MUSAR))
     newer = sheet(MUSAR.replace(",6,", ",4,"), MUSAR.replace(",6,", ",2,").replace("Cellar", "Kitchen"))
@@ -174,6 +180,7 @@ def test_bottles_that_an_earlier_release_imported_are_recognized(content, keys):
     assert held("paid") == [("Château Montrose", 2, D(19))]
 
 
+@pytest.mark.slow
 def test_what_was_changed_here_stays_without_a_question_while_the_file_is_the_same():
     content = sheet(MUSAR, TONDONIA, BAROLO)
     bring(content)
@@ -186,6 +193,7 @@ def test_what_was_changed_here_stays_without_a_question_while_the_file_is_the_sa
     assert look(content).report["gone"] == 1
 
 
+@pytest.mark.slow
 def test_a_field_that_was_changed_on_both_sides_is_not_selected():
     bring(sheet(MUSAR))
     edit("Musar", paid=D(33))
@@ -204,6 +212,7 @@ def test_nothing_is_selected_that_may_have_been_edited_under_an_earlier_release(
     assert [is_selected for *_, is_selected in offered(look(sheet(MUSAR)))] == [False]
 
 
+@pytest.mark.slow
 def test_a_bottle_that_was_drunk_on_both_sides_leaves_once():
     bring(sheet(MUSAR))
     drink("Musar")
@@ -229,6 +238,7 @@ def test_a_difference_that_was_not_in_the_preview_is_not_made():
     assert held("paid") == [("Musar", 6, D(33))]
 
 
+@pytest.mark.slow
 def test_another_list_removes_nothing_unless_its_owner_selects_it():
     bring(sheet(MUSAR, TONDONIA, BAROLO))
     assert offered(look(sheet("Krug,NV,1,150,,Office"), "office.csv")) == []
@@ -262,6 +272,7 @@ def test_an_average_price_does_not_replace_that_of_a_purchase():
     assert held("paid") == [("Château Montrose", 1, D(18))]
 
 
+@pytest.mark.slow
 def test_undoing_restores_the_rows_except_those_changed_since():
     bring(sheet(MUSAR, TONDONIA, BAROLO))
     drink("Tondonia")
@@ -377,6 +388,7 @@ def test_a_later_file_refreshes_market_values_and_adds_grapes_without_a_question
     assert (undo(first), held()) == (0, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("content", [valued(30, "2023-01-01"), valued(""), valued(40, "2024-01-01")])
 def test_an_older_value_or_none_changes_nothing(content):
     bring(valued(40, "2024-01-01"))
@@ -384,6 +396,7 @@ def test_an_older_value_or_none_changes_nothing(content):
     assert held("imported_value", "imported_value_on") == [("Musar", 6, 40, date(2024, 1, 1))]
 
 
+@pytest.mark.slow
 def test_undoing_imports_in_any_order_leaves_no_value_of_theirs():
     bring(valued(""))
     second, third = bring(valued(50, "2024-01-01")), bring(valued(60, "2024-06-01"))
@@ -396,6 +409,7 @@ def test_undoing_imports_in_any_order_leaves_no_value_of_theirs():
     assert held("imported_value") == [("Musar", 5, None)]
 
 
+@pytest.mark.slow
 def test_other_grapes_are_a_difference():
     bring(valued("", grapes="Cinsault"))
     assert offered(look(valued("", grapes="Carignan"))) == [
@@ -403,6 +417,7 @@ def test_other_grapes_are_a_difference():
     ]
 
 
+@pytest.mark.slow
 def test_grapes_that_the_owner_changed_are_kept_unless_they_accept_those_of_the_file():
     bring(valued("", grapes="Cinsault"))
     edit("Musar", grapes="Carignan")
@@ -417,6 +432,7 @@ def test_changed_grapes_are_also_kept_in_a_row_that_does_not_remember_those_of_t
     assert [is_selected for *_, is_selected in offered(look(valued("", grapes="Cinsault")))] == [False]
 
 
+@pytest.mark.slow
 def test_bottles_are_found_again_when_a_namesake_changes_their_name():
     header, kabinett, auslese = (
         "Wine,Vintage,Qty,Paid (EUR),Level\n",
@@ -433,6 +449,7 @@ def test_bottles_are_found_again_when_a_namesake_changes_their_name():
     assert held() == [("Prüm Kabinett", 6)]
 
 
+@pytest.mark.slow
 def test_bottles_that_were_imported_without_the_producer_above_them_are_not_doubled():
     content = b"Producer,Wine,Qty,Paid (EUR)\nLeflaive,Meursault,1,190\n,Bourgogne Blanc,2,85\n"
     bring(content, sheets={"0": {"use": "cellar", "columns": ["producer", "name", "quantity", "paid"]}})

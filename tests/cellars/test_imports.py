@@ -134,6 +134,7 @@ def test_the_same_file_again_adds_nothing(content: bytes) -> None:
     assert held() == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "second"), [("{:010}", "{}"), ("{}", "{:010}"), ("{:010}", "{}.0"), ("{}000", "{},000")]
 )
@@ -144,6 +145,7 @@ def test_bar_codes_whose_zeros_a_spreadsheet_has_dropped_are_the_same_bottles(fi
     assert held() == 3
 
 
+@pytest.mark.slow
 @pytest.mark.cases(6)
 @pytest.mark.parametrize("first", range(4))
 @pytest.mark.parametrize("second", range(4))
@@ -153,6 +155,7 @@ def test_another_table_of_the_same_cellar_adds_nothing(first: int, second: int) 
     assert held() == 3
 
 
+@pytest.mark.slow
 def test_a_newer_file_adds_only_what_is_new_and_what_was_drunk_here_does_not_come_back() -> None:
     bring(inventory("1", "2"))
     one = Bottle.objects.get()
@@ -195,6 +198,7 @@ ORDERED = {
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.cases(6)
 @pytest.mark.parametrize("table", ORDERED)
 @pytest.mark.parametrize("later", ORDERED)
@@ -237,6 +241,7 @@ def test_consumed_bottles_come_with_their_date_rating_and_note_whichever_table_i
         assert (row.quantity, row.wine) == (0, montrose)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("table", ["consumed", "bottles"])
 def test_a_bottle_that_was_drunk_since_the_last_import_leaves_the_cellar(table: str) -> None:
     first = {"consumed": inventory("1", "2", "3"), "bottles": tabs(BOTTLES_WITH_HISTORY, {}, {}, {})}
@@ -323,6 +328,7 @@ def test_probable_wines_are_linked_if_their_owner_accepts_them(accepted: Any, li
 # --- Undoing, and limits ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_an_import_is_undone_as_a_whole_and_can_be_repeated() -> None:
     bottle(name="Mine")
     one = look(inventory("1", "2", "3"))
@@ -333,6 +339,7 @@ def test_an_import_is_undone_as_a_whole_and_can_be_repeated() -> None:
     assert bring(inventory("1", "2", "3"))["new"] == 3
 
 
+@pytest.mark.slow
 def test_undoing_keeps_what_its_owner_has_changed_since() -> None:
     one = look(tabs(INVENTORY, {}, {"Barcode": "2", "iWine": "12", "Wine": "Krug"}))
     apply_import(cellar=cellar(), import_id=one.pk, now=SLOT)
@@ -354,6 +361,7 @@ def test_another_persons_import_does_not_exist_and_a_discarded_one_neither() -> 
     assert not Import.objects.exists()
 
 
+@pytest.mark.slow
 def test_files_that_nobody_confirmed_are_forgotten_and_imports_are_not(settings: LazySettings) -> None:
     bring(inventory("1"))
     look(inventory("2"))
@@ -362,6 +370,7 @@ def test_files_that_nobody_confirmed_are_forgotten_and_imports_are_not(settings:
     assert sorted(Import.objects.values_list("state", flat=True)) == ["applied", "preview"]
 
 
+@pytest.mark.slow
 def test_a_cellar_keeps_one_preview_the_latest() -> None:
     """However many files are looked at, and by whom: each may be 20 MB."""
     bobs = look(inventory("1"), into=cellar("bob"))
@@ -398,6 +407,7 @@ def test_a_file_that_cannot_be_read_leaves_nothing_behind() -> None:
     assert not Import.objects.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_eight_confirmations_at_once_write_once() -> None:
     """The same preview four times, and four times a second one of the same file, as an earlier release kept it."""

@@ -21,7 +21,7 @@ from winecellar.accounts.services import set_password
 from winecellar.cellars.json_link import document
 from winecellar.cellars.models import Author, Bottle, JsonLink
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 
 MANUAL = Path(__file__).parents[2] / "docs/using/cellar-json.md"
 

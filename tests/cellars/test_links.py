@@ -311,6 +311,7 @@ def test_a_declined_wine_is_not_asked_again_even_after_a_merge(alice: Client) ->
     assert state(row) == (None, None)
 
 
+@pytest.mark.slow
 def test_of_two_equal_wines_the_owner_is_asked_about_one_after_the_other(alice: Client) -> None:
     twins = {appears(), appears("2")}
     row = typed()
@@ -320,6 +321,7 @@ def test_of_two_equal_wines_the_owner_is_asked_about_one_after_the_other(alice: 
     assert state(row) == (None, twins.pop())
 
 
+@pytest.mark.slow
 def test_an_answer_to_an_old_question_or_no_answer_changes_nothing(alice: Client) -> None:
     montrose = appears()
     row = typed(MISSPELT)
@@ -329,12 +331,14 @@ def test_an_answer_to_an_old_question_or_no_answer_changes_nothing(alice: Client
     assert state(row) == (None, None)
 
 
+@pytest.mark.slow
 def test_a_guess_that_was_not_selected_in_a_preview_stays_a_question() -> None:
     montrose = appears()
     imported(f"{MISSPELT},2016,1")
     assert state(Bottle.objects.get()) == (None, montrose)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("word", ["yes", "no"])
 def test_importing_a_file_again_keeps_an_answer(alice: Client, word: str) -> None:
     montrose = appears()
@@ -344,6 +348,7 @@ def test_importing_a_file_again_keeps_an_answer(alice: Client, word: str) -> Non
     assert state(Bottle.objects.get()) == (montrose if word == "yes" else None, None)
 
 
+@pytest.mark.slow
 def test_a_file_that_corrects_the_vintage_links_no_wine_if_the_owner_wants_none() -> None:
     appears()
     imported("Château Montrose,2015,1,4001,10", header="Wine,Vintage,Quantity,Barcode,iWine")
@@ -375,6 +380,7 @@ def test_undoing_a_merge_returns_the_bottles_that_were_linked_before_and_since()
     assert [state(row) for row in (before, since)] == [(montrose, None), (montrose, None)]
 
 
+@pytest.mark.slow
 def test_the_family_of_a_bottle_follows_an_operators_correction() -> None:
     montrose, other = appears(), appears("2", name="Old Friend", producer="", vintage=2015)
     row, doubtful = typed(vintage=1990), typed(MISSPELT, vintage=1990)
@@ -385,6 +391,7 @@ def test_the_family_of_a_bottle_follows_an_operators_correction() -> None:
     assert row.family_id == other.family_id
 
 
+@pytest.mark.slow
 def test_bottles_follow_the_description_of_their_wine_and_of_its_family() -> None:
     chosen = appears("1", name="Old Friend", producer="", vintage=2010)
     member = appears("2", vintage=2015)

@@ -121,6 +121,7 @@ def test_the_order_in_which_nights_are_valued_does_not_matter(order):
     assert list(Valuation.objects.values_list("value", "price_change")) == [(270, 0), (240, -30), (138, -102)]
 
 
+@pytest.mark.slow
 def test_a_drop_during_a_long_pause_counts_once_if_the_last_night_is_valued_first():
     value(SLOT - 30 * DAY)
     offered("23.00", hours=100)

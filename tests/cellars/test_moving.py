@@ -11,7 +11,7 @@ from tests.pages.html import Page
 from winecellar.cellars.models import Bottle
 from winecellar.cellars.views import moving
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 
 
 @pytest.fixture

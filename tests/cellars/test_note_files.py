@@ -128,6 +128,7 @@ def export(name: str = "alice") -> bytes:
     return "".join(export_cellar(cellar_of(name))).encode()
 
 
+@pytest.mark.slow
 def test_notes_are_previewed_imported_and_undone_on_the_pages(db: None) -> None:
     alice = pages.browser("alice")
     content = vivino({"Your review": "Brambles"}, {**OTHER_SCAN, "Your rating": ""})
@@ -144,6 +145,7 @@ def test_notes_are_previewed_imported_and_undone_on_the_pages(db: None) -> None:
     assert diary() == []
 
 
+@pytest.mark.slow
 def test_a_newer_file_adds_only_its_new_notes_and_changes_no_bottles(db: None) -> None:
     bring(inventory("1"))
     bring(vivino({}))
@@ -164,6 +166,7 @@ def test_two_reviews_with_one_link_and_time_are_two_notes(db: None) -> None:
     assert [counts(bring(content)) for _ in range(2)] == [(2, 0, 0), (0, 2, 0)]
 
 
+@pytest.mark.slow
 def test_each_member_gets_their_own_notes(db: None) -> None:
     pages.member("bob")
     for name in ("alice", "bob"):
@@ -177,6 +180,7 @@ def test_undoing_keeps_a_note_that_was_changed_since(db: None) -> None:
     assert (undo(import_), diary()) == (1, [(False, 86, "Mine")])
 
 
+@pytest.mark.slow
 def test_a_note_joins_the_bottle_of_its_day_until_it_is_undone(db: None) -> None:
     bring(DRUNK)
     notes = bring(tabs(NOTES, {}, {"iNote": "71", "TastingNotes": "Second glass"}))
@@ -184,6 +188,7 @@ def test_a_note_joins_the_bottle_of_its_day_until_it_is_undone(db: None) -> None
     assert (undo(notes), diary()) == (0, [(True, None, "With Anna")])
 
 
+@pytest.mark.slow
 def test_a_note_joins_no_entry_with_another_rating_or_author(db: None) -> None:
     pages.member("bob")
     bring(DRUNK)
@@ -193,6 +198,7 @@ def test_a_note_joins_no_entry_with_another_rating_or_author(db: None) -> None:
     assert diary() == [(True, 70, "With Anna"), (False, 93, "Superb & long"), (False, 93, "Superb & long")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("notes_first", [True, False])
 def test_undoing_the_bottles_keeps_the_notes_that_joined_them(db: None, notes_first: bool) -> None:
     files = [tabs(NOTES, {}), DRUNK]
@@ -226,6 +232,7 @@ def test_a_full_diary_refuses_the_whole_file(db: None, monkeypatch: pytest.Monke
     assert (diary(), Import.objects.get().state) == ([], "preview")
 
 
+@pytest.mark.slow
 def test_the_export_has_all_notes_and_imports_without_doubles(db: None) -> None:
     pages.member("bob")
     written = [

@@ -171,6 +171,7 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
     assert worth in post(alice, f"/cellar/imports/{Import.objects.get().pk}/apply").words
 
 
+@pytest.mark.slow
 def test_value_chart_and_change_agree_after_changes_during_the_day(alice: Client, full: Cellar) -> None:
     Offer.objects.update(price_usd=Decimal("80.00"))
     bottle(name="Gift", quantity=2, own_value="10.00")
@@ -182,6 +183,7 @@ def test_value_chart_and_change_agree_after_changes_during_the_day(alice: Client
     assert "My cellar $335.00 +$30.00 from price changes this week" in get(alice, "/").words
 
 
+@pytest.mark.slow
 def test_past_values_are_marked_if_a_part_was_converted(alice: Client, today: Any) -> None:
     load_rates((today - timedelta(days=5)).date().isoformat(), USD="1.10")
     mine = bottle(name="Talbot", quantity=1, own_value="50.00")
@@ -243,6 +245,7 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
     }
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("full")
 @pytest.mark.parametrize(
     ("query", "there", "not_there"),
@@ -429,6 +432,7 @@ def test_a_bottle_may_have_any_size(alice: Client, typed: str, size_ml: int) -> 
     assert Bottle.objects.get().size_ml == size_ml
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size_ml", "shown"), [(620, "62 cl"), (187, "187 ml"), (375, "37.5 cl"), (1500, "1.5 l")])
 def test_a_wine_that_is_added_keeps_its_bottle_size(alice: Client, size_ml: int, shown: str) -> None:
     clavelin = wine(size_ml=size_ml)
@@ -438,6 +442,7 @@ def test_a_wine_that_is_added_keeps_its_bottle_size(alice: Client, size_ml: int,
     assert Bottle.objects.get().size_ml == size_ml
 
 
+@pytest.mark.slow
 def test_names_are_sorted_by_the_rules_of_language(alice: Client) -> None:
     for name in ("Zell", "Île", "île 2", "Ardèche"):
         bottle(name=name, region=name)
@@ -503,6 +508,7 @@ def test_a_bottles_page_shows_its_value_with_source_and_date(alice: Client, full
 # --- What I drank ----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     alice: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -639,6 +645,7 @@ def test_an_import_is_previewed_confirmed_and_undone(alice: Client) -> None:
     assert Import.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_each_count_of_an_import_is_beside_its_label(alice: Client) -> None:
     upload(alice, inventory("1"))
     one = Import.objects.get()
@@ -738,6 +745,7 @@ def test_differences_are_accepted_one_by_one_and_those_beyond_the_page_together(
     assert list(Bottle.objects.values_list("name", "quantity")) == [("Krug", 3), ("Musar", 2), ("Rayas", 2)]
 
 
+@pytest.mark.slow
 def test_a_short_name_gets_suggestions_and_an_unknown_wine_is_still_a_bottle(alice: Client) -> None:
     wine("1", name="Château Lafite Rothschild", producer="Château Lafite Rothschild")
     wine("2", name="Carruades de Lafite", producer="Château Lafite Rothschild")
@@ -854,6 +862,7 @@ def test_a_stranger_signs_in_first_and_comes_back(path: str) -> None:
     assert Client().get(path)["Location"] == f"/sign-in?next={path}"
 
 
+@pytest.mark.slow
 def test_what_people_write_is_escaped(alice: Client, today: Any) -> None:
     bottle(name="<script>alert(1)</script>", region='"><img src=x>', location="{{7*7}}", quantity=2)
     night(today)

@@ -249,6 +249,7 @@ def test_two_runs_of_a_night_give_one_row_for_each_cellar_and_the_same_result() 
     assert Valuation.objects.count() == 5
 
 
+@pytest.mark.slow
 def test_a_cellar_made_after_the_run_is_valued_by_the_next_run_of_that_night_at_its_prices() -> None:
     five_cellars()
     value()
@@ -258,6 +259,7 @@ def test_a_cellar_made_after_the_run_is_valued_by_the_next_run_of_that_night_at_
     assert valuation(cellar("late")).value == D("100.00")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stops_after", range(6))
 def test_an_interrupted_run_resumes_with_the_same_result(stops_after: int, settings: LazySettings) -> None:
     settings.VALUATION_CHUNK = 2
@@ -313,6 +315,7 @@ def test_lines_and_prices_of_old_nights_go_and_totals_stay(settings: LazySetting
     assert Night.objects.count() == 10
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_a_chunk_holds_no_lock_that_a_page_or_a_feed_waits_for() -> None:
     five_cellars()

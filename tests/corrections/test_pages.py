@@ -161,6 +161,7 @@ def test_too_many_pairs_are_refused_as_a_whole(operator):
     assert not Correction.objects.exists()
 
 
+@pytest.mark.slow
 def test_wines_that_are_marked_as_different_leave_the_list(operator):
     pair = LikelyDuplicate.objects.create(wine_id=A, other_id=B)
     page = text(operator.post(DUPLICATES, {"action": "dismiss", "_selected_action": [pair.pk]}, follow=True))
@@ -168,6 +169,7 @@ def test_wines_that_are_marked_as_different_leave_the_list(operator):
     assert 'name="_selected_action"' not in page
 
 
+@pytest.mark.slow
 def test_a_wine_with_a_likely_duplicate_can_be_deleted():
     LikelyDuplicate.objects.create(wine_id=A, other_id=B)
     signed_in("bob", "delete_wine", "view_wine").post("/admin/pricing/wine/wn_5Fa/delete/", {"post": "yes"})

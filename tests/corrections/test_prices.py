@@ -293,6 +293,7 @@ def test_wines_that_cannot_be_one_are_not_merged(source, target, reason):
     assert not Correction.objects.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("vintage", [2016, None])
 def test_a_wine_without_a_stated_vintage_can_be_merged_into_any(vintage):
     merge(cast.wine("c", vintage=None, vintage_unknown=True).pk, cast.wine("d", vintage=vintage).pk)

@@ -70,6 +70,7 @@ def newest(server):
     return re.search(r'href="(/mail/[0-9]+)"', get(server, "/").body)[1]
 
 
+@pytest.mark.slow
 def test_list_is_newest_first_and_reloads_itself(server):
     send(server, compose(subject="The first"))
     send(server, compose(subject="The second"))

@@ -142,6 +142,7 @@ def test_temporary_error_is_followed_by_the_same_request(feed, step):
     assert counters.totals.accepted == 1
 
 
+@pytest.mark.slow
 def test_lost_response_is_followed_by_the_same_request_on_a_new_connection(feed):
     scripted = feed("hang up")
     counters = send_all(scripted, queued())
@@ -209,6 +210,7 @@ def sent_price(price, wine="wn_4417"):
     return SentPrice(wine, Decimal(price), datetime.now(UTC))
 
 
+@pytest.mark.slow
 def test_real_feed_accepts_one_price_and_a_batch(shop):
     first = shop.post(write_body([sent_price("150.00")]), idempotency_key="a")
     assert (first.status, first.body["accepted"], first.body["duplicate"]) == (202, 1, False)
@@ -227,6 +229,7 @@ def test_real_feed_recognises_a_retry_by_its_key(shop):
     assert again.body["results"] == first.body["results"]
 
 
+@pytest.mark.slow
 def test_simulated_merchant_works_with_the_real_feed(shop):
     counters = TrafficCounters()
     merchant = SimulatedMerchant(merchant_id=QUENBY, client=shop, counters=counters, run_id="run")

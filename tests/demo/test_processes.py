@@ -77,6 +77,7 @@ def test_a_site_that_exits_is_reported_with_the_end_of_its_log(site):
     assert "no such setting" in str(caught.value)
 
 
+@pytest.mark.slow
 @pytest.mark.processes
 def test_the_site_of_a_killed_demo_ends_and_unlocks_its_folder(tmp_path):
     script = f"""
@@ -130,6 +131,7 @@ def test_waiting_ends_by_condition_deadline_or_stop_request(site):
         waiting.until(lambda: False, seconds=SECONDS)
 
 
+@pytest.mark.slow
 def test_a_signal_ends_the_wait_for_enter(site, monkeypatch):
     stop = StopRequest()
     reader, writer = os.pipe()

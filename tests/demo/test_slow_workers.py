@@ -77,6 +77,7 @@ def test_a_justified_change_passes_and_a_lost_email_after_it_fails(steps, sent_p
     assert scenario.verify().missing == result.expected[-1:]
 
 
+@pytest.mark.slow
 def test_a_shared_email_names_the_first_alert_that_is_still_met():
     scenario = Scenario("90", "100").play("a85 match a95 send")
     result = scenario.verify()
@@ -84,6 +85,7 @@ def test_a_shared_email_names_the_first_alert_that_is_still_met():
     assert [email.alert_id for email in result.expected] == [scenario.before.alerts[1].id]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "steps",
     [

@@ -141,6 +141,7 @@ def test_the_oldest_pg_dump_that_accepts_the_server_is_used(monkeypatch: pytest.
         programs.find_pg_dump(99)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize("cause", ["the disk fills", "the scheduler stops"])
 def test_an_interrupted_backup_leaves_nothing_and_deletes_nothing(
@@ -164,6 +165,7 @@ def test_an_interrupted_backup_leaves_nothing_and_deletes_nothing(
     assert not list(tmp_path.glob(".*"))
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("command", [("run_job", "backup"), ("backup",)], ids=" ".join)
 def test_nightly_backups_replace_only_each_other_and_say_so(
@@ -192,6 +194,7 @@ def test_the_job_replaces_the_backups_that_it_made_under_an_earlier_release(sett
     assert not earlier.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_nightly_backups_take_no_places_of_those_that_the_operator_keeps(tmp_path: Path) -> None:
     *younger, oldest = write(tmp_path, *range(60))
@@ -259,6 +262,7 @@ def test_backups_at_the_same_time_are_all_complete(tmp_path: Path) -> None:
     assert not list(tmp_path.glob(".*"))
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_the_doctor_reports_the_age_of_the_last_backup(tmp_path: Path) -> None:
     (tmp_path / "winecellar-before-upgrade.dump").touch()  # by hand

@@ -34,6 +34,7 @@ def empty_database(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     databases.drop(name)
 
 
+@pytest.mark.slow
 @pytest.mark.cases(5)
 @pytest.mark.parametrize(
     ("command", "code"),
@@ -59,6 +60,7 @@ def test_before_migrate_a_command_says_what_to_run(
     assert last.endswith(f"migrations have not been applied to the database. {MIGRATE}")
 
 
+@pytest.mark.slow
 def test_before_migrate_the_doctor_says_it_once_and_not_for_each_table(
     empty_database: None, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -92,6 +94,7 @@ def test_a_database_that_does_not_answer_is_named_with_the_reason(
     assert "DATABASE_URL" in line
 
 
+@pytest.mark.slow
 def test_an_error_of_ours_keeps_its_traceback(monkeypatch: pytest.MonkeyPatch) -> None:
     def misspell(*_: object) -> None:
         with connection.cursor() as cursor:
@@ -107,6 +110,7 @@ def outages(caplog: pytest.LogCaptureFixture) -> list[str]:
     return [str(event).removeprefix("database.") for event in events if str(event).startswith("database.")]
 
 
+@pytest.mark.slow
 def test_a_web_server_logs_the_cause_of_an_outage_once_and_its_end_once(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -126,6 +130,7 @@ def test_a_web_server_logs_the_cause_of_an_outage_once_and_its_end_once(
     assert outages(caplog) == ["unavailable", "available"]
 
 
+@pytest.mark.slow
 def test_a_read_only_database_does_not_end_an_outage(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO)
     form = {"login": "alice@cellar.example", "password": "wrong"}

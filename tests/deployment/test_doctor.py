@@ -247,6 +247,7 @@ def acting_as(user: str) -> Iterator[None]:
             cursor.execute("RESET ROLE")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("user", ["plain_owner", "writer", "reader"])
 def test_a_healthy_site_is_healthy_for_every_role(
     well: None, settings: Any, monkeypatch: pytest.MonkeyPatch, user: str
@@ -368,6 +369,7 @@ def test_production_settings_are_checked(settings: Any) -> None:
     assert_names(environment.check_settings, FindingLevel.FAIL, "accounts.E001")
 
 
+@pytest.mark.slow
 def test_other_checks_run_without_a_database(well: None, monkeypatch: pytest.MonkeyPatch) -> None:
     from django.db import OperationalError
 

@@ -108,6 +108,7 @@ def untrusted_port(tmp_path: Path) -> Iterator[int]:
         thread.join()
 
 
+@pytest.mark.slow
 def test_a_certificate_that_browsers_refuse_is_named(settings: Any, untrusted_port: int) -> None:
     settings.SITE_URL = f"https://localhost:{untrusted_port}"
     assert_names(check_proxy, FindingLevel.FAIL, "refuse the certificate")

@@ -70,6 +70,7 @@ def test_pages_have_all_security_headers(deployed: dict[str, Any], settings: Any
     assert (plain.status_code, plain.headers["Location"]) == (301, "https://testserver/")
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_signed_in_pages_are_not_cached() -> None:
     wine()

@@ -93,6 +93,7 @@ def links_of_the_release() -> list[str]:
     return [f"/unsubscribe/{signer.sign(value)}" for value in values]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make_links", [unsubscribe_links, links_of_the_release])
 @pytest.mark.parametrize("rotations", [1, 2])
 def test_unsubscribe_links_work_for_ever(
@@ -208,6 +209,7 @@ def test_every_kind_of_link_works_after_the_key_was_replaced(
     assert follow()
 
 
+@pytest.mark.slow
 def test_links_are_signed_in_one_place() -> None:
     """Others would have to think of SECRET_KEY_FALLBACKS and of links that never expire. Cookies may be forgotten."""
     signs = re.compile(r"django\.core(?:\.| import )signing|salted_hmac|settings\.SECRET_KEY")

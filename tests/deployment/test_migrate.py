@@ -65,6 +65,7 @@ def limit(of: Any = connection) -> str:
         return str(cursor.fetchone()[0])
 
 
+@pytest.mark.slow
 def test_it_gives_up_after_its_tries_and_leaves_nothing_behind(
     reader: psycopg.Connection, run: Callable[..., str]
 ) -> None:
@@ -78,6 +79,7 @@ def test_it_gives_up_after_its_tries_and_leaves_nothing_behind(
         assert cursor.fetchone() == (0,)
 
 
+@pytest.mark.slow
 def test_it_goes_on_once_the_table_is_free(reader: psycopg.Connection, run: Callable[..., str]) -> None:
     try:
         output = run(lambda number: reader.rollback() if number == 2 else None)

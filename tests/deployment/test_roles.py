@@ -150,6 +150,7 @@ def test_a_shop_is_followed_and_a_page_read_with_the_workers_role(acting: As, op
     assert Alert.live.count() == 1
 
 
+@pytest.mark.slow
 @COMMITS
 def test_a_shop_that_is_not_followed_is_forgotten_with_the_workers_role(acting: As, open_shop: OpenShop) -> None:
     with acting(Role.WEB):

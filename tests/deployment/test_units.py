@@ -87,6 +87,7 @@ def analyze(*arguments: str) -> str:
     return done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_systemd_understands_every_line(copies: Path) -> None:
     units = sorted(copies.iterdir())
     # It has a word about units of this machine too, and about documentation that is not on it.

@@ -25,6 +25,7 @@ def names(**parameters):
     return [(row.wine.name, row.wine.vintage, row.wine.size_ml) for row in rows]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
 def test_a_wine_has_one_row_with_its_vintages_and_the_lowest_price_of_a_bottle():
     page = words("/wines")
@@ -42,6 +43,7 @@ def test_a_search_for_a_vintage_size_price_or_shop_shows_that_member():
     assert "Château Lestage 2015 All vintages: 2015, 2016, 2018 $90.00" in words("/wines?vintage=2015")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
 def test_the_lowest_price_is_that_of_a_shop_that_delivers_to_me():
     Merchant.objects.filter(pk="mch_b").update(delivers_to=["FR"])
@@ -50,6 +52,7 @@ def test_the_lowest_price_is_that_of_a_shop_that_delivers_to_me():
     assert "from $90.00 2015 · Shop a" in words("/wines", client)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
 def test_a_wine_is_suggested_once():
     first, second = Client().get("/wines/suggestions", {"q": "lesta"}).json()["wines"]
@@ -58,6 +61,7 @@ def test_a_wine_is_suggested_once():
     assert second["name"] == "Abbaye de Lestage Merlot 2020"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("lestage")
 def test_the_closest_matches_have_a_wine_once():
     assert [name for name, *_ in names(q="lestage unheard")] == ["Château Lestage", "Abbaye de Lestage Merlot"]
@@ -73,6 +77,7 @@ def test_the_order_follows_the_number_of_shops_and_then_the_size():
     assert names(q="merlot")[0] == names()[0] == ("Corvel Merlot", 2020, 750)
 
 
+@pytest.mark.slow
 def test_new_documents_of_a_family_with_several_shops_are_written_only_once():
     sell("a", {"Aubertin Merlot 2018": 20})
     sell("b", {"Aubertin Merlot 2019": 21})

@@ -158,6 +158,7 @@ def test_an_example_is_answered_as_the_guide_shows(
         assert int(status) == (ERROR_CODES[document["error"]["code"]].status if document.get("error") else taken)
 
 
+@pytest.mark.slow
 def test_the_examples_of_the_guide_page_work(shop: dict[str, str], tmp_path: Path) -> None:
     page = Client().get("/feeds/").content.decode()
     page = page.replace(settings.SITE_URL, shop["SITE"]).replace("wck_YOUR_KEY", shop["KEY"])

@@ -170,6 +170,7 @@ def until_in_thread():
         connection.close()
 
 
+@pytest.mark.slow
 def test_a_concurrent_duplicate_that_times_out_is_a_503(feed, merchant, wine, settings):
     settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
     twin = Twin(merchant, "d-1", BODY)
@@ -180,6 +181,7 @@ def test_a_concurrent_duplicate_that_times_out_is_a_503(feed, merchant, wine, se
     assert feed.post(BODY, Idempotency_Key="d-1").json()["duplicate"] is True
 
 
+@pytest.mark.slow
 def test_a_request_whose_wine_stays_locked_is_a_503(feed, wine, settings):
     settings.FEED_LOCK_TIMEOUT = timedelta(milliseconds=200)
     locked, done = threading.Event(), threading.Event()

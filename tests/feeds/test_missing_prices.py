@@ -113,6 +113,7 @@ def test_a_list_that_brings_no_price_is_an_alarm_until_the_next_is_imported(merc
     assert summaries(at(2)) == []
 
 
+@pytest.mark.slow
 def test_an_import_that_does_not_finish_is_an_alarm(merchant):
     received(merchant, GOOD, send=True)
     assert summaries(at(0.9)) == []
@@ -153,6 +154,7 @@ def test_regular_lists_are_missed_after_twice_their_longest_pause(merchant):
     assert summaries(at(24 * (14 + 90))) == []
 
 
+@pytest.mark.slow
 def test_requests_that_are_all_refused_are_an_alarm_until_one_is_accepted(feed, merchant, wine):
     later = timezone.now() + 2 * HOUR
     for _ in range(2):

@@ -249,6 +249,7 @@ def test_any_price_in_cents_is_a_price_as_text_and_as_a_number(cents: int) -> No
         assert of_shape(body)
 
 
+@pytest.mark.slow
 @given(st.integers(min_value=1, max_value=10**14 - 1))
 @example(99_999_999_999_999)
 @example(10_000_000_000)

@@ -60,6 +60,7 @@ def test_what_the_canonical_feed_refuses_is_not_kept(feed, wine, bad):
     assert not RawBody.objects.exists()
 
 
+@pytest.mark.slow
 def test_only_headers_that_describe_the_body_are_stored(feed, wine, shop):
     feed.post(observation(), Idempotency_Key="i-1", Cookie="session=x", X_Api_Key="x")
     kept = RawBody.objects.get().headers
@@ -110,6 +111,7 @@ def test_what_looks_like_a_secret_is_masked(text, shown):
     assert raw_requests.mask_secrets(text) == shown
 
 
+@pytest.mark.slow
 def test_the_admin_shows_a_body_with_its_secrets_masked_and_lets_nobody_change_it(feed, wine):
     feed.post(json.dumps({**observation(), "my_password": "opensesame"}).encode())
     boss = with_app(get_user_model().objects.create_superuser("boss@winecellar.example", "x", name="Boss"))

@@ -180,6 +180,7 @@ def test_a_key_in_the_address_is_in_no_log(server, key, wine):
     assert key[-20:] not in log
 
 
+@pytest.mark.slow
 def test_a_client_that_hangs_up_in_its_body_harms_nobody(server, key, wine):
     for _ in range(20):  # more than the server has threads
         server.raw(head(key, length(BODY)), BODY[:10]).close()
@@ -213,6 +214,7 @@ def test_silent_clients_are_given_up_and_then_others_are_served(_server, tmp_pat
         few_threads.stop()
 
 
+@pytest.mark.slow
 def test_slow_clients_occupy_no_thread_and_are_served_when_they_finish(_server, tmp_path, transactional_db, key, wine):
     """They stop before the first byte, in the head and in the body, and are not given up during this test."""
     one_thread = Server(tmp_path / "stderr.log", WEB_THREADS="1", WEB_SILENCE_SECONDS="600")
@@ -228,6 +230,7 @@ def test_slow_clients_occupy_no_thread_and_are_served_when_they_finish(_server, 
         one_thread.stop()
 
 
+@pytest.mark.slow
 def test_a_client_that_does_not_read_gets_all_of_it_later_and_the_slowest_of_too_many_is_cut_off(monkeypatch):
     monkeypatch.setattr(gunicorn_conf, "MAX_SLOW_CLIENTS", 2)
     monkeypatch.setattr(gunicorn_conf, "SILENCE_SECONDS", 600)
@@ -252,6 +255,7 @@ def test_a_client_that_does_not_read_gets_all_of_it_later_and_the_slowest_of_too
     assert (download.result(60), last.result(60)) == (None, None)
 
 
+@pytest.mark.slow
 def test_a_connection_that_died_between_two_requests_is_replaced(_server, tmp_path, transactional_db, key, wine):
     one_thread = Server(tmp_path / "stderr.log", WEB_THREADS="1")
     others = (
@@ -270,6 +274,7 @@ def patiently(send):
     return until_taken(send, lambda answer: answer[0], lambda answer: answer[1].get("retry-after"))
 
 
+@pytest.mark.slow
 def test_64_copies_of_one_request_at_once_have_one_effect(server, key, wine):
     together = threading.Barrier(64)
 
@@ -286,6 +291,7 @@ def test_64_copies_of_one_request_at_once_have_one_effect(server, key, wine):
     assert (Offer.objects.count(), FeedAnswer.objects.count(), len(published())) == (1, 1, 1)
 
 
+@pytest.mark.slow
 def test_many_prices_of_one_wine_at_once_are_all_taken_in_one_order(server, key, wine):
     """Without an id each is its own request: prices differ, times ascend, and the latest stands."""
     together = threading.Barrier(32)

@@ -358,6 +358,7 @@ def test_a_variant_that_is_no_longer_there_is_gone():
     assert kept()["shopify/7/11"][1] == 189
 
 
+@pytest.mark.slow
 def test_a_deleted_product_is_gone_with_all_variants_and_no_other():
     shopify(shopify_product(shopify_variant(11), shopify_variant(12, "400.00", "Magnum")))
     shopify(shopify_product(shopify_variant(21), id=71))
@@ -507,6 +508,7 @@ def test_variations_of_a_deleted_product_are_gone_until_it_is_restored(variation
     assert send_product("12", **SHOP, date_modified_gmt=f"{later:%Y-%m-%dT%H:%M:%S}") == variations
 
 
+@pytest.mark.slow
 def test_a_variation_that_its_product_no_longer_lists_is_gone(variations):
     assert send_product("11", **SHOP | {"variations": [796]}) == {"wn_4418": "796.00"}
     assert send_product("12", **variation(795, "75cl")) == variations  # made anew; its product's webhook comes later
@@ -524,6 +526,7 @@ def test_a_product_that_is_not_published_has_no_price(status):
     assert woo(woo_product(status=status)).json()["results"][0]["reason"] == "no price"
 
 
+@pytest.mark.slow
 def test_a_deleted_product_is_gone_and_no_other():
     woo()
     woo(woo_product(id=7940))

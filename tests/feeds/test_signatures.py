@@ -73,6 +73,7 @@ def test_the_idempotency_key_goes_before_the_webhook_id(secret, wine):
     assert FeedAnswer.objects.get().key == "i-1"
 
 
+@pytest.mark.slow
 def test_both_secrets_work_while_a_merchant_rotates_and_none_that_was_revoked(merchant, secret, wine):
     kept, second = credentials.create_secret(merchant=merchant, note="", now=timezone.now())
     assert send(secret).status_code == send(second).status_code == 202
@@ -113,6 +114,7 @@ def bad_signatures(secret, body, timestamp):
     }
 
 
+@pytest.mark.slow
 def test_a_wrong_signature_is_refused_like_an_unknown_merchant(secret, wine):
     body = json.dumps(observation()).encode()
     timestamp = str(math.floor(timezone.now().timestamp()))

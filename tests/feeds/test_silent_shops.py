@@ -29,6 +29,7 @@ def alarms(now):
     return [condition.summary for condition in find_missing_prices(now)]
 
 
+@pytest.mark.slow
 def test_a_shop_is_silent_after_twice_its_longest_pause(shop):
     heard(shop, *(NOW + n * DAY for n in (0, 1, 2, 3, 6, 7, 8)))
     assert alarms(NOW + 14 * DAY) == []
@@ -38,12 +39,14 @@ def test_a_shop_is_silent_after_twice_its_longest_pause(shop):
     assert alarms(NOW + 15 * DAY + HOUR) == []
 
 
+@pytest.mark.slow
 def test_a_busy_shop_may_be_silent_for_a_day(shop):
     heard(shop, *(NOW + n * HOUR for n in range(24 * 8)))
     last = NOW + (24 * 8 - 1) * HOUR
     assert (alarms(last + DAY), len(alarms(last + DAY + HOUR))) == ([], 1)
 
 
+@pytest.mark.slow
 def test_a_shop_that_is_new_or_long_gone_is_no_alarm(shop):
     heard(shop, NOW, NOW + 6 * DAY)
     assert alarms(NOW + 90 * DAY) == []

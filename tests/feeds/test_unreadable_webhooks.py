@@ -167,6 +167,7 @@ def test_a_good_one_after_it_is_recorded():
     assert answer["results"][0]["applied"] is True
 
 
+@pytest.mark.slow
 def test_the_admin_shows_it_beside_the_others():
     send("woocommerce", b"{", {})
     boss = with_app(get_user_model().objects.create_superuser("boss@winecellar.example", "x", name="Boss"))
@@ -187,6 +188,7 @@ def test_it_is_kept_as_long_as_any_dead_letter(settings):
     assert retention.purge_dead_letters(timezone.now() - settings.DEAD_LETTER_RETENTION, batch=10) == 1
 
 
+@pytest.mark.slow
 def test_a_redrive_processes_the_dead_letter_once_the_adapter_is_fixed(monkeypatch, wine):
     """Re-adapting what never was a message makes listings and events of its own; redriving it as it is cannot be."""
     send("shopify", shopify_product(shopify_variant(11, "12,50")), {})

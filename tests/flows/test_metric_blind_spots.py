@@ -26,7 +26,10 @@ from tests.jobs.conftest import queue_db, send
 from tests.jobs.metrics.conftest import counting, pass_time
 
 __all__ = ["counting", "queue_db", "send"]
-pytestmark = pytest.mark.publishes_malformed_events  # the queue's own tests' events, which have no schema
+pytestmark = [
+    pytest.mark.publishes_malformed_events,
+    pytest.mark.slow,
+]  # the queue's own tests' events, which have no schema
 MINUTE = timedelta(minutes=1)
 NONE = timedelta(0)
 Count = Callable[[], MetricsSnapshot]
@@ -54,7 +57,6 @@ def test_a_stopped_consumer(send: Any, counting: Count) -> None:
     assert s.latency(0.99) is None, "nothing is applied, so nothing is applied late"
 
 
-@pytest.mark.slow
 def test_one_poison_message_that_cycles(send: Any, counting: Count) -> None:
     """Age sees it, and what comes back. Depth is 1, nothing is behind, rates and percentiles are those of the rest."""
     reporter.report_status({})
@@ -88,7 +90,6 @@ def _fail(error: Exception) -> None:
     raise error
 
 
-@pytest.mark.slow
 def test_one_partition_forty_minutes_behind_among_idle_ones(send: Any, counting: Count) -> None:
     """Its own age sees it, and its own drain time. Every mean, sum and percentile over the subscription is fine."""
     maintenance.repartition(name="strict", partitions=16)

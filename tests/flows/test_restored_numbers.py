@@ -103,6 +103,7 @@ def known_device(name: str) -> tuple[int, Callable[[], Any]]:
     return user.pk, lambda: known_devices.find_counter(request, User.objects.get().email)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "create",
     [
@@ -157,6 +158,7 @@ def test_message_ids_and_webhook_ids_do_not_repeat(create: Any) -> None:
     assert new_id != lost_id
 
 
+@pytest.mark.slow
 def test_an_activation_link_of_an_earlier_release_works_for_its_own_row_only() -> None:
     with lost_in_a_restore():
         number, _ = activation("nora")

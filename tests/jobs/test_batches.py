@@ -222,6 +222,7 @@ def test_what_a_dead_worker_had_in_hand_is_charged_and_comes_one_by_one(send: An
     assert events(take()) == ids[3:]
 
 
+@pytest.mark.slow
 def test_a_worker_handles_a_crashed_batch_itself_in_one_turn(send: Any, one_partition: None) -> None:
     ids = send(*"abcdefgh")
     die(6)
@@ -231,6 +232,7 @@ def test_a_worker_handles_a_crashed_batch_itself_in_one_turn(send: Any, one_part
     assert effects() == ids
 
 
+@pytest.mark.slow
 def test_after_its_second_crash_a_message_is_left_to_an_isolated_process_which_takes_only_suspects(
     send: Any, one_partition: None
 ) -> None:
@@ -378,6 +380,7 @@ def test_a_partition_is_claimed_as_a_row_and_skipped_while_that_is_locked(send: 
     assert (len(ids), waiting()) == (1, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", [2**40 - 2, 2**41 - 3, 2**62])
 def test_batches_and_their_crashes_are_handled_at_any_delivery_id(send: Any, one_partition: None, first: int) -> None:
     ((before,),) = rows("SELECT nextval('jobs_delivery_id')")

@@ -40,6 +40,7 @@ def test_settings_that_contradict_a_promise_are_refused(settings: Any, name: str
     assert check in ids()
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_subscription_without_a_route_is_reported_when_the_database_is_checked() -> None:
     Subscription.objects.create(name="forgotten", message_types=["t.x"], ordered=True, partitions=1)
@@ -126,6 +127,7 @@ def test_schedules_that_cannot_work_are_refused(
     assert {i for i in ids() if i and i.startswith("jobs.")} == ({check} if check else set())
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_cron_that_nobody_migrated_is_reported_when_the_database_is_checked() -> None:
     ScheduledJob.objects.filter(name="ledger-purge").update(cron="0 9 * * *")

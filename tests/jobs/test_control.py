@@ -57,6 +57,7 @@ def test_what_nobody_subscribes_to_is_counted(send: Any) -> None:
     assert "No subscription received the 2 messages of type thing.ignored in the last day" in run()
 
 
+@pytest.mark.slow
 def test_pause_and_resume_by_command(send: Any) -> None:
     ids = send("a", type_="do_loosely")
     assert "paused" in run("pause", "loose")
@@ -87,6 +88,7 @@ def test_only_a_subscription_that_the_code_no_longer_declares_is_removed(send: A
     assert sorted(effects()) == sorted(ids)
 
 
+@pytest.mark.slow
 def test_a_smaller_batch_takes_effect_without_a_restart_and_is_lifted_again(send: Any) -> None:
     sizes: list[int] = []
     routes.before_effect.append(lambda messages: sizes.append(len(messages)))
@@ -119,6 +121,7 @@ def test_a_delayed_message_waits_and_its_key_waits_behind_it(send: Any) -> None:
     assert rows("SELECT key FROM test_effect") == [("b",)]
 
 
+@pytest.mark.slow
 def test_raising_the_partitions_moves_the_backlog_and_keeps_every_keys_order(send: Any) -> None:
     send(*["a", "b", "c", "d", "e"] * 10)
     assert "Moved 50 waiting messages" in run("repartition", "strict", "32")
@@ -130,6 +133,7 @@ def test_raising_the_partitions_moves_the_backlog_and_keeps_every_keys_order(sen
     assert all(in_order(key) for key in "abcde")
 
 
+@pytest.mark.slow
 def test_repartitioning_waits_for_running_effects_so_that_their_worker_can_settle_them(send: Any) -> None:
     send("a", "a", type_="do_outside")
     (part,) = set(Delivery.objects.values_list("part", flat=True))
@@ -190,6 +194,7 @@ def test_a_publisher_in_the_middle_of_its_transaction_is_waited_for_and_one_that
     assert len(effects()) == 2
 
 
+@pytest.mark.slow
 def test_a_tracker_that_has_moved_on_still_finds_what_was_moved_into_its_partition(send: Any) -> None:
     (group,), pk = groups(["strict"], 1, Host(Mode.WORKER)), subscription().pk
     (consumer,) = group.consumers
@@ -282,6 +287,7 @@ def test_a_replay_over_a_backlog_is_refused_and_leaves_it_running(send: Any) -> 
     assert subscription().paused_at is None
 
 
+@pytest.mark.slow
 def test_one_subscriptions_failures_and_backlog_stall_no_other(send: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     failed: list[str] = []
 
@@ -301,6 +307,7 @@ def test_one_subscriptions_failures_and_backlog_stall_no_other(send: Any, monkey
     assert Delivery.objects.filter(subscription=subscription()).count() == 6
 
 
+@pytest.mark.slow
 def test_retention_removes_what_is_past_its_time_and_nothing_else(
     send: Any, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -340,6 +347,7 @@ def test_retention_removes_what_is_past_its_time_and_nothing_else(
     assert f"jobs_message_{timezone.now():%Y_%m}" in {name for (name,) in rows("SELECT relname FROM pg_class")}
 
 
+@pytest.mark.slow
 def test_months_of_the_log_are_made_ahead_and_dropped_after_their_time(queue_db: None) -> None:
     with connection.cursor() as cursor:
         cursor.execute(

@@ -50,6 +50,7 @@ def test_an_outside_effect_needs_one_function_and_may_record(declare, send):
         External(record=recorded.extend)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_job_needs_a_name_a_schedule_and_a_function(own, monkeypatch):
     calls = []

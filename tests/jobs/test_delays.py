@@ -75,6 +75,7 @@ def test_messages_behind_delayed_ones_of_their_keys_hide_nothing_and_keep_their_
     assert effects() == due + first + second
 
 
+@pytest.mark.slow
 def test_a_shorter_delay_does_not_overtake_a_longer_one_of_its_key():
     ids = delay("strict", "a", timedelta(hours=2)) + delay("strict", "a" * 50, timedelta(hours=1))
     let_pass(timedelta(hours=1))
@@ -85,6 +86,7 @@ def test_a_shorter_delay_does_not_overtake_a_longer_one_of_its_key():
     assert effects() == ids
 
 
+@pytest.mark.slow
 def test_a_delivery_that_waits_without_the_mark_hides_nothing_either(send):
     delay("loose", "k" * 100)
     Delivery.objects.update(delayed=False)

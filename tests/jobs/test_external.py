@@ -51,6 +51,7 @@ def test_an_effect_already_in_the_ledger_is_not_performed_again(send: Any) -> No
     assert not Delivery.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_failing_effect_is_retried_and_a_permanent_one_is_dead_lettered_while_the_others_go_on(send: Any) -> None:
     ids = send(*"abcd", type_="do_outside")
 
@@ -96,6 +97,7 @@ def step(consumer: ExternalConsumer) -> None:
     consumer.run_once()
 
 
+@pytest.mark.slow
 def test_what_comes_alone_is_claimed_at_once_and_what_follows_it_closely_waits_for_more(
     send: Any, consumer: ExternalConsumer, pauses: list[float], settings: Any
 ) -> None:
@@ -113,6 +115,7 @@ def test_what_comes_alone_is_claimed_at_once_and_what_follows_it_closely_waits_f
     assert consumer.claimed == 3
 
 
+@pytest.mark.slow
 def test_after_a_claim_that_was_full_the_next_one_does_not_wait(
     send: Any, consumer: ExternalConsumer, pauses: list[float], settings: Any
 ) -> None:

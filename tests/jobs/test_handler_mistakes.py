@@ -115,6 +115,7 @@ ODD_ERRORS = {
 }
 
 
+@pytest.mark.slow
 @BOTH
 @pytest.mark.parametrize("error", ODD_ERRORS.values(), ids=ODD_ERRORS)
 def test_any_error_is_charged_to_its_message_and_the_others_go_on(send, name, error):
@@ -190,6 +191,7 @@ BREAKS = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.slow
 @BREAKS
 def test_a_handler_that_breaks_its_transaction_fails_with_the_error_that_it_caught(send, declare, mistake, named):
     def handle(messages):
@@ -206,6 +208,7 @@ def test_a_handler_that_breaks_its_transaction_fails_with_the_error_that_it_caug
     assert named in dead_letter.reason
 
 
+@pytest.mark.slow
 @BREAKS
 def test_if_record_breaks_its_transaction_the_effect_happens_once(send, declare, performed, mistake, named):
     def record(pairs):
@@ -221,6 +224,7 @@ def test_if_record_breaks_its_transaction_the_effect_happens_once(send, declare,
     assert reason.startswith("The effect was performed") and named in reason
 
 
+@pytest.mark.slow
 def test_if_record_fails_for_a_while_only_record_is_tried_again(send, declare, performed):
     errors = [KeyError("not yet")] * 4
 
@@ -235,6 +239,7 @@ def test_if_record_fails_for_a_while_only_record_is_tried_again(send, declare, p
     assert (performed, effects()) == ([1], ids)
 
 
+@pytest.mark.slow
 def test_a_result_waits_for_a_locked_table_for_more_tries_than_a_message_has(send, declare, performed, settings):
     settings.HANDLER_TIME_LIMIT, settings.MAX_RECEIVES = timedelta(seconds=1), 1
     ids = send("a", type_="do_outside")
@@ -268,6 +273,7 @@ def test_an_unavailable_service_costs_no_receive_without_a_breaker_either(send, 
     assert DeadLetter.objects.get().error_class == type(error).__name__
 
 
+@pytest.mark.slow
 @BOTH
 def test_a_route_sets_its_own_retries(send, declare, name):
     declare(name, max_receives=8, retry_backoff=timedelta(minutes=1))
@@ -298,6 +304,7 @@ def session_of(alias):
         return cursor.fetchone()[0]
 
 
+@pytest.mark.slow
 def test_a_second_database_is_reconnected_between_batches(send, second_database):
     sessions = []
     routes.before_effect.append(lambda messages: sessions.append(session_of("second")))
@@ -309,6 +316,7 @@ def test_a_second_database_is_reconnected_between_batches(send, second_database)
     assert effects() == ids
 
 
+@pytest.mark.slow
 def test_losing_a_second_database_in_a_handler_is_an_ordinary_failure(send, second_database):
     def lose():
         with connections["second"].cursor() as cursor:
@@ -321,6 +329,7 @@ def test_losing_a_second_database_in_a_handler_is_an_ordinary_failure(send, seco
     assert list(DeadLetter.objects.values_list("cause", "error_class")) == [("exhausted", "OperationalError")]
 
 
+@pytest.mark.slow
 def test_an_effect_that_uses_the_orm_gets_a_working_connection_each_time(send, declare):
     sessions = []
     declare("outside", at_once=1, perform=lambda task: sessions.append(session_of("default")) or task)

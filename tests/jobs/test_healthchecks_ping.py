@@ -65,6 +65,7 @@ def test_what_it_answers_harms_nobody_and_is_not_followed(
     assert "monitor.refused" in caplog.text
 
 
+@pytest.mark.slow
 def test_a_monitor_that_answers_a_byte_at_a_time_is_given_up(
     outside: type[Outside], settings: Any, caplog: pytest.LogCaptureFixture
 ) -> None:

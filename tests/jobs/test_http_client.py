@@ -25,6 +25,7 @@ def drips_body(encrypted):
         encrypted.sendall(b"a")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("behaviour", [drips, drips_body])
 def test_an_answer_that_never_ends_is_late_and_may_have_happened(tmp_path, monkeypatch, behaviour):
     with receiving(tmp_path, monkeypatch, behaviour) as receiver:
@@ -33,6 +34,7 @@ def test_an_answer_that_never_ends_is_late_and_may_have_happened(tmp_path, monke
         assert caught.value.may_have_happened or not receiver.requests
 
 
+@pytest.mark.slow
 def test_a_name_server_that_never_answers_is_given_up(monkeypatch):
     answered = threading.Event()
     monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: answered.wait() and [])
@@ -91,6 +93,7 @@ def silent_address():
         yield (socket.AF_INET, socket.SOCK_STREAM, 6, "", server.getsockname())
 
 
+@pytest.mark.slow
 def test_addresses_that_do_not_answer_do_not_hold_up_the_next(tmp_path, monkeypatch, silent_address):
     with receiving(tmp_path, monkeypatch) as receiver:
         addresses = [silent_address, silent_address, *socket.getaddrinfo("hooks.test", receiver.port)]
@@ -104,6 +107,7 @@ def test_ipv4_is_tried_however_many_ipv6_addresses_come_first(tmp_path, monkeypa
         assert request("POST", receiver.url, seconds=30).status == 204
 
 
+@pytest.mark.slow
 def test_a_host_whose_only_address_does_not_answer_is_late(monkeypatch, silent_address):
     monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: [silent_address])
     with pytest.raises(LateAnswerError) as caught:
@@ -134,6 +138,7 @@ def test_a_compressed_body_is_not_unpacked_beyond_the_limit(tmp_path, monkeypatc
         assert refused.value.beginning == bytes(1_000)
 
 
+@pytest.mark.slow
 def test_a_session_ends_at_the_deadline_and_works_again(tmp_path, monkeypatch):
     deadline = Deadline()
     with (
@@ -148,6 +153,7 @@ def test_a_session_ends_at_the_deadline_and_works_again(tmp_path, monkeypatch):
             assert session.post(receiver.url).status_code == 204
 
 
+@pytest.mark.slow
 def test_a_session_ends_at_the_deadline_behind_a_silent_proxy():
     deadline = Deadline()
     with socket.create_server(("127.0.0.1", 0)) as proxy, limit_session(requests.Session(), deadline) as session:

@@ -50,6 +50,7 @@ def keep_months() -> None:
     scheduled_jobs.maintain_message_partitions(run)
 
 
+@pytest.mark.slow
 def test_messages_that_had_no_month_are_moved_and_can_be_handled_before_and_after(send: Any) -> None:
     now = timezone.now()
     past = now - timedelta(days=70)
@@ -72,6 +73,7 @@ def test_messages_that_had_no_month_are_moved_and_can_be_handled_before_and_afte
     execute(f"DROP TABLE {table(past)}")
 
 
+@pytest.mark.slow
 def test_while_somebody_reads_the_log_a_month_is_left_for_later(send: Any, reader: psycopg.Connection) -> None:
     reader.rollback()
     following = table(timezone.now().replace(day=1) + timedelta(days=32))
@@ -85,6 +87,7 @@ def test_while_somebody_reads_the_log_a_month_is_left_for_later(send: Any, reade
     assert exists(following)
 
 
+@pytest.mark.slow
 def test_a_month_that_is_read_is_dropped_once_it_is_free(
     reader: psycopg.Connection, monkeypatch: pytest.MonkeyPatch
 ) -> None:

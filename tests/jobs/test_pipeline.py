@@ -25,12 +25,14 @@ def small_buffer(transactional_db):
     connection.close()
 
 
+@pytest.mark.slow
 def test_a_pipeline_ends_after_a_large_statement(small_buffer) -> None:
     with pipelined():
         large = run("SELECT length(%s::text)", ["x" * SIZE])
     assert large.fetchall() == [(SIZE,)]
 
 
+@pytest.mark.slow
 def test_a_nested_pipeline_begins_after_a_large_statement(small_buffer) -> None:
     with pipelined():
         large = run("SELECT length(%s::text)", ["x" * SIZE])

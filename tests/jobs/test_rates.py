@@ -27,6 +27,7 @@ def test_starts_are_reserved_one_after_the_other_by_all_who_share_a_provider(que
     assert 900 < rates.reserve_starts("mail", 1, per_second=1.0) <= 1_000
 
 
+@pytest.mark.slow
 def test_an_effect_begins_when_its_turn_comes(
     send: Any, consumer: ExternalConsumer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -60,6 +61,7 @@ def test_an_effect_that_only_waits_for_an_answer_makes_room_for_others(send: Any
         answered.set()
 
 
+@pytest.mark.slow
 def test_a_pause_is_not_charged_and_a_lost_answer_is_tried_three_times_and_then_shown_to_an_operator(
     send: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

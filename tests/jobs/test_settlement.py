@@ -197,6 +197,7 @@ def test_a_type_this_code_does_not_know_is_put_back_uncharged_and_blocks_only_it
     assert not DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_failing_effect_leaves_neither_ledger_row_nor_follow_up(send: Any) -> None:
     (event_id,) = send("a", type_="do_loosely")
 
@@ -234,6 +235,7 @@ def test_an_effect_that_the_database_refuses_only_at_the_commit_is_found_among_i
     ) == [(ids[1], 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.may_skip
 def test_a_worker_that_is_suspended_while_it_sends_statements_loses_its_partition(send: Any, settings: Any) -> None:
     settings.HANDLER_TIME_LIMIT = timedelta(milliseconds=50)

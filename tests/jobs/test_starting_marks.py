@@ -49,6 +49,7 @@ def test_in_an_empty_partition_it_starts_at_the_next_id(new_consumer, send):
     assert mark == min(Delivery.objects.filter(event_id=event_id).values_list("id", flat=True))
 
 
+@pytest.mark.slow
 def test_a_publisher_that_commits_after_the_start_is_not_skipped(new_consumer, send):
     late = []
     with elsewhere() as other:
@@ -70,6 +71,7 @@ def test_marks_that_were_read_before_a_failover_are_ignored(new_consumer):
     assert tracker.low_water_marks() == {}
 
 
+@pytest.mark.slow
 def test_the_worker_starts_without_marks_if_reading_takes_too_long(new_consumer, monkeypatch):
     monkeypatch.setattr(starting_marks, "TIME_LIMIT", "50ms")
     with elsewhere() as other:

@@ -60,12 +60,14 @@ def stop_during(declare):
     return stop
 
 
+@pytest.mark.slow
 def test_a_result_that_only_waited_for_the_database_is_recorded(send, stop_during):
     ids = send("a", type_="do_outside")
     with stop_during(wait_for_the_database):
         assert (effects(), DeadLetter.objects.count(), Delivery.objects.count()) == (ids, 0, 0)
 
 
+@pytest.mark.slow
 def test_a_slow_statement_does_not_keep_the_worker_from_giving_back(send, stop_during, settings):
     settings.HANDLER_TIME_LIMIT = timedelta(hours=1)
     send("a", type_="do_outside")
@@ -89,6 +91,7 @@ def test_another_effect_becomes_a_dead_letter_if_its_result_cannot_be_recorded(s
         assert DeadLetter.objects.get().reason.startswith("The effect was performed")
 
 
+@pytest.mark.slow
 def test_an_effect_that_may_repeat_becomes_a_dead_letter_if_the_watchdog_finds_its_record_hung(
     send, stop_during, monkeypatch
 ):
@@ -100,6 +103,7 @@ def test_an_effect_that_may_repeat_becomes_a_dead_letter_if_the_watchdog_finds_i
         assert (DeadLetter.objects.get().error_class, Delivery.objects.count()) == ("StoppedError", 0)
 
 
+@pytest.mark.slow
 def test_a_record_that_hangs_is_not_called_again(send, stop_during):
     send("a", type_="do_outside")
     may_return = threading.Event()

@@ -100,6 +100,7 @@ def test_a_delayed_message_runs_only_on_request(either) -> None:
     assert (run_pending(), run_pending("strict", delayed=True), run_pending(delayed=True)) == (0, 0, 1)
 
 
+@pytest.mark.slow
 def test_it_leaves_no_setting_of_the_queue_on_the_connection(either, send) -> None:
     before = fetch_tuples("SELECT name, setting FROM pg_settings")
     send("a")

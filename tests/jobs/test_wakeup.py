@@ -153,6 +153,7 @@ def test_a_payload_fits_what_the_server_takes_and_nonsense_is_ignored() -> None:
     assert notifications._parse("") == set()
 
 
+@pytest.mark.slow
 def test_a_poll_for_idle_subscriptions_reads_no_deliveries_of_others(queue_db: None) -> None:
     """Otherwise each poll takes longer, the more messages wait, and the polls leave no time for the messages."""
     (busy, idle, *_) = sorted(ensure_subscriptions().values())

@@ -49,6 +49,7 @@ def wait_until_the_server_hangs_up() -> None:
     assert readable, "the server does not end the session"
 
 
+@pytest.mark.slow
 def test_a_handler_that_outstays_its_time_limit_is_charged_for_it(send: Any, settings: Any) -> None:
     """The server ends its session. The consumer's recovery then returned the delivery without charging it, again and
     again.

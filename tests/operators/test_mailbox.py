@@ -52,6 +52,7 @@ def test_no_page_claims_to_have_sent_a_link(client):
         assert not re.search("(?i)we(’ve| just)? sent", page.text)
 
 
+@pytest.mark.slow
 def test_the_inbox_says_that_an_alert_was_not_sent_also_when_there_is_a_provider_later(client, settings):
     cast.alert("160.00")
     cast.price("150.00")
@@ -99,6 +100,7 @@ def test_an_email_under_a_replaced_key_is_explained(operator, settings):
     assert "encrypted with an earlier" in operator.get(f"/mailbox/{email.pk}").text
 
 
+@pytest.mark.slow
 def test_the_test_email_says_what_became_of_it(operator, settings):
     assert "was not sent, because this site has no email provider" in operator.post("/mailbox", follow=True).text
     assert UnsentEmail.objects.get().subject == "Test email from Winecellar"

@@ -69,6 +69,7 @@ def test_a_public_site_asks_for_the_second_factor_and_then_leads_back(client):
     assert client.get("/setup").url == f"/setup/shop/{shop.pk}/email"
 
 
+@pytest.mark.slow
 def test_both_steps_can_be_skipped(client, settings):
     settings.LOCAL_STAFF_NEED_SECOND_FACTOR = False
     assert client.post("/setup", {"code": new_code(), **OLGA}).url == "/setup/shop"

@@ -110,6 +110,7 @@ def test_everything_lies_within_the_plot_whatever_the_prices(prices: list[Decima
     assert len({line.value for line in drawn.grid}) == len(drawn.grid)
 
 
+@pytest.mark.slow
 def test_ten_thousand_changes_make_a_short_path_that_keeps_the_extremes() -> None:
     points = [(90 * i / 10_000, 100 + i % 7) for i in range(10_000)]
     points[5_003] = (points[5_003][0], 500)

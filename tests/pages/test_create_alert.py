@@ -81,6 +81,7 @@ def test_a_new_alert_is_shown_at_once_with_what_happens_next(as_alice: Client) -
     assert "Ch. Montrose 2016 Checking… Your price $150.00" in page(as_alice.get("/alerts")).words
 
 
+@pytest.mark.slow
 def test_the_figure_in_the_message_is_the_settings(as_alice: Client, settings: object) -> None:
     settings.FIRST_CHECK_PROMISE *= 3  # type: ignore[attr-defined]
     response = as_alice.post(MONTROSE, {"target": "150"}, follow=True)
@@ -171,6 +172,7 @@ def test_a_form_without_its_token_is_refused_with_our_own_page(alice: User) -> N
     assert not Alert.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_token_from_before_signing_in_is_refused(alice: User) -> None:
     client = Client(enforce_csrf_checks=True)
     before = client.get(MONTROSE).context["csrf_token"]
@@ -183,11 +185,13 @@ def test_a_token_from_before_signing_in_is_refused(alice: User) -> None:
     assert client.post(MONTROSE, {"target": "150", "csrfmiddlewaretoken": str(after)}).status_code == 302
 
 
+@pytest.mark.slow
 def test_a_form_with_a_thousand_and_one_fields_is_refused(as_alice: Client) -> None:
     response = as_alice.post(MONTROSE, {f"f{n}": "1" for n in range(1_001)})
     assert response.status_code == 400
 
 
+@pytest.mark.slow
 def test_a_shop_that_has_sold_out_can_be_chosen(as_alice: Client) -> None:
     left("083", days=1)
     sent = {"kind": "back", "merchant": "mch_083"}

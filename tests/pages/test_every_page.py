@@ -78,6 +78,7 @@ def test_a_strangers_page_is_well_formed(stranger: Client, path: str) -> None:
     assert page_of(stranger.get(path)).faults == []
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 @pytest.mark.parametrize("path", [*FOR_ALL[:-2], *WITH_TARGETS, "/alerts"])
 def test_the_page_of_a_user_with_an_alert_is_well_formed(as_alice: Client, path: str) -> None:
@@ -104,6 +105,7 @@ def test_an_error_page_is_well_formed_and_needs_neither_context_nor_database(nam
     assert Page(render_to_string(name)).faults == []
 
 
+@pytest.mark.slow
 def test_every_template_compiles_and_is_not_hidden_by_another_of_its_name() -> None:
     """A page that no test opens would fail only for the people who open it. Some replace allauth's or the admin's."""
     folders = [
@@ -143,6 +145,7 @@ def test_every_page_carries_the_policy_that_forbids_inline_code(stranger: Client
         assert "unsafe" not in policy
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_what_merchants_and_people_write_is_escaped(as_alice: Client, alice: User) -> None:
     wine("66", name="<script>alert(1)</script>", producer='"><img src=x onerror=1>', region="{{7*7}}")

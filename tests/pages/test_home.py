@@ -105,6 +105,7 @@ def test_a_new_account_sees_the_next_steps(as_alice: Client) -> None:
         assert text in seen
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_wines_at_my_price_are_shown_with_a_link_to_the_shop(as_alice: Client) -> None:
     Offer.objects.update(url="https://shop.example/montrose")
@@ -119,6 +120,7 @@ def test_wines_at_my_price_are_shown_with_a_link_to_the_shop(as_alice: Client) -
     assert "https://shop.example/montrose" in [link["href"] for link in seen.all("a")]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_without_a_wine_at_my_price_the_page_says_so(as_alice: Client) -> None:
     alert("140")
@@ -173,6 +175,7 @@ def test_a_wine_is_shown_once_with_the_vintage_that_fell_most(stranger: Client) 
     assert set(re.findall(r"Cru \d", words(stranger))) == {"Cru 2"}
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_the_other_vintages_of_an_alert_for_any_vintage_are_my_wines(as_alice: Client) -> None:
     wine("1", vintage=2011)
@@ -183,6 +186,7 @@ def test_the_other_vintages_of_an_alert_for_any_vintage_are_my_wines(as_alice: C
     assert "2011 My wine $97.00" in drops(as_alice)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_site_shows_drops_on_its_first_day(as_alice: Client) -> None:
     asked("100", days=0.02, by=merchant(), of=wine())
@@ -208,6 +212,7 @@ def test_a_site_without_drops_shows_wines_with_or_without_prices(as_alice: Clien
         assert "rice drops" not in words(client)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_an_operator_is_asked_for_a_shop_until_there_are_prices(client: Client) -> None:
     operator = with_app(person())
@@ -257,6 +262,7 @@ def test_the_cellar_shows_its_value_what_it_rests_on_and_the_weeks_price_changes
     assert "My cellar €420.00 +€7.50 from price changes this week 1 bottle at your own estimate" in words(as_alice)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_catalogue_fills_the_page_until_there_are_bottles(as_alice: Client) -> None:
     project()

@@ -76,6 +76,7 @@ def test_pages_say_that_the_vintage_is_not_stated(as_alice: Client, path: str) -
     assert not DANGLING.search(shown)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "path",
     [
@@ -102,6 +103,7 @@ def test_a_bottle_of_such_a_wine_is_not_added_as_non_vintage(as_alice: Client) -
     assert [form.initial["vintage"] for form in forms] == ["", "NV"]
 
 
+@pytest.mark.slow
 def test_other_vintages_have_one_producer_and_no_other_colour(stranger: Client, db: None) -> None:
     for number, facts in {
         "1": {"vintage": 2020},
@@ -117,6 +119,7 @@ def test_other_vintages_have_one_producer_and_no_other_colour(stranger: Client, 
     assert "Other vintages" not in html(stranger, "/wines/wn_5")
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("producer", "name"), [("", "Les Clos"), ("Raveneau", "Raveneau Les Clos")])
 def test_an_alert_email_has_the_producer_and_says_that_the_vintage_is_not_stated(producer: str, name: str) -> None:

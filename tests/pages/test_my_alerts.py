@@ -41,6 +41,7 @@ def asked_again() -> list[dict[str, Any]]:
 # --- The list ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_promise_appears_once_under_the_heading_verbatim(as_alice: Client) -> None:
     alert("150")
     alert("140")
@@ -48,6 +49,7 @@ def test_the_promise_appears_once_under_the_heading_verbatim(as_alice: Client) -
     assert f"My alerts Inbox {PROMISE} Filter and sort All 2 Active 2" in words(as_alice)
 
 
+@pytest.mark.slow
 def test_the_figure_in_the_promise_is_the_settings(as_alice: Client, settings: Any) -> None:
     settings.ALERT_PROMISE = timedelta(minutes=7)
     alert("150")
@@ -190,6 +192,7 @@ def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_
     assert "First page" in later
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after", ["abc", "0", "-1", "99999999999999999999", "१२", "%00"])
 def test_a_place_that_is_none_is_the_beginning(as_alice: Client, after: str) -> None:
     alert("30")
@@ -226,6 +229,7 @@ def test_the_list_narrows_and_sorts_by_its_address(as_alice: Client) -> None:
     assert re.findall(r"Your price \$(\d+)", words(as_alice, "/alerts?sort=told"))[:2] == ["106", "103"]
 
 
+@pytest.mark.slow
 def test_wines_are_sorted_by_the_rules_of_language(as_alice: Client) -> None:
     for number, name in enumerate(["Zell", "Île", "Ardèche"], start=101):
         alert(str(number), wine=wine(str(number), name=name))
@@ -248,6 +252,7 @@ def test_each_alert_is_on_one_page_in_every_order(as_alice: Client, sort: str) -
     assert sorted(map(int, seen)) == list(range(1, 61))
 
 
+@pytest.mark.slow
 def test_a_card_shows_ninety_days_in_a_line_and_in_words(as_alice: Client) -> None:
     alert("150")
     alert("140", merchant=merchant("083"))
@@ -306,6 +311,7 @@ def test_without_a_selected_alert_an_error_says_so(as_alice: Client, alerts: lis
     assert "Select at least one alert." in Page(response.content.decode()).words
 
 
+@pytest.mark.slow
 def test_an_unknown_action_does_nothing(as_alice: Client) -> None:
     one = alert("150")
     assert "Undo" not in bulk(as_alice, "sell", one).words
@@ -444,6 +450,7 @@ def test_an_action_without_its_token_is_refused(alice: Any, action: str) -> None
     assert Alert.objects.get().target == Decimal("150.00")
 
 
+@pytest.mark.slow
 def test_the_form_shows_the_alert_and_what_is_changed_is_checked_anew(as_alice: Client) -> None:
     one = alert("150", name="Birthday")
     fields = {tag["name"]: tag.get("value") for tag in page(as_alice, f"/alerts/{one.pk}/edit").all("input")}
@@ -458,6 +465,7 @@ def test_the_form_shows_the_alert_and_what_is_changed_is_checked_anew(as_alice: 
     assert asked_again() == [{"alert_id": one.pk, "wine_id": "wn_4417"}]
 
 
+@pytest.mark.slow
 @pytest.mark.cases(8)
 @pytest.mark.parametrize(
     ("typed", "field"),
@@ -496,6 +504,7 @@ def test_an_invalid_field_is_marked_and_kept_as_typed_and_changes_nothing(
     assert asked_again() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("period", "hours"), [("day", 24), ("week", 168), ("nonsense", 24)])
 def test_a_snooze_from_a_page_of_an_earlier_release_shows_its_end_and_can_be_ended(
     as_alice: Client, period: str, hours: int
@@ -511,6 +520,7 @@ def test_a_snooze_from_a_page_of_an_earlier_release_shows_its_end_and_can_be_end
     assert (one.snoozed_until, one.state) == (None, "pending")
 
 
+@pytest.mark.slow
 def test_snoozing_until_the_price_rises_is_for_alerts_that_have_emailed(as_alice: Client) -> None:
     met, waiting = alert("160", state="fired"), alert("150")
     response = as_alice.post(f"/alerts/{met.pk}/snooze", {"for": "rise"}, follow=True)
@@ -519,11 +529,13 @@ def test_snoozing_until_the_price_rises_is_for_alerts_that_have_emailed(as_alice
     assert PROMISE in Page(response.content.decode()).words
 
 
+@pytest.mark.slow
 def test_an_alert_can_be_edited_paused_or_deleted(as_alice: Client) -> None:
     seen = words(as_alice, f"/alerts/{alert('160', state='fired').pk}")
     assert "Manage alert Edit alert Pause alert Delete alert History" in seen
 
 
+@pytest.mark.slow
 def test_the_part_that_the_script_asks_for_says_when_it_is_done(as_alice: Client) -> None:
     one = alert("150", state="pending")
     whole = as_alice.get(f"/alerts/{one.pk}").content.decode()

@@ -45,6 +45,7 @@ def listed(client, path, *, after=""):
     return [int(number) for number in numbers]
 
 
+@pytest.mark.slow
 def test_a_wine_is_new_if_it_is_in_stock_and_all_its_offers_arrived_this_week(stranger):
     new(1, "Arrived", days=3)
     new(2, "Arrived twice", days=2)
@@ -76,6 +77,7 @@ def test_the_filter_shows_the_vintage_that_is_reduced_and_works_with_the_others(
     assert listed(stranger, "/wines?only=nonsense&q=gloria") == [4]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("max_count", [1_000, 2])
 def test_my_producers_come_first_on_pages_that_lose_no_wine(as_alice, monkeypatch, max_count):
     monkeypatch.setattr(pages, "PAGE_SIZE", 2)
@@ -134,6 +136,7 @@ def test_my_producers_are_those_of_my_households_bottles_and_my_active_alerts(st
     assert listed(stranger, "/wines?only=new") == [0, 1, 2, 3]
 
 
+@pytest.mark.slow
 def test_the_home_page_has_my_producers_first_and_leads_to_the_rest(as_alice):
     new(1, "Talbot")
     new(2, "Chablis Valmur Raveneau", days=2)
@@ -148,6 +151,7 @@ def test_the_home_page_has_my_producers_first_and_leads_to_the_rest(as_alice):
     assert {"/wines?only=new", "/wines?only=reduced"} <= {link["href"] for link in page.all("a")}
 
 
+@pytest.mark.slow
 def test_the_home_page_leaves_out_new_wines_that_i_cannot_buy(as_alice):
     new(1, "Talbot")
     arrived("50", days=1, by=merchant("083", "La Cave"), of=titled(2, "Gloria"))

@@ -79,6 +79,7 @@ def test_it_holds_nothing_of_others_and_a_stranger_signs_in_first(as_alice: Clie
     assert stranger.get("/notifications")["Location"].startswith("/sign-in?")
 
 
+@pytest.mark.slow
 def test_every_page_shows_how_much_is_unread_for_one_query_more(alice: User, as_alice: Client) -> None:
     def counting() -> list[str]:
         with CaptureQueriesContext(connection) as queries:
@@ -248,6 +249,7 @@ def test_another_persons_channel_is_404_and_so_is_an_odd_action(alice: User, as_
     assert Channel.objects.filter(user=person("bob"), off_at=None).exists()
 
 
+@pytest.mark.slow
 def test_the_weekly_summary_is_switched_off_and_on_by_its_box(alice: User, as_alice: Client) -> None:
     assert text(as_alice, SETTINGS).count(" checked") == 1
     as_alice.post(reverse("email-preferences"), {"alerts": "immediate"})

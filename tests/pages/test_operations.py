@@ -50,6 +50,7 @@ def dora(counting: Count) -> Client:
     return client
 
 
+@pytest.mark.slow
 def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client, send: Any, counting: Count) -> None:
     alive()
     send("hot", "hot")
@@ -71,6 +72,7 @@ def test_a_hot_partition_and_an_open_incident_are_seen_at_a_glance(dora: Client,
     assert "Last 3 h: the longest wait was 40 min" in page
 
 
+@pytest.mark.slow
 def test_causes_come_first_then_workers_then_subscriptions(dora: Client, counting: Count) -> None:
     alive()
     counting()
@@ -170,6 +172,7 @@ def test_the_part_comes_again_only_when_it_has_changed(
     assert "<html" not in answer.content.decode()
 
 
+@pytest.mark.slow
 def test_only_staff_with_the_permission_look(dora: Client) -> None:
     person = User.objects.get(email="dora@winecellar.example")
     person.user_permissions.clear()
@@ -257,6 +260,7 @@ def test_an_incident_is_acknowledged_and_resolved_on_its_page(late_incident: Inc
     ]
 
 
+@pytest.mark.slow
 def test_who_may_only_look_at_incidents_sees_no_buttons_and_cannot_act(dora: Client, late_incident: Incident) -> None:
     here = f"/admin/jobs/incident/{late_incident.pk}/"
     assert dora.get(f"{here}change/").status_code == 403
@@ -308,6 +312,7 @@ def test_status_shows_the_state_and_exits_with_its_severity(send: Any, counting:
     assert waiting["growing"]
 
 
+@pytest.mark.slow
 def test_status_prints_the_text_of_two_stages_of_one_problem_once(send: Any, counting: Count) -> None:
     alive()
     send("a")
@@ -318,6 +323,7 @@ def test_status_prints_the_text_of_two_stages_of_one_problem_once(send: Any, cou
     assert [line.split(",")[0].strip() for line in lines] == ["queue-late"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("silent_for", [None, timedelta(seconds=40), timedelta(hours=1)])
 def test_status_names_a_missing_worker_although_no_monitor_counts(send: Any, silent_for: timedelta | None) -> None:
     send("a")

@@ -142,6 +142,7 @@ def test_each_time_zone_has_a_currency(zone: str, currency: str) -> None:
 # --- The format ---------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("rates", "montrose")
 def test_the_first_page_of_a_visitor_follows_the_browsers_language() -> None:
     assert "≈ 100,00 € 125,00 $ at Merchant X" in words(Client(headers={"Accept-Language": "de-DE,de;q=0.9"}))
@@ -187,6 +188,7 @@ def history(client: Client, path: str) -> str:
     return words(client, path).partition("History")[2]
 
 
+@pytest.mark.slow
 def test_times_are_in_the_readers_time_zone(as_alice: Client) -> None:
     price_alert = alert("150")
     price_alert.decisions.create(

@@ -50,6 +50,7 @@ def test_the_offers_and_prices_of_a_wine(stranger: Client) -> None:
     assert [row[0][:10] for row in page.table("Since")][:4] == [at(days_ago(n))[:10] for n in (3, 10, 20, 30)]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_prices_of_an_alert(as_alice: Client) -> None:
     one = alert("165.00", state="fired", price_when_created=Decimal("181.00"))

@@ -97,6 +97,7 @@ def test_a_search_that_finds_nothing_says_what_to_do(stranger: Client, search: s
     assert page.all("input")[0]["value"] == search
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_a_vintage_that_we_do_not_have_finds_the_others_and_says_so(stranger: Client) -> None:
     for vintage in (2009, 2018):

@@ -69,6 +69,7 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
     assert places == sorted(places)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_each_offer_links_to_the_wine_at_the_shop(stranger: Client) -> None:
     Offer.objects.filter(merchant="mch_082").update(url="https://www.shop-x.example/montrose?year=2016&size=75")
@@ -93,6 +94,7 @@ def test_the_chart_says_in_words_what_it_draws(stranger: Client) -> None:
     assert ">$160</text>" in text  # the price now
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_table_holds_every_step_of_the_chart_newest_first(stranger: Client) -> None:
     rows = stranger.get(MONTROSE).context["rows"]
@@ -153,6 +155,7 @@ def test_an_address_fills_in_the_form(stranger: Client, query: str, filled_in: d
     assert "aria-invalid" not in str(seen.tags)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_a_shop_that_does_not_sell_it_is_no_choice(stranger: Client) -> None:
     merchant("999", "Elsewhere")
@@ -199,6 +202,7 @@ def test_history_without_an_offer_and_one_single_price_are_drawn(stranger: Clien
     assert "$20.00 the whole time." in stranger.get(MONTROSE).content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_a_withdrawn_offer_is_no_price_now_and_leaves_a_gap(stranger: Client) -> None:
     left("083", days=6)
@@ -212,6 +216,7 @@ def test_a_withdrawn_offer_is_no_price_now_and_leaves_a_gap(stranger: Client) ->
     assert "Out of stock" in words(stranger, "/wines?q=montrose")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_best_price_comes_from_an_offer_in_stock(stranger: Client) -> None:
     left("082", days=2)
@@ -222,6 +227,7 @@ def test_the_best_price_comes_from_an_offer_in_stock(stranger: Client) -> None:
     assert "Merchant X" in names  # who was the best keeps its name in the table
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_a_wine_without_an_offer_a_week_ago_shows_no_change(stranger: Client) -> None:
     left("083", days=8)
@@ -232,6 +238,7 @@ def test_a_wine_without_an_offer_a_week_ago_shows_no_change(stranger: Client) ->
     assert stranger.get("/wines?q=montrose").context["wines"][0].week_ago is None
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_price_in_another_currency_is_shown_beside_that_in_the_readers(stranger: Client) -> None:
     offer = offered("110.00", days=1, by=merchant(), of=wine())
@@ -353,6 +360,7 @@ def test_a_range_keeps_the_price_in_the_address_and_an_unknown_one_is_90_days(st
         assert range_shown(page(stranger, f"{MONTROSE}?range={key}")) == "?range=90d#history"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_all_goes_back_to_the_first_price_and_shows_gaps(stranger: Client) -> None:
     left("083", days=6)
@@ -366,6 +374,7 @@ def test_all_goes_back_to_the_first_price_and_shows_gaps(stranger: Client) -> No
     assert (since[:10], price) == (f"{timezone.now() - timedelta(days=1):%Y-%m-%d}", "–")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cellar")
 def test_the_lowest_price_is_that_of_the_whole_history(stranger: Client) -> None:
     asked("99.00", days=800, by=merchant(), of=wine())

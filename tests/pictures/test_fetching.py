@@ -97,6 +97,7 @@ def test_a_host_is_left_alone_as_long_as_it_asks(shop: Shop) -> None:
     assert wait_for(url) > timedelta(hours=1)
 
 
+@pytest.mark.slow
 def test_a_worker_that_died_does_not_block_the_host(shop: Shop, settings: Any) -> None:
     from security.safe_http import read_url
 
@@ -162,6 +163,7 @@ def test_a_long_answer_is_refused(shop: Shop) -> None:
     assert FetchHost.objects.get().failures == 0
 
 
+@pytest.mark.slow
 def test_an_answer_that_takes_too_long_ends_at_the_time_limit(shop: Shop, settings: Any) -> None:
     settings.FETCH_TIMEOUT = timedelta(seconds=0.3)
     never = threading.Event()
@@ -293,6 +295,7 @@ def test_the_pause_that_robots_txt_asks_for_is_kept(shop: Shop) -> None:
     assert timedelta(seconds=15) < wait_for(url) < timedelta(seconds=21)
 
 
+@pytest.mark.slow
 def test_a_price_list_goes_before_pictures_that_wait_in_line(shop: Shop, settings: Any) -> None:
     settings.FETCH_PAUSE, settings.FETCH_MAX_WAIT = timedelta(seconds=1), timedelta(0)
     url = shop.shows("/", b"here")

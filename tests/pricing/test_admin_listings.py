@@ -97,6 +97,7 @@ def test_an_invalid_choice_is_explained_on_the_page(client, listing, data, compl
     assert published() == []
 
 
+@pytest.mark.slow
 def test_matching_and_setting_aside_need_the_change_permission(client, wine, listing):
     staff(client, "view_listing")
     assert client.get(page(listing)).status_code == 200
@@ -105,6 +106,7 @@ def test_matching_and_setting_aside_need_the_change_permission(client, wine, lis
     assert Listing.objects.filter(wine__isnull=True, set_aside_at__isnull=True).exists()
 
 
+@pytest.mark.slow
 def test_listings_cannot_be_added_deleted_or_edited(client, wine, listing):
     staff(client, "view_listing", "add_listing", "change_listing", "delete_listing")
     assert client.get(reverse("admin:pricing_listing_add")).status_code == 403
@@ -113,6 +115,7 @@ def test_listings_cannot_be_added_deleted_or_edited(client, wine, listing):
     assert (Listing.objects.get().title, str(Listing.objects.get().price)) == (VAGUE, "180.00")
 
 
+@pytest.mark.slow
 def test_a_listing_is_set_aside_and_that_is_logged(client, listing):
     staff(client, "view_listing", "change_listing")
     assert "set aside." in act(client, Listing, "set_aside", listing)
@@ -121,6 +124,7 @@ def test_a_listing_is_set_aside_and_that_is_logged(client, listing):
     assert "is already matched or set aside" in act(client, Listing, "set_aside", listing)
 
 
+@pytest.mark.slow
 def test_codes_of_wines_may_be_written_with_spaces(client, wine):
     staff(client, "view_wine", "change_wine")
     address = reverse("admin:pricing_wine_change", args=[wine.pk])

@@ -100,6 +100,7 @@ def test_each_amount_is_read_back_in_every_notation(amount: Decimal) -> None:
         assert read_amount(text) == amount
 
 
+@pytest.mark.slow
 @given(st.text(max_size=20))
 def test_any_text_is_an_amount_or_refused(text: str) -> None:
     try:

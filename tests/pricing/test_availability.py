@@ -144,6 +144,7 @@ def test_withdrawals_are_batched_and_affect_only_one_merchant(merchant, wine):
     assert offered() == [(wine.pk, "200.00")]
 
 
+@pytest.mark.slow
 def test_prices_and_withdrawals_of_the_same_wines_at_once_never_deadlock(merchant):
     wines = [cast.wine(str(number)) for number in range(6)]
     for bottle in wines:

@@ -301,6 +301,7 @@ def test_a_case_or_another_size_never_passes_for_a_bottle(template):
     assert [text for text in others if passes_for_a_bottle(text)] == []
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(
     st.text(alphabet="0123456789 .,x/×*½clmdt()-caseofbottlemagnumhalfowc\n\u00e9", max_size=80) | st.text(max_size=80)

@@ -84,6 +84,7 @@ def test_rows_older_than_the_log_stay() -> None:
     assert sorted(history()) == sorted([*before, ("evt_old", "99.00", "mch_082", False)])
 
 
+@pytest.mark.slow
 @pytest.mark.publishes_malformed_events
 def test_pending_and_dead_lettered_events_are_not_rebuilt() -> None:
     three_prices()

@@ -62,6 +62,7 @@ def _without_cooldown(settings):
     settings.ALERT_COOLDOWN = timedelta(0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("returns_at", "expected"),
     [("44", []), ("46", []), ("43", []), ("55", []), ("40", ["$40.00 at Merchant X"])],
@@ -78,6 +79,7 @@ def test_an_alert_goes_on_after_a_lapse_as_if_there_had_been_none(returns_at, ex
     assert Alert.objects.get().state == ("armed" if returns_at == "55" else "fired")
 
 
+@pytest.mark.slow
 def test_a_dead_shop_hides_no_drop_at_another():
     older_alert("50")
     send("45", days_ago=20)
@@ -119,6 +121,7 @@ def test_a_return_after_a_long_lapse_is_no_new_low():
     assert emails() == []
 
 
+@pytest.mark.slow
 def test_losing_and_regaining_a_shop_is_no_change_of_the_week():
     def best_now_and_before():
         offers = load_offers([wine().pk], earlier=timezone.now() - WEEK)
@@ -178,6 +181,7 @@ class TestSilentMerchant:
     def warnings(self):
         return [each.summary for each in find_missing_prices(timezone.now()) if each.subject.endswith("silent")]
 
+    @pytest.mark.slow
     def test_it_and_the_operator_are_warned_once_before_its_offers_end(self):
         self.run_after(0)
         self.run_after(29)
@@ -189,11 +193,13 @@ class TestSilentMerchant:
         self.run_after(2)
         assert (current_prices(), self.warnings(), len(mail.outbox)) == ([], [], 1)
 
+    @pytest.mark.slow
     def test_a_long_silence_before_the_first_warning_shortens_no_notice(self):
         self.run_after(200)
         self.run_after(1)
         assert (current_prices(), len(mail.outbox)) == ([45], 1)
 
+    @pytest.mark.slow
     def test_any_price_keeps_all_its_offers(self):
         self.run_after(0)
         self.run_after(20)
@@ -201,6 +207,7 @@ class TestSilentMerchant:
         self.run_after(20)
         assert (current_prices(), self.warnings()) == ([45], [])
 
+    @pytest.mark.slow
     def test_the_time_for_which_the_site_was_off_does_not_count(self):
         now = timezone.now()
         times = {"since": now - 20 * DAY, "opened_at": now - 10 * DAY, "last_true_at": now, "closed_at": now}

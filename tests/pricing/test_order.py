@@ -98,6 +98,7 @@ def test_writers_of_different_wines_do_not_wait_for_each_other(merchant, wine):
     assert len(published()) == 2
 
 
+@pytest.mark.slow
 def test_batches_in_opposite_order_do_not_deadlock(merchant, wine):
     numbers = [str(number) for number in range(30)]
     for number in numbers:

@@ -196,6 +196,7 @@ def add(client, merchant, **fields):
     return client.post(reverse("admin:pricing_signingsecret_add"), data, follow=True)
 
 
+@pytest.mark.slow
 def test_a_secret_is_shown_once_when_it_is_made_in_the_admin(client, merchant):
     staff(client, "view_signingsecret", "add_signingsecret")
     page = add(client, merchant).content.decode()
@@ -221,6 +222,7 @@ def test_a_given_secret_is_accepted_in_the_admin_and_never_shown(client, merchan
     assert SigningSecret.objects.count() == 2
 
 
+@pytest.mark.slow
 def test_a_shops_secret_is_accepted_in_the_admin_and_counted_by_itself(client, merchant):
     make(merchant)
     make(merchant)
@@ -232,6 +234,7 @@ def test_a_shops_secret_is_accepted_in_the_admin_and_counted_by_itself(client, m
     assert SigningSecret.objects.filter(kind="shopify").count() == 2
 
 
+@pytest.mark.slow
 def test_a_secret_cannot_be_edited_or_deleted_and_revoking_needs_its_permission(client, merchant):
     kept, text = make(merchant)
     staff(client, "view_signingsecret", "add_signingsecret", "delete_signingsecret")

@@ -47,6 +47,7 @@ TRICKY = "Château de L Y e à R.D. Jean Lestage Lestagge Barolo Margaux Rosé B
 WORDS = st.lists(st.sampled_from(TRICKY.split()), max_size=6).map(" ".join)
 
 
+@pytest.mark.slow
 @given(st.text(max_size=40) | WORDS, st.text(max_size=40) | WORDS, WORDS, WORDS)
 @example("7", "Reserva 7", "", "")
 def test_any_texts_can_be_compared_in_either_order(one, other, producer, category):

@@ -20,7 +20,7 @@ from winecellar.purchases import incident_checks
 from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.state_machine import PurchaseState
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 HERE = "/admin/purchases/purchase/"
 
 
@@ -48,7 +48,6 @@ def unclear(provider: PaymentServer) -> Purchase:
     return purchase
 
 
-@pytest.mark.slow
 def test_the_list_shows_purchases_in_progress_and_the_detail_page_the_evidence(unclear: Purchase) -> None:
     client = operator()
     page = client.get(f"{HERE}?standing=person").content.decode()
@@ -84,7 +83,6 @@ def test_the_detail_page_shows_each_value_under_its_label(provider: PaymentServe
     assert page.table("Fee") == [["Charge", at, "USD 308.00", str(charge.fee), charge.provider_id]]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("act", "end"),
     [("compensate", PurchaseState.REFUNDED), ("resume", PurchaseState.COMPLETED), ("resolve", PurchaseState.RESOLVED)],
@@ -136,7 +134,6 @@ def test_alarms_report_unclear_and_stuck_purchases(unclear: Purchase) -> None:
     assert list(incident_checks.find_conditions(now)) == []
 
 
-@pytest.mark.slow
 def test_an_incident_about_purchases_links_to_their_page_and_runbook(unclear: Purchase) -> None:
     from jobs.incidents import monitor
     from jobs.incidents.runbooks import related_pages, runbook_path
@@ -148,7 +145,6 @@ def test_an_incident_about_purchases_links_to_their_page_and_runbook(unclear: Pu
     assert related_pages(incident) == ["/admin/purchases/purchase/?standing=open"]
 
 
-@pytest.mark.slow
 def test_stock_is_set_in_the_admin_and_by_command_and_never_below_what_is_reserved(provider: PaymentServer) -> None:
     from django.core.management import CommandError, call_command
 

@@ -60,6 +60,7 @@ def test_four_times_as_many_concurrent_buyers_as_bottles_get_them_all(provider: 
     check_books(provider, bottles={item.pk: bottles})
 
 
+@pytest.mark.slow
 def test_a_form_sent_twenty_times_makes_one_purchase(provider: PaymentServer) -> None:
     item = stock(50)
     user = buyer(provider)
@@ -98,6 +99,7 @@ def test_simultaneous_orders_of_different_wines_keep_the_buyers_limit(provider: 
     assert Purchase.objects.count() == settings.PURCHASES_AT_ONCE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["kept", "canceled", "declined"])
 def test_a_buyer_has_a_limit_for_a_day_and_a_lower_one_for_orders_that_are_undone(
     provider: PaymentServer, settings: Any, ending: str
@@ -185,6 +187,7 @@ def test_impossible_purchases_are_refused_with_a_reason(
     assert StockItem.objects.get().reserved == 0
 
 
+@pytest.mark.slow
 def test_open_purchases_per_buyer_are_limited(provider: PaymentServer, settings: Any) -> None:
     item, user = stock(12), buyer(provider)
     for _ in range(settings.PURCHASES_AT_ONCE):

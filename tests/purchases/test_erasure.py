@@ -51,6 +51,7 @@ def names_of_the_buyer(purchase: Purchase) -> list[str]:
     return [value for value in row.get() if value]
 
 
+@pytest.mark.slow
 def test_a_purchase_that_is_not_paid_is_cancelled_in_the_same_transaction(provider: PaymentServer) -> None:
     item = stock(3)
     user = buyer(provider)
@@ -102,6 +103,7 @@ def test_a_paid_purchase_keeps_the_address_until_the_merchant_has_it(provider: P
     assert provider.bank.customers == {}
 
 
+@pytest.mark.slow
 @pytest.mark.cases(5)
 @pytest.mark.parametrize("state", list(PurchaseState))
 def test_no_state_leaves_a_buyer_charged_without_an_address(provider: PaymentServer, state: PurchaseState) -> None:
@@ -199,6 +201,7 @@ def test_buying_and_erasing_at_once_leaves_no_charge(provider: PaymentServer) ->
     assert sum(provider.bank.net_charges().values()) == 0
 
 
+@pytest.mark.slow
 def test_data_of_erased_buyers_from_an_earlier_release_is_removed(provider: PaymentServer) -> None:
     user = buyer(provider)
     purchase = buy(user, stock(3))
@@ -211,6 +214,7 @@ def test_data_of_erased_buyers_from_an_earlier_release_is_removed(provider: Paym
     assert provider.bank.customers == {}
 
 
+@pytest.mark.slow
 def test_a_delivery_address_that_an_earlier_release_left_is_removed(provider: PaymentServer) -> None:
     """While both releases run, the earlier one erases what it knows."""
     user = buyer(provider)
@@ -236,6 +240,7 @@ def attached(provider: PaymentServer) -> list[str]:
     return [card["id"] for card in provider.bank.cards.values() if card["customer"]]
 
 
+@pytest.mark.slow
 def test_erasing_deletes_the_customer_at_the_provider(provider: PaymentServer) -> None:
     user = buyer(provider)
     erase_account(user=user)
@@ -271,6 +276,7 @@ def test_a_first_card_keeps_the_customer_at_the_provider(provider: PaymentServer
     assert attached(provider) == [first]
 
 
+@pytest.mark.slow
 def test_a_card_that_replaces_another_detaches_it(provider: PaymentServer) -> None:
     user = buyer(provider)
     kept = Card.objects.get()
@@ -307,6 +313,7 @@ def test_a_refused_deletion_does_not_delay_others(provider: PaymentServer) -> No
     assert Removal.objects.get().ask_at > timezone.now()
 
 
+@pytest.mark.slow
 def test_a_customer_created_during_the_erasure_is_deleted(provider: PaymentServer) -> None:
     user = buyer(provider)
     erase_account(user=user)
@@ -317,6 +324,7 @@ def test_a_customer_created_during_the_erasure_is_deleted(provider: PaymentServe
     assert provider.bank.customers == {}
 
 
+@pytest.mark.slow
 def test_an_unclear_purchase_keeps_the_erased_buyers_address_for_operators(provider: PaymentServer) -> None:
     """Operators still need to contact the buyer."""
     user = buyer(provider)

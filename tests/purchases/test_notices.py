@@ -82,6 +82,7 @@ def test_a_refused_order_pauses_the_seller_until_the_address_is_corrected(
     assert (alarms(), len(available_stock(purchase.item.wine_id))) == ({}, 1)
 
 
+@pytest.mark.slow
 def test_an_order_that_stays_unshipped_raises_an_alarm(provider: PaymentServer) -> None:
     purchase = paid(provider)
     assert alarms(timedelta(days=6)) == {}
@@ -90,6 +91,7 @@ def test_an_order_that_stays_unshipped_raises_an_alarm(provider: PaymentServer) 
     assert alarms(timedelta(days=8)) == {}
 
 
+@pytest.mark.slow
 def test_emails_with_the_same_row_number_have_different_keys(provider: PaymentServer) -> None:
     purchase = paid(provider)
     for tracking in ("1", "2", "3"):

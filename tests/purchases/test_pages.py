@@ -68,6 +68,7 @@ def test_the_wine_page_links_to_what_can_be_bought(provider: PaymentServer, sett
     assert "Buy" not in read(Client().get("/wines/wn_4417")).words, "without a provider nothing is sold"
 
 
+@pytest.mark.slow
 def test_the_price_is_confirmed_and_the_purchase_shown_until_its_end(provider: PaymentServer) -> None:
     item = stock(12)
     client = signed_in(buyer(provider))
@@ -108,6 +109,7 @@ def test_the_price_is_confirmed_and_the_purchase_shown_until_its_end(provider: P
     ]
 
 
+@pytest.mark.slow
 def test_a_double_click_and_the_back_button_buy_once(provider: PaymentServer) -> None:
     item = stock(12)
     client = signed_in(buyer(provider))
@@ -119,6 +121,7 @@ def test_a_double_click_and_the_back_button_buy_once(provider: PaymentServer) ->
     assert Purchase.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_a_changed_total_is_shown_beside_the_confirmed_one(provider: PaymentServer) -> None:
     """Of a changed price, and of a changed shipping cost."""
     item = stock(12, "154.00")
@@ -176,6 +179,7 @@ def test_a_shop_that_does_not_ship_to_the_buyers_country_sells_nothing_there(pro
     assert not Purchase.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_buyer_confirms_their_age(provider: PaymentServer) -> None:
     item = stock(12)
     client = signed_in(buyer(provider))
@@ -197,6 +201,7 @@ def test_tax_is_added_to_a_price_without_it(provider: PaymentServer) -> None:
     assert Purchase.objects.values_list("unit_price", "amount").get() == (Decimal("119.06"), Decimal("238.12"))
 
 
+@pytest.mark.slow
 def test_a_price_that_an_operator_enters_includes_tax(provider: PaymentServer) -> None:
     item = stock(12, "100.00")
     Merchant.objects.update(tax="excluded")
@@ -276,6 +281,7 @@ def test_every_state_has_a_page_with_its_description(provider: PaymentServer) ->
         read(client.get("/purchases"))
 
 
+@pytest.mark.slow
 def test_charge_and_refund_are_both_shown_with_the_residue(provider: PaymentServer) -> None:
     provider.script = PaymentScript("confirm: taken-reset")
     user = buyer(provider)
@@ -327,6 +333,7 @@ def test_a_card_is_added_on_the_providers_page_and_can_be_removed(provider: Paym
     assert state_of(purchase) is PurchaseState.COMPLETED, "what is under way goes on"
 
 
+@pytest.mark.slow
 def test_an_unavailable_provider_is_explained(provider: PaymentServer) -> None:
     provider.script = PaymentScript("card: 503*2")
     client = signed_in(person())
@@ -385,6 +392,7 @@ def test_purchases_of_an_erased_buyer_stay_without_a_name(provider: PaymentServe
     assert wine().pk == purchase.item.wine_id
 
 
+@pytest.mark.slow
 def test_a_payment_that_takes_too_long_is_explained(provider: PaymentServer, settings: Any) -> None:
     settings.PAYMENT_TIMEOUT = timedelta(seconds=0.3)
     provider.script = PaymentScript("confirm: hang:0.6")
@@ -398,6 +406,7 @@ def test_a_payment_that_takes_too_long_is_explained(provider: PaymentServer, set
     assert "If your card was charged, you get the bottles, or a full refund" in shown
 
 
+@pytest.mark.slow
 def test_a_total_below_the_card_minimum_reserves_nothing(provider: PaymentServer) -> None:
     item = stock(3, "100.00", currency="HUF")
     client = signed_in(buyer(provider))

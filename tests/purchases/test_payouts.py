@@ -52,6 +52,7 @@ def merchant_holds(provider: PaymentServer, purchase: Purchase) -> int:
     return provider.bank.net_transfers().get(purchase.reference, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("percent", "cents"), [(10, 27720), (0, 30800)])
 def test_the_merchant_gets_the_total_less_the_commission_and_returns_it_with_a_refund(
     provider: PaymentServer, percent: int, cents: int
@@ -67,6 +68,7 @@ def test_the_merchant_gets_the_total_less_the_commission_and_returns_it_with_a_r
     assert alarms(LATER) == {}
 
 
+@pytest.mark.slow
 def test_an_order_keeps_the_account_and_commission_that_it_began_with(provider: PaymentServer) -> None:
     provider.script = PaymentScript("open: 500")
     purchase = order(provider)
@@ -166,6 +168,7 @@ def test_workers_from_before_and_after_a_refusal_reverse_a_transfer_once(provide
     assert [transfer["amount_reversed"] for transfer in provider.bank.transfers.values()] == [1000]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("problem", "script"), [("unknown", ""), ("test", ""), ("restricted", ""), ("restricted", "confirm: reset")]
 )

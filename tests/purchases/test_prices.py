@@ -78,6 +78,7 @@ def test_a_wine_that_is_no_longer_listed_gets_no_stock(provider: PaymentServer) 
     assert not StockItem.objects.exists()
 
 
+@pytest.mark.slow
 def test_the_wines_page_says_which_offers_can_be_bought_here(provider: PaymentServer) -> None:
     item = stock(3)
     other = merchant("083", "La Cave du Pont")

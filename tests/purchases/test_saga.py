@@ -49,6 +49,7 @@ def kinds(provider: PaymentServer) -> list[str]:
     return [kind for kind, _ in provider.requests]
 
 
+@pytest.mark.slow
 def test_a_purchase_is_reserved_charged_and_emailed_in_this_order(provider: PaymentServer) -> None:
     item = stock(12)
     purchase = buy(buyer(provider), item, 2)
@@ -70,6 +71,7 @@ def test_a_purchase_is_reserved_charged_and_emailed_in_this_order(provider: Paym
     assert [each.attributes.get("caused_by") for each in mails] == [command.event_id] * 2, "its journey goes on to them"
 
 
+@pytest.mark.slow
 def test_a_declined_card_releases_the_bottles_and_the_buyer_is_told_why(provider: PaymentServer) -> None:
     item = stock(1)
     purchase = buy(buyer(provider, declines="insufficient_funds"), item)
@@ -82,6 +84,7 @@ def test_a_declined_card_releases_the_bottles_and_the_buyer_is_told_why(provider
     check_books(provider, bottles={item.pk: 1})
 
 
+@pytest.mark.slow
 @pytest.mark.cases(4)
 @pytest.mark.parametrize(
     "lost", ["hang:1", "taken-hang:1", "reset", "taken-reset", "500", "taken-error", "503:1", "429:1"]
@@ -104,6 +107,7 @@ def test_a_payment_without_an_answer_is_looked_up_and_never_charged_twice(
     check_books(provider, bottles={item.pk: 12})
 
 
+@pytest.mark.slow
 def test_a_stored_500_is_retried_with_the_next_key(provider: PaymentServer) -> None:
     """Stripe repeats it for a day. The intent shows that nothing happened, so the next key is used."""
     item = stock(12)
@@ -164,6 +168,7 @@ def test_the_scheduled_job_ends_expired_reservations_in_batches_and_deletes_old_
     assert [report.event_id for report in ProviderReport.objects.all()] == ["evt_1"]
 
 
+@pytest.mark.slow
 def test_a_paused_worker_does_not_charge_a_canceled_purchase(provider: PaymentServer) -> None:
     """It was paused before its first request, and meanwhile the reservation expired."""
     item = stock(1)
@@ -184,6 +189,7 @@ def as_message(purchase: Purchase, name: str) -> Message:
     return Message(1, 1, "evt_1", name, "", f'{{"purchase_id": {purchase.pk}}}', None, "2026-03-14T09:12:04Z", 1)
 
 
+@pytest.mark.slow
 def test_a_pending_charge_that_is_declined_releases_the_bottles(provider: PaymentServer) -> None:
     item = stock(1)
     provider.script = PaymentScript("confirm: pending")

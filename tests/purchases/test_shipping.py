@@ -26,7 +26,7 @@ from winecellar.purchases.emails import SIGNER
 from winecellar.purchases.models import Purchase, StockItem
 from winecellar.purchases.state_machine import Event, PurchaseRefusedError, PurchaseState
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
 
 def paid(provider: PaymentServer, quantity: int = 2) -> Purchase:
@@ -40,7 +40,6 @@ def subjects_to(address: str) -> list[str]:
     return [message.subject for message in mail.outbox if message.to == [address]]
 
 
-@pytest.mark.slow
 def test_the_merchant_confirms_shipping_by_the_link_in_the_email(provider: PaymentServer) -> None:
     purchase = paid(provider)
     (order,) = [message for message in mail.outbox if message.to == ["orders@merchant.example"]]
@@ -67,7 +66,6 @@ def test_the_merchant_confirms_shipping_by_the_link_in_the_email(provider: Payme
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-@pytest.mark.slow
 def test_the_merchant_corrects_the_tracking_number_until_the_order_has_arrived(provider: PaymentServer) -> None:
     purchase = paid(provider)
     link = f"/ship/{SIGNER.sign(purchase.reference)}"
@@ -102,7 +100,6 @@ def test_a_merchants_link_does_not_fill_the_buyers_mailbox(provider: PaymentServ
     assert Client().get(link).status_code == 200
 
 
-@pytest.mark.slow
 def test_a_paid_order_is_canceled_and_refunded_until_it_is_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -128,7 +125,6 @@ def test_a_paid_order_is_canceled_and_refunded_until_it_is_shipped(provider: Pay
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-@pytest.mark.slow
 def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider: PaymentServer) -> None:
     """It is carried out when they are sent, so that the merchant gets both emails in their order."""
     purchase = buy(buyer(provider), stock(12), 2)
@@ -156,7 +152,6 @@ def test_an_order_is_canceled_while_the_emails_about_its_sale_are_sent(provider:
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-@pytest.mark.slow
 def test_a_cancellation_of_a_completed_sale_is_carried_out(provider: PaymentServer) -> None:
     purchase = paid(provider)
     run_job("cancelled-sales")
@@ -169,7 +164,6 @@ def test_a_cancellation_of_a_completed_sale_is_carried_out(provider: PaymentServ
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-@pytest.mark.slow
 def test_a_buyer_cancels_an_order_until_the_shop_confirms_shipping_however_late(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -182,7 +176,6 @@ def test_a_buyer_cancels_an_order_until_the_shop_confirms_shipping_however_late(
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-@pytest.mark.slow
 def test_our_team_cancels_an_order_that_is_not_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -194,7 +187,6 @@ def test_our_team_cancels_an_order_that_is_not_shipped(provider: PaymentServer) 
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_reported", [True, False])
 def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: PaymentServer, is_reported: bool) -> None:
     """Somebody refunded a part in the provider's dashboard, whose report may arrive late."""
@@ -214,7 +206,6 @@ def test_a_cancellation_refunds_the_rest_of_a_partly_refunded_order(provider: Pa
     check_books(provider, bottles={purchase.item_id: 12})
 
 
-@pytest.mark.slow
 def test_an_order_is_canceled_while_its_payment_is_pending(provider: PaymentServer) -> None:
     provider.script = PaymentScript("confirm: pending")
     purchase = buy(buyer(provider), stock(12))
@@ -236,7 +227,6 @@ def test_an_order_names_the_producer_and_invents_no_vintage(provider: PaymentSer
     assert (bottle.vintage, bottle.non_vintage, bottle.colour) == (None, False, "")
 
 
-@pytest.mark.slow
 def test_only_the_buyer_cancels_or_receives_an_order(provider: PaymentServer) -> None:
     purchase = paid(provider)
     for action in ("cancel", "arrived"):
@@ -263,7 +253,6 @@ def at_once(*calls: Any) -> None:
             done.result(timeout=60)
 
 
-@pytest.mark.slow
 def test_of_a_cancellation_and_a_shipment_at_once_exactly_one_wins(provider: PaymentServer, settings) -> None:
     alice = buyer(provider)
     rounds = settings.UNDONE_PURCHASES_PER_DAY = 8  # the cancellation can win every time
@@ -283,7 +272,6 @@ def test_of_a_cancellation_and_a_shipment_at_once_exactly_one_wins(provider: Pay
         work(waits=True)
 
 
-@pytest.mark.slow
 def test_what_arrived_is_added_to_the_cellar_once_with_price_and_date(provider: PaymentServer) -> None:
     purchase = paid(provider)
     client = signed_in(person())
@@ -314,7 +302,6 @@ def test_a_full_cellar_keeps_the_order_on_the_way(provider: PaymentServer, setti
     assert purchase.arrived_at is None
 
 
-@pytest.mark.slow
 def test_a_purchase_of_an_earlier_release_ends_as_it_began(provider: PaymentServer) -> None:
     """Its merchant was asked to write to the buyer, and has no link to confirm shipping."""
     alice = buyer(provider)
@@ -334,7 +321,6 @@ def test_a_purchase_of_an_earlier_release_ends_as_it_began(provider: PaymentServ
     assert Bottle.objects.get().quantity == 1
 
 
-@pytest.mark.slow
 def test_an_operator_can_cancel_a_paid_order_that_is_not_shipped(provider: PaymentServer) -> None:
     purchase = paid(provider)
     services.intervene(purchase_id=purchase.pk, event=Event.COMPENSATE, by="1", note="n", now=timezone.now())

@@ -168,6 +168,7 @@ def test_a_sale_reduces_the_stock_and_the_next_feed_corrects_it(seller: Merchant
     assert free() == 20
 
 
+@pytest.mark.slow
 def test_a_feed_from_before_a_sale_does_not_bring_the_bottles_back(seller: Merchant, provider: PaymentServer) -> None:
     before = timezone.now()
     feed(10, at=before - timedelta(hours=1))
@@ -240,6 +241,7 @@ def test_bottles_that_the_merchant_sold_before_the_payment_are_refunded(
     check_books(provider, bottles={item.pk: 1})
 
 
+@pytest.mark.slow
 def test_a_declined_card_leaves_the_last_bottle_to_the_other_buyer(seller: Merchant, provider: PaymentServer) -> None:
     feed(2)
     item = StockItem.objects.get()
@@ -251,6 +253,7 @@ def test_a_declined_card_leaves_the_last_bottle_to_the_other_buyer(seller: Merch
     assert (item.on_hand, item.reserved, item.missing) == (0, 0, 0)
 
 
+@pytest.mark.slow
 def test_what_the_feed_no_longer_offers_cannot_be_bought(seller: Merchant, provider: PaymentServer) -> None:
     feed(3)
     item = StockItem.objects.get()

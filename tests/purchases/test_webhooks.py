@@ -177,6 +177,7 @@ def test_reports_about_other_objects_are_ignored(provider: PaymentServer) -> Non
     assert checks() == 0
 
 
+@pytest.mark.slow
 def test_a_disputed_charge_alarms_operators_until_they_have_responded(provider: PaymentServer) -> None:
     purchase = buy(buyer(provider), stock(1))
     work()
@@ -195,6 +196,7 @@ def test_a_disputed_charge_alarms_operators_until_they_have_responded(provider: 
     assert list(incident_checks.find_conditions(timezone.now())) == []
 
 
+@pytest.mark.slow
 def test_a_fee_reported_later_is_added_and_nothing_else_changes(provider: PaymentServer) -> None:
     purchase = buy(buyer(provider), stock(1))
     work()

@@ -163,6 +163,7 @@ def test_a_feed_view_of_the_first_release_answers_and_refuses() -> None:
         assert answered(request, refuse).status_code == 422
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stub", ["mail_api", "payments_api"])
 def test_a_stub_starts_by_its_released_command(stub: str) -> None:
     command = [sys.executable, "-m", f"winecellar.demo.{stub}", "--help"]

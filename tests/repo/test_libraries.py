@@ -29,6 +29,7 @@ def test_only_major_versions_are_bounded(file: str) -> None:
     assert too_narrow == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("base_class", "method"),
     [

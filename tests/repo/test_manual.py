@@ -72,6 +72,7 @@ def test_the_index_links_to_every_page():
     assert [page for page in pages if page not in linked and page.parent not in linked] == []
 
 
+@pytest.mark.slow
 def test_the_code_names_only_pages_that_exist():
     named = {
         (path.name, name, anchor)

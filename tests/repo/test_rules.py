@@ -112,6 +112,7 @@ def test_everything_installed_is_pinned_with_a_hash() -> None:
         assert all("==" in line and line.endswith("\\") for line in pins), name
 
 
+@pytest.mark.slow
 def test_what_is_wanted_with_an_extra_is_pinned_with_it() -> None:
     """Where only the bare name is pinned, pip takes the newest release for the extra, and refuses it: it has no hash.
     So an install breaks on the day of somebody's release."""

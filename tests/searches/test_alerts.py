@@ -28,6 +28,7 @@ def _rates(db):
     set_rates()
 
 
+@pytest.mark.slow
 def test_a_vintage_that_no_shop_has_is_reported_when_it_arrives():
     offer(bottle("Sassicaia", 2012), 200)
     watch("sassicaia 2013")
@@ -37,6 +38,7 @@ def test_a_vintage_that_no_shop_has_is_reported_when_it_arrives():
     assert reported() == ["Sassicaia 2013 £250.00 at Shop GB, newly in stock"]
 
 
+@pytest.mark.slow
 def test_wines_at_the_price_are_reported_at_once_and_others_when_they_reach_it():
     offer(bottle("Barolo Brunate"), 45)
     dear = offer(bottle("Barolo Cannubi"), 60)
@@ -66,6 +68,7 @@ def test_a_wine_is_reported_again_after_a_further_drop_or_a_rise():
     assert reported() == ["Barolo Brunate 2019 £49.00 at Shop GB, below your £50.00"]
 
 
+@pytest.mark.slow
 def test_without_a_price_drops_are_measured_from_the_price_when_it_was_created():
     wine = offer(bottle("Cathiard Malconsorts"), 100)
     watch("cathiard")
@@ -76,6 +79,7 @@ def test_without_a_price_drops_are_measured_from_the_price_when_it_was_created()
     assert reported() == ["Cathiard Malconsorts 2019 £94.00 at Shop GB, down 6% from £100.00"]
 
 
+@pytest.mark.slow
 def test_a_wine_that_was_sold_out_is_reported_when_it_is_back_but_not_each_time():
     wine = offer(bottle("Cathiard Malconsorts"), 100)
     end_offer(wine)
@@ -89,6 +93,7 @@ def test_a_wine_that_was_sold_out_is_reported_when_it_is_back_but_not_each_time(
     assert reported() == []
 
 
+@pytest.mark.slow
 def test_a_first_import_is_no_arrival_and_no_drop_but_may_meet_a_price():
     known = offer(bottle("Barolo Brunate"), 100)
     watch("barolo")
@@ -99,6 +104,7 @@ def test_a_first_import_is_no_arrival_and_no_drop_but_may_meet_a_price():
     assert [email.to for email in emails()] == [[person("bob").email]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", [None, 50])
 def test_a_shop_that_returns_with_its_prices_is_no_news(target):
     wine = offer(bottle("Barolo Brunate"), 40)
@@ -110,6 +116,7 @@ def test_a_shop_that_returns_with_its_prices_is_no_news(target):
     assert reported() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("target", "count"), [(None, 0), (50, 1)])
 def test_a_shop_that_returns_meets_the_price_of_a_newer_alert(target, count):
     wine = offer(bottle("Barolo Brunate"), 40, at="FR")
@@ -120,6 +127,7 @@ def test_a_shop_that_returns_meets_the_price_of_a_newer_alert(target, count):
     assert len(reported()) == count
 
 
+@pytest.mark.slow
 def test_an_exchange_rate_reports_nothing():
     wine = offer(bottle("Barolo Brunate"), 60, at="FR")
     watch("barolo", 50)
@@ -132,6 +140,7 @@ def test_an_exchange_rate_reports_nothing():
     assert reported() == ["Barolo Brunate 2019 ≈ £41.30 (€59.00) at Shop FR, below your £50.00"]
 
 
+@pytest.mark.slow
 def test_only_the_shops_and_terms_of_the_alert_count():
     owner = person()
     owner.country = "GB"
@@ -162,6 +171,7 @@ def test_a_private_wine_is_never_found():
     assert reported() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", [None, 50])
 def test_a_lagging_index_loses_nothing_and_a_rebuilt_one_repeats_nothing(target):
     watch("barolo", target)
@@ -174,6 +184,7 @@ def test_a_lagging_index_loses_nothing_and_a_rebuilt_one_repeats_nothing(target)
     assert reported() == []
 
 
+@pytest.mark.slow
 def test_a_drop_is_not_lost_while_the_index_has_the_wines_old_name():
     wine = offer(bottle("Brunate"), 60)
     watch("voerzio", 50)
@@ -199,6 +210,7 @@ def test_a_merge_reports_a_wine_that_it_brings_within_the_price_and_repeats_none
     assert reported() == ["Voerzio Brunate 2019 ≈ £38.25 (€45.00) at Shop FR, below your £50.00"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", [None, 50])
 @pytest.mark.parametrize("action", [services.apply_pause, partial(services.apply_snooze, period=timedelta(days=1))])
 def test_what_arrives_during_a_pause_is_reported_afterwards_and_nothing_else(action, target):
@@ -212,6 +224,7 @@ def test_what_arrives_during_a_pause_is_reported_afterwards_and_nothing_else(act
     assert [line[:19] for line in reported()] == ["Barolo Brunate 2019"]
 
 
+@pytest.mark.slow
 def test_it_waits_until_its_owner_has_confirmed_their_address():
     owner = person(confirmed=False)
     offer(bottle("Barolo Brunate"), 40)
@@ -223,6 +236,7 @@ def test_it_waits_until_its_owner_has_confirmed_their_address():
     assert len(reported()) == 1
 
 
+@pytest.mark.slow
 def test_a_broad_search_is_checked_in_parts_and_reported_together(monkeypatch):
     monkeypatch.setattr(handler, "WINES_PER_CHECK", 2)
     for vintage in range(2010, 2015):
@@ -232,6 +246,7 @@ def test_a_broad_search_is_checked_in_parts_and_reported_together(monkeypatch):
     assert len(reported()) == 5
 
 
+@pytest.mark.slow
 def test_a_price_that_has_ended_before_the_email_is_reported_when_it_is_back():
     kept, gone = offer(bottle("Barolo Brunate"), 40), offer(bottle("Barolo Cannubi"), 30)
     watch("barolo", 50)
@@ -244,6 +259,7 @@ def test_a_price_that_has_ended_before_the_email_is_reported_when_it_is_back():
     assert reported() == ["Barolo Cannubi 2019 £30.00 at Shop GB, below your £50.00"]
 
 
+@pytest.mark.slow
 def test_keys_of_another_version_of_search_are_written_again():
     offer(bottle("Barolo Brunate"), 40)
     watch("barolo", 50)

@@ -46,6 +46,7 @@ def test_each_of_several_vintages_that_arrive_together_is_named_once():
     assert [sum(f"Dravelome {year}" in body for body in bodies) for year in (2018, 2019, 2020)] == [1, 1, 1]
 
 
+@pytest.mark.slow
 def test_the_form_is_for_any_vintage_unless_the_search_named_a_year():
     sell("a", {"Château Dravelome 1999": 350, "Château Dravelome 2019": 375})
     emails()

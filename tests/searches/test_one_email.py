@@ -24,7 +24,7 @@ from tests.cast import person
 from tests.catalogues.importing import csv, received
 from tests.searches.shops import SUBSCRIPTIONS, bottle, emails, lines, offer, reported, watch
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 
 
 @pytest.fixture(autouse=True)
@@ -47,7 +47,6 @@ def import_slowly(titles, *, hours):
     prefetcher.close()
 
 
-@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_the_email_waits_for_the_end_of_the_list(settings):
     settings.CATALOGUE_CHUNK = settings.CATALOGUE_WINDOW = 1
@@ -71,7 +70,6 @@ def test_the_email_waits_for_the_wines_that_the_index_does_not_have_yet():
     assert len(reported()) == 2
 
 
-@pytest.mark.slow
 def test_the_email_has_the_best_few_of_each_alert_and_a_link_to_the_rest():
     watch("barolo", 50)
     watch("sassicaia")
@@ -103,7 +101,6 @@ def test_prices_that_come_one_by_one_share_the_next_email(monkeypatch):
     assert len(reported()) == 2
 
 
-@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_a_webhook_gets_each_wine_and_a_phone_one_push(tmp_path, monkeypatch):
     pushes = []
@@ -124,7 +121,6 @@ def test_a_webhook_gets_each_wine_and_a_phone_one_push(tmp_path, monkeypatch):
     assert "Your alerts also found 2 more wines" in text
 
 
-@pytest.mark.slow
 def test_a_daily_summary_has_the_wines_with_the_prices_of_its_time():
     EmailPreference.objects.create(user=person(), frequency="daily")
     barolos(12)

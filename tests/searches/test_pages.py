@@ -43,6 +43,7 @@ def link(response, text):
     return unescape(re.search(rf'href="([^"]+)">\s*{text}', response.text)[1])
 
 
+@pytest.mark.slow
 def test_a_search_without_results_leads_to_its_alert(client):
     form = client.get(link(client.get("/wines?q=sassicaia+2013"), "Create an alert for this search"))
     assert "We know no such wine yet." in words(form)

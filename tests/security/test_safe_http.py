@@ -126,12 +126,14 @@ def test_proxy_settings_are_ignored(tmp_path: Path, monkeypatch: pytest.MonkeyPa
         assert post(receiver.url, b"{}", {}, seconds=WAIT_TIMEOUT).status == 204
 
 
+@pytest.mark.slow
 def test_a_slow_response_ends_at_the_time_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The suite's own time limit fails it if the drip is waited for."""
     with receiving(tmp_path, monkeypatch, drips) as receiver, pytest.raises(NoAnswerError):
         post(receiver.url, b"{}", {}, seconds=0.5)
 
 
+@pytest.mark.slow
 def test_a_silent_tls_handshake_ends_at_the_time_limit() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         server = f"127.0.0.1:{silent.getsockname()[1]}"
@@ -182,6 +184,7 @@ def test_a_download_that_breaks_off_is_an_error(tmp_path: Path, monkeypatch: pyt
         get(receiver.url, {}, seconds=WAIT_TIMEOUT, max_bytes=100)
 
 
+@pytest.mark.slow
 def test_only_the_named_server_is_allowed_in_spite_of_its_address() -> None:
     with socket.create_server(("127.0.0.1", 0)) as named, socket.create_server(("127.0.0.1", 0)) as other:
         with override_settings(ALLOWED_PRIVATE_SERVERS=[f"127.0.0.1:{named.getsockname()[1]}"]):

@@ -192,6 +192,7 @@ def send(db):
     return record
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("order", [(0, 1, 2), (1, 0, 2), (2, 1, 0)])
 def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_first(send, order):
     documents = MAGNUMS.as_webhooks()
@@ -202,6 +203,7 @@ def test_variations_get_the_attributes_of_their_product_whichever_webhook_comes_
     assert send(documents[0]) == []
 
 
+@pytest.mark.slow
 def test_variations_follow_changes_of_their_product(send):
     product, bottle, _ = MAGNUMS.as_webhooks()
     send(product)
@@ -225,6 +227,7 @@ def test_a_variation_says_that_its_product_is_hidden(send):
     assert Listing.objects.get().wine is not None
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("says_so", [True, False])
 def test_protected_products_and_the_variations_of_products_that_are_left_out_are_no_listings(site, says_so):

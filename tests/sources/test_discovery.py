@@ -44,6 +44,7 @@ def test_the_command_does_not_wait_for_hours(site):
     assert site.paths == ["/robots.txt", "/"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "start", ["\ufeff<!doctype html>", '<?xml version="1.0"?><html>', '<html><a href="/blog/wp-content/a.png">']
 )

@@ -115,6 +115,7 @@ def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: Ope
     feed.close()
 
 
+@pytest.mark.slow
 def test_an_address_without_a_price_list_says_what_we_can_read(open_shop: OpenShop) -> None:
     shop = open_shop("pages")
     source = preview(shop)
@@ -488,6 +489,7 @@ def test_a_preview_that_was_interrupted_can_be_repeated(open_shop: OpenShop, mon
     assert len(prices()) == 3
 
 
+@pytest.mark.slow
 def test_a_preview_that_failed_can_be_repeated(open_shop: OpenShop, settings: Any) -> None:
     feed = Shop()
     settings.ALLOWED_PRIVATE_SERVERS = [feed.host]

@@ -178,6 +178,7 @@ def test_prices_have_the_time_at_which_the_list_was_begun(site):
     assert Offer.objects.filter(native_price="18.00").count() == 3
 
 
+@pytest.mark.slow
 def test_a_check_whose_worker_dies_continues_with_the_same_page(site, monkeypatch):
     def die_at_the_third(url, **options):
         if url.endswith("page=3"):
@@ -193,6 +194,7 @@ def test_a_check_whose_worker_dies_continues_with_the_same_page(site, monkeypatc
     assert site.paths == [SHOPIFY_PAGE.format(3), SHOPIFY_PAGE.format(4), "/meta.json"]
 
 
+@pytest.mark.slow
 def test_a_long_list_is_read_in_turns(site, monkeypatch):
     monkeypatch.setattr(downloader, "TURN", timedelta(0))
     source = services.add_source(address=woocommerce(site))

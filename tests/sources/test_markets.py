@@ -49,6 +49,7 @@ def test_a_market_has_its_own_prices_currency_and_links(site):
     assert quoted() == {"wn_1": "30.00 GBP"}
 
 
+@pytest.mark.slow
 def test_a_market_without_a_currency_does_not_get_that_of_the_main_market(site):
     about(site, currency="GBP")
     assert preview(market(site, "/en-ca", "52.00", "")).preview["currencies"] == {"": 1}

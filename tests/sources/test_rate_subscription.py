@@ -68,6 +68,7 @@ def test_one_click_subscribes_and_one_unsubscribes(client, bank):
     assert dollar() == Decimal("1.2")
 
 
+@pytest.mark.slow
 def test_rates_that_were_followed_by_their_address_count_as_a_subscription(client, bank):
     rates = follow(bank.shows("/own.csv", f"Date,USD,\n{timezone.now().date()},1.3,\n".encode()))
     assert (rates.kind, rates.merchant, dollar()) == ("rates", None, Decimal("1.3"))
@@ -88,6 +89,7 @@ def test_the_preview_of_a_shop_in_another_currency_offers_the_rates(client, bank
     assert ExchangeRate.objects.filter(per_eur="1.1").exists() == is_offered
 
 
+@pytest.mark.slow
 def test_a_failed_download_is_shown(client, bank, settings):
     settings.EXCHANGE_RATES_URL = bank.shows("/moved", b"<!DOCTYPE html><html></html>")
     staff(client, "change_pricesource")

@@ -100,6 +100,7 @@ def test_the_preview_reads_a_sample_and_says_how_long_a_pass_takes(site, setting
     assert len(quoted()) == 2
 
 
+@pytest.mark.slow
 def test_a_shop_without_markup_or_with_too_many_pages_is_refused(site, settings):
     site.shows("/sitemap.xml", urlset(*(site.shows(path, page("Rioja 2019", "<p>€20.00")) for path in ("/a1", "/b1"))))
     source = preview(site.shows("/", page("Home")))
@@ -219,6 +220,7 @@ def test_alerts_come_first_then_changes_then_new_pages_and_then_the_oldest(site,
     assert source.due_at > timezone.now() + timedelta(hours=23)
 
 
+@pytest.mark.slow
 def test_checks_are_spread_so_that_the_budget_lasts_the_day(site, settings):
     settings.FETCH_DAILY_BUDGET, settings.SITEMAP_SAMPLE = 27, (2, timedelta(hours=1))  # a request an hour
     before = timezone.now()

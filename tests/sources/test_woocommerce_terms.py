@@ -12,6 +12,7 @@ from tests.sources.following import follow
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
+@pytest.mark.slow
 def test_a_price_without_vat_and_a_minimum_quantity_become_terms(site):
     shelf(2)
     products = [

@@ -22,6 +22,7 @@ def read(data, limits=LIMITS):
     return [(sheet, list(sheet.rows)) for sheet in sheets]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("write", [xlsx, xls, ods])
 def test_each_kind_of_workbook_is_read_with_all_its_sheets(write):
     listed = [

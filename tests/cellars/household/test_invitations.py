@@ -23,6 +23,7 @@ NORA = {"name": "Nora", "email": "Nora@winecellar.example", "password1": PASSWOR
 ENDED = "This invitation no longer works"
 
 
+@pytest.mark.slow
 def test_the_link_is_shown_once_and_neither_stored_nor_logged(alice: Client) -> None:
     (path,) = re.findall(r"/cellar/join/\S+", post(alice, "/cellar/household/invite", name="Ali"))
     key = path.rpartition("/")[2]
@@ -32,6 +33,7 @@ def test_the_link_is_shown_once_and_neither_stored_nor_logged(alice: Client) -> 
     assert "Ali invites you" in get(Client(), path)
 
 
+@pytest.mark.slow
 def test_opening_the_link_changes_nothing_and_shows_only_the_chosen_name() -> None:
     bottle(name="Secret Cuvée")
     path = link()
@@ -53,6 +55,7 @@ def test_a_link_works_once_and_its_creator_is_notified() -> None:
     assert "bob@" not in body
 
 
+@pytest.mark.slow
 def test_of_four_people_who_use_a_link_at_once_one_joins_and_no_other_account_is_left(settings: Any) -> None:
     settings.EMAIL_URL = ""
     path = link()
@@ -75,6 +78,7 @@ def test_a_link_ends(alice: Client, ending: str) -> None:
     assert not Membership.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_visitor_creates_an_account_and_joins_without_any_email(settings: Any) -> None:
     settings.EMAIL_URL = ""
     bottle(name="Pommard")
@@ -163,6 +167,7 @@ def test_nobody_takes_the_name_that_is_on_the_notes_of_a_former_member() -> None
     assert "You have joined the cellar." in post(bob, path, name="Bobby")
 
 
+@pytest.mark.slow
 def test_a_person_is_in_one_household(alice: Client) -> None:
     bob = member("bob")
     to_alice, to_dora = link(), link("dora")
@@ -173,6 +178,7 @@ def test_a_person_is_in_one_household(alice: Client) -> None:
     assert (Invitation.objects.count(), Membership.objects.count()) == (2, 1)
 
 
+@pytest.mark.slow
 def test_of_two_people_who_accept_each_others_links_at_once_one_joins() -> None:
     visits = [(browser("bob"), link("alice")), (browser("alice"), link("bob"))]
     at_once(2, lambda number: visits[number][0].post(visits[number][1], {"name": "Guest"}))
@@ -192,6 +198,7 @@ def test_a_member_cannot_invite_revoke_or_remove() -> None:
     assert (Invitation.objects.count(), Membership.objects.count()) == (1, 2)
 
 
+@pytest.mark.slow
 def test_an_owner_cannot_remove_the_members_of_another_cellar() -> None:
     member("bob")
     bobby = Author.objects.get(name="Bobby")

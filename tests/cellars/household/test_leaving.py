@@ -293,6 +293,7 @@ def erase_by_sql(user: User) -> None:
         cursor.execute("DELETE FROM accounts_user WHERE id = %s", [user.pk])
 
 
+@pytest.mark.slow
 def test_postgres_deletes_the_household_rows_of_a_user_and_their_notes_stay_readable(alice: Client) -> None:
     post(member(), "/cellar/add/other", **DETAILS, note="A present")
     post(browser("bob"), "/cellar/household/leave")
@@ -304,6 +305,7 @@ def test_postgres_deletes_the_household_rows_of_a_user_and_their_notes_stay_read
     assert [model for model in (User, Author, Departure, Invitation, Membership) if model.objects.exists()] == []
 
 
+@pytest.mark.slow
 def test_postgres_refuses_to_delete_a_cellar_that_has_members() -> None:
     bottle(name="Pommard")
     bob = member()

@@ -67,6 +67,7 @@ def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
         assert "bob@" not in alice.get(path).text
 
 
+@pytest.mark.slow
 def test_the_page_of_shared_bottles_says_who_added_them(alice: Client) -> None:
     montrose = f"/cellar/bottles/{bottle().pk}"
     assert "Added by" not in get(alice, montrose)
@@ -112,6 +113,7 @@ def test_the_notes_of_a_file_are_those_of_who_imports_it_until_that_is_undone(al
     assert set(entries.all()) == {("Salty", "Bobby")}
 
 
+@pytest.mark.slow
 def test_two_people_who_open_the_last_bottle_at_once_take_out_one(alice: Client) -> None:
     last, people = bottle(), [alice, member()]
     pages = at_once(2, lambda number: opens(people[number], last, f"Note {number}"))

@@ -26,6 +26,7 @@ def sold(number, amount, **fields):
     return listed_wine
 
 
+@pytest.mark.slow
 def test_the_page_has_all_vintages_and_each_members_notes(alice):
     older = bottle(**MORGON, vintage=2019, quantity=3, location="Garage", note="A gift")
     bottle(name="Foillard Morgon Cote du Py, Jean", vintage=2020, size_ml=1500)
@@ -46,6 +47,7 @@ def test_the_page_has_all_vintages_and_each_members_notes(alice):
     assert get(bob, page_of(bobs)) == page
 
 
+@pytest.mark.slow
 def test_a_note_finds_its_wine_when_a_shop_lists_it_later(alice):
     mine = note("Cedar", name="Montrose Saint-Estèphe", producer="", vintage=2010)
     assert "We haven’t matched this wine" in get(alice, page_of(mine))
@@ -58,6 +60,7 @@ def test_a_note_finds_its_wine_when_a_shop_lists_it_later(alice):
     assert "On the 2010: Cedar" in get(alice, "/wines/wn_2016")
 
 
+@pytest.mark.slow
 def test_the_page_follows_a_merged_wine(alice):
     duplicate = sold("1", "99.00", name="Monrtose Grand Vin", producer="")
     held, right = bottle(duplicate), sold("2", "154.00")
@@ -67,6 +70,7 @@ def test_the_page_follows_a_merged_wine(alice):
     assert "/wines/wn_2" in alice.get(page_of(held)).text
 
 
+@pytest.mark.slow
 def test_a_corrected_name_takes_along_the_notes_that_were_written_under_it(alice):
     earlier = note("At a restaurant", name="Pomard", producer="")
     held = bottle(name="Pomard", created_at=timezone.now())
@@ -77,6 +81,7 @@ def test_a_corrected_name_takes_along_the_notes_that_were_written_under_it(alice
     assert "At home" not in get(alice, page_of(earlier))
 
 
+@pytest.mark.slow
 def test_one_tap_creates_one_alert_for_any_vintage(alice):
     held = bottle(sold("2016", "154.00"))
     post(alice, f"{page_of(held)}/alert")
@@ -88,6 +93,7 @@ def test_one_tap_creates_one_alert_for_any_vintage(alice):
     assert "See my alert" not in get(member(), page_of(held))
 
 
+@pytest.mark.slow
 def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     (sold_out,) = indexed(wine())
     for row in (bottle(sold_out), note("Lovely", name="Morgon Côte du Py 2020")):
@@ -99,6 +105,7 @@ def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     ]
 
 
+@pytest.mark.slow
 def test_the_alert_for_a_name_is_still_the_wines_alert_after_a_shop_has_listed_it(alice):
     page = page_of(note("Lovely"))
     post(alice, f"{page}/alert")
@@ -125,6 +132,7 @@ def test_the_search_finds_my_wine_first_and_no_far_off_guess(alice):
     assert "Do not buy again" in get(bob, suggestion["url"])
 
 
+@pytest.mark.slow
 def test_my_wines_come_before_those_of_shops_and_the_rest_is_linked(alice):
     sold("2016", "154.00")
     for cuvee in ("Anna", "Bona", "Cara", "Dora", "Elsa", "Flora"):

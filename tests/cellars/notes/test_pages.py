@@ -24,6 +24,7 @@ def test_a_number_up_to_five_is_stars(typed, rating):
     assert parse_stars_or_points(typed) == rating
 
 
+@pytest.mark.slow
 def test_a_rating_that_may_be_out_of_ten_or_twenty_needs_its_scale(alice):
     for unclear in ("7", "17.5"):
         assert "Add the scale of your rating" in post(alice, "/cellar/diary/new", name="Fleurie", rating=unclear)
@@ -31,6 +32,7 @@ def test_a_rating_that_may_be_out_of_ten_or_twenty_needs_its_scale(alice):
     assert Consumption.objects.get().rating == 70
 
 
+@pytest.mark.slow
 def test_a_wine_from_a_restaurant_needs_no_bottle(alice):
     assert "Enter the name of the wine." in post(alice, "/cellar/diary/new", note="Cherries")
     page = post(alice, "/cellar/diary/new", **MORGON, vintage="2020", rating="4.3", note="Cherries")
@@ -39,6 +41,7 @@ def test_a_wine_from_a_restaurant_needs_no_bottle(alice):
     assert not Bottle.objects.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rating", "in_stars"), [(86, True), (86, False), (4, False), (20, False)])
 def test_saving_a_note_again_keeps_its_rating(alice, rating, in_stars):
     path = f"/cellar/diary/{note('Cherries', rating=rating, in_stars=in_stars).pk}"
@@ -49,6 +52,7 @@ def test_saving_a_note_again_keeps_its_rating(alice, rating, in_stars):
     )
 
 
+@pytest.mark.slow
 def test_a_partners_rating_stands_beside_mine(alice):
     held = bottle(name="Pommard", vintage=2015, quantity=2)
     post(alice, f"/cellar/bottles/{held.pk}/open", on="2024-03-01", rating="93", note="Firm")
@@ -63,6 +67,7 @@ def test_a_partners_rating_stands_beside_mine(alice):
         services.update_entry(cellar=as_bob, entry_id=entry.pk, on=NIGHT, rating=70, note="Firm", now=SLOT)
 
 
+@pytest.mark.slow
 def test_a_partner_who_edits_my_bottles_leaves_my_rating_alone(alice):
     held = bottle(name="Pommard", rating=93)
     bob, path = member(), f"/cellar/bottles/{held.pk}/edit"
@@ -74,6 +79,7 @@ def test_a_partner_who_edits_my_bottles_leaves_my_rating_alone(alice):
     assert Bottle.objects.values_list("rating", "author__name").get() == (70, "Bobby")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["bottles/{bottle}/remove", "consumed/{entry}/undo"])
 def test_my_note_stays_when_a_partner_deletes_its_bottle_or_puts_it_back(alice, action):
     held = bottle(name="Pommard", vintage=2015)
@@ -83,6 +89,7 @@ def test_my_note_stays_when_a_partner_deletes_its_bottle_or_puts_it_back(alice, 
     assert (kept.bottle, kept.full_name, notes()) == (None, "Pommard 2015", {("Ali", 93, "Firm")})
 
 
+@pytest.mark.slow
 def test_deleting_bottles_deletes_my_notes_and_keeps_the_one_in_their_details_by_a_partner(alice):
     held = bottle(name="Pommard", rating=93, note="A gift")
     bob = member()
@@ -91,6 +98,7 @@ def test_deleting_bottles_deletes_my_notes_and_keeps_the_one_in_their_details_by
     assert notes() == {("Ali", 93, "A gift")}
 
 
+@pytest.mark.slow
 def test_only_its_author_deletes_a_note_while_they_are_in_the_household(alice):
     bob = member()
     path = f"/cellar/diary/{note('Thin', by='bob').pk}"
@@ -101,6 +109,7 @@ def test_only_its_author_deletes_a_note_while_they_are_in_the_household(alice):
     assert not Consumption.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_member_cannot_delete_a_note_of_the_owner(alice):
     path = f"/cellar/diary/{note('Lovely').pk}"
     bob = member()

@@ -47,6 +47,7 @@ def test_only_notes_with_a_source_key_are_recognised_again(db: None) -> None:
     assert [note.source_key for note in add(MORGON, typed)] == [""]
 
 
+@pytest.mark.slow
 def test_source_keys_are_each_authors_own_also_after_a_cellar_is_shared(db: None) -> None:
     add(MORGON)
     member("bob")
@@ -71,6 +72,7 @@ def test_an_entry_that_the_previous_release_adds_gets_the_cellar_of_its_bottle(d
     assert Consumption.objects.get().cellar == cellar()
 
 
+@pytest.mark.slow
 def test_notes_are_in_the_data_of_the_owner_and_of_their_author(db: None) -> None:
     add(MORGON)
     member("bob")
@@ -80,6 +82,7 @@ def test_notes_are_in_the_data_of_the_owner_and_of_their_author(db: None) -> Non
     assert (note["wine"], note["on"], note["note"]) == ("Foillard Morgon 2020", "2024-03-01", "Too light")
 
 
+@pytest.mark.slow
 def test_an_heir_keeps_the_notes_of_their_own_cellar(db: None) -> None:
     add(MORGON, by="bob")
     member("bob")

@@ -86,6 +86,7 @@ def test_a_bottle_of_an_unlisted_vintage_gets_no_other_vintages_wine(alice, mont
     assert not BottlePhoto.objects.exists()
 
 
+@pytest.mark.slow
 def test_one_tap_opens_a_bottle_that_no_shop_sells(alice):
     mine = bottle(name="Hügelglück", producer="Zwirbel", quantity=2)
     page = alice.get(photograph(alice, "*ZWIRBEL|Hugelgluck"))
@@ -127,6 +128,7 @@ def test_a_form_is_saved_although_its_photo_is_gone(alice):
     assert Bottle.objects.get().name == "Pommard"
 
 
+@pytest.mark.slow
 def test_the_page_shows_progress_and_the_web_process_reads_nothing(alice, monkeypatch):
     monkeypatch.delattr(reader, "read_photo")
     monkeypatch.delattr(reader, "decode")
@@ -140,6 +142,7 @@ def test_the_page_shows_progress_and_the_web_process_reads_nothing(alice, monkey
     assert [message.body["args"] for message in published(f"run-{READING}")] == [[pk] for pk in photo_ids]
 
 
+@pytest.mark.slow
 def test_a_worker_reads_one_photo_at_a_time_also_if_the_site_sets_its_own_backends(settings):
     assert load_routes()[READING].handler.at_once == 1
     own = {"BACKEND": "jobs.tasks.backend.QueueBackend", "QUEUES": ["reports"]}
@@ -168,6 +171,7 @@ def test_a_damaged_photo_gets_its_reason_and_no_dead_letter(alice):
     assert LabelPhoto.objects.get().file is None
 
 
+@pytest.mark.slow
 def test_other_files_and_large_ones_are_refused_at_once(alice, settings):
     assert "not a photo" in read(upload(alice, b"%PDF-1.7"))
     assert "not a photo" in read(upload(alice, b""))
@@ -177,6 +181,7 @@ def test_other_files_and_large_ones_are_refused_at_once(alice, settings):
     assert not LabelPhoto.objects.exists()
 
 
+@pytest.mark.slow
 def test_too_many_waiting_photos_are_refused(alice, monkeypatch):
     monkeypatch.setattr(services, "MAX_WAITING", 4)
     assert [upload(alice).status_code for _ in range(4)] == [302, 302, 302, 429]

@@ -25,6 +25,7 @@ def first(label):
     return find_matches(lines(label), "").candidates[0]
 
 
+@pytest.mark.slow
 def test_each_label_finds_its_wine():
     listed(*WINES)
     expected = {
@@ -41,6 +42,7 @@ def test_each_label_finds_its_wine():
     assert {label: first(label).name for label in expected} == expected
 
 
+@pytest.mark.slow
 def test_we_are_sure_only_if_the_label_has_the_name():
     listed(*WINES)
     assert find_matches(lines("*CHEVAL CADET|Rouge|-Baron Aubrac"), "").is_sure
@@ -48,6 +50,7 @@ def test_we_are_sure_only_if_the_label_has_the_name():
     assert not find_matches(lines("*WATTLE RIDGE|Chardonnay"), "").is_sure
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("label", ["", "*天|-%", "*QXZWVK", "*O'Neil \\ & ! (a|b):*"])
 def test_a_label_without_known_words_finds_nothing(label):
     listed(*WINES)

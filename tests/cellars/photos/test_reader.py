@@ -38,6 +38,7 @@ def test_each_format_is_decoded_upright(file_format):
     assert picture.getpixel((64, 20)) < 30 < 220 < picture.getpixel((64, 230))
 
 
+@pytest.mark.slow
 def test_a_large_photo_is_scaled_down_before_it_is_read():
     assert reader.decode(as_file(Image.new("L", (4032, 3024))), "JPEG").size == (2016, 1512)
 

@@ -287,6 +287,7 @@ def test_a_decision_about_many_dead_letters_continues_in_batches_with_the_same_i
     assert sorted(len(act.dead_letter_ids) for act in acts) == [1, 2, 2], "each portion is on the log"
 
 
+@pytest.mark.slow
 def test_a_raw_body_is_masked_and_needs_its_own_permission(staff: Staff) -> None:
     body = b'{"price": 154.0, "api_key": "s3cret-of-theirs"}'
     attributes = raw_requests.save_body(FeedRequest(merchant(), "price-changes", {}, body, timezone.now()))
@@ -321,6 +322,7 @@ def test_the_confirmation_page_of_a_redrive_shows_how_many_dead_letters_would_fa
     assert "Agreed with" not in page
 
 
+@pytest.mark.slow
 def test_a_redrive_says_how_many_dead_letters_it_leaves_out_and_why(staff: Staff) -> None:
     for n in range(1, 4):
         make_dead_letter(n)
@@ -335,6 +337,7 @@ def test_a_redrive_says_how_many_dead_letters_it_leaves_out_and_why(staff: Staff
     assert "Redriven by redrive@winecellar.example: the adapter is mended (1 of 4 dead letters sent)" in page
 
 
+@pytest.mark.slow
 def test_an_action_says_which_dead_letters_it_left_unchanged_and_why(staff: Staff) -> None:
     at = timezone.now().replace(microsecond=0)
     for n, wine_id in enumerate(("wn_1", "wn_2"), 1):
@@ -353,6 +356,7 @@ def test_an_action_says_which_dead_letters_it_left_unchanged_and_why(staff: Staf
     assert "Nothing was changed: no dead letters match, or they already have a decision." in page
 
 
+@pytest.mark.slow
 def test_a_redrive_that_could_help_no_dead_letter_is_not_offered_but_what_helps_is(staff: Staff) -> None:
     one = make_dead_letter()
     client = staff("redrive", "readapt", "discard")
@@ -385,6 +389,7 @@ def refuse(raw_body_id: int) -> Any:
     raise ReadaptError("the request still cannot be read")
 
 
+@pytest.mark.slow
 def test_the_action_that_helps_is_the_primary_button_and_what_would_fail_again_is_not_offered(
     staff: Staff, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -568,6 +573,7 @@ def test_the_page_of_a_stopped_redrive_continues_with_the_others(staff: Staff) -
     assert "Continue with" not in text(client, address), "nothing is left"
 
 
+@pytest.mark.slow
 def test_dead_letters_older_than_the_ledger_need_a_second_confirmation(staff: Staff) -> None:
     one = make_dead_letter(subscription_name="search-index", published_at=timezone.now() - timedelta(days=8))
     client = staff("redrive")
@@ -596,6 +602,7 @@ def test_the_page_of_a_redrive_shows_its_progress_and_can_stop_it(staff: Staff) 
     assert Redrive.objects.count() == 1, "the second click finds nothing that waits"
 
 
+@pytest.mark.slow
 def test_the_audit_log_is_read_only(staff: Staff) -> None:
     one = make_dead_letter()
     client = staff("comment")
@@ -607,6 +614,7 @@ def test_the_audit_log_is_read_only(staff: Staff) -> None:
     assert client.post(f"/admin/jobs/auditentry/{entry.pk}/delete/", {"post": "yes"}).status_code == 403
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("address", [GROUPS, LIST, f"{LIST}?origin=mch_082&error=KeyError"])
 def test_the_number_of_queries_does_not_depend_on_the_number_of_dead_letters(staff: Staff, address: str) -> None:
     client = staff("discard")

@@ -41,6 +41,7 @@ def passing_dead_letter(number: int) -> DeadLetter:
     return make_dead_letter(number, subscription_name="search-index")
 
 
+@pytest.mark.slow
 def test_groups_list_and_show_print_text_or_json() -> None:
     one = make_dead_letter(1)
     make_dead_letter(2)
@@ -248,6 +249,7 @@ def test_the_progress_of_a_redrive_is_shown_until_it_ends(redriving: None) -> No
     assert out.getvalue().startswith(f"1 dead letter: 1 failed again.\nRedrive {id_} is done.\nFailed again (1): ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("follows", ["--wait", "progress"])
 def test_the_exit_code_says_that_a_redrive_stopped_and_the_text_how_to_continue(redriving: None, follows: str) -> None:
     for number in range(12):

@@ -71,6 +71,7 @@ def test_a_page_reads_a_limited_number_of_rows_for_any_filter(selection: Selecti
     assert count_rows_read(selection) <= 200 * passed_over, "an index in the order of the list, and few beside it"
 
 
+@pytest.mark.slow
 def test_the_pages_show_each_dead_letter_once_even_if_dead_letters_share_a_time(settings: Any) -> None:
     settings.DEAD_LETTER_SCAN_LIMIT, settings.DEAD_LETTER_PAGE = 7, 3
     at = timezone.now()

@@ -44,6 +44,7 @@ def until_taken(tries: int = 6) -> list[str]:
     raise AssertionError(reasons)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "reasons"),
     [
@@ -70,6 +71,7 @@ def test_an_email_is_accepted_once_despite_provider_failures(
     assert keys() == ["alert-1.evt_1@winecellar.example"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", ["hang:9", "drip"])
 def test_no_exchange_outlasts_its_deadline_by_much(provider: Provider, script: str) -> None:
     provider(script)
@@ -102,6 +104,7 @@ def test_a_key_that_was_used_for_another_text_counts_as_sent(provider: Provider,
     assert len(keys()) == 1
 
 
+@pytest.mark.slow
 def test_a_thread_keeps_its_connection_and_drops_one_that_failed(provider: Provider, keys: Any) -> None:
     server = provider("ok*3, 500")
     for number in range(3):
@@ -206,6 +209,7 @@ def smtp(settings: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
         server.close()
 
 
+@pytest.mark.slow
 def test_a_server_that_is_slow_with_its_verdict_is_waited_for(smtp: Any, settings: Any) -> None:
     """RFC 5321, 4.5.3.2.6. A client that gives up earlier sends each email several times."""
     server = smtp(end=b"slow")
@@ -214,6 +218,7 @@ def test_a_server_that_is_slow_with_its_verdict_is_waited_for(smtp: Any, setting
     assert server.taken == 1
 
 
+@pytest.mark.slow
 def test_a_lost_verdict_is_an_unknown_outcome_and_not_an_outage(smtp: Any) -> None:
     smtp(end=None)
     with pytest.raises(UnknownOutcomeError):
@@ -245,6 +250,7 @@ def test_a_refusal_is_final_only_if_it_is_not_about_us_and_another_email_was_acc
         send_email(mail(4))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replies", [{}, {"quit": None}, {"quit": b"500 what"}, {"quit": b"drip"}])
 def test_once_the_server_has_taken_it_nothing_that_follows_makes_it_a_failure(smtp: Any, replies: Any) -> None:
     server = smtp(**replies)
@@ -252,6 +258,7 @@ def test_once_the_server_has_taken_it_nothing_that_follows_makes_it_a_failure(sm
     assert server.taken == 1
 
 
+@pytest.mark.slow
 def test_a_mail_server_that_offers_no_tls_gets_no_mail_where_it_was_asked_for(smtp: Any, settings: Any) -> None:
     server = smtp()
     use_email_url(settings, f"smtp://127.0.0.1:{server.port}/?tls=true")
@@ -260,6 +267,7 @@ def test_a_mail_server_that_offers_no_tls_gets_no_mail_where_it_was_asked_for(sm
     assert server.taken == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("replies", "meaning"),
     [

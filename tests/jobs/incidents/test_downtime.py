@@ -74,6 +74,7 @@ def test_a_worker_that_does_not_come_back_is_reported_in_its_usual_time(site):
     assert site.subjects[1:] == ["No worker is running"]
 
 
+@pytest.mark.slow
 def test_a_restart_sends_no_email(site):
     switch_off(site, 5 * MINUTE)
     site.monitor_for(seconds=15)

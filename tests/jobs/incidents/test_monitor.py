@@ -46,6 +46,7 @@ def add_dead_letter(name: str, age: timedelta) -> None:
         )
 
 
+@pytest.mark.slow
 def test_a_healthy_site_raises_no_alarm(all_beat: None) -> None:
     assert monitor.evaluate(database.now())
     assert opened() == []
@@ -86,6 +87,7 @@ def test_a_nightly_job_not_completed_for_26_hours_is_an_incident_until_it_comple
     assert opened() == [("job-overdue", "nightly", "closed"), ("job-overdue", "nightly", "open")], "a new one"
 
 
+@pytest.mark.slow
 def test_failed_stuck_and_unnoticed_are_found_in_the_tables(schedule: Any, all_beat: None) -> None:
     now = database.now()
     known_since("nightly", now - DAY)
@@ -161,6 +163,7 @@ def test_dead_letters_are_incidents_by_subscription(all_beat: None) -> None:
     assert ("dead-letters-expiring", "old", "open") in opened()
 
 
+@pytest.mark.slow
 def test_a_flapping_condition_is_one_incident_and_one_mail(schedule: Any, settings: Any) -> None:
     settings.ALARM_MAIL_TO = ["ops@winecellar.example"]
     checked = ["scheduler-silent"]

@@ -65,6 +65,7 @@ def record(now: Any, *conditions: Condition) -> None:
     incidents_store.record(conditions, checked=[LATE.alarm], now=now, opens_after={}, closes_after=timedelta(minutes=5))
 
 
+@pytest.mark.slow
 def test_each_change_of_an_incident_is_sent_once_per_channel(receiver: Receiver) -> None:
     for minute in range(3):
         record(T + minute * MINUTE, LATE)
@@ -97,6 +98,7 @@ def test_each_change_of_an_incident_is_sent_once_per_channel(receiver: Receiver)
     assert Incident.objects.get().notified_at is not None
 
 
+@pytest.mark.slow
 def test_the_email_names_the_command_that_acknowledges_the_incident(receiver: Receiver, settings: Any) -> None:
     settings.MANAGE_COMMAND = "manage.py"
     record(T, LATE)
@@ -107,6 +109,7 @@ def test_the_email_names_the_command_that_acknowledges_the_incident(receiver: Re
     assert Incident.objects.get().acknowledged_by == "NAME"
 
 
+@pytest.mark.slow
 def test_a_failed_webhook_is_retried_with_the_same_id_without_a_second_email(receiver: Receiver) -> None:
     receiver.answer = 500
     record(T, LATE)
@@ -120,6 +123,7 @@ def test_a_failed_webhook_is_retried_with_the_same_id_without_a_second_email(rec
     assert len(receiver.came) == 2
 
 
+@pytest.mark.slow
 def test_redirects_are_not_followed_and_a_dead_receiver_does_not_fail_the_monitor(
     receiver: Receiver, settings: Any
 ) -> None:
@@ -131,6 +135,7 @@ def test_redirects_are_not_followed_and_a_dead_receiver_does_not_fail_the_monito
     assert IncidentNotification.objects.filter(channel="webhook", notified_at=None).count() == 1
 
 
+@pytest.mark.slow
 def test_a_rolled_back_change_notifies_nobody(receiver: Receiver) -> None:
     with pytest.raises(RuntimeError), transaction.atomic():
         record(T, LATE)
@@ -139,6 +144,7 @@ def test_a_rolled_back_change_notifies_nobody(receiver: Receiver) -> None:
     assert receiver.came == []
 
 
+@pytest.mark.slow
 def test_concurrent_senders_notify_once(receiver: Receiver) -> None:
     record(T, LATE)
     barrier = threading.Barrier(4)
@@ -157,6 +163,7 @@ def test_concurrent_senders_notify_once(receiver: Receiver) -> None:
     assert len(mail.outbox) == 1
 
 
+@pytest.mark.slow
 def test_an_incident_is_listed_and_acknowledged_by_command(receiver: Receiver) -> None:
     record(T, LATE)
     (incident,) = Incident.objects.all()

@@ -30,6 +30,7 @@ MINUTE = timedelta(minutes=1)
 Count = Callable[[], MetricsSnapshot]
 
 
+@pytest.mark.slow
 def test_every_partition_is_counted_in_each_state_of_its_deliveries(send: Any, counting: Count) -> None:
     ids = send("a", "a", "a", "a", "a", "a")
     strict = Subscription.objects.get(name="strict")
@@ -52,6 +53,7 @@ def test_every_partition_is_counted_in_each_state_of_its_deliveries(send: Any, c
     assert sum(p.depth for p in s.partitions if p.part != part) == 0
 
 
+@pytest.mark.slow
 def test_age_is_from_publication_whatever_happens_to_a_message_and_a_wanted_delay_is_no_wait(
     send: Any, counting: Count
 ) -> None:
@@ -72,6 +74,7 @@ def test_age_is_from_publication_whatever_happens_to_a_message_and_a_wanted_dela
     assert worst.age >= 6 * MINUTE, "a receive resets nothing"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [TransientError("not yet"), AwayError("down")])
 def test_a_command_waits_during_its_backoff_and_during_an_outage(error: Exception, send: Any, counting: Count) -> None:
     send("a", type_="do_outside")
@@ -81,6 +84,7 @@ def test_a_command_waits_during_its_backoff_and_during_an_outage(error: Exceptio
     assert counting().subscription("outside").worst_partition.waiting >= 6 * MINUTE
 
 
+@pytest.mark.slow
 def test_messages_that_are_due_tomorrow_leave_their_subscription_idle_and_raise_no_alarm(
     send: Any, counting: Count
 ) -> None:
@@ -97,6 +101,7 @@ def test_messages_that_are_due_tomorrow_leave_their_subscription_idle_and_raise_
     assert (subscription_state(strict, warn_share=0.5, page_share=0.8).word, strict.backlog) == ("working", 1)
 
 
+@pytest.mark.slow
 def test_rates_windows_and_errors_are_what_the_workers_did(send: Any, counting: Count) -> None:
     reporter.report_status({})  # the process hears the database's time
     _, bad = send("a", "b")
@@ -119,6 +124,7 @@ def test_rates_windows_and_errors_are_what_the_workers_did(send: Any, counting: 
     assert s.completions_per_minute == pytest.approx(2 / s.partitions[0].minutes)
 
 
+@pytest.mark.slow
 def test_effects_outside_are_counted_as_they_are_settled(send: Any, counting: Count) -> None:
     send("a", "b", type_="do_outside")
     routes.perform_with.append(lambda task: _raise(PermanentError("never")) if task["seq"] == 2 else None)
@@ -128,6 +134,7 @@ def test_effects_outside_are_counted_as_they_are_settled(send: Any, counting: Co
     assert [sum(getattr(f, what) for f in counts) for what in ("received", "acked", "dead_lettered")] == [2, 1, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "type_"), [("strict", "thing.renamed"), ("outside", "do_anew")])
 def test_postponed_messages_of_newer_code_are_counted_by_type(
     send: Any, counting: Count, name: str, type_: str
@@ -145,6 +152,7 @@ def _raise(error: Exception) -> None:
     raise error
 
 
+@pytest.mark.slow
 def test_unsaved_counts_survive_a_database_outage_but_not_a_crash(
     send: Any, counting: Count, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -206,6 +214,7 @@ def test_a_worker_cut_off_while_saving_counts_blocks_others_only_briefly(
     assert sum(p.counts.acked for p in counting().subscription("strict").partitions) == 1
 
 
+@pytest.mark.slow
 def test_arrivals_are_counted_from_the_log_for_each_partition_once(send: Any, counting: Count) -> None:
     send("a", "a", "b")
     send("x", type_="nobody.listens")
@@ -221,6 +230,7 @@ def test_arrivals_are_counted_from_the_log_for_each_partition_once(send: Any, co
     assert reading.subscription("loose").arrivals is None
 
 
+@pytest.mark.slow
 def test_a_publisher_that_commits_late_is_counted(send: Any, counting: Count) -> None:
     """It published before the count and committed after it: the count waits for whoever writes, for a minute."""
     parameters = connection.get_connection_params()
@@ -238,6 +248,7 @@ def test_a_publisher_that_commits_late_is_counted(send: Any, counting: Count) ->
     assert sum(p.counts.arrived for p in counting().subscription("strict").partitions) == 1
 
 
+@pytest.mark.slow
 def test_without_a_monitor_the_reader_counts_the_queue(send: Any, counting: Count, settings: Any) -> None:
     send("a")
     assert counting().is_sampled
@@ -249,6 +260,7 @@ def test_without_a_monitor_the_reader_counts_the_queue(send: Any, counting: Coun
     assert Sampler.objects.get().counted_at < database.now() - 9 * MINUTE, "and writes nothing"
 
 
+@pytest.mark.slow
 def test_a_costly_count_is_made_seldom_and_by_one_process_at_a_time(counting: Count, settings: Any) -> None:
     settings.COUNT_TIME_SHARE = 0.01
     Sampler.objects.update(took=timedelta(seconds=1))
@@ -265,6 +277,7 @@ def test_a_costly_count_is_made_seldom_and_by_one_process_at_a_time(counting: Co
     assert queue_sampler.sample_queue()
 
 
+@pytest.mark.slow
 def test_a_repartitioned_subscription_has_its_new_partitions_and_no_old_ones(send: Any, counting: Count) -> None:
     send(*"abcdefgh")
     assert len(counting().subscription("strict").partitions) == 4
@@ -274,6 +287,7 @@ def test_a_repartitioned_subscription_has_its_new_partitions_and_no_old_ones(sen
     assert s.depth == 8
 
 
+@pytest.mark.slow
 def test_minutes_are_kept_for_two_days(counting: Count) -> None:
     counting()
     old = database.now() - timedelta(hours=49)
@@ -309,6 +323,7 @@ def test_a_worker_reports_its_batch_during_a_slow_handler(
     assert sum(p.counts.acked for p in counting().subscription("strict").partitions) == 1, "it told the rest"
 
 
+@pytest.mark.slow
 def test_the_metrics_agree_with_the_queue(send: Any, counting: Count) -> None:
     send(*"abcdefghij")
     by_gauge = {s.name: s.depth for s in counting().subscriptions}

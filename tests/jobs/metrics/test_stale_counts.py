@@ -45,6 +45,7 @@ def test_after_one_slow_count_the_queue_is_counted_again_within_a_minute(
     assert queue_sampler.sample_queue()
 
 
+@pytest.mark.slow
 def test_counts_that_are_slow_again_and_again_are_made_less_and_less_often(
     counting: Count, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -119,6 +120,7 @@ def test_metrics_that_cannot_be_refreshed_are_shown_with_their_age_and_raise_no_
     assert "These metrics are 29 min old, because the queue could not be counted since then." in page
 
 
+@pytest.mark.slow
 def test_a_worker_that_cannot_write_its_counts_still_gives_a_sign_of_life(
     queue_db: None, settings: Any, locked_queue: psycopg.Connection[Any]
 ) -> None:

@@ -57,6 +57,7 @@ def test_a_jobs_page_shows_its_policy_its_next_slots_and_its_durations(charlie: 
     assert "none yet" in listed
 
 
+@pytest.mark.slow
 def test_every_slot_is_listed_with_what_became_of_it(charlie: Client, schedule: Any) -> None:
     known_since("nightly", T - HOUR)
     scheduler(only(schedule, "nightly")).step(T + 2 * DAY)

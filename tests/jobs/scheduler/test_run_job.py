@@ -19,6 +19,7 @@ def run(*arguments: str) -> str:
     return out.getvalue()
 
 
+@pytest.mark.slow
 def test_it_runs_the_latest_slot_or_those_asked_for_in_order_and_back_fills_the_past(schedule: Any) -> None:
     latest = database.now()
     assert "nightly, run of" in run("nightly")
@@ -84,6 +85,7 @@ def test_a_failed_manual_run_is_not_retried_and_fails_the_command(schedule: Any)
     assert outcomes("nightly") == [("13 02:00", "failed, by hand"), ("14 02:00", "failed, by hand")]
 
 
+@pytest.mark.slow
 def test_a_requested_run_starts_even_if_the_job_ran_or_is_paused(schedule: Any) -> None:
     known_since("nightly", T - HOUR)
     one = scheduler(only(schedule, "nightly"))

@@ -49,6 +49,7 @@ def begin(schedule: Any) -> Callable[[], Run]:
     return begin
 
 
+@pytest.mark.slow
 def test_a_run_that_lost_the_lock_commits_nothing_more(schedule: Any, begin: Any) -> None:
     old = begin()
     write_chunk(old, 1)
@@ -99,6 +100,7 @@ def test_nobody_takes_the_lock_over_while_a_chunk_is_open_and_it_can_be_renewed_
     )
 
 
+@pytest.mark.slow
 def test_the_server_ends_a_chunk_that_outlives_the_time_limit(schedule: Any, begin: Any) -> None:
     run = begin()
     run._ends_at = time.monotonic() + 0.2
@@ -119,6 +121,7 @@ def test_a_chunk_inside_a_transaction_is_refused(begin: Any) -> None:
         pass
 
 
+@pytest.mark.slow
 def test_a_failed_attempt_waits_and_goes_again_and_the_third_is_the_last(schedule: Any, begin: Any) -> None:
     acts["yearly"] = lambda run: (_ for _ in ()).throw(RuntimeError(f"bad \x00 byte in attempt {run.attempt}"))
     endings = []
@@ -233,6 +236,7 @@ def test_a_crash_found_after_its_successors_time_is_treated_by_the_jobs_policy(
     assert [run.scheduled_for for _, run in held.runs] == ([goes_on] if goes_on else [])
 
 
+@pytest.mark.slow
 def test_a_crashing_slot_is_given_up_after_its_attempts(schedule: Any, begin: Any) -> None:
     for _ in range(3):
         begin()
@@ -242,6 +246,7 @@ def test_a_crashing_slot_is_given_up_after_its_attempts(schedule: Any, begin: An
     assert (run.outcome, run.attempt, len(run.earlier)) == ("crashed", 3, 2)
 
 
+@pytest.mark.slow
 def test_a_scheduler_kills_its_own_child_whose_run_was_found_dead(schedule: Any) -> None:
     known_since("yearly", database.now() - 400 * DAY)
     held = Held()
@@ -276,6 +281,7 @@ def test_the_outside_monitor_hears_of_start_success_and_failure(
     assert heard[3:] == ["yearly/start", "yearly"]
 
 
+@pytest.mark.slow
 def test_stopped_error_is_not_swallowed_by_a_fence(begin: Any) -> None:
     run = begin()
     run.stopping = True
@@ -283,6 +289,7 @@ def test_stopped_error_is_not_swallowed_by_a_fence(begin: Any) -> None:
         pass
 
 
+@pytest.mark.slow
 def test_a_handler_that_only_returns_a_coroutine_has_not_run(schedule: Any, begin: Any) -> None:
     async def work(run: Run) -> None: ...
 

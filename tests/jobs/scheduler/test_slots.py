@@ -28,6 +28,7 @@ from tests.jobs.scheduler.conftest import (
 )
 
 
+@pytest.mark.slow
 def test_a_slot_runs_once_when_its_time_comes(schedule: Any) -> None:
     known_since("nightly", T - HOUR)
     one = scheduler(only(schedule, "nightly"))
@@ -90,6 +91,7 @@ def test_after_three_days_down_every_minute_has_its_row_and_the_latest_runs_once
     assert JobRun.objects.filter(outcome="missed", reason="").count() == 0
 
 
+@pytest.mark.slow
 def test_a_deploy_freeze_over_two_o_clock_is_caught_up_when_it_ends(schedule: Any) -> None:
     known_since("nightly", T - DAY + HOUR)
     before = scheduler(only(schedule, "nightly"))
@@ -99,6 +101,7 @@ def test_a_deploy_freeze_over_two_o_clock_is_caught_up_when_it_ends(schedule: An
     assert outcomes("nightly") == [("14 02:00", "ran, caught up")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "during", "after"),
     [
@@ -259,6 +262,7 @@ def test_a_schedule_is_stored_in_numbers(schedule: Any) -> None:
     assert ScheduledJob.objects.get(name="nightly").cron == "0 2 * * 0,6"
 
 
+@pytest.mark.slow
 def test_only_the_newest_runs_of_each_outcome_are_kept_and_always_the_last_success(schedule: Any) -> None:
     known_since("minutely", T)
     one = scheduler(only(schedule, "minutely"))

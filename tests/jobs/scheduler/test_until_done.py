@@ -39,6 +39,7 @@ def alarms(job: Job) -> list[str]:
     return [condition.alarm for of_job in conditions for condition in of_job]
 
 
+@pytest.mark.slow
 def test_it_gets_no_slot_and_no_alarm_after_it_has_completed(job: Job) -> None:
     assert "job-overdue" in alarms(job)
     for hours in range(3):
@@ -49,6 +50,7 @@ def test_it_gets_no_slot_and_no_alarm_after_it_has_completed(job: Job) -> None:
     assert job.name not in [name for name, *_ in job_histories()]
 
 
+@pytest.mark.slow
 def test_it_goes_on_after_a_failure(job: Job) -> None:
     def fail(run: Run) -> None:
         raise PermanentError("not yet")

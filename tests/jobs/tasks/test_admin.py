@@ -80,6 +80,7 @@ def test_each_status_finds_exactly_its_tasks(writer: Any, operator: Client) -> N
     assert listed(operator) == [result.id for result in newest_first]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_any_backlog")
 def test_a_task_is_listed_as_running_while_its_function_runs(operator: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     seen = []
@@ -89,6 +90,7 @@ def test_a_task_is_listed_as_running_while_its_function_runs(operator: Client, m
     assert (seen, listed(operator, status="running")) == ([[result.id]], [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("status", ["", "waiting"])
 def test_a_whole_name_finds_that_task_and_a_part_finds_all_that_have_it(status: str, operator: Client) -> None:
     plain, atomic = write.enqueue("a"), write_atomic.enqueue("b")
@@ -100,6 +102,7 @@ def test_a_whole_name_finds_that_task_and_a_part_finds_all_that_have_it(status: 
     assert "No tasks match." in text_of(operator.get(LIST, {"status": status, "name": "%"}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("status", ["", "waiting"])
 def test_the_pages_show_each_task_once_even_if_all_have_the_same_time(
     status: str, operator: Client, monkeypatch: pytest.MonkeyPatch
@@ -165,6 +168,7 @@ def test_no_page_shows_a_secret_in_a_project_without_a_mask_of_its_own(staff: St
     assert "user=bob&token=•••• failed" in page_of(client, result)
 
 
+@pytest.mark.slow
 def test_the_page_of_a_failed_task_shows_each_error_even_without_its_code(
     operator: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -177,6 +181,7 @@ def test_the_page_of_a_failed_task_shows_each_error_even_without_its_code(
     assert not Redrive.objects.exists()
 
 
+@pytest.mark.slow
 def test_results_without_a_name_are_listed_and_get_it_from_the_hourly_job(operator: Client) -> None:
     result = write.using(queue_name="emails", run_after=timezone.now() + timedelta(days=1)).enqueue("a")
     TaskRecord.objects.update(name="", queue="", run_after=None)
@@ -264,6 +269,7 @@ def test_cancelling_keeps_unfinished_tasks_from_running_and_is_audited(writer: A
     assert "Nothing was retried" in text_of(act(operator, "retry", retried))
 
 
+@pytest.mark.slow
 def test_a_task_that_finishes_before_its_cancellation_gets_no_audit_entry(monkeypatch: pytest.MonkeyPatch) -> None:
     result, entries = write.enqueue("a"), AuditEntry.objects.count()
     seen_as_waiting = list(backlog.find_deliveries(TaskFilter(), backlog.QUEUED))

@@ -51,6 +51,7 @@ def test_a_task_is_enqueued_in_the_callers_transaction() -> None:
         result.refresh()
 
 
+@pytest.mark.slow
 def test_async_code_enqueues_and_reads_results() -> None:
     result = async_to_sync(write.aenqueue)("a")
     drain()
@@ -119,6 +120,7 @@ def test_an_unknown_result_does_not_exist(result_id: Any) -> None:
         write.get_result(result_id)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("writer", [write, write_atomic], ids=lambda each: each.name)
 def test_a_task_waits_for_run_after(writer: Any) -> None:
     tomorrow = timezone.now() + timedelta(days=1)
@@ -133,6 +135,7 @@ def test_a_task_waits_for_run_after(writer: Any) -> None:
     assert effects() == ["overdue", "later"]
 
 
+@pytest.mark.slow
 def test_each_queue_of_each_backend_has_its_own_subscriptions() -> None:
     results = {
         "tasks-default": write.enqueue("a"),
@@ -146,6 +149,7 @@ def test_each_queue_of_each_backend_has_its_own_subscriptions() -> None:
         assert (stored.status, stored.task, stored.backend) == ("SUCCESSFUL", result.task, result.backend)
 
 
+@pytest.mark.slow
 def test_a_task_gets_its_context_and_is_seen_running() -> None:
     result, ordered = examples.describe.enqueue(), examples.describe_atomic.enqueue(7)
     assert LoggedMessage.objects.get(event_id=ordered.id).key == "7"
@@ -155,6 +159,7 @@ def test_a_task_gets_its_context_and_is_seen_running() -> None:
     assert (result.return_value, ordered.return_value) == ([result.id, 1, "RUNNING", 1], [ordered.id, 1])
 
 
+@pytest.mark.slow
 def test_a_task_that_runs_for_long_is_not_late_but_one_that_waits_is(counting: Any) -> None:
     write.enqueue("a")
     leases.claim(Partition(subscription_ids()["tasks-default"], 0), batch=1)
@@ -192,6 +197,7 @@ def test_run_pending_runs_tasks_in_a_tests_transaction_and_raises_their_errors(w
         transaction.set_rollback(True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("suffix", ["", "_atomic"])
 def test_a_task_inherits_no_language_time_zone_or_context_variable(suffix: str, settings: Any) -> None:
     for _ in range(20):  # so that every partition of atomic tasks has one

@@ -73,6 +73,7 @@ def test_many_calls_are_enqueued_in_their_order_and_each_has_its_result_and_sign
     assert enqueue_many(write, []) == []
 
 
+@pytest.mark.slow
 def test_many_calls_keep_the_queue_priority_and_time_of_their_task(operator: Client) -> None:
     results = enqueue_many(tomorrow(write).using(queue_name="emails", priority=7), each("abcde"))
     assert set(listed(operator, queue="emails", status="scheduled")) == {result.id for result in results}
@@ -132,6 +133,7 @@ def test_the_command_cancels_what_its_filter_finds_with_progress_and_audit(write
     assert AuditEntry.objects.first().selection.startswith(f"all tasks named “{writer.module_path}” in the queue")
 
 
+@pytest.mark.slow
 def test_the_command_refuses_a_filter_that_may_be_a_mistake() -> None:
     result = write.enqueue("a")
     for words, why in [
@@ -182,6 +184,7 @@ def test_a_task_in_backoff_shows_its_time_and_can_be_run_now(writer: Any, operat
     assert state(result) == ("SUCCESSFUL", 2, [ValueError])
 
 
+@pytest.mark.slow
 def test_scheduled_tasks_run_now_in_the_order_of_their_key(operator: Client) -> None:
     first = tomorrow(write_atomic).enqueue("a", key="k")
     write_atomic.enqueue("b", key="k")
@@ -196,6 +199,7 @@ def test_scheduled_tasks_run_now_in_the_order_of_their_key(operator: Client) -> 
     assert effects() == ["a", "b", "c"]
 
 
+@pytest.mark.slow
 def test_an_action_that_is_continued_does_not_repeat_a_task_that_has_failed_again() -> None:
     examples.broken.add("a")
     tomorrow(examples.write_patiently).enqueue("a")
@@ -250,6 +254,7 @@ def test_cancelling_waiting_tasks_spares_one_that_begins_meanwhile(monkeypatch: 
     assert (Delivery.objects.get().event_id, state(waits)) == (begins.id, NEVER_RAN)
 
 
+@pytest.mark.slow
 def test_cancelling_many_waits_for_a_batch_of_atomic_tasks() -> None:
     result = write_atomic.enqueue("a")
     with elsewhere() as worker, elsewhere() as admin:
@@ -261,6 +266,7 @@ def test_cancelling_many_waits_for_a_batch_of_atomic_tasks() -> None:
     assert state(result) == ("SUCCESSFUL", 1, [])
 
 
+@pytest.mark.slow
 def test_cancelling_many_gives_way_to_a_worker_that_locks_in_another_order() -> None:
     first, second = enqueue_many(write, each("ab"))
     lock = "SELECT FROM jobs_delivery WHERE event_id = %s FOR UPDATE"

@@ -40,6 +40,7 @@ def make_dead_letter(writer: Any) -> Any:
     return result
 
 
+@pytest.mark.slow
 @both_kinds
 def test_a_cancelled_task_never_runs_and_its_result_says_why(writer: Any) -> None:
     before, result, after = [writer.enqueue(name) for name in "abc"]
@@ -51,6 +52,7 @@ def test_a_cancelled_task_never_runs_and_its_result_says_why(writer: Any) -> Non
     assert not DeadLetter.objects.exists()
 
 
+@pytest.mark.slow
 def test_finished_tasks_unknown_ids_and_other_messages_stay_as_they_are(send: Any) -> None:
     failed, succeeded = make_dead_letter(write), write.enqueue("b")
     drain()
@@ -63,6 +65,7 @@ def test_finished_tasks_unknown_ids_and_other_messages_stay_as_they_are(send: An
         cancel(succeeded)
 
 
+@pytest.mark.slow
 def test_cancelling_a_delayed_or_failing_task_frees_its_key() -> None:
     examples.broken.add("a")
     failing = write_atomic.enqueue("a", key="k")
@@ -96,6 +99,7 @@ def test_a_cancellation_is_part_of_the_callers_transaction(writer: Any) -> None:
     assert state(result) == ("SUCCESSFUL", 1, [])
 
 
+@pytest.mark.slow
 def test_a_task_that_is_cancelled_between_its_claim_and_its_start_never_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     result, other = write.enqueue("a"), write.enqueue("b")
     claim, outcomes = leases.claim, []
@@ -119,6 +123,7 @@ def test_older_workers_cannot_start_a_cancelled_task_either() -> None:
         TaskRecord.objects.update(status="RUNNING")
 
 
+@pytest.mark.slow
 def test_a_batch_that_meets_an_open_cancellation_leaves_the_task_out() -> None:
     result = write_atomic.enqueue("a", key="k")
     write_atomic.enqueue("b", key="k")
@@ -131,6 +136,7 @@ def test_a_batch_that_meets_an_open_cancellation_leaves_the_task_out() -> None:
     assert (examples.calls, state(result)) == (["b"], NEVER_RAN)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commits", "outcome"), [(True, CancelOutcome.ALREADY_FINISHED), (False, CancelOutcome.CANCELLED)]
 )
@@ -153,6 +159,7 @@ def test_an_atomic_task_can_cancel_a_later_one_of_its_own_batch() -> None:
     assert (state(result), effects()) == (NEVER_RAN, [])
 
 
+@pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("is_sent", [False, True], ids=["queued", "sent"])
 def test_a_redriven_task_can_be_cancelled_and_its_redrive_ends(writer: Any, is_sent: bool) -> None:

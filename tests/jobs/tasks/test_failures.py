@@ -30,6 +30,7 @@ def state(result: Any) -> tuple[str, int, list[type]]:
     return result.status, result.attempts, [error.exception_class for error in result.errors]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("writer", WRITERS, ids=lambda each: each.name)
 def test_a_result_follows_its_retry_dead_letter_and_redrive(writer: Any, signals: list[Any]) -> None:
     examples.broken.add("a")
@@ -103,12 +104,14 @@ def test_errors_that_a_retry_cannot_help_fail_at_once() -> None:
     assert state(unstorable) == ("FAILED", 1, [handlers.ReturnValueError])
 
 
+@pytest.mark.slow
 def test_a_hidden_database_error_is_named() -> None:
     result = examples.hide_a_conflict.enqueue()
     drain()
     assert state(result) == ("READY", 1, [BrokenTransactionError])
 
 
+@pytest.mark.slow
 @both_kinds
 def test_receivers_see_the_error_and_cannot_change_the_outcome(writer: Any) -> None:
     seen = []
@@ -147,6 +150,7 @@ def test_a_task_runs_even_if_its_result_was_purged(writer: Any) -> None:
     assert effects() == ["a"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("max_age", "sessions"), [(None, 2), (0, 4)])
 def test_threads_keep_connections_as_django_is_set_and_replace_a_broken_one(
     max_age: int | None, sessions: int, monkeypatch: pytest.MonkeyPatch

@@ -50,6 +50,7 @@ def full_role() -> Iterator[str]:
     database.execute(f'DROP ROLE "{role}"')
 
 
+@pytest.mark.slow
 @both_kinds
 def test_a_task_that_this_code_lacks_waits_for_newer_code(writer: Any, alarms: Alarms, monkeypatch: Any) -> None:
     result = writer.enqueue("a")
@@ -77,6 +78,7 @@ def test_a_task_that_no_code_has_becomes_a_dead_letter_after_a_day(monkeypatch: 
     assert DeadLetter.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_a_task_that_gets_no_connection_waits_for_one(full_role: str, alarms: Alarms) -> None:
     result = examples.query_as.enqueue(full_role)
     drain()
@@ -115,6 +117,7 @@ def test_a_backoff_is_no_lateness_until_it_has_ended(writer: Any, alarms: Alarms
     assert "queue-late" in alarms()
 
 
+@pytest.mark.slow
 def test_long_tasks_are_not_late_while_they_run_or_when_a_stopping_worker_requeues_them(alarms: Alarms) -> None:
     enqueue_many(write, [(["a"], {})] * 11)
     claim = leases.claim(Partition(Delivery.objects.first().subscription_id, 0), batch=11)
@@ -124,6 +127,7 @@ def test_long_tasks_are_not_late_while_they_run_or_when_a_stopping_worker_requeu
     assert alarms() == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("max_wait", "late"),
     [(timedelta(hours=2), []), ({"emails": timedelta(hours=2)}, ["tasks-default"])],

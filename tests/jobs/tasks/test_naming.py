@@ -44,6 +44,7 @@ def test_the_pages_command_and_alarm_of_dead_letters_name_the_task(writer: Any, 
     assert error.startswith(f"{writer.module_path}: ValueError: a is broken")
 
 
+@pytest.mark.slow
 def test_two_tasks_with_the_same_error_are_two_groups_and_can_be_selected() -> None:
     [first], _ = fail(write, "a"), fail(write_without_transaction, "a")
     groups = json.loads(output_of("dead_letters", "groups", "--json"))
@@ -52,6 +53,7 @@ def test_two_tasks_with_the_same_error_are_two_groups_and_can_be_selected() -> N
     assert [dead_letter["event_id"] for dead_letter in selected] == [first.id]
 
 
+@pytest.mark.slow
 def test_no_task_is_named_for_an_event_or_for_a_group_whose_fingerprint_lacks_it() -> None:
     make_dead_letter(1, body={"task": "tidy up"})
     shared = fingerprint("tasks-default", "run-tasks-default", "PermanentError", "no")
@@ -63,6 +65,7 @@ def test_no_task_is_named_for_an_event_or_for_a_group_whose_fingerprint_lacks_it
     assert [dead_letter["task"] for dead_letter in listed] == ["shop.two", "shop.one", ""]
 
 
+@pytest.mark.slow
 def test_the_event_history_names_the_task_and_shows_its_arguments_to_those_who_may_view_tasks(staff: Staff) -> None:
     result = echo.enqueue(1.5, to="alice")
     assert f'task {echo.module_path}(1.5, to="alice")' in output_of("journey", result.id)

@@ -61,6 +61,7 @@ def with_options() -> str:
     return "done"
 
 
+@pytest.mark.slow
 @patient
 def test_a_task_has_its_own_attempts_and_backoff_and_others_have_the_backends(
     writer: Any, monkeypatch: pytest.MonkeyPatch
@@ -88,6 +89,7 @@ def test_crashes_count_against_the_tasks_own_attempts(writer: Any, crashes: int,
     assert state(result)[0] == status
 
 
+@pytest.mark.slow
 def test_task_itself_takes_the_options_and_using_keeps_them() -> None:
     emails = declared_in_task.using(queue_name="emails")
     result = emails.enqueue()
@@ -105,6 +107,7 @@ def test_a_task_with_one_attempt_of_its_own_is_not_claimed_ahead() -> None:
     assert [message.event_id for message in claim.messages] == ids[:2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["in a statement", "in many statements", "in Python"])
 def test_an_atomic_task_past_its_limit_is_rolled_back_alone(how: str) -> None:
     write_atomic.enqueue("before", key="k")

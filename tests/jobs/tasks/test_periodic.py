@@ -66,6 +66,7 @@ def pings(monkeypatch) -> list[str]:
     return paths
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("handler", [examples.echo, examples.echo.enqueue, partial(examples.write_atomic.enqueue, "a")])
 def test_a_run_enqueues_its_task_and_completes_when_that_has_succeeded(handler, pings):
     job = hourly(handler)
@@ -80,6 +81,7 @@ def test_a_run_enqueues_its_task_and_completes_when_that_has_succeeded(handler, 
     assert run.ended_at == TaskRecord.objects.get(pk=run.task_id).finished_at
 
 
+@pytest.mark.slow
 def test_a_run_fails_when_its_task_has_no_attempts_left_and_enqueues_no_other(pings):
     examples.broken.add("report")
     job = hourly()
@@ -109,6 +111,7 @@ def test_a_task_that_no_worker_runs_opens_alarms_and_does_not_pile_up():
     assert f"Its task {published()[0].event_id} has not finished" in late["job-stuck"]
 
 
+@pytest.mark.slow
 def test_queued_slots_enqueue_their_tasks_one_after_the_other():
     job = hourly(overlap=Overlap.QUEUE, catch_up=CatchUp.each(3))
     for _ in range(3):
@@ -131,6 +134,7 @@ def test_neither_a_crash_after_the_commit_nor_an_expired_lock_enqueues_a_second_
     assert (run_of("report").attempt, run_pending()) == (2, 1)
 
 
+@pytest.mark.slow
 def test_a_run_whose_task_was_deleted_frees_its_job():
     job = hourly()
     step(job)
@@ -192,6 +196,7 @@ def write(tmp_path, monkeypatch, settings):
         del sys.modules[module]
 
 
+@pytest.mark.slow
 def test_periodic_tasks_are_found_once_and_other_modules_are_not_imported(write):
     write("tasks/__init__.py", "from periodic_shop.tasks.reports import send  # periodic")
     write("tasks/for_celery.py", "from a_missing_library import periodic_task")
@@ -212,6 +217,7 @@ def send(kind, scheduled_for): ...
     assert published()[0].body["kwargs"] == {"kind": "weekly", "scheduled_for": "2026-03-14T02:00:00+00:00"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "signature", "check"),
     [
@@ -226,6 +232,7 @@ def test_a_periodic_task_that_could_not_run_is_reported(write, options, signatur
     assert [message.id for message in check_schedule()] == [check]
 
 
+@pytest.mark.slow
 def test_a_function_that_would_never_be_scheduled_is_refused(write):
     with pytest.raises(ImproperlyConfigured, match=r"Move it to tasks\.py"):
         periodic("0 3 * * *")(run_pending)
@@ -239,6 +246,7 @@ def test_a_function_that_would_never_be_scheduled_is_refused(write):
 REPORT = f"{HEAD}@periodic('@daily')\n@task\ndef report(): ..."
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["billing/tasks.py", "billing/tasks/daily.py", "billing/eu/tasks.py"])
 def test_a_periodic_task_in_a_package_of_an_app_is_scheduled(write, file):
     write("urls.py", "")
@@ -248,6 +256,7 @@ def test_a_periodic_task_in_a_package_of_an_app_is_scheduled(write, file):
     assert [*check_schedule(), *check_periodic_tasks_are_found()] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("module", "text"),
     [

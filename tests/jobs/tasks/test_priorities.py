@@ -49,6 +49,7 @@ def test_higher_priorities_start_first(writer: Any, levels: list[int]) -> None:
     assert [writer.get_result(result.id).task.priority for result in results] == chosen
 
 
+@pytest.mark.slow
 def test_a_claim_ahead_goes_by_priority_then_by_age_and_passes_no_retry() -> None:
     ids = [enqueue(write, priority, "a").id for priority in (-1, 0, 7, 0, 7, 3, 0)]
     Delivery.objects.filter(event_id=ids[3]).update(receive_count=1)
@@ -125,6 +126,7 @@ def test_each_key_keeps_its_order_whatever_the_priorities() -> None:
     assert effects("key, id") == effects("key, event_id")
 
 
+@pytest.mark.slow
 @both_kinds
 def test_tasks_that_were_stored_without_a_priority_count_as_0(writer: Any) -> None:
     old = [writer.enqueue("0").id for _ in range(5)]
@@ -156,6 +158,7 @@ def test_a_claim_finds_an_urgent_suspect_behind_a_backlog(monkeypatch: pytest.Mo
     assert leases.claim(ordinary_partition(), batch=1, by_priority=True).suspect_crashes == 1
 
 
+@pytest.mark.slow
 def test_a_crash_is_charged_to_its_batch_although_a_more_urgent_task_has_come() -> None:
     maintenance.repartition(name="atomic-tasks-default", partitions=1)
     enqueue(write_atomic, 0, "innocent")
@@ -186,6 +189,7 @@ FROM jobs_delivery, generate_series(1, 5000) AS n
 ROWS_READ = "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relname = 'jobs_delivery'"
 
 
+@pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("priority", [-1, 0, 1])
 @pytest.mark.parametrize("is_analysed", [False, True], ids=["planned while empty", "analysed"])

@@ -22,6 +22,7 @@ from tests.time_limits import WAIT_TIMEOUT
 both_kinds = pytest.mark.parametrize("unique", [count_effects, count_effects_atomic], ids=lambda unique: unique.name)
 
 
+@pytest.mark.slow
 @both_kinds
 def test_while_one_waits_enqueuing_another_returns_the_first(unique: Any, signals: list[Any]) -> None:
     first = unique.enqueue("a")
@@ -35,6 +36,7 @@ def test_while_one_waits_enqueuing_another_returns_the_first(unique: Any, signal
     assert len({first.id, after_success.id, unique.enqueue("a").id}) == 3
 
 
+@pytest.mark.slow
 def test_the_key_is_all_arguments_or_one_or_what_a_function_returns() -> None:
     def count(*results: Any) -> int:
         return len({result.id for result in results})
@@ -48,6 +50,7 @@ def test_the_key_is_all_arguments_or_one_or_what_a_function_returns() -> None:
     assert count(*[count_effects.enqueue("c", {1: "a", "b": 2}) for _ in range(2)]) == 1
 
 
+@pytest.mark.slow
 @both_kinds
 @pytest.mark.parametrize("commits", [True, False], ids=["commits", "rolls back"])
 @pytest.mark.parametrize("has_run_before", [False, True], ids=["new key", "used key"])
@@ -86,6 +89,7 @@ def test_a_task_starts_only_after_the_transactions_that_joined_it_and_sees_their
     assert (state(first), first.return_value) == (("SUCCESSFUL", 1, []), 2)
 
 
+@pytest.mark.slow
 @both_kinds
 def test_a_stream_of_calls_does_not_keep_a_task_from_starting(unique: Any) -> None:
     first = unique.enqueue("a")
@@ -100,6 +104,7 @@ def test_a_stream_of_calls_does_not_keep_a_task_from_starting(unique: Any) -> No
     assert drain() == 1
 
 
+@pytest.mark.slow
 @both_kinds
 def test_a_call_neither_joins_nor_waits_for_a_task_that_has_begun(unique: Any) -> None:
     first = unique.enqueue("a")
@@ -123,6 +128,7 @@ def test_a_task_that_waits_for_a_retry_is_joined(unique: Any) -> None:
     assert state(first) == ("SUCCESSFUL", 2, [ValueError])
 
 
+@pytest.mark.slow
 def test_a_retry_does_not_collide_with_a_task_that_was_enqueued_during_the_attempt(tmp_path: Path) -> None:
     file = tmp_path / "go"
     first = examples.fail_once.enqueue(str(file))

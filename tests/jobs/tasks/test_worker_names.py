@@ -34,6 +34,7 @@ def test_the_name_of_a_subscription_means_only_that_although_a_queue_has_it_too(
     assert effects() == event_ids
 
 
+@pytest.mark.slow
 def test_a_worker_with_names_serves_redrives() -> None:
     examples.refuse.enqueue()
     run_worker("tasks-default")
