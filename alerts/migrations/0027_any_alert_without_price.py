@@ -1,5 +1,7 @@
 """Lets an alert for a wine do without a price."""
 
+# squawk: ban-drop-constraint: its replacement accepts every row that 0.4.0 writes.
+
 from django.contrib.postgres.operations import AddConstraintNotValid
 from django.db import migrations, models
 from django.db.models import Q

@@ -1,4 +1,4 @@
-"""An independent model of when alerts send emails, written from what the pages promise and not from alerts/decide/rules.py.
+"""An independent model of when alerts send emails, written from what the pages promise.
 
 A price alert sends an email for the first price at its target, for each price that is 5% lower than in the last
 email, and again once the price has been above the target; within six hours of an email only for a price that is 5%

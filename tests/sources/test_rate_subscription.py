@@ -7,7 +7,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.currencies import list_alert_currencies
+from alerts.hooks import list_alert_currencies
 from jobs.worker.worker import drain
 from pricing.currencies.old_rates import find_old_rates
 from pricing.following.sources.rates import check_rates
