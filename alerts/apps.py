@@ -6,9 +6,10 @@ class AlertsConfig(AppConfig):
     verbose_name = "Alerts"
 
     def ready(self) -> None:
-        from alerts import corrections, services
+        from alerts import services
         from alerts.cover import watched
         from alerts.deliver.channels import services as channels
+        from alerts.matching import corrections
         from pricing import callbacks as pricing_callbacks
         from winecellar.accounts import callbacks as account_callbacks
 

@@ -12,11 +12,27 @@ from pricing.times import TIME_PATTERN
 ALERT_CREATED = "alert.created"
 CHECK_SEARCH = "check_search"  # the same for an alert for a search
 SEND_ALERT_EMAIL = "send_alert_email"
-REPORT_FOUND_WINES = "report_found_wines"
-SEND_FOUND_WINES_EMAIL = "send_found_wines_email"
+SEND_WINE_LIST_EMAIL = "send_wine_list_email"
+REPORT_NOTIFICATIONS = "report_notifications"
 DELIVER_TO_CHANNEL = "deliver_to_channel"  # published once for each attempt
 SEND_DIGEST_EMAIL = "send_digest_email"
+# No longer published, but handled where they are still queued.
+REPORT_FOUND_WINES = "report_found_wines"
+SEND_FOUND_WINES_EMAIL = "send_found_wines_email"
 
+REPORT_FIELDS = {
+    "merchant_id": contract("The ID of the merchant.", type="string", minLength=1, maxLength=LONGEST_ID),
+    "step": contract("What it waits for: the import, or a subscription.", type="string"),
+    "since": contract("Since when it waits for that.", type="string", pattern=TIME_PATTERN),
+}
+WINE_LIST_FIELDS = {
+    "notification_id": contract("The ID of the best wine's notification.", type="integer", minimum=1),
+    "also": contract(
+        "The IDs of the other wines' notifications, the best first.",
+        type="array",
+        items={"type": "integer", "minimum": 1},
+    ),
+}
 SCHEMAS: dict[str, Schema] = {
     ALERT_CREATED: event(
         ALERT_CREATED,
@@ -51,28 +67,29 @@ SCHEMAS: dict[str, Schema] = {
             "after": convenience("The last wine that an earlier command has compared.", type="string"),
         },
     ),
+    REPORT_NOTIFICATIONS: event(
+        REPORT_NOTIFICATIONS,
+        "1.0",
+        "A command: report the notifications that a merchant's list has brought, once all of it has been matched.",
+        REPORT_FIELDS,
+    ),
+    SEND_WINE_LIST_EMAIL: event(
+        SEND_WINE_LIST_EMAIL,
+        "1.0",
+        "A command: send one email about several wines, whichever of a user's alerts they meet.",
+        WINE_LIST_FIELDS,
+    ),
     REPORT_FOUND_WINES: event(
         REPORT_FOUND_WINES,
         "1.0",
         "A command: report the wines that alerts have found at a merchant, once its whole list has been compared.",
-        {
-            "merchant_id": contract("The ID of the merchant.", type="string", minLength=1, maxLength=LONGEST_ID),
-            "step": contract("What it waits for: the import, or a subscription.", type="string"),
-            "since": contract("Since when it waits for that.", type="string", pattern=TIME_PATTERN),
-        },
+        REPORT_FIELDS,
     ),
     SEND_FOUND_WINES_EMAIL: event(
         SEND_FOUND_WINES_EMAIL,
         "1.0",
         "A command: send one email about the wines that a user's alerts have found.",
-        {
-            "notification_id": contract("The ID of the best wine's notification.", type="integer", minimum=1),
-            "also": contract(
-                "The IDs of the other wines' notifications, the best first.",
-                type="array",
-                items={"type": "integer", "minimum": 1},
-            ),
-        },
+        WINE_LIST_FIELDS,
     ),
     DELIVER_TO_CHANNEL: event(
         DELIVER_TO_CHANNEL,

@@ -10,7 +10,13 @@ from django.conf import settings
 from django.db.models import Model
 
 from alerts.deliver.email.compose import message_id
-from alerts.events import DELIVER_TO_CHANNEL, SEND_ALERT_EMAIL, SEND_DIGEST_EMAIL, SEND_FOUND_WINES_EMAIL
+from alerts.events import (
+    DELIVER_TO_CHANNEL,
+    SEND_ALERT_EMAIL,
+    SEND_DIGEST_EMAIL,
+    SEND_FOUND_WINES_EMAIL,
+    SEND_WINE_LIST_EMAIL,
+)
 from alerts.models import Alert, ChannelDelivery, Decision, Digest, Notification
 from jobs.admin.base import change_url
 from jobs.hooks import FoundEvent, LoggedEvent, Note, Section
@@ -88,6 +94,7 @@ def _digest_notes(row: Digest) -> list[Note]:
 # By command: the name of the id in its body, the section's title, the model and its notes.
 COMMANDS: dict[str, tuple[str, str, type[Model], Callable[[Any], list[Note]]]] = {
     SEND_ALERT_EMAIL: ("notification_id", "Email", Notification, _notification_notes),
+    SEND_WINE_LIST_EMAIL: ("notification_id", "Email", Notification, _notification_notes),
     SEND_FOUND_WINES_EMAIL: ("notification_id", "Email", Notification, _notification_notes),
     DELIVER_TO_CHANNEL: ("channel_delivery_id", "Chat or push notification", ChannelDelivery, _delivery_notes),
     SEND_DIGEST_EMAIL: ("digest_id", "Weekly summary", Digest, _digest_notes),

@@ -12,11 +12,11 @@ from django.conf import settings
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.decide.rules import format_days, format_percent
 from alerts.deliver.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.offer_facts import LowRank, OfferFacts, marked
 from alerts.saved_search import SavedSearch
+from alerts.wording import format_days, format_percent
 from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts
@@ -392,7 +392,7 @@ def reason(notification: Notification) -> str:
     if alert.percent is not None:
         is_first = not notification.was_fired and notification.target == alert.target
         return f"down {format_percent(alert.percent)} or more" if is_first else stored
-    if notification.is_found_wine and notification.was_fired:
+    if notification.was_fired and (alert.is_search or notification.facts.highest):
         return stored
     target = format_money(notification.target, notification.currency)
     return f"at your {target}" if notification.new_price == notification.target else f"below your {target}"

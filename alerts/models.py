@@ -6,7 +6,6 @@ that the database alone gives access to none of them.
 
 from __future__ import annotations
 
-from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
@@ -18,13 +17,11 @@ from django.db import models
 from django.db.models import Q
 from django.db.models.functions import Now
 
-from alerts.decide.rules import OfferView
 from alerts.offer_facts import OfferFacts, marked
 from alerts.saved_search import SavedSearch
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, PriceSource, Wine
 from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, PRICE_DIGITS, terms_field
-from pricing.money.conversion import CurrencyAmount, original_of
 from pricing.shopper import Shopper
 
 OFFER_FACTS = "The terms of the offer, and the merchant's own amount if the price is converted."
@@ -45,11 +42,23 @@ def money(**options: Any) -> models.DecimalField[Any, Any]:
     return models.DecimalField(max_digits=NATIVE_DIGITS, decimal_places=PRICE_DECIMALS, **options)
 
 
-class Alert(models.Model):
-    """Notifies its owner when a wine reaches a target price, a new low, or is back in stock. rules.py decides when.
+class BaseMemory(models.Model):
+    """What an alert remembers of a wine besides its state and its last email. decide/inputs.py explains it."""
 
-    An alert for a search has no wine, and applies these rules to each wine that the search finds (alerts/searches/).
-    Amounts are in the alert's currency, which never changes.
+    highest_price = money(
+        null=True, blank=True, help_text="As the merchant stated it. Empty while it is the price of the last email."
+    )
+    highest_currency = models.CharField(max_length=3, blank=True, default="", db_default="")
+    known_offer_id = models.TextField(blank=True, default="", db_default="")
+
+    class Meta:
+        abstract = True
+
+
+class Alert(BaseMemory):
+    """Notifies its owner of the wines that it watches. cover/wines.py says which, and decide/rules.py says when.
+
+    An alert for a search has no wine. Amounts are in the alert's currency, which never changes.
     """
 
     class Kind(models.TextChoices):
@@ -99,9 +108,7 @@ class Alert(models.Model):
     state = models.CharField(max_length=10, choices=State, default=State.PENDING)
     snoozed_until = models.DateTimeField(null=True, blank=True)
     snoozed_until_rise = models.BooleanField(default=False, db_default=False)
-    recheck_at = models.DateTimeField(
-        null=True, blank=True, help_text="When a wine that came back in stock is checked again, if no email was sent."
-    )
+    recheck_at = models.DateTimeField(null=True, blank=True, help_text="When news that was held back is checked again.")
     retirement_emailed_at = models.DateTimeField(
         null=True, blank=True, help_text="When we emailed the owner that the wine is no longer listed."
     )
@@ -111,6 +118,7 @@ class Alert(models.Model):
     price_when_created = money(null=True)
     last_notified_price = money(null=True)
     last_notified_at = models.DateTimeField(null=True)
+    matched_email_at = models.DateTimeField(null=True, blank=True, help_text="The last email that its matches know of.")
 
     objects = models.Manager()
     live = LiveAlerts()
@@ -195,13 +203,16 @@ class Alert(models.Model):
     def any_vintage(self) -> bool:
         return bool(self.vintage_name)
 
+    @property
+    def has_matches(self) -> bool:
+        """Returns whether it remembers each wine in an AlertMatch. Its own state and last email then sum them up."""
+        has_several_wines = self.is_search or self.any_vintage or self.similar_wine_ids is not None
+        return self.kind == self.Kind.ANY or (self.target is not None and has_several_wines)
+
     def shopper(self, country: str) -> Shopper:
         """Returns what the alert asks of an offer, for an owner in this country."""
         shop = self.saved_search.shop
         return Shopper(self.currency, country, self.merchant_id, self.includes_untaxed, self.includes_cases, shop)
-
-    def set_last_notified(self, price: Decimal | None, at: datetime | None) -> None:
-        self.last_notified_price, self.last_notified_at = price, at
 
 
 class SearchKey(models.Model):
@@ -226,11 +237,8 @@ class SearchKey(models.Model):
         return f"{self.word}: alert {self.alert_id}"
 
 
-class AlertMatch(models.Model):
-    """What an alert remembers of one of its wines: one that its search covers, or a further vintage.
-
-    `found_at` is set while the wine waits for its report (alerts/found/).
-    """
+class AlertMatch(BaseMemory):
+    """What an alert remembers of one of its wines, if it follows several or has no price."""
 
     class State(models.TextChoices):
         ARMED = "armed"  # no offer meets the alert, or its owner does not know yet
@@ -241,9 +249,11 @@ class AlertMatch(models.Model):
     state = models.CharField(max_length=10, choices=State, default=State.ARMED, db_default="armed")
     price = money(null=True, help_text="The price that the owner knows, as the merchant stated it.")
     currency = models.CharField(max_length=3, blank=True, db_default="")
-    merchant_name = models.CharField(max_length=120, blank=True, db_default="")
     last_notified_at = models.DateTimeField(null=True, help_text="When that price was reported, or only noted.")
     reported_at = models.DateTimeField(null=True)
+    recheck_at = models.DateTimeField(null=True, help_text="When news that was held back is checked again.")
+    # Remove after 0.5.0: 0.4.0 uses these four. Turn each `found_at`, which is unreported news, into a `recheck_at`.
+    merchant_name = models.CharField(max_length=120, blank=True, db_default="")
     found_at = models.DateTimeField(null=True)
     merchant_id = models.CharField(max_length=40, blank=True, db_default="", help_text="Where it was last found.")
     event_id = models.TextField(blank=True, db_default="", help_text="The event by which it was last found.")
@@ -253,24 +263,14 @@ class AlertMatch(models.Model):
         constraints = (models.UniqueConstraint(name="alerts_alertmatch_identity", fields=["alert", "wine"]),)
         indexes = (
             models.Index(name="alerts_alertmatch_wine", fields=["wine"]),
+            models.Index(
+                name="alerts_alertmatch_recheck", fields=["recheck_at"], condition=Q(recheck_at__isnull=False)
+            ),
             models.Index(name="alerts_alertmatch_found", fields=["merchant_id"], condition=Q(found_at__isnull=False)),
         )
 
     def __str__(self) -> str:
         return f"{self.wine_id} for alert {self.alert_id}: {self.state}"
-
-    @property
-    def last_price(self) -> CurrencyAmount | None:
-        return None if self.price is None else CurrencyAmount(self.price, self.currency)
-
-    @last_price.setter
-    def last_price(self, stated: CurrencyAmount | None) -> None:
-        self.price, self.currency = stated or (None, "")
-
-    def set_last_notified(self, price: Decimal | None, at: datetime | None) -> None:
-        """Takes a price in the alert's currency, which may be a converted one."""
-        self.last_price = None if price is None else original_of(price, self.alert.currency)
-        self.last_notified_at = at
 
 
 class PendingAlert(models.Model):
@@ -340,6 +340,21 @@ class SeenSpecialPrice(BaseSeenPrice):
         constraints = (
             models.UniqueConstraint(name="alerts_seenspecialprice_identity", fields=["wine", "merchant", "terms"]),
         )
+
+
+class UnsearchedEvent(models.Model):
+    """An offer's event that was matched with the alerts for wines, but not with searches.
+
+    Remove after 0.5.0: the trigger that writes these rows when 0.4.0 matches a price.
+    """
+
+    event_id = models.TextField()
+
+    class Meta:
+        default_permissions = ()
+
+    def __str__(self) -> str:
+        return self.event_id
 
 
 class Decision(models.Model):
@@ -419,6 +434,11 @@ class Notification(models.Model):
     more_wines = models.IntegerField(
         default=0, db_default=0, help_text="How many wines were found together with it, and have no notification."
     )
+    other_wines = models.IntegerField(default=0, db_default=0, help_text="How many other wines its report has.")
+    report_after = models.DateTimeField(null=True, help_text="Set while it waits for its report.")
+    awaited_merchant_id = models.TextField(
+        blank=True, default="", db_default="", help_text="The merchant for whose whole list the report waits."
+    )
     occurred_at = models.DateTimeField()
     created_at = models.DateTimeField(db_default=Now())
     open_attempts = models.PositiveSmallIntegerField(
@@ -444,8 +464,11 @@ class Notification(models.Model):
 
     class Meta:
         ordering = ("-id",)
-        # Pages show the number of unread notifications.
-        indexes = (models.Index(name="alerts_notification_unread", fields=["alert"], condition=Q(read_at=None)),)
+        indexes = (
+            # Pages show the number of unread notifications.
+            models.Index(name="alerts_notification_unread", fields=["alert"], condition=Q(read_at=None)),
+            models.Index(name="alerts_notification_waiting", fields=["alert"], condition=Q(report_after__isnull=False)),
+        )
         constraints = (
             models.UniqueConstraint(name="alerts_notification_identity", fields=["alert", "event_id"]),
             models.CheckConstraint(
@@ -463,6 +486,11 @@ class Notification(models.Model):
         return wine_id
 
     @property
+    def current_wine_id(self) -> str:
+        """Returns the ID of its wine, or of the wine that this was merged into."""
+        return (self.vintage.merged_into_id if self.vintage else None) or self.wine_id
+
+    @property
     def wine(self) -> Wine:
         wine = self.vintage or self.alert.wine
         assert wine is not None
@@ -476,12 +504,6 @@ class Notification(models.Model):
     def price(self) -> Decimal:
         """Returns the new price, with the merchant's own amount if it is converted."""
         return marked(self.new_price, self.facts.original)
-
-    def set_offer(self, offer: OfferView, facts: OfferFacts) -> None:
-        """Makes the notification one about another offer, without saving it."""
-        self.new_price, self.merchant_name = offer.price, offer.merchant_name
-        self.offer = facts._replace(last_original=self.facts.last_original).to_json()
-        self.vintage_id = offer.wine_id if offer.wine_id != self.alert.wine_id else None
 
 
 class Channel(models.Model):

@@ -30,7 +30,7 @@ class OfferFacts(NamedTuple):
     The originals are those of the price, of the offer's price before it, and of the alert's last price. `rate_day` is
     the date of the exchange rate. `case_price` is in the merchant's currency. `low_rank` compares the price with those
     of the `recorded_days` before it. `title` is the merchant's, in quotes. `last_seen_on` is set if the offer had not
-    been confirmed for days.
+    been confirmed for days. `highest` is the price that a drop was measured from, unless that is the alert's last one.
     """
 
     terms: str = PLAIN
@@ -40,6 +40,7 @@ class OfferFacts(NamedTuple):
     original: CurrencyAmount | None = None
     old_original: CurrencyAmount | None = None
     last_original: CurrencyAmount | None = None
+    highest: CurrencyAmount | None = None
     case_price: CurrencyAmount | None = None
     rate_day: date | None = None
     low_rank: str = LowRank.UNKNOWN

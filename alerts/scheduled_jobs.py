@@ -10,6 +10,7 @@ from django.db.models import QuerySet
 
 from alerts import labels, services
 from alerts.eligibility import gets_alert_emails
+from alerts.matching import looks, searches
 from alerts.models import Alert, Decision, Digest, PageRequest, PendingAlert
 from alerts.pasted.scheduled_jobs import stop_unwatched_pages
 from jobs.lib import database
@@ -25,13 +26,15 @@ PENDING_KEPT = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS + 
 
 
 def end_snoozes(run: Run) -> None:
-    """Checks alerts whose snooze has ended, and returns to stock that a snooze or a cooldown kept back.
+    """Checks alerts whose snooze has ended, and news that was held back.
 
     Also checks the alerts for searches after an upgrade that has changed how words are indexed.
     """
     chunks = Chunks(run)
     chunks.repeat(lambda: services.end_snoozes(now=database.now()), of="snoozes ended")
-    chunks.repeat(lambda: services.recheck_returns(now=database.now()), of="returns checked again")
+    chunks.repeat(lambda: services.recheck_held_back(now=database.now()), of="alerts checked again")
+    chunks.repeat(lambda: looks.recheck_held_back_wines(now=database.now()), of="wines checked again")
+    chunks.repeat(searches.match_unsearched_events, of="prices compared with searches")
     chunks.repeat(services.recheck_outdated_searches, of="searches checked again")
 
 

@@ -22,19 +22,20 @@ from django.db.models import Q, QuerySet
 from alerts import labels
 from alerts.cover.countries import find_country
 from alerts.cover.offers import AlertOffers
+from alerts.cover.searches import save_keys
 from alerts.cover.twins import with_twins
+from alerts.cover.wines import wines_of
 from alerts.events import ALERT_CREATED, check_search_command
 from alerts.models import ANY_VINTAGE, Alert, AlertMatch, PendingAlert, SearchKey
 from alerts.saved_search import SavedSearch
 from jobs.messages import NewMessage
 from jobs.outbox import publish
 from pricing.constants import PRICE_CURRENCY
-from pricing.models import IN_CATALOGUE, Merchant, Wine
+from pricing.models import Merchant, Wine
 from pricing.money import CENT
 from pricing.offers.selectors import load_offers
 from pricing.search.documents import VERSION_TAG
 from pricing.shopper import Shopper
-from pricing.vintages import find_other_vintages
 
 # The columns that tell two alerts of a person on a wine apart, besides the currency.
 CONDITION = ("kind", "target", "low_days", "merchant", "includes_untaxed", "includes_cases")
@@ -61,7 +62,7 @@ class DuplicateAlertError(AlertRefusedError):
 class AlertRequest:
     """What a person asks for: a `target`, `percent` below today's price, a new low of `low_days`, or back in stock.
 
-    A `search` takes the place of the wine, and is of the kind THRESHOLD or ANY.
+    Without any of these, its kind is ANY. A `search` takes the place of the wine, and is of the kind THRESHOLD or ANY.
     """
 
     kind: Alert.Kind = Alert.Kind.THRESHOLD
@@ -152,13 +153,14 @@ def _change(alert: Alert, alert_request: AlertRequest, now: datetime) -> None:
     _refuse_duplicate(stored.user_id, wine, stored.currency, columns, except_id=stored.pk)
     changed = {name for name in (*CONDITION, *COVERAGE) if columns[name] != getattr(stored, name)}
     is_changed = bool(changed.intersection((*CONDITION, "search")))
-    # An alert that is met stays so with more wines.
-    has_other_wines = bool(changed) and (stored.state != Alert.State.FIRED or _has_fewer_wines(stored, alert_request))
+    # A new low or a return that is met stays so with more wines.
+    stays_met = stored.state == Alert.State.FIRED and stored.target is None
+    has_other_wines = bool(changed) and (not stays_met or _has_fewer_wines(stored, alert_request))
     was_expired = stored.expires_at is not None and stored.expires_at <= now
     needs_check = (is_changed or has_other_wines or was_expired) and stored.state != Alert.State.PAUSED
     if is_changed:
         # The last email was about another condition, so the cooldown and the further fall start anew.
-        columns |= {"last_notified_at": None, "last_notified_price": None, "recheck_at": None}
+        columns |= NO_MEMORY
         AlertMatch.objects.filter(alert=stored).delete()
     if needs_check:
         columns |= PENDING
@@ -239,7 +241,7 @@ def apply_delete(alert: Alert, now: datetime) -> bool:
 
 
 def apply_snooze(alert: Alert, now: datetime, *, period: timedelta | None) -> bool:
-    """Pauses for a period, or a met alert until the price rises. No page offers this released action."""
+    """Pauses for a period, or a met alert until the price rises."""
     if period and alert.state != Alert.State.PAUSED:
         _update(alert, snoozed_until=now + period, snoozed_until_rise=False)
     elif alert.state == Alert.State.FIRED and alert.kind != Alert.Kind.BACK and not alert.is_search:
@@ -252,8 +254,8 @@ def end_snoozes(*, now: datetime) -> int:
     return _recheck(Alert.objects.filter(snoozed_until__lte=now))
 
 
-def recheck_returns(*, now: datetime) -> int:
-    """Checks alerts that did not email a return to stock at once, at most ALERT_WAKE_CHUNK. Returns their number."""
+def recheck_held_back(*, now: datetime) -> int:
+    """Checks alerts whose own row has news that was held back, at most ALERT_WAKE_CHUNK. Returns their number."""
     not_snoozed = Q(snoozed_until__isnull=True) | Q(snoozed_until__lte=now)
     states = [Alert.State.ARMED, Alert.State.FIRED]
     return _recheck(Alert.live.filter(not_snoozed, recheck_at__lte=now, state__in=states))
@@ -298,7 +300,7 @@ def follow_new_country(user_id: int) -> None:
     alerts = lock_alerts(Alert.live.filter(user_id=user_id).exclude(state=Alert.State.PAUSED))
     offers = AlertOffers(alerts)
     still_met = [alert for alert in alerts if alert.state == Alert.State.FIRED and is_met(alert, offers)]
-    check_again([alert for alert in alerts if alert.is_search or alert not in still_met])
+    check_again([alert for alert in alerts if alert.has_matches or alert not in still_met])
 
 
 def is_met(alert: Alert, offers: AlertOffers) -> bool:
@@ -352,10 +354,22 @@ def _update(alert: Alert, **columns: object) -> None:
 
 
 PENDING: dict[str, object] = {"state": Alert.State.PENDING, "snoozed_until_rise": False}
+NO_MEMORY: dict[str, object] = {
+    "last_notified_at": None,
+    "last_notified_price": None,
+    "highest_price": None,
+    "recheck_at": None,
+    "known_offer_id": "",
+}
 
 
 def _publish_checks(alerts: Sequence[Alert]) -> None:
-    """Asks matching to compare these alerts with the current prices."""
+    """Asks matching to compare these alerts with the current prices.
+
+    A search gets its keys first, so that matching finds it for each price that is too late for the check.
+    """
+    if searches := [alert for alert in alerts if alert.is_search]:
+        save_keys(searches)
     publish([_check_message(alert) for alert in alerts])
 
 
@@ -369,10 +383,12 @@ def _current_price(user_id: int, wine: Wine | None, wanted: AlertRequest) -> Dec
     """Returns the best price that counts for the request, in its currency."""
     if wine is None:
         return None
-    wines = [wine, *Wine.objects.filter(IN_CATALOGUE, pk__in=wanted.similar_wine_ids)]
-    if wanted.any_vintage:
-        wines += [other for others in find_other_vintages(wines).values() for other in others]
-    wine_ids = list({each.pk for each in wines})
+    draft = Alert(
+        wine=wine,
+        vintage_name=ANY_VINTAGE if wanted.any_vintage else "",
+        similar_wine_ids=_listed_ids(wanted.similar_wine_ids),
+    )
+    wine_ids = wines_of([draft])[draft.pk].ids
     offers, merchant_id = load_offers(wine_ids), wanted.merchant.pk if wanted.merchant else None
     country = find_country(user_id, offers.of(*wine_ids))
     shopper = Shopper(wanted.currency, country, merchant_id, wanted.includes_untaxed, wanted.includes_cases)

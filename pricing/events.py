@@ -40,6 +40,7 @@ READ_PAGE = "read_page"  # a command: read a product page that a user added for 
 CORRECTION_ATTRIBUTE = "correction"  # on a price that is published because of a correction, and has not changed
 # On the events of an offer that lapses, and of its return: when we ended it, by our clock.
 LAPSE_ATTRIBUTE = "lapsed"
+SEVERAL_ATTRIBUTE = "one_of_several"  # on the events of offers that a merchant has changed together
 SENT_WINE_ATTRIBUTE = "sent_wine_id"  # on a price that a merchant sent under the ID of a merged wine
 
 LONGEST_ID = 40  # like the columns of wine and merchant ids
@@ -276,6 +277,11 @@ class _EventFields:
 def lapse_time(attributes: Mapping[str, str]) -> datetime | None:
     """Returns the time in LAPSE_ATTRIBUTE, or None if the event has nothing to do with a lapse."""
     return parse_time(attributes[LAPSE_ATTRIBUTE]) if LAPSE_ATTRIBUTE in attributes else None
+
+
+def is_part_of_list(attributes: Mapping[str, str]) -> bool:
+    """Returns whether an event came with others, in a file or a request."""
+    return SEVERAL_ATTRIBUTE in attributes or "catalogue_file" in attributes
 
 
 def parse_number(value: Any) -> Decimal | None:

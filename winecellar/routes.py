@@ -2,7 +2,6 @@
 
 from django.conf import settings
 
-from alerts import corrections as alerts_corrections
 from alerts.decide.replay import parse_event
 from alerts.deliver.channels import handler as channels_handler
 from alerts.deliver.digest import handler as digest_handler
@@ -12,15 +11,18 @@ from alerts.events import (
     CHECK_SEARCH,
     DELIVER_TO_CHANNEL,
     REPORT_FOUND_WINES,
+    REPORT_NOTIFICATIONS,
     SEND_ALERT_EMAIL,
     SEND_DIGEST_EMAIL,
     SEND_FOUND_WINES_EMAIL,
+    SEND_WINE_LIST_EMAIL,
 )
-from alerts.found import reports
+from alerts.matching import corrections as alerts_corrections
 from alerts.matching import handler as matching_handler
+from alerts.matching import reports
+from alerts.matching import searches as searches_handler
 from alerts.pasted import upkeep as pages_upkeep
 from alerts.report.waiting import ReportRequest
-from alerts.searches import handler as searches_handler
 from jobs.email.transport import BREAKER, deliver
 from jobs.subscriptions import External, OnFailure, Perform, Prepare, Record, Route
 from pricing.catalogues import handler as catalogues_handler
@@ -107,7 +109,8 @@ ROUTES = [
         batch=200,
         check=accepting_corrections(parse_event),
     ),
-    # Compares wines with the alerts for searches. One partition, since its batches take turns anyway.
+    # Checks new searches, and wines that the index has only now. Their prices take the path above.
+    # Remove after 0.5.0, once none is queued: OFFER_CHANGES and WINE_CORRECTED, which 0.4.0 matches here.
     Route(
         "search-alerts",
         (*OFFER_CHANGES, WINE_INDEXED, WINE_CORRECTED, CHECK_SEARCH),
@@ -117,10 +120,10 @@ ROUTES = [
         batch=200,
         check=searches_handler.check,
     ),
-    # Reports the wines that alerts have found, in one email for each person and list.
+    # Reports what a price list has brought, in one email for each person. A single price does not come here.
     Route(
         "found-wines",
-        (REPORT_FOUND_WINES,),
+        (REPORT_NOTIFICATIONS, REPORT_FOUND_WINES),
         reports.report,
         ordered=False,
         partitions=1,
@@ -149,7 +152,7 @@ ROUTES = [
     # Sends alert emails. Unordered, because they are independent of each other.
     Route(
         "notification-delivery",
-        (SEND_ALERT_EMAIL, SEND_FOUND_WINES_EMAIL),
+        (SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL, SEND_FOUND_WINES_EMAIL),
         sends_email(email_handler.prepare, deliver, email_handler.record, email_handler.on_failure),
         ordered=False,
         partitions=4,

@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from django.db import router
 
-from alerts.decide.context import CURRENCIES
 from alerts.models import Alert, SearchKey
 from alerts.saved_search import ANY_WORD, LONGEST_KEY, SHORTEST_KEY, SavedSearch
 from jobs.lib.database import by_index, fetch_tuples, pipelined, run
@@ -22,6 +21,17 @@ from pricing.search.index import DOLLARS_TODAY, dollar_values
 from pricing.search.keywords import NAME_MARK, TAG_MARK
 
 ROUNDING_MARGIN = 0.99  # the rules compare exactly, so a few alerts too many do no harm
+# The alerts' currencies but dollars. Jumps from one to the next in the index, so that many alerts cost no more.
+CURRENCIES = """
+WITH RECURSIVE used AS (
+    (SELECT currency FROM alerts_alert WHERE NOT (currency = 'USD') ORDER BY currency LIMIT 1)
+    UNION ALL
+    SELECT (SELECT currency FROM alerts_alert WHERE NOT (currency = 'USD') AND currency > used.currency
+            ORDER BY currency LIMIT 1)
+    FROM used WHERE used.currency IS NOT NULL
+)
+SELECT currency FROM used WHERE currency IS NOT NULL
+"""
 # Whether the `search` covers the `document`.
 COVERS = """
 document.words @@ search.query AND (search.vintage IS NULL OR search.vintage = document.vintage)
@@ -79,9 +89,7 @@ class CoveredWine(NamedTuple):
 
 
 def find_covering(wine_ids: Collection[str]) -> list[CoveredWine]:
-    """Returns the alerts that the offers of these wines may concern: 1 query on a site without searches, else 3."""
-    if not wine_ids or not SearchKey.objects.exists():
-        return []
+    """Returns the alerts that the offers of these wines may concern: 2 queries."""
     values = {"wines": list(wine_ids), "dollars": dollar_values()}
     with pipelined(), by_index():
         covering = run(COVERING, values)

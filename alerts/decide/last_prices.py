@@ -31,6 +31,8 @@ WHERE last.occurred_at <= excluded.occurred_at
 """  # noqa: S608
 
 
+# Remove after 0.5.0: without it, a trigger takes us for 0.4.0 (see UnsearchedEvent).
+SEARCHES_ARE_MATCHED = "SELECT set_config('winecellar.searches_are_matched', 'yes', true)"
 SAVE_PLAIN = _upsert("alerts_seenprice", "wine_id, merchant_id")
 SAVE_SPECIAL = _upsert("alerts_seenspecialprice", "wine_id, merchant_id, terms")
 
@@ -60,6 +62,7 @@ def save_last_prices(events: Iterable[OfferEvent], offers: Mapping[str, Offers])
         for wine_id, key in sorted({(event.wine_id, key_of(event)) for event in events})
         for offer in [offers[wine_id][key]]
     ]
+    run(SEARCHES_ARE_MATCHED, [])
     if plain := [row for row in rows if not row["terms"]]:
         run(SAVE_PLAIN, {"offers": dumps(plain)})
     if special := [row for row in rows if row["terms"]]:

@@ -138,6 +138,15 @@ class Lows:
             times += [self._first_seen[query, key] for key in counted]
         return (question.at - min([question.at, *times])).days
 
+    def offers_seen_before(self, question: LowQuestion, days: int | None) -> list[tuple[str, OfferKey]]:
+        """Returns the wines and offers that count, and had a price before that of the question."""
+        return [
+            (query.wine_id, price.key)
+            for query in question.queries(days)
+            for price in self._lowest[query]
+            if question.counts(query.wine_id, price.key) and self._first_seen[query, price.key] < question.at
+        ]
+
     def _history(self, question: LowQuestion, days: int | None) -> list[ObservedPrice]:
         return [
             price

@@ -7,11 +7,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from decimal import Decimal
+from functools import cached_property
 
+from alerts.decide.inputs import WineCause
 from alerts.events import ALERT_CREATED
 from jobs.errors import PermanentError
 from jobs.messages import Message
-from pricing.events import AVAILABILITY_TYPES, AvailabilityChanged, PriceChanged
+from pricing.events import AVAILABILITY_TYPES, WINE_CORRECTED, WINE_INDEXED, AvailabilityChanged, PriceChanged
 from pricing.price_rules import OfferState
 from pricing.shopper import OfferKey
 
@@ -120,15 +122,19 @@ def latest_offers(events: Iterable[PriceChanged]) -> dict[str, Offers]:
 
 
 @dataclass(frozen=True)
-class FirstCheck:
-    """A parsed `alert.created`."""
+class Look:
+    """A reason to look at wines whose offers have not changed.
+
+    With `alert_id` it is for all wines of that alert, and otherwise for all alerts of its wine.
+    """
 
     event_id: str
-    alert_id: int
-    wine_id: str
+    cause: WineCause
+    wine_id: str = ""
+    alert_id: int | None = None
 
 
-Event = FirstCheck | OfferEvent
+Event = Look | OfferEvent
 
 
 def parse_event(message: Message) -> Event:
@@ -137,7 +143,11 @@ def parse_event(message: Message) -> Event:
         alert_id, wine_id = message.body.get("alert_id"), message.body.get("wine_id")
         if not isinstance(alert_id, int) or not isinstance(wine_id, str):
             raise PermanentError("alert_id and wine_id required")
-        return FirstCheck(message.event_id, alert_id, wine_id)
+        return Look(message.event_id, WineCause.CHECK, wine_id, alert_id)
+    if message.type == WINE_CORRECTED:
+        return Look(message.event_id, WineCause.CORRECTION, message.key)
+    if message.type == WINE_INDEXED:
+        return Look(message.event_id, WineCause.COVERED, message.key)
     if message.type in AVAILABILITY_TYPES:
         return AvailabilityChanged.parse(message)
     return PriceChanged.parse(message)
@@ -157,6 +167,22 @@ class EventContext:
     after: OfferState | None = None
     key: OfferKey = NO_KEY
     lapse_time: datetime | None = None
+    is_arrival: bool = False
+
+    @cached_property
+    def cause(self) -> WineCause:
+        if isinstance(self.event, Look):
+            return self.event.cause
+        if self.is_withdrawal:
+            return WineCause.LAPSE if self.lapse_time else WineCause.SOLD_OUT
+        if self.before is None:
+            return WineCause.ARRIVAL if self.is_arrival else WineCause.FIRST_IMPORT
+        return WineCause.RETURN if self.before.withdrawn_at else WineCause.NEW_PRICE
+
+    @property
+    def alert_id(self) -> int | None:
+        """Returns the only alert that the event is for, if there is one."""
+        return self.event.alert_id if isinstance(self.event, Look) else None
 
     @property
     def is_return(self) -> bool:
@@ -176,11 +202,11 @@ def replay(
     events: Sequence[Event], *, last_prices: Mapping[str, Offers], current: Mapping[str, Offers]
 ) -> tuple[list[EventContext], dict[str, Offers]]:
     """Returns each event with the offers up to it, and the offers after the last event."""
-    changes = [event for event in events if not isinstance(event, FirstCheck)]
+    changes = [event for event in events if not isinstance(event, Look)]
     processed, others = offers_before(changes, last_prices=last_prices, current=current)
     contexts = []
     for position, event in enumerate(events):
-        if isinstance(event, FirstCheck):  # sees every offer there is
+        if isinstance(event, Look):  # sees every offer there is
             offers = {**others[event.wine_id], **processed[event.wine_id]}
             contexts.append(EventContext(event, position, offers))
             continue

@@ -1,0 +1,1 @@
+"""Step 4, deliver: checks prices once more, and sends reports by email, to channels and in summaries."""

@@ -2,8 +2,7 @@
 
 A notification whose alert is still met gets the current price. Any other is withdrawn: it is not sent, its alert's log
 says why, and the alert returns to its state before, so that the next price is matched as if nothing had been decided. A
-notification that was sent on another channel stays, and only this channel leaves it out. The notification of a
-found wine is checked against that wine alone, and its AlertMatch takes the place of the alert's state.
+notification that was sent on another channel stays, and only this channel leaves it out.
 
 Usually no price has changed, and nothing is locked or written. Otherwise this locks the alerts, their notifications and
 their deliveries, in this order and each by id, before it reads the prices.
@@ -22,12 +21,15 @@ from django.db import transaction
 from django.db.models import Q
 
 from alerts import labels
-from alerts.cover.countries import find_countries, vintage_ids, vintages_of_alerts, wines_of_alerts
-from alerts.decide.context import MatchingContext, load_current, load_repeat_rules
-from alerts.decide.replay import EventContext, FirstCheck
-from alerts.decide.rules import AlertKind, AlertSnapshot, AlertState, DecisionOutcome, OfferView, decide_on_offer
-from alerts.found.matches import MatchKey, update_states
-from alerts.models import Alert, AlertMatch, ChannelDelivery, Notification
+from alerts.cover.countries import find_countries
+from alerts.cover.wines import wines_of
+from alerts.decide.context import Viewpoint
+from alerts.decide.engine import load_repeat_rules
+from alerts.decide.inputs import AlertKind, AlertTerms, OfferAfterEvent, WineMemory, WineSituation
+from alerts.decide.loading import load_current
+from alerts.decide.memories import NOTHING_STORED, MemoryWriter, load_matches
+from alerts.decide.rules import AlertDecision, DecisionOutcome, decide
+from alerts.models import Alert, ChannelDelivery, Notification
 from alerts.offer_facts import OfferFacts, marked
 from jobs.lib.database import fetch_tuples
 from pricing.money.amounts import format_price
@@ -59,9 +61,13 @@ def check_prices(notifications: Collection[Notification], *, by_email: bool, now
     changed = {
         row.pk: row
         for row in notifications
-        if row.pk not in newest or row.alert.last_notified_at is None or not prices.is_current(row)
+        if row.pk not in newest or _has_new_condition(row) or not prices.is_current(row)
     }
     return _check_again(changed, by_email=by_email, now=now) if changed else {}
+
+
+def _has_new_condition(row: Notification) -> bool:
+    return row.alert.last_notified_at is None or row.alert.target != row.target
 
 
 def find_met(notifications: Sequence[Notification]) -> list[Notification]:
@@ -70,19 +76,20 @@ def find_met(notifications: Sequence[Notification]) -> list[Notification]:
     prices = _CurrentPrices(notifications)
     for row in notifications:
         offer, target = prices.best(row), row.alert.target
-        if offer is None or offer.price is None:
+        if offer is None:
             continue
         if row.alert.kind == Alert.Kind.BACK or offer.price <= (prices.today(row) if target is None else target):
             met.append((row, offer))
     facts = prices.facts_with_titles({offer for _, offer in met})
     for row, offer in met:
-        row.set_offer(offer, facts[offer])
+        _set_offer(row, offer, facts[offer])
     return [row for row, _ in met]
 
 
 def withdraw_turned_off(ids: Sequence[int], *, now: datetime) -> None:
-    """Withdraws those of the notifications whose alert was paused or deleted before anything was sent."""
+    """Withdraws those of the notifications whose alert was paused, snoozed or deleted before anything was sent."""
     is_off = Q(alert__state=Alert.State.PAUSED) | Q(alert__deleted_at__isnull=False)
+    is_off |= Q(alert__snoozed_until__gt=now)
     queued = Notification.objects.filter(is_off, pk__in=ids, state=Notification.State.QUEUED, open_attempts=0)
     if rows := {row.pk: row for row in queued.select_related("alert")}:
         _check_again(rows, by_email=True, now=now)
@@ -92,96 +99,87 @@ class _CurrentPrices:
     """The current offers, as the alerts of these notifications see them."""
 
     def __init__(self, notifications: Collection[Notification]) -> None:
-        self.alerts = {row.pk: _alert_before(row) for row in notifications}
-        checks = [FirstCheck(row.event_id, row.alert_id, self.alerts[row.pk].wine_id) for row in notifications]
-        whole_alerts = [row.alert for row in notifications if not row.is_found_wine]
-        similar = wines_of_alerts(whole_alerts)
-        self._context: MatchingContext = load_current(checks, vintage_ids(vintages_of_alerts(whole_alerts)), similar)
+        watched = wines_of([row.alert for row in notifications if not row.is_found_wine])
+        wines = {row.pk: (row.wine_id,) if row.is_found_wine else watched[row.alert_id].ids for row in notifications}
+        self._context = load_current(set().union(*wines.values()))
+        [self._look] = self._context.events
         countries = find_countries({row.alert_id for row in notifications}, self._context.conditions.values())
-        for row in notifications:
-            self.alerts[row.pk].country = countries.get(row.alert_id, "")
-            self.alerts[row.pk].all_wine_ids = () if row.is_found_wine else similar.get(row.alert_id, ())
-        self._events: dict[int, EventContext] = dict(zip(self.alerts, self._context.events, strict=True))
-        self._context.load_lows((alert, [self._events[pk]]) for pk, alert in self.alerts.items())
+        self._viewpoints = {
+            row.pk: Viewpoint.of(_terms(row.alert), row.alert.shopper(countries.get(row.alert_id, "")), wines[row.pk])
+            for row in notifications
+        }
+        self._context.load_lows((viewpoint, [self._look]) for viewpoint in self._viewpoints.values())
 
-    def best(self, notification: Notification) -> OfferView | None:
-        return self._context.view_offer(self._events[notification.pk], self.alerts[notification.pk])
+    def situation(self, notification: Notification) -> WineSituation:
+        return self._context.situation(self._look, self._viewpoints[notification.pk])
+
+    def best(self, notification: Notification) -> OfferAfterEvent | None:
+        return self.situation(notification).offer
+
+    def memory_before(self, row: Notification) -> WineMemory:
+        """Returns what the alert would remember of the wine without this notification."""
+        facts = row.facts
+        emailed = row.previous_price and marked(row.previous_price, facts.last_original)
+        highest = self._context.converter.convert(facts.highest, row.currency) if facts.highest else emailed
+        return WineMemory(is_met=row.was_fired, highest=highest, emailed_price=emailed, emailed_at=row.previous_at)
 
     def today(self, notification: Notification) -> Decimal:
         """Returns a notification's price by the latest exchange rates."""
         stated = original_of(notification.price, notification.currency)
         return self._context.converter.convert(stated, notification.currency)
 
-    def facts(self, notifications: Iterable[Notification]) -> dict[OfferView, OfferFacts]:
+    def facts(self, notifications: Iterable[Notification]) -> dict[OfferAfterEvent, OfferFacts]:
         """Returns what emails say about the best offers of those notifications whose price is no longer current."""
         return self._context.facts_with_lows(
             {best for row in notifications if not self.is_current(row) and (best := self.best(row))}
         )
 
-    def facts_with_titles(self, offers: Collection[OfferView]) -> dict[OfferView, OfferFacts]:
+    def facts_with_titles(self, offers: Collection[OfferAfterEvent]) -> dict[OfferAfterEvent, OfferFacts]:
         return self._context.facts_with_titles(offers)
 
     def is_current(self, notification: Notification) -> bool:
         """Returns whether a notification's price is still current and no other offer is cheaper."""
-        alert, best = self.alerts[notification.pk], self.best(notification)
+        viewpoint, best = self._viewpoints[notification.pk], self.best(notification)
         price, context = self.today(notification), self._context
-        if best is None or best.price is None or best.price < price:
+        if best is None or best.price < price:
             return False
         return any(
             context.conditions_of(wine_id, key).merchant_name == notification.merchant_name
             and (wine_id, key.terms) == (notification.wine_id, notification.facts.terms)
-            and (offer.event_id == notification.event_id or context.price(offer, alert.currency) == price)
-            for wine_id, key, offer in context.in_stock(self._events[notification.pk], alert)
+            and (offer.event_id == notification.event_id or context.price(offer, notification.currency) == price)
+            for wine_id, key, offer in context.in_stock(self._look, viewpoint)
         )
 
 
-def _alert_before(notification: Notification) -> AlertSnapshot:
-    """Returns the alert as it was when the notification was decided."""
-    alert, previous = notification.alert, notification.previous_price
-    kind = AlertKind(alert.kind)
-    return AlertSnapshot(
-        kind=kind,
-        state=AlertState.FIRED if notification.was_fired else AlertState.ARMED,
-        currency=alert.currency,
-        target=alert.target,
-        low_days=alert.low_days,
-        last_notified_price=previous and marked(previous, notification.facts.last_original),
-        last_notified_at=None if kind is AlertKind.BACK else notification.previous_at,  # its cooldown was over
-        wine_id=notification.wine_id if notification.is_found_wine or not alert.wine_id else alert.wine_id,
-        merchant_id=alert.merchant_id,
-        shop=alert.saved_search.shop,
-        includes_untaxed=alert.includes_untaxed,
-        includes_cases=alert.includes_cases,
-        any_vintage=alert.any_vintage and not notification.is_found_wine,
-        alert_ids=[alert.pk],
-    )
+def _terms(alert: Alert) -> AlertTerms:
+    return AlertTerms(AlertKind(alert.kind), alert.currency, alert.target, alert.saved_search.low, alert.low_days)
+
+
+def _set_offer(row: Notification, offer: OfferAfterEvent, facts: OfferFacts) -> None:
+    """Makes the notification one about another offer, without saving it."""
+    row.new_price, row.merchant_name = offer.price, offer.merchant_name
+    row.offer = facts._replace(last_original=row.facts.last_original, highest=row.facts.highest).to_json()
+    row.vintage_id = offer.wine_id if offer.wine_id != row.alert.wine_id else None
 
 
 @dataclass
 class PriceCheckChanges:
     """The rows that a price check has changed."""
 
+    memories: MemoryWriter
     notifications: dict[int, Notification] = field(default_factory=dict)
-    alerts: dict[int, Alert] = field(default_factory=dict)
-    matches: dict[int, AlertMatch] = field(default_factory=dict)
     deliveries: dict[int, ChannelDelivery] = field(default_factory=dict)
 
-    def add_state(self, state: Alert | AlertMatch) -> None:
-        if isinstance(state, Alert):
-            self.alerts[state.pk] = state
+    def add_memory(self, row: Notification, memory: WineMemory) -> None:
+        if row.is_found_wine:
+            self.memories.add_match([row.alert_id], row.wine_id, memory, row.currency)
         else:
-            self.matches[state.pk] = state
+            self.memories.add_own([row.alert_id], memory, row.currency)
 
     def write(self) -> None:
         fields = (*PRICE_FIELDS, "state", "settled_at", "withdrawn", "unsent_reason", "was_fired", "previous_price")
         Notification.objects.bulk_update(self.notifications.values(), [*fields, "previous_at"], batch_size=500)
-        Alert.objects.bulk_update(
-            self.alerts.values(), ["state", "last_notified_price", "last_notified_at"], batch_size=500
-        )
-        AlertMatch.objects.bulk_update(
-            self.matches.values(), ["state", "price", "currency", "last_notified_at"], batch_size=500
-        )
-        update_states({match.alert_id for match in self.matches.values()})
+        self.memories.write()
         ChannelDelivery.objects.bulk_update(self.deliveries.values(), ["state", "settled_at", "answer"], batch_size=500)
 
 
@@ -192,7 +190,7 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
     decides after us, and sees what became of the notification.
     """
     unsent: dict[int, str] = {}
-    changes = PriceCheckChanges()
+    changes = PriceCheckChanges(MemoryWriter(now))
     with transaction.atomic():
         alert_ids = {row.alert_id for row in originals.values()}
         alerts = {
@@ -211,12 +209,12 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
         checked = [row for of_alert in by_alert.values() for row in of_alert if row.pk in originals]
         prices = _CurrentPrices(checked)
         facts = prices.facts(checked)
-        matches = _load_matches(checked)
-        for key, of_alert in by_alert.items():
+        memories = _load_memories(checked)
+        for of_alert in by_alert.values():
             for position, row in enumerate(of_alert):
                 if row.pk not in originals:
                     continue
-                stored = matches.get(key) if row.is_found_wine else row.alert
+                stored = memories[row.pk]
                 check = _Check(row, stored, by_notification[row.pk], of_alert[position + 1 :], by_email, now, changes)
                 reason = check.decide(prices, facts)
                 if reason is None:
@@ -229,56 +227,59 @@ def _check_again(originals: Mapping[int, Notification], *, by_email: bool, now: 
     return unsent
 
 
-def _load_matches(notifications: Sequence[Notification]) -> dict[MatchKey, AlertMatch]:
-    """Returns the rows of the found wines, with their alerts. Makes no query without any."""
-    found = [row for row in notifications if row.is_found_wine]
-    alerts = {row.alert_id: row.alert for row in found}
-    matches = AlertMatch.objects.filter(alert__in=alerts, wine__in={row.wine_id for row in found})
-    for match in matches:
-        match.alert = alerts[match.alert_id]
-    return {(match.alert_id, match.wine_id): match for match in matches}
+def _load_memories(notifications: Sequence[Notification]) -> dict[int, WineMemory]:
+    """Returns the state and the time of the last email that each one's alert remembers now, by notification."""
+    found: dict[int, set[str]] = defaultdict(set)
+    for row in notifications:
+        if row.is_found_wine:
+            found[row.alert_id].add(row.wine_id)
+    matches = load_matches(found)
+    memories = {}
+    for row in notifications:
+        stored = matches.get((row.alert_id, row.wine_id), NOTHING_STORED) if row.is_found_wine else row.alert
+        memories[row.pk] = WineMemory(is_met=stored.state == Alert.State.FIRED, emailed_at=stored.last_notified_at)
+    return memories
 
 
 @dataclass
 class _Check:
-    """The check of one notification. `stored` has the state that it changed, and `later` changed that again."""
+    """The check of one notification. `stored` is the memory that it changed, and `later` changed that again."""
 
     row: Notification
-    stored: Alert | AlertMatch | None
+    stored: WineMemory
     deliveries: Sequence[ChannelDelivery]
     later: Sequence[Notification]
     by_email: bool
     now: datetime
     changes: PriceCheckChanges
 
-    def decide(self, prices: _CurrentPrices, facts: Mapping[OfferView, OfferFacts]) -> str | None:
+    def decide(self, prices: _CurrentPrices, facts: Mapping[OfferAfterEvent, OfferFacts]) -> str | None:
         """Returns why the notification is not sent, or None with its current price."""
         row, alert = self.row, self.row.alert
-        is_off = alert.state == Alert.State.PAUSED or alert.deleted_at is not None
+        is_off = _is_off(alert, self.now)
         if self.later:
             if not self.was_sent and self.later[0].previous_at == row.created_at:
                 self._pass_previous_state_to(self.later[0])
             return self._skip("" if is_off else labels.NEWER_PRICE_BY_THEN)
-        if (
-            self.stored is None or self.stored.last_notified_at is None
-        ):  # the owner has changed the alert, which is checked anew
+        if self.stored.emailed_at is None:  # the owner has changed the alert, which is checked anew
             return self._skip("")
+        before = prices.memory_before(row)
         if is_off:
-            return self._withdraw("", AlertState.ARMED)
-        if _is_snoozed(alert, self.now):
-            return ""  # the alert is checked again afterwards
-        offer = prices.best(row)
-        if offer is None or offer.price is None:
-            return self._withdraw(labels.OUT_OF_STOCK_BY_THEN, AlertState.ARMED)
-        decision = decide_on_offer(_alert_before(row), offer, now=self.now, repeat_rules=load_repeat_rules())
-        if decision is not None and decision.outcome is DecisionOutcome.EMAILED:
+            return self._withdraw("", before)
+        if alert.snoozed_until_rise:
+            return ""
+        wine = prices.situation(row)
+        decision = decide(_terms(alert), before, wine, now=self.now, rules=load_repeat_rules())
+        if wine.offer is None:
+            return self._withdraw(labels.OUT_OF_STOCK_BY_THEN, decision.memory)
+        if decision.outcome is DecisionOutcome.EMAILED:
             if not prices.is_current(row):
-                self._update_price(offer, facts[offer], decision.reason)
+                self._update_price(wine.offer, facts[wine.offer], decision)
             return None
-        reason = labels.PRICE_BY_THEN.format(price=format_price(offer.price, alert.currency))
-        if decision is None or decision.outcome is DecisionOutcome.ARMED:
-            return self._withdraw(reason, AlertState.ARMED)
-        return self._withdraw(f"{reason} {decision.reason}", decision.state)
+        reason = labels.PRICE_BY_THEN.format(price=format_price(wine.offer.price, alert.currency))
+        if decision.outcome is DecisionOutcome.NOT_EMAILED:
+            reason = f"{reason} {decision.reason}".strip()
+        return self._withdraw(reason, decision.memory)
 
     @property
     def was_sent(self) -> bool:
@@ -288,30 +289,18 @@ class _Check:
             delivery.open_attempts or delivery.state == ChannelDelivery.State.DELIVERED for delivery in self.deliveries
         )
 
-    def _update_price(self, offer: OfferView, facts: OfferFacts, reason: str) -> None:
-        assert offer.price is not None
-        assert offer.occurred_at is not None
-        assert self.stored is not None
+    def _update_price(self, offer: OfferAfterEvent, facts: OfferFacts, decision: AlertDecision) -> None:
         row = self.row
-        row.set_offer(offer, facts)
-        row.old_price, row.reason, row.occurred_at = None, reason, offer.occurred_at
+        _set_offer(row, offer, facts)
+        row.old_price, row.reason, row.occurred_at = None, decision.reason, offer.occurred_at
         if self.by_email or not self.was_sent:
             self.changes.notifications[row.pk] = row
-            self.stored.set_last_notified(offer.price, self.stored.last_notified_at)
-            self.changes.add_state(self.stored)
+            self.changes.add_memory(row, decision.memory._replace(emailed_at=self.stored.emailed_at))
 
-    def _withdraw(self, reason: str, state: AlertState) -> str:
-        """Skips the notification, and restores its alert's previous state if no channel has sent it.
-
-        `state` is what the current price makes of the alert, unless matching has armed it since.
-        """
-        row, stored = self.row, self.stored
-        if stored is not None and not self.was_sent:
-            previous_price = row.previous_price and marked(row.previous_price, row.facts.last_original)
-            stored.set_last_notified(previous_price, row.previous_at)
-            if stored.state == AlertState.FIRED and (state is AlertState.ARMED or row.previous_at is None):
-                stored.state = AlertState.ARMED.value
-            self.changes.add_state(stored)
+    def _withdraw(self, reason: str, memory: WineMemory) -> str:
+        """Skips the notification. If no channel has sent it, the alert gets this memory, which is without it."""
+        if not self.was_sent:
+            self.changes.add_memory(self.row, memory._replace(is_met=memory.is_met and self.stored.is_met))
         return self._skip(reason)
 
     def _skip(self, reason: str) -> str:
@@ -335,9 +324,12 @@ class _Check:
         """Passes this notification's previous alert state to the next one, which assumed that this one was sent."""
         next_row.was_fired = self.row.was_fired
         next_row.previous_price, next_row.previous_at = self.row.previous_price, self.row.previous_at
-        next_row.offer = next_row.facts._replace(last_original=self.row.facts.last_original).to_json()
+        facts = self.row.facts
+        next_row.offer = next_row.facts._replace(last_original=facts.last_original, highest=facts.highest).to_json()
         self.changes.notifications[next_row.pk] = next_row
 
 
-def _is_snoozed(alert: Alert, now: datetime) -> bool:
-    return alert.snoozed_until_rise or (alert.snoozed_until is not None and alert.snoozed_until > now)
+def _is_off(alert: Alert, now: datetime) -> bool:
+    """Returns whether an alert is paused, snoozed or deleted. It is checked again when that ends."""
+    is_snoozed = alert.snoozed_until is not None and alert.snoozed_until > now
+    return is_snoozed or alert.state == Alert.State.PAUSED or alert.deleted_at is not None

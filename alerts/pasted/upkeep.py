@@ -106,6 +106,7 @@ def give_alerts(followed: FollowedBottle, alerts: Sequence[Alert], *, keeps_orig
             copy = Alert(**{field.attname: getattr(alert, field.attname) for field in Alert._meta.concrete_fields})
             is_moved = alert.merchant_id == merchant.pk or not keeps_originals
             copy.pk, copy.wine, copy.merchant = alert.pk if is_moved else None, followed.private_wine, merchant
+            copy.matched_email_at = None  # its matches are of the public wine
             copy.save()
             given.append(copy)
     services.check_again([alert for alert in given if alert.state == Alert.State.PENDING])

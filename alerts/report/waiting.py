@@ -1,6 +1,6 @@
 """Lets the report of a merchant's wines wait until all of its list has reached the alerts, so that it is one email.
 
-The command `report_found_wines` names the step that it waits for, and is published again until the last has passed.
+The command `report_notifications` names the step that it waits for, and is published again until the last has passed.
 """
 
 from __future__ import annotations
@@ -9,9 +9,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from django.db.models import QuerySet
+from django.db.models import Min, QuerySet
+from django.utils import timezone
 
-from alerts.events import REPORT_FOUND_WINES
+from alerts.events import REPORT_NOTIFICATIONS
+from alerts.models import Notification
 from jobs.errors import PermanentError
 from jobs.lib import database
 from jobs.messages import Message, NewMessage
@@ -20,15 +22,20 @@ from jobs.queue.progress import is_behind
 from pricing.models import CatalogueFile
 from pricing.times import format_time, parse_time
 
+# For all steps together. A long import then sends what it has, in time for the five minutes.
+LONGEST_WAIT = timedelta(minutes=3)
+# After a search's email, its other wines wait this long. Prices that a shop sends one by one then share an email.
+PAUSE = timedelta(minutes=2)
 IMPORT = "import"
 # The import, and then the subscriptions in the order in which a new wine passes them. A step that is stuck is skipped.
 LONGEST_WAITS = {
-    IMPORT: timedelta(minutes=30),
+    IMPORT: LONGEST_WAIT,
     "search-index": timedelta(seconds=60),
+    "alert-matching": timedelta(seconds=60),
     "search-alerts": timedelta(seconds=60),
 }
 STEPS = list(LONGEST_WAITS)
-LOOK_AGAIN_SECONDS = 3
+LOOK_AGAIN_SECONDS = 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +59,7 @@ class ReportRequest:
 
     def as_message(self) -> NewMessage:
         body = {"merchant_id": self.merchant_id, "step": self.step, "since": format_time(self.since)}
-        return NewMessage(type=REPORT_FOUND_WINES, key=f"merchant:{self.merchant_id}", body=body)
+        return NewMessage(type=REPORT_NOTIFICATIONS, key=f"merchant:{self.merchant_id}", body=body)
 
 
 def request_reports(merchant_ids: Iterable[str], *, every_seconds: int = 0) -> None:
@@ -62,15 +69,32 @@ def request_reports(merchant_ids: Iterable[str], *, every_seconds: int = 0) -> N
         _publish([ReportRequest(merchant_id, IMPORT, now) for merchant_id in chosen], every_seconds, now)
 
 
+def continue_reports(merchant_ids: Iterable[str]) -> None:
+    """Has the next people's reports made, for lists that have passed all steps."""
+    now, last = database.now(), STEPS[-1]
+    _publish([ReportRequest(merchant_id, last, now - LONGEST_WAITS[last]) for merchant_id in merchant_ids], 0, now)
+
+
 def find_ready(requests: Iterable[ReportRequest]) -> list[str]:
     """Returns the merchants whose wines can be reported. Publishes the requests for the others again."""
     now = database.now()
     furthest: dict[str, ReportRequest] = {}
     for request in sorted(requests, key=lambda each: (-STEPS.index(each.step), each.since)):
         furthest.setdefault(request.merchant_id, request)
-    waiting = {merchant_id: _advance(request, now) for merchant_id, request in furthest.items()}
-    _publish([request for request in waiting.values() if request], LOOK_AGAIN_SECONDS, now)
-    return [merchant_id for merchant_id, request in waiting.items() if request is None]
+    oldest = waiting_notifications().values_list("awaited_merchant_id").annotate(Min("created_at"))
+    ready, postponed = [], []
+    for merchant_id, created_at in oldest.filter(awaited_merchant_id__in=furthest):
+        is_overdue = timezone.now() - created_at >= LONGEST_WAIT
+        if not is_overdue and (advanced := _advance(furthest[merchant_id], now)):
+            postponed.append(advanced)
+        else:
+            ready.append(merchant_id)
+    _publish(postponed, LOOK_AGAIN_SECONDS, now)
+    return ready
+
+
+def waiting_notifications() -> QuerySet[Notification]:
+    return Notification.objects.filter(report_after__isnull=False).order_by()
 
 
 def importing_files() -> QuerySet[CatalogueFile]:

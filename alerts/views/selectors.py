@@ -18,11 +18,11 @@ from django.utils.text import capfirst
 from alerts import labels
 from alerts.cover.offers import AlertOffers
 from alerts.cover.twins import Twins, find_twins
-from alerts.decide.rules import format_percent
 from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
 from alerts.views import sparklines
 from alerts.views.sparklines import Sparkline
+from alerts.wording import format_percent
 from pricing.history.observations import load_observations
 from pricing.models import Wine
 from pricing.money.amounts import format_original

@@ -29,8 +29,10 @@ from pricing.events import (
     OFFER_RETURNED,
     OFFER_WITHDRAWN,
     PRICE_CHANGED,
+    SEVERAL_ATTRIBUTE,
     AvailabilityChanged,
     PriceChanged,
+    is_part_of_list,
 )
 from pricing.models import HeldPrice, Merchant, Wine
 from pricing.offers.arrivals import arrivals_write
@@ -306,9 +308,20 @@ class OfferChanges:
             writes.append(offers_write(self.merchant, {key: self.offers[key] for key in self.changed}))
         if self.arrivals:
             writes.append(arrivals_write(self.merchant, self.arrivals, now=self.now))
-        outbox.publish_with(writes, self.messages)
+        outbox.publish_with(writes, self._marked_messages())
         if self.stock_counts:  # stock is locked after the offers
             callbacks.count_stock(merchant_id=self.merchant.pk, counts=self.stock_counts)
+
+    def _marked_messages(self) -> list[NewMessage]:
+        """Marks the events of several offers, so that alerts report them together."""
+        if len(self.messages) < 2 or len(self.changed) < 2:
+            return self.messages
+        return [
+            message
+            if is_part_of_list(message.attributes)
+            else replace(message, attributes={**message.attributes, SEVERAL_ATTRIBUTE: "yes"})
+            for message in self.messages
+        ]
 
     def _end(self, key: WineTerms, ended: OfferState, why: str, attributes: Mapping[str, str]) -> str | None:
         offer = self.offers[key]

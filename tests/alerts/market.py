@@ -25,6 +25,8 @@ SUBSCRIPTIONS = (
     "search-index",
     "vintage-alerts",
     "alert-matching",
+    "search-alerts",
+    "found-wines",
     "notification-delivery",
 )
 _seconds = count()

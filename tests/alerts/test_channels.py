@@ -109,7 +109,7 @@ def test_the_deliveries_and_the_notification_are_committed_together(
         raise RuntimeError("after the notifications")
 
     with monkeypatch.context() as patch:
-        patch.setattr("alerts.decide.store.publish_deliveries", fail)
+        patch.setattr("alerts.report.commands.delivery_command", fail)
         drain(["alert-matching"])
     assert not Notification.objects.exists()
     assert not LoggedMessage.objects.filter(type="send_alert_email").exists()

@@ -10,7 +10,7 @@ import pytest
 from django.db import connection, transaction
 from django.test.utils import CaptureQueriesContext
 
-from alerts.decide import context, store
+from alerts.decide import candidates, loading
 from alerts.events import ALERT_CREATED
 from alerts.models import Alert, Decision, Notification, SeenPrice
 from jobs.messages import NewMessage
@@ -294,11 +294,11 @@ def test_finding_earlier_decisions_uses_the_right_indexes() -> None:
         )
         cursor.execute("ANALYZE alerts_decision")
         asked = {"alerts": list(Alert.objects.values_list("pk", flat=True)[:500]), "events": [event_id]}
-        cursor.execute("EXPLAIN " + store.FIND_DECIDED, asked)
+        cursor.execute("EXPLAIN " + candidates.FIND_DECIDED, asked)
         plan = "\n".join(line for (line,) in cursor.fetchall())
-        cursor.execute(store.FIND_DECIDED, asked)
+        cursor.execute(candidates.FIND_DECIDED, asked)
         assert len(cursor.fetchall()) == 500
-        cursor.execute("EXPLAIN " + context.DECIDED_EVENTS, asked)
+        cursor.execute("EXPLAIN " + loading.DECIDED_EVENTS, asked)
         again = "\n".join(line for (line,) in cursor.fetchall())
     assert "alerts_decision_identity" in plan
     assert "alerts_decision_event" not in plan

@@ -8,8 +8,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from alerts import services
+from alerts.matching import searches
 from alerts.models import Alert, AlertMatch, SearchKey
-from alerts.searches import handler
 from jobs.testing import run_job, run_pending
 from pricing.corrections.services import merge
 from pricing.listings.wines import describe
@@ -238,7 +238,7 @@ def test_it_waits_until_its_owner_has_confirmed_their_address():
 
 @pytest.mark.slow
 def test_a_broad_search_is_checked_in_parts_and_reported_together(monkeypatch):
-    monkeypatch.setattr(handler, "WINES_PER_CHECK", 2)
+    monkeypatch.setattr(searches, "WINES_PER_CHECK", 2)
     for vintage in range(2010, 2015):
         offer(bottle("Barolo Brunate", vintage), 40)
     emails()

@@ -13,8 +13,8 @@ from django.utils import timezone
 from alerts.deliver.channels import apprise_services
 from alerts.deliver.channels import services as channels
 from alerts.deliver.digest.generate import create_summaries
-from alerts.found import reports
-from alerts.models import Alert, AlertMatch, EmailPreference
+from alerts.models import Alert, EmailPreference, Notification
+from alerts.report import waiting
 from jobs.testing import run_pending
 from pricing.catalogues import importer, leases
 from pricing.catalogues.prefetcher import Prefetcher
@@ -90,14 +90,14 @@ def test_the_email_has_the_best_few_of_each_alert_and_a_link_to_the_rest():
 
 
 def test_prices_that_come_one_by_one_share_the_next_email(monkeypatch):
-    monkeypatch.setattr(reports, "PAUSE", timedelta(hours=1))
+    monkeypatch.setattr(waiting, "PAUSE", timedelta(hours=1))
     watch("barolo", 50)
     offer(bottle("Barolo Brunate"), 40)
     assert len(reported()) == 1
     for name in ("Barolo Cannubi", "Barolo Bussia"):
         offer(bottle(name), 40)
         assert emails() == []
-    AlertMatch.objects.update(found_at=F("found_at") - timedelta(hours=1))
+    Notification.objects.update(report_after=F("report_after") - timedelta(hours=1))
     assert len(reported()) == 2
 
 

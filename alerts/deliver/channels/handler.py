@@ -163,19 +163,8 @@ def _make_task(delivery: ChannelDelivery, now: datetime) -> Task:
         return PushMessage(
             address,
             labels.headline(notification),
-            labels.push_text(notification, more_wines=_count_other_wines(notification)),
+            labels.push_text(notification, more_wines=notification.other_wines or notification.more_wines),
         )
-
-
-def _count_other_wines(notification: Notification) -> int:
-    """Returns how many other wines were reported together with a found wine: 1 query, or none."""
-    if not notification.is_found_wine:
-        return 0
-    together = Notification.objects.filter(
-        alert__user=notification.alert.user_id, created_at=notification.created_at, is_found_wine=True, withdrawn=False
-    )
-    wine_ids = {vintage or own for vintage, own in together.values_list("vintage", "alert__wine")}
-    return len(wine_ids - {notification.wine_id}) + notification.more_wines
 
 
 def _sealed_secrets(channel: Channel, now: datetime) -> list[str]:

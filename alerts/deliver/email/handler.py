@@ -52,7 +52,7 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
 
 
 def _compose(notifications: Sequence[Notification], pictures: Mapping[str, BottlePicture]) -> EmailMultiAlternatives:
-    if notifications[0].is_found_wine:
+    if len({row.wine_id for row in notifications}) + notifications[0].more_wines > 1:
         return compose_found_wines(notifications)
     return compose(*notifications, picture=pictures.get(notifications[0].wine_id))
 

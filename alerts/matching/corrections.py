@@ -1,7 +1,8 @@
 """Moves alerts along with a correction, and adjusts them to the offers that their wine and its vintages have now.
 
 A correction is not a price change, so it causes no “new low” and no “down another 5%”. It causes an email only if an
-alert that was waiting is met by a current offer of its wine.
+alert that was waiting is met by a current offer of its wine. Alerts with matches are adjusted by the rule, when
+`wine.corrected` reaches alert-matching.
 """
 
 from __future__ import annotations
@@ -14,7 +15,11 @@ from django.utils import timezone
 
 from alerts import services
 from alerts.cover.offers import AlertOffers
-from alerts.models import Alert, Notification, PageRequest
+from alerts.cover.wines import wines_of
+from alerts.decide.inputs import WineCause
+from alerts.decide.memories import copy_matches
+from alerts.matching.looks import look_at
+from alerts.models import Alert, AlertMatch, Notification, PageRequest
 from jobs.messages import Message
 from pricing.models import IN_CATALOGUE, FollowedBottle, Wine
 from pricing.money.conversion import CurrencyAmount, original_of
@@ -38,7 +43,9 @@ def move_alerts(
     mixed until now. Call it with both wines locked, after their offers have moved.
     """
     of_wines = Alert.objects.filter(wine__in=[source_id, target_id])
-    list(of_wines.select_for_update(no_key=True).order_by("pk").values_list("pk"))
+    matched_ids = list(AlertMatch.objects.filter(wine=source_id).values_list("alert", flat=True))
+    concerned = of_wines | Alert.objects.filter(pk__in=matched_ids)
+    list(concerned.select_for_update(no_key=True).order_by("pk").values_list("pk"))
     moving = of_wines.filter(wine=source_id)
     if ids is not None:
         for_pages = PageRequest.objects.filter(source__in=page_ids).values("alert")
@@ -46,6 +53,10 @@ def move_alerts(
         moving = moving.filter(Q(pk__in=ids) | Q(pk__in=for_pages) | Q(user__in=followers))
     moved = list(moving.values_list("pk", flat=True))
     Alert.objects.filter(pk__in=moved).update(wine=target_id)
+    copy_matches(matched_ids if ids is None else moved, source_id=source_id, target_id=target_id)
+    if ids is None:
+        unsent = Notification.objects.filter(state__in=[Notification.State.QUEUED, Notification.State.COLLECTED])
+        unsent.filter(alert__in=matched_ids, vintage=source_id, open_attempts=0).update(vintage=target_id)
     for wine_id in (source_id, target_id):
         _adjust(Alert.objects.filter(wine=wine_id), divided_shops, now)
     return moved
@@ -56,29 +67,35 @@ def follow_vintages(messages: Sequence[Message]) -> None:
     wines = Wine.objects.filter(pk__in={message.key for message in messages})
     related = Wine.objects.filter(family_id__in=wines.values("family_id"))
     alerts = Alert.live.filter(wine__in=related).exclude(vintage_name="")
-    if alert_ids := [alert.pk for alert in services.lock_alerts(alerts)]:
-        _adjust(Alert.objects.filter(pk__in=alert_ids), (), timezone.now())
+    locked, now = services.lock_alerts(alerts), timezone.now()
+    if alert_ids := [alert.pk for alert in locked if not alert.has_matches]:
+        _adjust(Alert.objects.filter(pk__in=alert_ids), (), now)
+    watched = wines_of([alert for alert in locked if alert.has_matches and alert.state != State.PENDING])
+    look_at({alert_id: of_alert.ids for alert_id, of_alert in watched.items()}, WineCause.COVERED, now=now)
 
 
 def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime) -> None:
-    alerts = list(rows.order_by("pk"))
+    all_alerts = list(rows.order_by("pk"))
+    alerts = [alert for alert in all_alerts if not alert.has_matches]
     offers = AlertOffers(alerts)
     undecided = _find_undecided(alerts)
-    misled = _find_misled(rows, {alert.pk: alert for alert in alerts}, offers, divided_shops) - undecided
-    to_arm, to_check = set(misled), []
+    misled = _find_misled({alert.pk: alert for alert in alerts}, offers, divided_shops) - undecided
+    to_arm = set(misled)
+    # The check of a pending alert is queued under the wine that it had.
+    to_check = [alert for alert in all_alerts if alert.state == State.PENDING and not alert.deleted_at]
     for alert in alerts:
-        if alert.state == State.PAUSED or alert.deleted_at or (alert.expires_at and alert.expires_at <= now):
+        is_expired = alert.expires_at and alert.expires_at <= now
+        if alert.state in (State.PAUSED, State.PENDING) or alert.deleted_at or is_expired:
             continue
         is_met = services.is_met(alert, offers)
         if alert.state == State.FIRED and not is_met and alert.pk not in undecided:
             to_arm.add(alert.pk)
         is_waiting = alert.state == State.ARMED or alert.pk in misled
-        # The check of a pending alert is queued under the wine that it had.
-        if alert.state == State.PENDING or (is_waiting and is_met and alert.kind != Alert.Kind.LOW):
+        if is_waiting and is_met and alert.kind != Alert.Kind.LOW:
             to_check.append(alert)
     Alert.objects.filter(pk__in=to_arm, state=State.FIRED).update(state=State.ARMED, snoozed_until_rise=False)
     # A wrong price must not keep back the email about a right one.
-    Alert.objects.filter(pk__in=misled).update(last_notified_price=None, last_notified_at=None)
+    Alert.objects.filter(pk__in=misled).update(**services.NO_MEMORY)
     waiting_for_stock = [alert.pk for alert in to_check if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]
     Alert.objects.filter(pk__in=waiting_for_stock).update(recheck_at=now)
     services.check_again(to_check)
@@ -95,16 +112,14 @@ def _find_undecided(alerts: Sequence[Alert]) -> set[int]:
     return set(sent.filter(Q(vintage__in=unplaced) | Q(alert__wine__in=unplaced)).values_list("alert", flat=True))
 
 
-def _find_misled(
-    rows: QuerySet[Alert], alerts: Mapping[int, Alert], offers: AlertOffers, divided_shops: Collection[str]
-) -> set[int]:
+def _find_misled(alerts: Mapping[int, Alert], offers: AlertOffers, divided_shops: Collection[str]) -> set[int]:
     """Returns the alerts whose last notification was about a price that has left their wine or its vintages."""
-    sent = Notification.objects.filter(alert__in=rows.filter(last_notified_at__isnull=False), withdrawn=False)
-    sent = sent.filter(is_found_wine=False)
+    emailed_ids = [alert.pk for alert in alerts.values() if alert.last_notified_at]
+    sent = Notification.objects.filter(alert__in=emailed_ids, withdrawn=False)
     misled = set()
     for row in sent.select_related("vintage").order_by("alert_id", "-id").distinct("alert_id"):
         row.alert = alerts[row.alert_id]
-        wine_ids, wine_id = offers.wine_ids(row.alert), _current_wine_id(row)
+        wine_ids, wine_id = offers.wine_ids(row.alert), row.current_wine_id
         candidates = offers.offers.of(wine_id) if wine_id in wine_ids else []
         at_shop = [
             offer for offer in candidates if (offer.merchant_name, offer.terms) == (row.merchant_name, row.facts.terms)
@@ -113,12 +128,6 @@ def _find_misled(
         if all(_is_other_listing(offer, emailed, offers.offers, divided_shops) for offer in at_shop):
             misled.add(row.alert_id)
     return misled
-
-
-def _current_wine_id(notification: Notification) -> str:
-    """Returns the wine that a notification was about, or the one that has replaced it."""
-    vintage = notification.vintage
-    return (vintage.merged_into_id or vintage.pk) if vintage else notification.wine_id
 
 
 def _is_other_listing(

@@ -1,0 +1,30 @@
+"""Reports what merchants' lists have brought (the found-wines subscription)."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from django.utils import timezone
+
+from alerts.events import REPORT_FOUND_WINES
+from alerts.matching.looks import recheck_matches
+from alerts.models import AlertMatch
+from alerts.report.gathering import report_lists
+from alerts.report.waiting import ReportRequest, find_ready
+from jobs.messages import Message
+
+
+def report(messages: Sequence[Message]) -> None:
+    """Raises PermanentError for an invalid command."""
+    requests = [ReportRequest.parse(message) for message in messages]
+    if any(message.type == REPORT_FOUND_WINES for message in messages):
+        _decide_on_found_wines()
+    if merchant_ids := find_ready(requests):
+        report_lists(merchant_ids, now=timezone.now())
+
+
+def _decide_on_found_wines() -> None:
+    """The wines of `report_found_wines` are only marked as found, and have no notifications yet."""
+    found = AlertMatch.objects.filter(found_at__isnull=False)
+    while found.exists():
+        recheck_matches(found, now=timezone.now())

@@ -1,0 +1,132 @@
+"""Checks new searches, and the wines that searches find only now (the search-alerts subscription).
+
+Repeated and late messages do no harm, since it compares the offers as they are now with what each alert remembers.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime
+
+from django.db import transaction
+from django.db.models import Count, Q
+from django.utils import timezone
+
+from alerts import labels
+from alerts.cover.searches import list_covered, save_keys
+from alerts.cover.wines import searches_covering
+from alerts.decide.inputs import WineCause
+from alerts.decide.memories import MemoryWriter
+from alerts.decide.replay import Look, parse_event
+from alerts.eligibility import has_confirmed_address
+from alerts.events import CHECK_SEARCH, check_search_command
+from alerts.matching.looks import decide_and_report
+from alerts.models import Alert, AlertMatch, Decision, SearchKey
+from alerts.report.gathering import report_checked
+from jobs.lib.database import fetch_tuples
+from jobs.messages import Message
+from jobs.outbox import publish
+from pricing.events import CORRECTION_ATTRIBUTE, WINE_INDEXED
+
+WINES_PER_CHECK = 500  # a broad search is checked in several commands
+# The columns are the fields of Message. Of an event that was adapted for a redrive, it takes the last form.
+TAKE_UNSEARCHED = """
+WITH taken AS (
+    DELETE FROM alerts_unsearchedevent WHERE id = ANY(ARRAY(
+        SELECT id FROM alerts_unsearchedevent ORDER BY id LIMIT 500 FOR UPDATE SKIP LOCKED
+    )) RETURNING event_id
+)
+SELECT DISTINCT message.* FROM taken, LATERAL (
+    SELECT id, id, event_id, type, key, body::text, attributes::text, published_at::text, 0
+    FROM jobs_message WHERE event_id = taken.event_id ORDER BY jobs_message.id + 0 DESC LIMIT 1
+) message ORDER BY 1
+"""
+
+
+def check(message: Message) -> None:
+    """Raises PermanentError for a message that `match` would refuse."""
+    if message.type == CHECK_SEARCH:
+        message.number("alert_id")
+
+
+def match(messages: Sequence[Message]) -> None:
+    """Raises PermanentError for an invalid message."""
+    checks = [message for message in messages if message.type == CHECK_SEARCH]
+    indexed = [message for message in messages if message.type == WINE_INDEXED]
+    _match([*_take_unsearched(), *indexed], checks)
+
+
+@transaction.atomic
+def match_unsearched_events() -> int:
+    """Matches some of the events that UnsearchedEvent lists, and returns their number."""
+    messages = _take_unsearched()
+    _match(messages, checks=[])
+    return len(messages)
+
+
+def _take_unsearched() -> list[Message]:
+    if not fetch_tuples("SELECT FROM alerts_unsearchedevent LIMIT 1"):
+        return []
+    messages = [Message(*row) for row in fetch_tuples(TAKE_UNSEARCHED)]
+    return [message for message in messages if CORRECTION_ATTRIBUTE not in message.attributes]
+
+
+def _match(of_wines: Sequence[Message], checks: Sequence[Message]) -> None:
+    now = timezone.now()
+    wines = searches_covering({each.key for each in of_wines}) if of_wines and SearchKey.objects.exists() else {}
+    checked_ids = {command.number("alert_id") for command in checks}
+    active_ids = _lock_active(wines.keys() | checked_ids, now) if checks else set()
+    covered_ids = set().union(*wines.values())
+    events = [parse_event(message) for message in of_wines if message.key in covered_ids]
+    decide_and_report(events, wines, {message.event_id: message.attributes for message in of_wines}, now=now)
+    if commands := [command for command in checks if command.number("alert_id") in active_ids]:
+        _check_searches(commands, now)
+
+
+def _lock_active(ids: Collection[int], now: datetime) -> set[int]:
+    """Skips those that are off, or whose owner has not confirmed their address. They are checked when that ends."""
+    active = Alert.live.exclude(state=Alert.State.PAUSED).exclude(expires_at__lte=now)
+    rows = active.filter(has_confirmed_address("user"), pk__in=ids, wine=None).order_by("pk")
+    return set(rows.select_for_update(no_key=True, of=("self",)).values_list("pk", flat=True))
+
+
+def _check_searches(commands: Sequence[Message], now: datetime) -> None:
+    """Compares new, changed and resumed alerts with the next wines that they cover."""
+    alerts = Alert.objects.in_bulk({command.number("alert_id") for command in commands})
+    save_keys(list(alerts.values()))  # some commands were queued without them
+    wines: dict[int, set[str]] = defaultdict(set)
+    looks: dict[int, Look] = {}
+    finished: dict[int, str] = {}
+    for command in commands:
+        alert = alerts[command.number("alert_id")]
+        wine_ids = list_covered(alert.saved_search, limit=WINES_PER_CHECK, after=str(command.body.get("after", "")))
+        wines[alert.pk].update(wine_ids)
+        looks[alert.pk] = Look(command.event_id, WineCause.CHECK, alert_id=alert.pk)
+        if len(wine_ids) == WINES_PER_CHECK:
+            publish([check_search_command(alert.pk, after=wine_ids[-1])])
+        else:
+            finished[alert.pk] = command.event_id
+    decide_and_report(list(looks.values()), {pk: tuple(sorted(ids)) for pk, ids in wines.items()}, {}, now=now)
+    _finish_checks(finished, now)
+
+
+def _finish_checks(event_ids: Mapping[int, str], now: datetime) -> None:
+    """Activates the alerts, by whose ids the events are given, and has what they have found reported."""
+    memories = MemoryWriter(now)
+    memories.checked.update(event_ids)
+    memories.sum_up(event_ids)
+    memories.write()
+    met = Count("matches", filter=Q(matches__state=AlertMatch.State.FIRED, matches__wine__retired_at=None))
+    decisions = [
+        Decision(
+            alert=alert,
+            event_id=event_ids[alert.pk],
+            outcome=Decision.Outcome.ARMED,
+            reason=labels.search_checked(alert, alert.met),
+            decided_at=now,
+        )
+        for alert in Alert.objects.filter(pk__in=event_ids).annotate(met=met)
+    ]
+    Decision.objects.bulk_create(decisions, ignore_conflicts=True)
+    report_checked(event_ids.keys())
