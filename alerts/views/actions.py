@@ -22,7 +22,7 @@ from alerts.models import Alert
 from alerts.services import AlertAction
 from alerts.views.alerts import UNDO, find_alert, read_id
 from alerts.views.person import is_confirmed, user_id
-from alerts.views.selectors import PAGE_SIZE, AlertView
+from alerts.views.selectors import PAGE_SIZE, AlertCard
 
 # Released values that snooze an alert. No page offers them.
 SNOOZES = {"day": timedelta(days=1), "week": timedelta(days=7), "rise": None}
@@ -35,7 +35,7 @@ BULK: dict[str, tuple[AlertAction, AlertAction | None]] = {
     "delete": (services.apply_delete, None),
 }
 
-Action = Callable[[HttpRequest, AlertView], HttpResponse]
+Action = Callable[[HttpRequest, AlertCard], HttpResponse]
 
 
 def _alert_action(act: Action) -> Callable[..., HttpResponse]:
@@ -54,47 +54,47 @@ def _alert_action(act: Action) -> Callable[..., HttpResponse]:
     return view
 
 
-def _redirect_back(request: HttpRequest, view: AlertView) -> HttpResponse:
-    return redirect("alerts") if request.POST.get("from") == "list" else redirect("alert", pk=view.alert.pk)
+def _redirect_back(request: HttpRequest, card: AlertCard) -> HttpResponse:
+    return redirect("alerts") if request.POST.get("from") == "list" else redirect("alert", pk=card.alert.pk)
 
 
 @_alert_action
-def alert_pause(request: HttpRequest, view: AlertView) -> HttpResponse:
-    services.pause(alert=view.alert, now=timezone.now())
+def alert_pause(request: HttpRequest, card: AlertCard) -> HttpResponse:
+    services.pause(alert=card.alert, now=timezone.now())
     messages.success(request, labels.done("pause"))
-    return _redirect_back(request, view)
+    return _redirect_back(request, card)
 
 
 @_alert_action
-def alert_resume(request: HttpRequest, view: AlertView) -> HttpResponse:
-    services.resume(alert=view.alert, now=timezone.now())
+def alert_resume(request: HttpRequest, card: AlertCard) -> HttpResponse:
+    services.resume(alert=card.alert, now=timezone.now())
     messages.success(request, labels.resumed(confirmed=is_confirmed(request)))
-    return _redirect_back(request, view)
+    return _redirect_back(request, card)
 
 
 @_alert_action
-def alert_snooze(request: HttpRequest, view: AlertView) -> HttpResponse:
+def alert_snooze(request: HttpRequest, card: AlertCard) -> HttpResponse:
     snooze = partial(services.apply_snooze, period=SNOOZES.get(request.POST.get("for", ""), SNOOZES["day"]))
-    services.apply_to_alerts(user_id=user_id(request), ids=[view.alert.pk], action=snooze, now=timezone.now())
-    return _redirect_back(request, view)
+    services.apply_to_alerts(user_id=user_id(request), ids=[card.alert.pk], action=snooze, now=timezone.now())
+    return _redirect_back(request, card)
 
 
 @_alert_action
-def alert_delete(request: HttpRequest, view: AlertView) -> HttpResponse:
-    services.delete_alert(alert=view.alert, now=timezone.now())
-    request.session[UNDO] = {"act": "delete", "ids": [view.alert.pk], "words": labels.done("delete")}
+def alert_delete(request: HttpRequest, card: AlertCard) -> HttpResponse:
+    services.delete_alert(alert=card.alert, now=timezone.now())
+    request.session[UNDO] = {"act": "delete", "ids": [card.alert.pk], "words": labels.done("delete")}
     return redirect("alerts")
 
 
 @_alert_action
-def alert_restore(request: HttpRequest, view: AlertView) -> HttpResponse:
+def alert_restore(request: HttpRequest, card: AlertCard) -> HttpResponse:
     try:
-        services.restore(user_id=user_id(request), ids=[view.alert.pk], now=timezone.now())
+        services.restore(user_id=user_id(request), ids=[card.alert.pk], now=timezone.now())
     except services.AlertRefusedError as error:
         messages.error(request, str(error))
     else:
         messages.success(request, labels.done("restore"))
-    return redirect("alert", pk=view.alert.pk)
+    return redirect("alert", pk=card.alert.pk)
 
 
 @require_POST

@@ -19,7 +19,7 @@ from alerts.views.selectors import (
     FILTERS,
     OLD_FILTERS,
     SORTS,
-    AlertView,
+    AlertCard,
     get_alert,
     get_log,
     last_alert_price,
@@ -59,7 +59,7 @@ def alert_list(request: HttpRequest) -> HttpResponse:
         "sorts": SORTS.items(),
         "is_filtered_or_sorted": filter_name != "all" or sort != DEFAULT_SORT,
         "undo": request.session.get(UNDO, {}).get("words"),
-        "pictures": find_pictures(wine.pk for view in page.views if (wine := view.alert.wine or view.wine)),
+        "pictures": find_pictures(wine.pk for card in page.cards if (wine := card.alert.wine or card.wine)),
         "is_later": bool(after),
     }
     return render(request, "alerts/list.html", context)
@@ -68,21 +68,21 @@ def alert_list(request: HttpRequest) -> HttpResponse:
 @login_required
 @require_safe
 def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
-    view = find_alert(request, pk)
-    log = get_log(view.alert)
-    found = list_found(user_id=user_id(request), alert_id=pk, size=FOUND_SHOWN)[0] if view.found_count else []
+    card = find_alert(request, pk)
+    log = get_log(card.alert)
+    found = list_found(user_id=user_id(request), alert_id=pk, size=FOUND_SHOWN)[0] if card.found_count else []
     context = {
-        "view": view,
-        "alert": view.alert,
+        "card": card,
+        "alert": card.alert,
         # Functions, since the page shows one of them at most.
-        "promise": lambda: _promise(request, promises.interval_of_alert(view.alert)),
-        "checks": lambda: labels.CHECKS[promises.interval_of_alert(view.alert)],
+        "promise": lambda: _promise(request, promises.interval_of_alert(card.alert)),
+        "checks": lambda: labels.CHECKS[promises.interval_of_alert(card.alert)],
         "found": found,
         "pictures": find_pictures([row.match.wine_id for row in found]) if found else {},
         "log": log,
-        "last_price": last_alert_price(view.alert, log),
-        "notify_again": labels.notify_again(view.alert),
-        "last_day": labels.last_day(view.alert),
+        "last_price": last_alert_price(card.alert, log),
+        "notify_again": labels.notify_again(card.alert),
+        "last_day": labels.last_day(card.alert),
         "undo_days": labels.undo_days(),
     }
     # While the alert is being checked, a script reloads only its status.
@@ -92,24 +92,24 @@ def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
 @login_required
 @require_http_methods(["GET", "HEAD", "POST"])
 def alert_edit(request: HttpRequest, pk: int) -> HttpResponse:
-    view = find_alert(request, pk)
-    if view.alert.deleted_at is not None:
+    card = find_alert(request, pk)
+    if card.alert.deleted_at is not None:
         return redirect("alert", pk=pk)
     now = timezone.now()
-    form = _edit_form(request, view.alert)
+    form = _edit_form(request, card.alert)
     if request.method == "POST" and form.is_valid():
         try:
-            services.change_alert(alert=view.alert, alert_request=form.alert_request(), now=now)
+            services.change_alert(alert=card.alert, alert_request=form.alert_request(), now=now)
         except services.AlertRefusedError as error:
             form.add_error(error.field, str(error))
         except Alert.DoesNotExist as error:
             raise Http404("Deleted meanwhile") from error
         else:
-            messages.success(request, labels.changed(view.alert, confirmed=is_confirmed(request)))
+            messages.success(request, labels.changed(card.alert, confirmed=is_confirmed(request)))
             return redirect("alert", pk=pk)
-    context: dict[str, object] = {"view": view, "alert": view.alert, "form": form}
-    if view.alert.wine and isinstance(form, AlertForm):
-        context["similar_wines"] = list_similar_wines(view.alert.wine, ticked=form.ticked_ids)
+    context: dict[str, object] = {"card": card, "alert": card.alert, "form": form}
+    if card.alert.wine and isinstance(form, AlertForm):
+        context["similar_wines"] = list_similar_wines(card.alert.wine, ticked=form.ticked_ids)
     return render(request, "alerts/edit.html", context)
 
 
@@ -128,7 +128,7 @@ def _promise(request: HttpRequest, interval: labels.CheckInterval) -> str:
     return promises.describe_promise(user_id=user_id(request), interval=interval)
 
 
-def find_alert(request: HttpRequest, pk: int) -> AlertView:
+def find_alert(request: HttpRequest, pk: int) -> AlertCard:
     """Returns the person's alert. Raises Http404 for another person's, as if it did not exist."""
     try:
         return get_alert(user_id=user_id(request), pk=pk, confirmed=is_confirmed(request), now=timezone.now())

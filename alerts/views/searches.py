@@ -99,11 +99,11 @@ def _find_coverage(form: SearchAlertForm) -> SearchCoverage:
 def found_wines(request: HttpRequest) -> HttpResponse:
     """Lists the wines of all the person's alerts, or of the one that `alert` names."""
     alert_id = read_id(request.GET.get("alert", ""))
-    view = None if alert_id is None else find_alert(request, alert_id)
+    card = None if alert_id is None else find_alert(request, alert_id)
     page = min(max(page_number(request), 1), LAST_PAGE)
     rows, has_more = list_found(user_id=user_id(request), alert_id=alert_id, page=page)
     context = {
-        "view": view,
+        "card": card,
         "found": rows,
         "page": page,
         "has_more": has_more,

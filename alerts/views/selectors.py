@@ -54,7 +54,7 @@ DEFAULT_SORT = "met"
 
 
 @dataclass(frozen=True, slots=True)
-class AlertView:
+class AlertCard:
     """An alert with its best offer, priced in its currency. `wine` is that of the offer, or the alert's."""
 
     alert: Alert
@@ -156,7 +156,7 @@ class AlertPage:
     `next_after` is the id of the last alert if there is another page. `counts` are by filter.
     """
 
-    views: list[AlertView]
+    cards: list[AlertCard]
     next_after: int | None
     counts: dict[str, int]
 
@@ -216,33 +216,33 @@ def list_alerts(
         rows = rows.filter(_is_after(own.filter(pk=after).select_related("wine").first(), sort))
     alerts = list(rows[: PAGE_SIZE + 1])
     next_after = alerts[PAGE_SIZE - 1].pk if len(alerts) > PAGE_SIZE else None
-    views = _make_views(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
-    return AlertPage(views, next_after, _count_by_filter(own, now))
+    cards = _make_cards(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
+    return AlertPage(cards, next_after, _count_by_filter(own, now))
 
 
-def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> AlertView:
+def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> AlertCard:
     """Returns a person's alert, deleted or not: 3 queries. Raises Alert.DoesNotExist for another person's."""
     alert = Alert.objects.select_related("wine", "merchant").get(user_id=user_id, pk=pk)
-    return _make_views([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
+    return _make_cards([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
 
 
-def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertView]:
+def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertCard]:
     """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 3 queries."""
     fired = Alert.live.filter(user_id=user_id, state=Alert.State.FIRED, wine__retired_at=None)
     alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * limit])
     twins = find_twins(user_id) if alerts else []
     hidden_ids = {pair.hidden.pk for pair in twins}
-    views = _make_views([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
-    return [view for view in views if view.offer and (view.is_met or view.alert.target is None)][:limit]
+    cards = _make_cards([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
+    return [card for card in cards if card.offer and (card.is_met or card.alert.target is None)][:limit]
 
 
-def list_alerts_on_wine(*, user_id: int | None, wine_id: str, confirmed: bool, now: datetime) -> list[AlertView]:
+def list_alerts_on_wine(*, user_id: int | None, wine_id: str, confirmed: bool, now: datetime) -> list[AlertCard]:
     """Returns a person's alerts on a wine without prices, highest target first: 1 query, or none for a visitor."""
     if user_id is None:
         return []
     alerts = Alert.live.filter(user_id=user_id, wine_id=wine_id).select_related("wine", "merchant")
     ordered = alerts.order_by(F("target").desc(nulls_last=True), "-pk")
-    return [AlertView(each, each.wine, labels.status(each, confirmed=confirmed, now=now)) for each in ordered]
+    return [AlertCard(each, each.wine, labels.status(each, confirmed=confirmed, now=now)) for each in ordered]
 
 
 def get_log(alert: Alert) -> list[LogEntry]:
@@ -277,9 +277,9 @@ def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
     return next((row.price for row in sent if not row.is_found_wine), alert.last_notified_price)
 
 
-def _make_views(
+def _make_cards(
     alerts: Sequence[Alert], twins: Sequence[Twins], *, confirmed: bool, now: datetime, spark: bool = False
-) -> list[AlertView]:
+) -> list[AlertCard]:
     since = now - CHART_PERIOD
     twins = [pair for pair in twins if pair.for_all_shops in alerts]
     found = AlertOffers([*alerts, *(pair.for_page for pair in twins)], earlier=since if spark else None)
@@ -291,7 +291,7 @@ def _make_views(
             best[for_all_shops.pk], wines[for_all_shops.pk] = pasted, for_all_shops.wine
     drawn = sorted({wine.pk for wine in wines.values() if wine}) if spark else []
     observations = load_observations(drawn, found.offers, since=since, until=now)
-    views = []
+    cards = []
     for alert in alerts:
         wine = wines[alert.pk]
         wine_id = wine.pk if wine and not alert.is_search else ""
@@ -300,8 +300,8 @@ def _make_views(
         status, offer = labels.status(alert, confirmed=confirmed, now=now), best[alert.pk]
         if status == labels.AT_YOUR_PRICE and alert.target and (offer is None or offer.price > alert.target):
             status = labels.ACTIVE  # matching is behind, or an exchange rate has moved
-        views.append(
-            AlertView(
+        cards.append(
+            AlertCard(
                 alert=alert,
                 wine=wine,
                 status=status,
@@ -317,7 +317,7 @@ def _make_views(
                 found_count=found.count_found(alert),
             )
         )
-    return views
+    return cards
 
 
 def _filter(name: str, now: datetime) -> Q:

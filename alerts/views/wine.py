@@ -108,7 +108,7 @@ def render_wine_page(request: HttpRequest, page: WinePage, **context: Any) -> Ht
     own_alerts = list_alerts_on_wine(
         user_id=request.user.pk, wine_id=wine.pk, confirmed=is_confirmed(request), now=timezone.now()
     )
-    on_chart = next((view for view in own_alerts if _is_on_chart(view.alert, currency)), None)
+    on_chart = next((card for card in own_alerts if _is_on_chart(card.alert, currency)), None)
     defaults = {
         "wine": wine,
         "relatives": list_relatives(wine),

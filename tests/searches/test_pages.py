@@ -134,7 +134,7 @@ def test_the_pages_of_the_list_have_each_alert_once(client, monkeypatch, sort):
     listed, after = [], ""
     while after is not None:
         page = client.get("/alerts", {"sort": sort, "after": after}).context["page"]
-        listed, after = listed + [view.alert.pk for view in page.views], page.next_after
+        listed, after = listed + [view.alert.pk for view in page.cards], page.next_after
     assert sorted(listed) == [alert.pk for alert in alerts]
 
 

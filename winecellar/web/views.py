@@ -20,7 +20,7 @@ from django.views.decorators.http import require_safe
 
 from alerts.cover.countries import vintages_of_alerts
 from alerts.models import Alert
-from alerts.views.selectors import AlertView, list_met_alerts
+from alerts.views.selectors import AlertCard, list_met_alerts
 from pricing.currencies.display_currency import current_reader
 from pricing.family_lists import list_families
 from pricing.feeds.credentials import has_merchant_with_credentials
@@ -65,7 +65,7 @@ class Home:
     """What a signed-in user sees. `price_change` is what prices have added to the cellar in a week."""
 
     alert_count: int
-    met_alerts: list[AlertView]
+    met_alerts: list[AlertCard]
     cellar: Cellar | None
     worth: Worth | None = None
     price_change: Decimal | None = None
@@ -93,7 +93,7 @@ def home(request: HttpRequest) -> HttpResponse:
     has_bottles = bool(own and own.worth and own.worth.bottles)
     is_full = has_bottles or len(shown) >= DROPS_SHOWN
     wines = [] if is_full else _list_first_wines(besides=shown, now=now)
-    met_ids = [view.wine.pk for view in own.met_alerts if view.wine] if own else []
+    met_ids = [card.wine.pk for card in own.met_alerts if card.wine] if own else []
     context = {
         "home": own,
         "drops": drops,
