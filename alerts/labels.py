@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import date, datetime, timedelta
-from decimal import ROUND_HALF_UP, Decimal
+from decimal import Decimal
 from enum import StrEnum
 from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
@@ -13,7 +13,6 @@ from django.urls import reverse
 from django.utils import timezone
 
 from alerts.decide.rules import format_days, format_percent
-from alerts.deliver.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.offer_facts import LowRank, OfferFacts, marked
 from alerts.saved_search import SavedSearch
@@ -332,7 +331,6 @@ RECORD_LOW: dict[str, str] = {
     LowRank.HIGHER: "No, we’ve seen a lower price",
 }
 MIN_RECORDED_DAYS = 7  # in a shorter history nearly every drop is a record
-LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
 
 
 def price_with_terms(notification: Notification) -> str:
@@ -492,32 +490,6 @@ def price_change(old: Decimal | None, new: Decimal) -> str | None:
         return None
     percent = current_format().marks(f"{abs(new - old) / old * 100:.1f}")
     return f"{percent}% less" if new < old else f"{percent}% more"
-
-
-def daily_subject(week: Week) -> str:
-    """Returns a subject such as “Ch. Montrose 2016 and 2 more are at your price”."""
-    first, more = one_line(week.fired[0].name)[:LONGEST_NAME], week.fired_count - 1
-    if any(line.target is None for line in week.fired):
-        return f"{first} and {more} more match your alerts" if more else f"{first} matches your alert"
-    return f"{first} and {more} more are at your price" if more else f"{first} is at your price"
-
-
-def weekly_subject(week: Week) -> str:
-    """Returns a subject such as “Your week: Ch. Montrose 2016 fell 18%, 2 alerts”."""
-    news = []
-    if week.drops:
-        wine, more = one_line(week.drops[0].name)[:LONGEST_NAME], week.drop_count - 1
-        percent = week.drops[0].percent.quantize(Decimal(1), ROUND_HALF_UP)  # as the email rounds it
-        news.append(f"{wine} fell {percent}% and {more} more fell" if more else f"{wine} fell {percent}%")
-    if week.fired_count:
-        news.append("1 alert" if week.fired_count == 1 else f"{week.fired_count} alerts")
-    if news:
-        return f"Your week: {', '.join(news)}"
-    if week.of_my_producers:
-        first, *others = week.of_my_producers
-        wine = f"{first.name[:LONGEST_NAME]} is {'reduced' if first.before else 'new'}"
-        return f"Your week: {wine}, and more from your producers" if others else f"Your week: {wine}"
-    return "Your week: what to drink next" if week.has_reminder else "Your week: your cellar’s value changed"
 
 
 def describe_shop(name: str, last_seen: str) -> str:

@@ -18,7 +18,7 @@ from alerts.deliver.digest.content import (
     select_content,
     to_json,
 )
-from alerts.labels import weekly_subject
+from alerts.deliver.digest.subjects import weekly_subject
 
 
 def drop(name: str, before: str, now: str) -> DigestDrop:

@@ -19,10 +19,10 @@ from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts import labels
 from alerts.deliver.attempts import begin_attempts, end_attempts
 from alerts.deliver.digest import content
 from alerts.deliver.digest.refresh import refresh_digests
+from alerts.deliver.digest.subjects import daily_subject, weekly_subject
 from alerts.deliver.email.handler import settle
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
 from alerts.eligibility import gets_alert_emails, gets_digests, with_owner
@@ -92,7 +92,7 @@ def compose(digest: Digest) -> EmailMultiAlternatives:
     name = "daily" if is_daily else "digest"
     with written_for(digest.user.format_region):
         text, html = (render_to_string(f"alerts/email/digest.{kind}", context) for kind in ("txt", "html"))
-        subject = labels.daily_subject(week) if is_daily else labels.weekly_subject(week)
+        subject = daily_subject(week) if is_daily else weekly_subject(week)
     return assemble_email(
         message_id=stable_message_id(f"{name}-{digest.user.reference}.{digest.monday:%Y-%m-%d}"),
         to=[digest.user.email],
