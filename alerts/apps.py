@@ -7,13 +7,15 @@ class AlertsConfig(AppConfig):
 
     def ready(self) -> None:
         from alerts import corrections, services
-        from alerts.cover import watched
+        from alerts.cover import searches, watched
         from alerts.deliver.channels import services as channels
         from pricing import callbacks as pricing_callbacks
         from winecellar.accounts import callbacks as account_callbacks
 
         pricing_callbacks.move_alerts.connect(corrections.move_alerts)
         pricing_callbacks.wines_with_alerts.connect(watched.wines_with_alerts)
+        pricing_callbacks.wines_chosen_for_alerts.connect(watched.wines_chosen_for_alerts)
+        pricing_callbacks.find_searched_wines.connect(searches.find_searched_wines)
         pricing_callbacks.list_watched.connect(watched.list_watched)
         account_callbacks.pause_channels.connect(channels.pause_all)
         account_callbacks.delete_pending_alerts.connect(services.delete_pending_alerts)

@@ -108,7 +108,22 @@ def move_bottles(*, source_id: str, target_id: str, ids: Collection[int] | None)
 
 @Callback
 def wines_with_alerts() -> QuerySet[Any, Any]:
-    """Returns a query of the IDs of wines with an active alert. Connected by alerts."""
+    """Returns a query of the IDs of the wines that active alerts watch, except by a search. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
+def wines_chosen_for_alerts() -> QuerySet[Any, Any]:
+    """Like `wines_with_alerts`, but without the wines that count only as another vintage. Connected by alerts."""
+    raise NotImplementedError
+
+
+@Callback
+def find_searched_wines(merchant_id: str) -> dict[str, int]:
+    """Returns the IDs of a shop's wines that active searches watch. Too slow for a page. Connected by alerts.
+
+    Each has the breadth of its narrowest search: how many of the shop's wines that search watches.
+    """
     raise NotImplementedError
 
 

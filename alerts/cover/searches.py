@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from django.db import router
+from django.db.models.expressions import RawSQL
 
 from alerts.decide.context import CURRENCIES
 from alerts.models import Alert, SearchKey
@@ -71,6 +72,35 @@ SELECT wine_id FROM (
     WHERE {COVERS} AND wine_id > %(after)s OFFSET 0
 ) covered ORDER BY {{order}} LIMIT %(limit)s
 """  # noqa: S608
+OWN_COVERING = f"""
+SELECT search.alert_id FROM alerts_alert own JOIN alerts_searchkey search ON search.alert_id = own.id
+WHERE own.user_id = %s AND own.wine_id IS NULL
+  AND EXISTS (SELECT FROM (SELECT * FROM pricing_winedocument WHERE wine_id = ANY(%s) OFFSET 0) document WHERE {COVERS})
+"""  # noqa: S608
+# A shop's wines that active searches cover, each with the number of that shop's wines that its narrowest search covers.
+# Reads only the searches whose key word is in the shop's list, and compares equal searches once.
+COVERED_AT_SHOP = f"""
+WITH listed AS MATERIALIZED (
+    SELECT possible.word, array_agg(document.wine_id) AS wine_ids FROM pricing_winedocument document
+    CROSS JOIN LATERAL ({KEY_WORDS}) possible (word)
+    WHERE document.wine_id IN (SELECT wine_id FROM pricing_listing WHERE merchant_id = %(shop)s)
+    GROUP BY possible.word
+), search AS MATERIALIZED (
+    SELECT DISTINCT word, query, vintage, colour FROM alerts_searchkey JOIN alerts_alert alert ON alert.id = alert_id
+    WHERE word = ANY(ARRAY(SELECT word FROM listed)) AND alert.state <> 'paused' AND alert.deleted_at IS NULL
+      AND (alert.search ->> 'shop' IS NULL OR strpos(
+          (SELECT pricing_comparable(name) FROM pricing_merchant WHERE id = %(shop)s),
+          pricing_comparable(alert.search ->> 'shop')) > 0)
+), candidate AS MATERIALIZED (
+    SELECT word, wine_id, words, vintage, colour FROM listed
+    CROSS JOIN LATERAL unnest(wine_ids) wine_id JOIN pricing_winedocument USING (wine_id)
+    WHERE word IN (SELECT word FROM search)
+), covered AS (
+    SELECT array_agg(DISTINCT document.wine_id) AS wine_ids FROM search JOIN candidate document USING (word)
+    WHERE {COVERS} GROUP BY search.query, search.vintage, search.colour
+)
+SELECT wine_id, min(cardinality(wine_ids)) FROM covered, unnest(wine_ids) wine_id GROUP BY wine_id
+"""  # noqa: S608
 
 
 class CoveredWine(NamedTuple):
@@ -86,6 +116,18 @@ def find_covering(wine_ids: Collection[str]) -> list[CoveredWine]:
     with pipelined(), by_index():
         covering = run(COVERING, values)
     return list(map(CoveredWine._make, covering.fetchall()))
+
+
+def select_own_covering(user_id: int, wine_ids: Collection[str]) -> RawSQL:
+    """Returns a subquery of the IDs of a person's searches that cover any of these wines, whatever their prices."""
+    return RawSQL(OWN_COVERING, [user_id, list(wine_ids)])  # noqa: S611  (a constant)
+
+
+def find_searched_wines(merchant_id: str) -> dict[str, int]:
+    """Returns the rows of COVERED_AT_SHOP: 1 query on a site without searches, else 2."""
+    if not SearchKey.objects.exists():
+        return {}
+    return dict(fetch_tuples(COVERED_AT_SHOP, {"shop": merchant_id}))
 
 
 def list_covered(search: SavedSearch, *, limit: int, after: str = "") -> list[str]:

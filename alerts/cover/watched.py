@@ -1,4 +1,4 @@
-"""Lists what people's alerts wait for, so that pricing can put those producers first."""
+"""Lists what people's alerts wait for, so that pricing can put those producers and shops first."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 
 from django.db.models import QuerySet
 
+from alerts.cover.wines import select_chosen_wines, select_wines_of
 from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from pricing.callbacks import PersonsWine, Watched
@@ -14,7 +15,7 @@ from pricing.callbacks import PersonsWine, Watched
 
 def list_watched(user_ids: Sequence[int]) -> Watched:
     """Returns the wines and searches of these people's alerts that are not paused: 1 query."""
-    alerts = Alert.live.filter(user__in=user_ids).exclude(state=Alert.State.PAUSED).order_by()
+    alerts = _active().filter(user__in=user_ids).order_by()
     rows = alerts.values_list("user_id", "search", "wine__name", "wine__producer", "wine__family_id")
     watched = Watched(wines=[], searches=[])
     for user_id, search, name, producer, family_id in rows:
@@ -25,5 +26,13 @@ def list_watched(user_ids: Sequence[int]) -> Watched:
     return watched
 
 
-def wines_with_alerts() -> QuerySet[Alert, Any]:
-    return Alert.live.exclude(state=Alert.State.PAUSED).exclude(wine=None).values("wine")
+def wines_with_alerts() -> QuerySet[Any, Any]:
+    return select_wines_of(_active())
+
+
+def wines_chosen_for_alerts() -> QuerySet[Any, Any]:
+    return select_chosen_wines(_active())
+
+
+def _active() -> QuerySet[Alert]:
+    return Alert.live.exclude(state=Alert.State.PAUSED)

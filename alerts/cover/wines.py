@@ -9,11 +9,15 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field
+from typing import Any
+
+from django.db.models import Exists, Func, OuterRef, Q, QuerySet, TextField
+from django.db.models.functions import Coalesce
 
 from alerts.cover import searches
-from alerts.models import Alert
+from alerts.models import HAS_SIMILAR_WINES, Alert
 from jobs.lib.database import by_index, pipelined, run
-from pricing.models import Wine
+from pricing.models import IN_CATALOGUE, FollowedBottle, Wine
 from pricing.vintages import find_other_vintages
 
 # Looks up each wine by itself (LIMIT). With EXISTS the planner may read all alerts, and keep that plan.
@@ -126,3 +130,40 @@ def searches_covering(wine_ids: Collection[str]) -> AlertWines:
     for alert_id, wine_id in sorted(searches.find_covering(wine_ids)):
         found[alert_id].append(wine_id)
     return {alert_id: tuple(of_alert) for alert_id, of_alert in found.items()}
+
+
+def own_alerts_covering(user_id: int, wines: Collection[Wine]) -> list[Alert]:
+    """Returns a person's alerts that watch any of these wines at any price, oldest first: 1 query, and `wines_of`.
+
+    Includes paused alerts, and those for a pasted page whose private bottle is one of these wines.
+    """
+    wine_ids = {wine.pk for wine in wines}
+    pasted = FollowedBottle.objects.filter(user=user_id, known_wine_id__in=wine_ids, private_wine=OuterRef("wine"))
+    is_found = Q(pk__in=searches.select_own_covering(user_id, wine_ids))
+    may_be_vintage = Q(wine__family_id__in={wine.family_id for wine in wines}) & ~Q(vintage_name="")
+    candidates = list(
+        Alert.live.filter(user=user_id)
+        .annotate(is_pasted=Exists(pasted))
+        .filter(Q(wine__in=wine_ids) | Q(is_pasted=True) | is_found | may_be_vintage | HAS_SIMILAR_WINES)
+        .select_related("wine", "merchant")
+        .order_by("pk")
+    )
+    in_doubt = [alert for alert in candidates if alert.wine_id not in wine_ids and not alert.is_pasted]
+    unrelated = {pk for pk, watched in wines_of(in_doubt).items() if wine_ids.isdisjoint(watched.ids)}
+    return [alert for alert in candidates if alert.pk not in unrelated]
+
+
+def select_wines_of(alerts: QuerySet[Alert]) -> QuerySet[Any, Any]:
+    """Returns a query of the IDs that `wines_of` gives, for more alerts than we want to load."""
+    in_any_vintage = Wine.objects.filter(pk__in=select_chosen_wines(alerts.exclude(vintage_name="")))
+    is_vintage = Exists(in_any_vintage.filter(family_id=OuterRef("family_id"), size_ml=OuterRef("size_ml")))
+    vintages = Wine.objects.filter(IN_CATALOGUE, is_vintage).order_by().values_list("pk")
+    return select_chosen_wines(alerts).union(vintages)
+
+
+def select_chosen_wines(alerts: QuerySet[Alert]) -> QuerySet[Any, Any]:
+    """Returns a query of the IDs of the alerts' own and ticked wines, without other vintages."""
+    each_ticked = Func("similar_wine_ids", function="unnest", output_field=TextField())
+    ticked = Wine.objects.filter(pk__in=alerts.filter(HAS_SIMILAR_WINES).values_list(each_ticked)).order_by()
+    own = alerts.exclude(wine=None).order_by().values_list("wine")
+    return own.union(ticked.values_list(Coalesce("merged_into", "pk", output_field=TextField())))

@@ -86,4 +86,4 @@ def _find_unused(wine_ids: list[str], merchant_id: str) -> list[str]:
     listings = Listing.objects.filter(is_current | ~Q(merchant=merchant_id), wine=OuterRef("pk"))
     offers = AnyOffer.objects.filter(Q(withdrawn_at=None) | ~Q(merchant=merchant_id), wine=OuterRef("pk"))
     wines = Wine.objects.filter(IN_CATALOGUE, ~Exists(listings), ~Exists(offers), pk__in=wine_ids)
-    return list(wines.exclude(pk__in=callbacks.wines_with_alerts()).values_list("pk", flat=True))
+    return list(wines.exclude(pk__in=callbacks.wines_chosen_for_alerts()).values_list("pk", flat=True))

@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
+from datetime import datetime, timedelta
+
 from django.conf import settings
-from django.db.models import Exists, F, OuterRef, Q
+from django.db.models import Exists, F, OuterRef, Q, QuerySet
 
 from jobs.lib import database
 from jobs.outbox import publish
 from jobs.scheduler.job import Run
+from pricing import callbacks
 from pricing.following.shops.alerted import alerted_listings
 from pricing.following.shops.downloader import delete_old_downloads
 from pricing.following.sources.services import check_command, discard
 from pricing.models import PriceSource, RatesFile
 
+# Comparing a shop's wines with all searches is costly, so each shop waits this long for it, and a run takes few shops.
+SEARCH_DELAY = timedelta(minutes=30)
+SEARCHED_SHOPS_PER_RUN = 20
 CLAIM_DUE = """
 UPDATE pricing_pricesource SET due_at = now() + %(give_up_after)s, early_at = NULL WHERE id IN (
     SELECT id FROM pricing_pricesource
@@ -27,9 +33,9 @@ def queue_due_sources(run: Run) -> None:
     with run.fenced():
         now = database.now()
         has_alert = Exists(alerted_listings().filter(merchant=OuterRef("merchant")))
-        PriceSource.objects.filter(has_alert, stopped_at=None, early_at__lte=now, due_at__gt=now).update(
-            due_at=F("early_at")
-        )
+        _may_be_read_early(now).filter(has_alert).update(due_at=F("early_at"))
+    _advance_searched_shops(run, now)
+    with run.fenced():
         parameters = {"give_up_after": settings.SOURCE_QUEUE_TIMEOUT, "limit": settings.SOURCES_PER_RUN}
         due = list(PriceSource.objects.raw(CLAIM_DUE, parameters))
         publish([check_command(source) for source in due])
@@ -40,3 +46,18 @@ def queue_due_sources(run: Run) -> None:
     with run.fenced():
         delete_old_downloads(now)
     run.progress(len(due))
+
+
+def _may_be_read_early(now: datetime) -> QuerySet[PriceSource]:
+    return PriceSource.objects.filter(stopped_at=None, early_at__lte=now, due_at__gt=now)
+
+
+def _advance_searched_shops(run: Run, now: datetime) -> None:
+    """Makes the shops due that only searches watch, behind all that are due already."""
+    waiting = _may_be_read_early(now).filter(paused_at=None, merchant__isnull=False, early_at__lte=now - SEARCH_DELAY)
+    for pk, merchant_id in waiting.order_by("early_at").values_list("pk", "merchant")[:SEARCHED_SHOPS_PER_RUN]:
+        with run.fenced():
+            if callbacks.find_searched_wines(merchant_id):
+                waiting.filter(pk=pk).update(due_at=now)
+            else:
+                waiting.filter(pk=pk).update(early_at=now)

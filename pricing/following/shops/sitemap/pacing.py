@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from django.conf import settings
 from django.db.models import Case, F, Min, Q, QuerySet, When
 
-from pricing.following.shops.alerted import alerted_listings
+from pricing.following.shops.alerted import alerted_listings, list_searched_listings
 from pricing.following.shops.sitemap.products import page_of_listing
 from pricing.models import PriceSource, SitemapPage
 
@@ -30,8 +30,18 @@ class Pacing:
         self._pages = SitemapPage.objects.filter(source=source)
         listings = alerted_listings().filter(merchant=source.merchant_id).values_list("source_id", flat=True)
         keys = {page_of_listing(source_id) for source_id in listings}
-        self._has_alert = Q(url_hash__in=keys)
+        self._has_wine_alert = Q(url_hash__in=keys)
+        self._has_alert = self._has_wine_alert | Q(url_hash__in=self._list_searched_pages(besides=keys))
         self._alert_interval = max(settings.SOURCE_ALERT_INTERVAL, self.time_for(len(keys)) / ALERT_SHARE)
+
+    def _list_searched_pages(self, *, besides: set[str]) -> list[str]:
+        """Gives searches what the pages of other alerts leave of ALERT_SHARE, so that those are read as often."""
+        room = int(self._daily * ALERT_SHARE * (settings.SOURCE_ALERT_INTERVAL / DAY)) - len(besides)
+        if room <= 0 or self._source.merchant_id is None:
+            return []
+        listings = list_searched_listings(self._source.merchant_id, broadest=room)
+        keys = dict.fromkeys(page_of_listing(source_id) for source_id in listings)
+        return [key for key in keys if key not in besides][:room]
 
     def time_for(self, pages: int) -> timedelta:
         return DAY * pages / self._daily
@@ -55,7 +65,12 @@ class Pacing:
             | (Q(is_product=True) | Q(failures__gt=0)) & Q(read_at__lt=self._source.listed_at or now)
             | Q(read_at__lt=now - OTHER_PAGES_EVERY)
         )
-        urgency = Case(When(self._has_alert, then=0), When(is_changed=True, then=1), default=2)
+        urgency = Case(
+            When(self._has_wine_alert, then=0),
+            When(self._has_alert, then=1),
+            When(is_changed=True, then=2),
+            default=3,
+        )
         # Keys are hashes, so the first pages of a new shop are a fair sample of it.
         return self._pages.filter(is_due).order_by(
             urgency, F("read_at").asc(nulls_first=True), "-is_product", "url_hash"
