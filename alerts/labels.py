@@ -36,6 +36,7 @@ DELETED, EXPIRED, PAUSED = "Deleted", "Expired", "Paused"
 NOT_LISTED, UNCONFIRMED, CHECKING = "No longer listed", "Confirm your email", "Checking…"
 INACTIVE = (DELETED, EXPIRED, PAUSED, NOT_LISTED)  # how their statuses begin
 ACTIVE, AT_YOUR_PRICE, NEW_LOW, IN_STOCK = "Active", "At your price", "New low", "In stock"
+MET = (AT_YOUR_PRICE, NEW_LOW, IN_STOCK)
 
 
 class CheckInterval(StrEnum):

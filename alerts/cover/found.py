@@ -54,12 +54,24 @@ def find_cheapest(alerts: Collection[Alert]) -> dict[int, CheapestFound]:
     return {alert_id: CheapestFound(total, cheapest) for (alert_id, total), cheapest in wines.items()}
 
 
+def _reported_to(user_id: int) -> QuerySet[AlertMatch]:
+    return _reported().filter(alert__user=user_id, alert__deleted_at=None)
+
+
+def list_found_ids(*, user_id: int, limit: int) -> list[str]:
+    """Returns the IDs of a person's wines, the last to be reported first: 1 query."""
+    return list(_reported_to(user_id).order_by("-reported_at").values_list("wine", flat=True)[:limit])
+
+
 def list_found(
     *, user_id: int, alert_id: int | None = None, page: int = 1, size: int = PAGE_SIZE
 ) -> tuple[list[FoundRow], bool]:
     """Returns a page of a person's wines, the last to be reported first, and whether there is another: 2 queries."""
-    rows = _reported().filter(alert__user=user_id, alert__deleted_at=None)
-    if alert_id is not None:
+    rows = _reported_to(user_id)
+    if alert_id is None:  # several alerts may have found one offer
+        latest = rows.order_by("wine_id", "merchant_name", "-reported_at", "pk").distinct("wine_id", "merchant_name")
+        rows = rows.filter(pk__in=latest)
+    else:
         rows = rows.filter(alert=alert_id)
     start = (page - 1) * size
     found = list(rows.select_related("alert__wine", "wine").order_by("-reported_at", "price", "pk")[start:][: size + 1])

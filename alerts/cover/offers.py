@@ -6,8 +6,9 @@ from collections.abc import Collection
 from datetime import datetime
 from decimal import Decimal
 
-from alerts.cover.countries import find_countries, find_similar_wines, vintages_of_alerts
+from alerts.cover.countries import find_countries
 from alerts.cover.found import find_cheapest
+from alerts.cover.wines import wines_of
 from alerts.models import Alert
 from pricing.models import Wine
 from pricing.offers.selectors import CurrentOffer, load_offers
@@ -22,26 +23,26 @@ class AlertOffers:
     """
 
     def __init__(self, alerts: Collection[Alert], *, earlier: datetime | None = None) -> None:
-        self._vintages = vintages_of_alerts(alerts)
-        self._similar = find_similar_wines(alerts)
+        self._watched = wines_of(alerts)
         self._found = find_cheapest(alerts)
         wine_ids = sorted({wine_id for alert in alerts for wine_id in self.wine_ids(alert)})
         self.offers = load_offers(wine_ids, earlier=earlier)
         self._countries = find_countries([alert.pk for alert in alerts], self.offers.of(*wine_ids))
 
     def wine_ids(self, alert: Alert) -> tuple[str, ...]:
-        own = [alert.wine_id] if alert.wine_id else []
-        return *own, *(wine.pk for wine in self._other_wines(alert))
+        if alert.is_search:
+            return tuple(wine.pk for wine in self._other_wines(alert))
+        return self._watched[alert.pk].ids
 
     def wine_of(self, alert: Alert, offer: CurrentOffer | None) -> Wine | None:
         """Returns the wine of an offer, which may be another one than the alert's."""
         return next((wine for wine in self._other_wines(alert) if offer and wine.pk == offer.wine_id), alert.wine)
 
     def other_vintages(self, alert: Alert) -> list[Wine]:
-        return self._vintages[alert.wine_id] if alert.wine_id and alert.any_vintage else []
+        return [] if alert.is_search else self._watched[alert.pk].vintages
 
     def similar_wines(self, alert: Alert) -> list[Wine]:
-        return self._similar.get(alert.pk, [])
+        return [] if alert.is_search else self._watched[alert.pk].similar
 
     def count_found(self, alert: Alert) -> int:
         return self._found[alert.pk].total if alert.pk in self._found else 0

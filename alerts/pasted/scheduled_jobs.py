@@ -8,6 +8,7 @@ from django.conf import settings
 from django.db import transaction
 from django.db.models import Exists, OuterRef
 
+from alerts.cover.wines import select_wines_of
 from alerts.eligibility import gets_alert_emails
 from alerts.models import Alert, PageRequest
 from jobs.incidents.running_time import read_downtimes
@@ -16,7 +17,7 @@ from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.following.pasted import cleanup, prices, publishing
 from pricing.following.pasted.services import lock_page
-from pricing.models import FollowedBottle, Listing
+from pricing.models import FollowedBottle, Listing, Wine
 from winecellar.accounts import services as accounts
 
 AT_ONCE = 20
@@ -36,8 +37,9 @@ def notify_of_missing(*, now: datetime) -> int:
     for followed in found:
         FollowedBottle.objects.filter(pk=followed.pk).update(missing_emailed_at=now)
         wine = prices.wine_of(followed)
-        alerts = Alert.live.filter(gets_alert_emails("user"), user=followed.user_id, wine=wine)
-        if wine and alerts.exclude(state=Alert.State.PAUSED).exclude(expires_at__lte=now).exists():
+        alerts = Alert.live.filter(gets_alert_emails("user"), user=followed.user_id)
+        watched = select_wines_of(alerts.exclude(state=Alert.State.PAUSED).exclude(expires_at__lte=now))
+        if wine and Wine.objects.filter(pk=wine.pk, pk__in=watched).exists():
             host, reason = followed.host.host, followed.missing_reason
             accounts.notify_of_missing_bottle(
                 user_id=followed.user_id, wine=wine.display_name, host=host, reason=reason
@@ -47,12 +49,15 @@ def notify_of_missing(*, now: datetime) -> int:
 
 @transaction.atomic
 def stop_unwatched_pages(*, now: datetime) -> int:
-    """Ends some bottles whose wines have no alerts, and then what they leave behind. Returns how many of either."""
-    alerts = Alert.objects.exclude(deleted_at__lte=now - settings.ALERT_UNDO)
+    """Ends some bottles whose wines have no alerts, and then what they leave behind. Returns how many of either.
+
+    Searches do not count: a broad one would keep every page for ever.
+    """
+    watched = select_wines_of(Alert.objects.exclude(deleted_at__lte=now - settings.ALERT_UNDO))
     listings = Listing.objects.filter(merchant=OuterRef("source__merchant"), source_id=OuterRef("listing_id"))
     unwatched = FollowedBottle.objects.filter(
-        ~Exists(alerts.filter(wine=OuterRef("private_wine"))),
-        ~Exists(listings.filter(Exists(alerts.filter(wine=OuterRef("wine"))))),
+        ~Exists(Wine.objects.filter(pk=OuterRef("private_wine"), pk__in=watched)),
+        ~Exists(listings.filter(wine__in=watched)),
     )
     found = list(unwatched.values_list("source", "pk").order_by("source", "pk")[:AT_ONCE])
     for source_id, pk in found:

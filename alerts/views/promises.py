@@ -5,10 +5,14 @@ A page has one such statement. Merchants send each change at once, but we read f
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from typing import NamedTuple
+
 from django.conf import settings
 from django.db import router
 
 from alerts import labels
+from alerts.cover.wines import wines_of
 from alerts.labels import CheckInterval
 from alerts.models import Alert, EmailPreference
 from jobs.lib.database import fetch_tuples
@@ -17,7 +21,7 @@ IS_CHECKED = "stopped_at IS NULL AND paused_at IS NULL"
 # How the prices of each `wanted` wine reach us. A shop that we no longer follow may have begun to send them.
 # The first offer of a wine, or one of another vintage or for a search, may come from any shop that we follow.
 INTERVALS = f"""
-WITH wanted (wine_id, merchant_id, any_vintage) AS ({{wanted}})
+WITH wanted (wine_id, merchant_id, awaits_others) AS (SELECT * FROM unnest(%s::text[], %s::text[], %s::boolean[]))
 SELECT CASE WHEN is_followed THEN 'daily' WHEN has_page THEN 'page'
             WHEN is_paused OR stopped_at >= seen_at THEN 'never' ELSE 'continuous' END
 FROM wanted JOIN pricing_anyoffer offer
@@ -29,33 +33,49 @@ CROSS JOIN LATERAL (
 ) source
 UNION
 SELECT 'daily' FROM wanted
-WHERE (any_vintage OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))
+WHERE (awaits_others OR NOT EXISTS (SELECT FROM pricing_anyoffer offer WHERE offer.wine_id = wanted.wine_id))
   AND EXISTS (SELECT FROM pricing_pricesource
               WHERE merchant_id = coalesce(wanted.merchant_id, merchant_id) AND kind <> 'page'
                 AND followed_at IS NOT NULL AND {IS_CHECKED})
 """  # noqa: S608  (constants)
-WINE = "SELECT %s::text, %s::text, %s::boolean"
-ACTIVE_ALERTS = """
-SELECT wine_id, merchant_id, vintage_name <> '' OR wine_id IS NULL FROM alerts_alert
-WHERE user_id = %s AND deleted_at IS NULL AND state <> 'paused'
-"""
+
+
+class WantedWine(NamedTuple):
+    """A row of `wanted`. A search has no wine. `awaits_others`: wines that shops add later count too."""
+
+    wine_id: str | None
+    merchant_id: str | None = None
+    awaits_others: bool = False
 
 
 def interval_of_wine(wine_id: str) -> CheckInterval:
-    """Makes 1 query, as do the next two."""
-    return _find_interval(WINE, [wine_id, None, False])
+    return _find_interval([WantedWine(wine_id)])
 
 
 def interval_of_alert(alert: Alert) -> CheckInterval:
-    return _find_interval(WINE, [alert.wine_id, alert.merchant_id, alert.any_vintage or alert.is_search])
+    return _find_interval(_list_wanted([alert]))
 
 
 def interval_of_person(user_id: int) -> CheckInterval:
-    return _find_interval(ACTIVE_ALERTS, [user_id])
+    active = Alert.live.filter(user=user_id).exclude(state=Alert.State.PAUSED)
+    return _find_interval(_list_wanted(active.only("wine", "merchant", "vintage_name", "similar_wine_ids")))
 
 
-def _find_interval(wanted: str, values: list[object]) -> CheckInterval:
-    rows = fetch_tuples(INTERVALS.format(wanted=wanted), values, using=router.db_for_read(Alert))
+def _list_wanted(alerts: Collection[Alert]) -> set[WantedWine]:
+    watched = wines_of(alerts)
+    wanted = set()
+    for alert in alerts:
+        if alert.is_search:
+            wanted.add(WantedWine(None, awaits_others=True))
+        else:
+            wanted |= {WantedWine(wine_id, alert.merchant_id, alert.any_vintage) for wine_id in watched[alert.pk].ids}
+    return wanted
+
+
+def _find_interval(wanted: Collection[WantedWine]) -> CheckInterval:
+    """Makes 1 query."""
+    columns = [[getattr(row, name) for row in wanted] for name in WantedWine._fields]
+    rows = fetch_tuples(INTERVALS, columns, using=router.db_for_read(Alert))
     found = {CheckInterval(name) for (name,) in rows}
     if len(found) > 1:
         found.discard(CheckInterval.NEVER)
@@ -79,7 +99,7 @@ def describe_promise(*, user_id: int, interval: CheckInterval) -> str:
 
 
 def confirm_creation(alert: Alert, *, confirmed: bool) -> str:
-    """Returns the message for a new alert: 1 query. The minute would contradict a daily check on the same page."""
+    """Returns the message for a new alert. The minute would contradict a daily check on the same page."""
     if not confirmed:
         return labels.CREATED_UNCONFIRMED
     if interval_of_alert(alert) is CheckInterval.CONTINUOUS:

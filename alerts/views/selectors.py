@@ -18,6 +18,7 @@ from django.utils.text import capfirst
 from alerts import labels
 from alerts.cover.offers import AlertOffers
 from alerts.cover.twins import Twins, find_twins
+from alerts.cover.wines import own_alerts_covering
 from alerts.decide.rules import format_percent
 from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
@@ -236,13 +237,25 @@ def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertCar
     return [card for card in cards if card.offer and (card.is_met or card.alert.target is None)][:limit]
 
 
-def list_alerts_on_wine(*, user_id: int | None, wine_id: str, confirmed: bool, now: datetime) -> list[AlertCard]:
-    """Returns a person's alerts on a wine without prices, highest target first: 1 query, or none for a visitor."""
+def list_alerts_on_wine(*, user_id: int | None, wine: Wine, confirmed: bool, now: datetime) -> list[AlertCard]:
+    """Returns a person's alerts that watch a wine, without prices: 1 query, and more for alerts for other wines.
+
+    The wine's own alerts are first and searches last, each with the highest target first.
+    """
     if user_id is None:
         return []
-    alerts = Alert.live.filter(user_id=user_id, wine_id=wine_id).select_related("wine", "merchant")
-    ordered = alerts.order_by(F("target").desc(nulls_last=True), "-pk")
-    return [AlertCard(each, each.wine, labels.status(each, confirmed=confirmed, now=now)) for each in ordered]
+    alerts = own_alerts_covering(user_id, [wine])
+    if any(alert.wine and alert.wine.is_private and alert.wine != wine for alert in alerts):
+        shown_by_twin = {pair.for_page for pair in find_twins(user_id)}
+        alerts = [alert for alert in alerts if alert not in shown_by_twin]
+    alerts.sort(key=lambda alert: (alert.wine != wine, alert.is_search, -(alert.target or 0), -alert.pk))
+    cards = []
+    for alert in alerts:
+        status = labels.status(alert, confirmed=confirmed, now=now)
+        if status in labels.MET and alert.wine != wine:
+            status = labels.ACTIVE  # another wine may have met it
+        cards.append(AlertCard(alert, alert.wine, status))
+    return cards
 
 
 def get_log(alert: Alert) -> list[LogEntry]:

@@ -40,6 +40,7 @@ from pricing.times import WEEK
 from pricing.visibility import SHOP_LINKS, get_visible_wine
 
 TABLE_LENGTH = 100  # rows of the table below the chart
+FILLED_IN_BY = frozenset({"target", "kind", "currency"})  # an address with one of these parameters fills in the form
 
 
 @dataclass(frozen=True)
@@ -80,7 +81,7 @@ def load_wine_page(request: HttpRequest, wine_id: str) -> WinePage:
     wine = get_visible_wine(request, wine_id)
     now = timezone.now()
     prices = wine_prices(wine.pk, now=now, shopper=_shopper(request))
-    is_filled_in = request.method == "GET" and not {"target", "kind"}.isdisjoint(request.GET)
+    is_filled_in = request.method == "GET" and not FILLED_IN_BY.isdisjoint(request.GET)
     suggested = {
         "target": next(iter(suggest_targets(prices.steps())), None),
         "includes_untaxed": prices.shopper.includes_untaxed,
@@ -106,7 +107,7 @@ def render_wine_page(request: HttpRequest, page: WinePage, **context: Any) -> Ht
     wine, prices = page.wine, page.prices
     steps, currency = prices.steps(), prices.shopper.currency
     own_alerts = list_alerts_on_wine(
-        user_id=request.user.pk, wine_id=wine.pk, confirmed=is_confirmed(request), now=timezone.now()
+        user_id=request.user.pk, wine=wine, confirmed=is_confirmed(request), now=timezone.now()
     )
     on_chart = next((card for card in own_alerts if _is_on_chart(card.alert, currency)), None)
     defaults = {
@@ -119,6 +120,7 @@ def render_wine_page(request: HttpRequest, page: WinePage, **context: Any) -> Ht
         "currency": currency,
         "week_ago": price_at(steps, prices.until - WEEK),
         "form": page.form,
+        "is_form_in_use": page.form.is_bound or not FILLED_IN_BY.isdisjoint(request.GET),
         "my_alerts": own_alerts,
         "suggestions": [compare_target(steps, target) for target in suggest_targets(steps)],
         "checks": labels.CHECKS[promises.interval_of_wine(wine.pk)],
@@ -167,5 +169,7 @@ def go_to_shop(request: HttpRequest, wine_id: str) -> HttpResponse:
 
 
 def _is_on_chart(alert: Alert, currency: str) -> bool:
-    """Returns whether a chart in this currency shows the alert's target."""
+    """Returns whether a chart in this currency shows the alert's target. That of a search may be far from this wine."""
+    if alert.is_search:
+        return False
     return alert.state != Alert.State.PAUSED and alert.target is not None and alert.currency == currency

@@ -18,7 +18,8 @@ from django.shortcuts import render
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
-from alerts.cover.countries import vintages_of_alerts
+from alerts.cover.found import list_found_ids
+from alerts.cover.wines import select_wines_of
 from alerts.models import Alert
 from alerts.views.selectors import AlertCard, list_met_alerts
 from pricing.currencies.display_currency import current_reader
@@ -126,14 +127,12 @@ def _start_of_long_absence(last_visit_at: datetime | None, now: datetime) -> dat
 
 
 def _list_my_wine_ids(user_id: int) -> list[str]:
-    """Returns the wines in the user's alerts and cellar: 2 queries, and 2 more with alerts for any vintage."""
-    alerts = Alert.live.filter(user_id=user_id).exclude(wine=None).order_by()
+    """Returns the wines in the user's alerts and cellar, and then those that their searches have found: 2 queries."""
+    watched = select_wines_of(Alert.live.filter(user_id=user_id))
     in_cellar = Bottle.objects.filter(cellar=cellar_id_of(user_id), quantity__gt=0, wine__isnull=False).order_by()
-    rows = alerts.values_list("wine_id").union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]
-    wine_ids = [wine_id for (wine_id,) in rows if wine_id]
-    for other_vintages in vintages_of_alerts(alerts.exclude(vintage_name="")).values():
-        wine_ids += [wine.pk for wine in other_vintages]
-    return wine_ids[:MAX_WINES]
+    wine_ids = [wine_id for (wine_id,) in watched.union(in_cellar.values_list("wine_id"))[:MAX_WINES]]
+    found_ids = list_found_ids(user_id=user_id, limit=MAX_WINES - len(wine_ids))
+    return list(dict.fromkeys([*wine_ids, *found_ids]))
 
 
 def list_drops(

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from django.contrib.auth.base_user import AbstractBaseUser
-from django.db.models import Q
 
+from alerts.cover.wines import own_alerts_covering
 from alerts.labels import one_line
-from alerts.models import ANY_VINTAGE, Alert
+from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRequest, DuplicateAlertError, create_alert
 from pricing.names.titles import clean_title
@@ -18,13 +18,14 @@ from winecellar.cellars.my_wines.cellar_names import MyWine
 
 
 def find_alert(*, user_id: int, wine: MyWine) -> Alert | None:
-    """Returns the user's alert for any vintage of the wine, or for its name: 1 query.
+    """Returns the user's alert that watches any vintage of the wine, or else that for its name.
 
     An alert for its name still counts after a shop has listed the wine.
     """
-    for_any_vintage = Q(wine__in=wine.listed, vintage_name=ANY_VINTAGE)
-    for_name = Q(search=_search_for(wine).to_json())
-    return Alert.live.filter(for_any_vintage | for_name, user=user_id).order_by("pk").first()
+    covering = own_alerts_covering(user_id, wine.listed) if wine.listed else []
+    for_any_vintage = next((alert for alert in covering if alert.any_vintage), None)
+    for_name = Alert.live.filter(user=user_id, search=_search_for(wine).to_json()).order_by("pk")
+    return for_any_vintage or for_name.first()
 
 
 def create_wine_alert(
