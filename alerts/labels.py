@@ -27,7 +27,7 @@ from pricing.regions.formats import current_format
 from pricing.visibility import SHOP_LINKS
 
 KINDS = [
-    (Alert.Kind.THRESHOLD.value, "it drops to my price"),
+    ("", "it arrives or its price drops"),  # within the price, if there is one
     (Alert.Kind.PERCENT.value, "it drops by a percentage"),
     (Alert.Kind.LOW.value, "it reaches a new low"),
     (Alert.Kind.BACK.value, "it is back in stock"),
@@ -65,8 +65,8 @@ PROMISES = {
     CheckInterval.MIXED: f"Alert active. {CHECKS[CheckInterval.MIXED]}",
 }
 PROMISES_OF_SUMMARIES: dict[str, str] = {
-    EmailPreference.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if the price was right the day before.",
-    EmailPreference.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if the price was right the week before.",
+    EmailPreference.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if there was news the day before.",
+    EmailPreference.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if there was news the week before.",
 }
 NO_EMAILS = "Alert active. You’ve turned off alert emails, so look in your inbox here."
 NO_EMAIL_SERVER = "This site can’t send emails yet, so your alerts arrive in your inbox here."
@@ -185,7 +185,7 @@ def condition(alert: Alert) -> str:
         case Alert.Kind.BACK:
             return "Back in stock"
         case Alert.Kind.ANY:
-            return "New wines and price drops"
+            return "New wines and price drops" if alert.is_search else "Arrivals and price drops"
     assert alert.target is not None, "the schema ensures it"
     target = f"{format_money(alert.target, alert.currency)} or less"
     return target if alert.percent is None else f"{format_percent(alert.percent)} drop, to {target}"
@@ -203,8 +203,10 @@ def scope(alert: Alert) -> str:
 
 def why_emailed(alert: Alert) -> str:
     """Returns the sentence that reminds the recipient of the alert's condition."""
-    wine = "any vintage of this wine" if alert.any_vintage else "this wine"
+    wine = _watched_wines(alert)
     match alert.kind:
+        case Alert.Kind.ANY:
+            return f"You asked us to email you when {wine} arrives or drops in price."
         case Alert.Kind.LOW:
             if alert.low_days is None:
                 return f"You asked us to email you when {wine} reaches a new low."
@@ -218,16 +220,33 @@ def why_emailed(alert: Alert) -> str:
     return f"You asked us to email you when {wine} costs {format_money(alert.target, alert.currency)} or less."
 
 
+def _watched_wines(alert: Alert) -> str:
+    """Returns the subject of `why_emailed`. The email may be about a ticked wine, so that “this wine” would mislead."""
+    if alert.is_search:
+        return f"a wine in your search ({title(alert)})"
+    wine = f"{title(alert)} or a similar wine that you ticked" if alert.similar_wine_ids else "this wine"
+    return f"any vintage of {wine}" if alert.any_vintage else wine
+
+
 def notify_again(alert: Alert) -> str:
     """Returns the sentence that explains when the owner gets the next email."""
+    percent = f"{settings.ALERT_FURTHER_FALL * 100:.0f}%"
     if alert.kind == Alert.Kind.BACK:
         return "We’ll email you again when it sells out and comes back."
-    percent = settings.ALERT_FURTHER_FALL * 100
+    if alert.kind == Alert.Kind.LOW:
+        return f"We’ll email you again if the price drops another {percent}, or goes up and then reaches a new low."
+    wine = "this wine"
+    if alert.is_search or alert.similar_wine_ids:
+        wine = "a wine"
+    elif alert.any_vintage:
+        wine = "a vintage"
     if alert.kind == Alert.Kind.ANY:
-        return f"We’ll email you when a wine arrives, or its price drops by {percent:.0f}% or more."
-    if alert.is_search:
-        return f"We’ll email you when a wine reaches your price, and again if it drops another {percent:.0f}%."
-    return f"We’ll email you again if the price drops another {percent:.0f}%, or goes up and comes back down."
+        return f"We’ll email you whenever {wine} arrives, drops by {percent}, or is back after a month out of stock."
+    target = "your price" if alert.percent is None else "the target"
+    return (
+        f"We’ll email you whenever {wine} reaches {target}. "
+        f"At or below it, we’ll also email you about a drop of {percent}, or a return after a month out of stock."
+    )
 
 
 def last_day(alert: Alert) -> date | None:
@@ -513,7 +532,7 @@ LOW_DAYS_HELP = "Leave this empty for the lowest price ever."
 COUNTRY_HELP = "Shops that don’t deliver there are listed separately and don’t trigger your alerts."
 INVALID_DATE = "Enter a date, such as 2027-05-17."
 SEARCH_HELP = "A wine, a producer, a grape or a region, such as “sassicaia 2013” or “barolo”."
-SEARCH_TARGET_HELP = "Leave this empty to get an email about new wines and price drops at any price."
+TARGET_HELP = "Optional. Without a price, we email you about arrivals and price drops."
 YOUR_SEARCH = "the wines that you searched for"
 ENTER_EMAIL = "Enter your email address."
 ENTER_TARGET = "Enter the price you want to pay, such as 150."
@@ -522,7 +541,6 @@ DATE_IN_PAST = "Enter today or a later date."
 ENTER_CHANNEL = "Enter the address of the channel."
 NO_ADDRESS_SHARED = "What you shared has no web address. Open the bottle’s page at the shop and share that."
 ENTER_PAGE = "Paste the address of the bottle’s page."
-PAGE_TARGET_HELP = "Leave this empty to get an email when it reaches a new low."
 INVALID_VINTAGE = "Enter a year such as 2019, or NV."
 MAYBE_NOT_WINE = "We’re not sure that this is a wine. If it is, go ahead."
 SIZE_IN_DOUBT = "The page doesn’t make the bottle size clear. Please check it."

@@ -51,4 +51,5 @@ def with_twins(user_id: int, alert_ids: Iterable[int]) -> set[int]:
 
 def _condition(alert: Alert, wine_id: str | None) -> tuple[object, ...]:
     is_paused = alert.state == Alert.State.PAUSED
-    return wine_id, alert.currency, alert.target, alert.low_days, alert.expires_at, is_paused, alert.deleted_at
+    waits_for = alert.target, alert.low_days, alert.kind == Alert.Kind.ANY
+    return wine_id, alert.currency, waits_for, alert.expires_at, is_paused, alert.deleted_at

@@ -41,7 +41,7 @@ class PageForm(forms.Form):
         error_messages={"required": labels.ENTER_PAGE},
         widget=forms.URLInput(attrs={"autocomplete": "off"}),
     )
-    target = PriceField(label="Your price", required=False, help_text=labels.PAGE_TARGET_HELP)
+    target = PriceField(label="Your price", required=False, help_text=labels.TARGET_HELP)
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +82,7 @@ class ConfirmationForm(forms.Form):
         choices=[("", "Choose"), *((code, code) for code in sorted(CURRENCIES))],
         help_text="The page doesn’t say which it is.",
     )
-    target = PriceField(label="Your price per bottle", required=False, help_text=labels.PAGE_TARGET_HELP)
+    target = PriceField(label="Your price per bottle", required=False, help_text=labels.TARGET_HELP)
     other_shops = forms.BooleanField(label="Also create this alert for other shops that sell the wine", required=False)
 
     def __init__(self, data: Any, *, pin: Pin, request: PageRequest) -> None:

@@ -51,13 +51,9 @@ def confirm(*, request: PageRequest, pin: Pin, bottle: PageBottle, wants_other_s
 
 
 def _create_alert(request: PageRequest, wine: Wine, merchant: Merchant | None, now: datetime) -> Alert:
-    """Without a target, the alert is for a new low, or for the return of a sold-out bottle."""
     offers = [each for each in load_offers([wine.pk]).of(wine.pk) if not merchant or each.merchant_id == merchant.pk]
-    kind = Alert.Kind.THRESHOLD
-    if request.target is None:
-        kind = Alert.Kind.BACK if all(offer.withdrawn_at for offer in offers) else Alert.Kind.LOW
     alert_request = AlertRequest(
-        kind=kind,
+        kind=Alert.Kind.THRESHOLD if request.target else Alert.Kind.ANY,
         target=request.target,
         currency=request.currency,
         merchant=merchant,

@@ -22,6 +22,9 @@ from pricing.following.pasted import checks, prices, publishing
 from pricing.following.pasted.services import lock_page
 from pricing.models import FollowedBottle, Merchant, PastedPage, Wine
 
+# Where the alert for other shops differs: a percentage would give it another target, and they may have stock.
+TWIN_KINDS: dict[str, Alert.Kind] = {Alert.Kind.PERCENT: Alert.Kind.THRESHOLD, Alert.Kind.BACK: Alert.Kind.LOW}
+
 
 def record(pairs: Sequence[tuple[Message, timedelta | None]]) -> None:
     """Ends the reading of pages, and queues those of busy hosts again."""
@@ -83,7 +86,7 @@ def add_other_shops(followed: FollowedBottle, *, now: datetime) -> None:
             return
         for alert in Alert.live.filter(wine=followed.private_wine).exclude(state=Alert.State.PAUSED):
             request = services.AlertRequest(
-                kind=Alert.Kind.LOW if alert.target is None else Alert.Kind.THRESHOLD,
+                kind=TWIN_KINDS.get(alert.kind, Alert.Kind(alert.kind)),
                 target=alert.target,
                 low_days=alert.low_days,
                 currency=alert.currency,

@@ -30,6 +30,7 @@ from pricing.text import fold
 PERCENT = re.compile(r"[0-9]{1,2}([.,][0-9])?")
 LONGEST_PERIOD = 3_650  # days
 AUTOMATIC = "auto"
+OTHER_KINDS = (Alert.Kind.PERCENT, Alert.Kind.LOW, Alert.Kind.BACK)  # under “More options”
 CHOICES = ("any_vintage", "includes_cases", "includes_untaxed")
 
 
@@ -53,6 +54,12 @@ class DaysField(forms.CharField):
         return int(text)
 
 
+class KindField(forms.ChoiceField):
+    def valid_value(self, value: str) -> bool:
+        """Also takes “threshold”, which pages and visitors' waiting alerts may have. It requires a price."""
+        return value == Alert.Kind.THRESHOLD or super().valid_value(value)
+
+
 def _number_input(size: int) -> forms.TextInput:
     return forms.TextInput(attrs={"inputmode": "decimal", "autocomplete": "off", "size": size})
 
@@ -60,7 +67,7 @@ def _number_input(size: int) -> forms.TextInput:
 class BaseAlertForm(forms.Form):
     """Creates an alert, or changes `alert`. A `visitor` also enters an email address."""
 
-    target = PriceField(label="Your price", required=False)
+    target = PriceField(label="Your price", help_text=labels.TARGET_HELP, required=False)
     currency = forms.ChoiceField(label="Currency", required=False, widget=LongSelect)
     includes_cases = YesNoField(label="Include cases, by the price per bottle")
     includes_untaxed = YesNoField(label="Include prices in bond, en primeur and without VAT")
@@ -115,6 +122,7 @@ class BaseAlertForm(forms.Form):
         """Returns the request of a valid form. The alert expires at the end of the chosen day."""
         data, day = self.cleaned_data, self.cleaned_data["expires"]
         return AlertRequest(
+            kind=Alert.Kind.THRESHOLD if data["target"] else Alert.Kind.ANY,
             target=data["target"],
             currency=data["currency"],
             name=data["name"],
@@ -140,7 +148,7 @@ class AlertForm(BaseAlertForm):
     `merchants` are names by id, and include merchants that have sold out, for “back in stock” alerts.
     """
 
-    kind = forms.ChoiceField(label="Email me when", required=False, choices=labels.KINDS)
+    kind = KindField(label="Email me when", required=False, choices=labels.KINDS)
     percent = PercentField(label="Percent below today’s price", required=False, max_length=10, widget=_number_input(5))
     low_days = DaysField(
         label=labels.LOW_DAYS,
@@ -164,12 +172,17 @@ class AlertForm(BaseAlertForm):
     @staticmethod
     def initial_of(alert: Alert) -> dict[str, Any]:
         return BaseAlertForm.initial_of(alert) | {
-            "kind": alert.kind,
+            "kind": alert.kind if alert.kind in OTHER_KINDS else "",
             "percent": alert.percent,
             "low_days": alert.low_days,
             "merchant": alert.merchant_id,
             "similar": alert.similar_wine_ids,
         }
+
+    @property
+    def shows_options(self) -> bool:
+        """Returns whether another kind is chosen, or a field under “More options” has an error."""
+        return self["kind"].value() in OTHER_KINDS or bool(self.errors.keys() - {"target", "email"})
 
     @property
     def ticked_ids(self) -> list[str]:
@@ -178,18 +191,17 @@ class AlertForm(BaseAlertForm):
 
     def clean(self) -> dict[str, Any]:
         data = super().clean()
-        data["kind"] = Alert.Kind(data.get("kind") or Alert.Kind.THRESHOLD)
-        if data["kind"] == Alert.Kind.THRESHOLD and data.get("target") is None and "target" not in self.errors:
+        if data.get("kind") == Alert.Kind.THRESHOLD and data.get("target") is None and "target" not in self.errors:
             self.add_error("target", labels.ENTER_TARGET)
-        if data["kind"] == Alert.Kind.PERCENT and data.get("percent") is None and "percent" not in self.errors:
+        if data.get("kind") == Alert.Kind.PERCENT and data.get("percent") is None and "percent" not in self.errors:
             self.add_error("percent", labels.ENTER_PERCENT)
         return data
 
     def alert_request(self) -> AlertRequest:
-        data = self.cleaned_data
+        data, request = self.cleaned_data, super().alert_request()
         return replace(
-            super().alert_request(),
-            kind=data["kind"],
+            request,
+            kind=Alert.Kind(data["kind"] or request.kind),
             percent=data["percent"],
             low_days=data["low_days"],
             merchant=Merchant(pk=data["merchant"]) if data["merchant"] else None,

@@ -24,7 +24,6 @@ FILTERS = ("vintage", "colour", "region", "shop")
 
 class SearchAlertForm(BaseAlertForm):
     q = forms.CharField(label="Search", help_text=labels.SEARCH_HELP, required=False, max_length=MAX_SEARCH_LENGTH)
-    target = PriceField(label="Your price", help_text=labels.SEARCH_TARGET_HELP, required=False)
     low = PriceField(label="Price from", required=False)
     vintage = WineFilterForm.base_fields["vintage"]
     colour = WineFilterForm.base_fields["colour"]
@@ -77,8 +76,7 @@ class SearchAlertForm(BaseAlertForm):
         return SavedSearch(text=labels.one_line(data["q"]), **filters)
 
     def alert_request(self) -> AlertRequest:
-        kind = Alert.Kind.THRESHOLD if self.cleaned_data["target"] else Alert.Kind.ANY
-        return replace(super().alert_request(), kind=kind, search=self.saved_search())
+        return replace(super().alert_request(), search=self.saved_search())
 
     def as_query(self) -> dict[str, str]:
         """The form must be valid. A price in the words has moved to its field."""

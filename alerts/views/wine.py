@@ -83,13 +83,12 @@ def load_wine_page(request: HttpRequest, wine_id: str) -> WinePage:
     prices = wine_prices(wine.pk, now=now, shopper=_shopper(request))
     is_filled_in = request.method == "GET" and not FILLED_IN_BY.isdisjoint(request.GET)
     suggested = {
-        "target": next(iter(suggest_targets(prices.steps())), None),
         "includes_untaxed": prices.shopper.includes_untaxed,
         "any_vintage": request.GET.get("any_vintage") == YES,
     }
     form = AlertForm(
         request.POST if request.method == "POST" else None,
-        initial=suggested | {"target": None} | request.GET.dict() if is_filled_in else suggested,
+        initial=suggested | request.GET.dict() if is_filled_in else suggested,
         merchants=prices.merchant_names,
         visitor=not request.user.is_authenticated,
         today=timezone.localdate(now),

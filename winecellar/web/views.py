@@ -65,12 +65,16 @@ class HomeDrop(NamedTuple):
 class Home:
     """What a signed-in user sees. `price_change` is what prices have added to the cellar in a week."""
 
-    alert_count: int
+    alert_kinds: set[str]
     met_alerts: list[AlertCard]
     cellar: Cellar | None
     worth: Worth | None = None
     price_change: Decimal | None = None
     ready: Sequence[tuple[HeldBottles, str, Decimal | None]] = ()  # with the window in words, and a bottle's value
+
+    @property
+    def has_only_alerts_without_price(self) -> bool:
+        return self.alert_kinds == {Alert.Kind.ANY}
 
     @property
     def sources(self) -> list[tuple[str, int, str]]:
@@ -190,7 +194,7 @@ def _list_first_wines(*, besides: Sequence[Wine], now: datetime) -> list[ListedW
 def read_home(user_id: int, *, now: datetime) -> Home:
     """Loads a person's alerts and cellar."""
     home = Home(
-        alert_count=Alert.live.filter(user_id=user_id).count(),
+        alert_kinds=set(Alert.live.filter(user_id=user_id).order_by().values_list("kind", flat=True).distinct()),
         met_alerts=list_met_alerts(user_id=user_id, limit=LIST_LENGTH, now=now),
         cellar=find_cellar(user_id),
     )

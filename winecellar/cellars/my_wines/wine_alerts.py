@@ -31,7 +31,7 @@ def find_alert(*, user_id: int, wine: MyWine) -> Alert | None:
 def create_wine_alert(
     *, user: AbstractBaseUser, wine: MyWine, prices: Sequence[ListedWine], currency: str, now: datetime
 ) -> Alert:
-    """Creates an alert that needs no target price. `prices` are those of `list_shop_prices`.
+    """Creates an alert for arrivals and price drops. `prices` are those of `list_shop_prices`.
 
     Raises AlertRefusedError, and DuplicateAlertError if the user has one.
     """
@@ -40,8 +40,7 @@ def create_wine_alert(
     if not prices:
         for_search = AlertRequest(Alert.Kind.ANY, currency=currency, search=_search_for(wine))
         return create_alert(user=user, wine=None, alert_request=for_search, now=now)
-    kind = Alert.Kind.LOW if prices[0].best else Alert.Kind.BACK
-    for_wine = AlertRequest(kind, currency=currency, any_vintage=True)
+    for_wine = AlertRequest(Alert.Kind.ANY, currency=currency, any_vintage=True)
     return create_alert(user=user, wine=prices[0].wine, alert_request=for_wine, now=now)
 
 

@@ -31,7 +31,8 @@ def create_alerts(*, user: AbstractBaseUser, plan: Plan, currency: str, now: dat
     for wish in wishes[:limit]:
         wine = wines.get(wish)
         request = _request_for_wine(wish) if wine else _request_for_search(wish)
-        request = replace(request, target=wish.paid, currency=wish.paid_currency or currency)
+        kind = Alert.Kind.THRESHOLD if wish.paid else Alert.Kind.ANY
+        request = replace(request, kind=kind, target=wish.paid, currency=wish.paid_currency or currency)
         try:
             create_alert(user=user, wine=wine, alert_request=request, now=now)
         except AlertRefusedError as error:
@@ -50,8 +51,7 @@ def _find_wines(plan: Plan) -> dict[BottleDetails, Wine]:
 
 
 def _request_for_wine(wish: BottleDetails) -> AlertRequest:
-    kind = Alert.Kind.THRESHOLD if wish.paid else Alert.Kind.LOW
-    return AlertRequest(kind, any_vintage=not (wish.vintage or wish.non_vintage))
+    return AlertRequest(any_vintage=not (wish.vintage or wish.non_vintage))
 
 
 def _request_for_search(wish: BottleDetails) -> AlertRequest:
@@ -60,5 +60,4 @@ def _request_for_search(wish: BottleDetails) -> AlertRequest:
         words.append(str(wish.vintage))
     if wish.paid or wish.size_ml != BOTTLE_ML:  # a half bottle does not meet the price for a whole one
         words.append(format_volume(wish.size_ml))
-    kind = Alert.Kind.THRESHOLD if wish.paid else Alert.Kind.ANY
-    return AlertRequest(kind, search=SavedSearch(labels.one_line(" ".join(words))))
+    return AlertRequest(search=SavedSearch(labels.one_line(" ".join(words))))

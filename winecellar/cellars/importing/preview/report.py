@@ -84,6 +84,7 @@ def make_report(plan: Plan, differences: Sequence[Difference]) -> dict[str, Any]
             [_name(lot.details), lot.quantity, _format(lot.details, "paid")] for lot in in_cellar[:MAX_REPORTED_ROWS]
         ],
         "wishes": len(parsed.wishes),
+        # Remove after 0.5.0: only 0.4.0 shows whether a wish is matched.
         "wished_wines": [
             [_name(wish), wish.paid and _format(wish, "paid"), bool(plan.find_match(wish))]
             for wish in parsed.wishes[:MAX_REPORTED_ROWS]
