@@ -32,9 +32,9 @@ KINDS = [
     (Alert.Kind.LOW.value, "it reaches a new low"),
     (Alert.Kind.BACK.value, "it is back in stock"),
 ]
-DELETED, EXPIRED, PAUSED = "Deleted", "Expired", "Paused"
+DELETED, EXPIRED, PAUSED, SNOOZED = "Deleted", "Expired", "Paused", "Snoozed"
 NOT_LISTED, UNCONFIRMED, CHECKING = "No longer listed", "Confirm your email", "Checking…"
-INACTIVE = (DELETED, EXPIRED, PAUSED, NOT_LISTED)  # how their statuses begin
+INACTIVE = (DELETED, EXPIRED, PAUSED, SNOOZED, NOT_LISTED)  # how their statuses begin
 ACTIVE, AT_YOUR_PRICE, NEW_LOW, IN_STOCK = "Active", "At your price", "New low", "In stock"
 MET = (AT_YOUR_PRICE, NEW_LOW, IN_STOCK)
 
@@ -267,9 +267,9 @@ def status(alert: Alert, *, confirmed: bool, now: datetime) -> str:
     if not confirmed:
         return UNCONFIRMED
     if alert.snoozed_until_rise:
-        return f"{PAUSED} until the price rises"
+        return f"{SNOOZED} until the price rises"
     if alert.snoozed_until is not None and alert.snoozed_until > now:
-        return f"{PAUSED} until {_format_time(alert.snoozed_until, now)}"
+        return f"{SNOOZED} until {_format_time(alert.snoozed_until, now)}"
     if alert.state == Alert.State.PENDING:
         return CHECKING
     if alert.state == Alert.State.ARMED:
@@ -330,8 +330,8 @@ def undo_days() -> str:
 ACTIONS_DONE = {
     "pause": ("Alert paused.", "{count} alerts paused."),
     "resume": ("Alert resumed.", "{count} alerts resumed."),
-    "snooze-day": ("Alert paused for a day.", "{count} alerts paused for a day."),
-    "snooze-week": ("Alert paused for a week.", "{count} alerts paused for a week."),
+    "snooze-day": ("Alert snoozed for a day.", "{count} alerts snoozed for a day."),
+    "snooze-week": ("Alert snoozed for a week.", "{count} alerts snoozed for a week."),
     "delete": ("Alert deleted.", "{count} alerts deleted."),
     "restore": ("Alert restored.", "{count} alerts restored."),
 }

@@ -24,7 +24,7 @@ from alerts.views.alerts import UNDO, find_alert, read_id
 from alerts.views.person import is_confirmed, user_id
 from alerts.views.selectors import PAGE_SIZE, AlertCard
 
-# Released values that snooze an alert. No page offers them.
+# The alert's page offers a week. The other values are released.
 SNOOZES = {"day": timedelta(days=1), "week": timedelta(days=7), "rise": None}
 # By name in the form: the action, and the one that undoes it. Deleted alerts are restored instead.
 BULK: dict[str, tuple[AlertAction, AlertAction | None]] = {

@@ -122,7 +122,7 @@ class AlertCard:
 
     @property
     def is_paused(self) -> bool:
-        return self.status.startswith(labels.PAUSED)
+        return self.status.startswith((labels.PAUSED, labels.SNOOZED))
 
     @property
     def target_label(self) -> str:
