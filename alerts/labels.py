@@ -20,6 +20,7 @@ from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts
 from pricing.money.conversion import original_of
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.names.display_names import with_producer
 from pricing.offers.labels import describe_tax
 from pricing.regions.dates import format_clock, format_date, format_day
@@ -359,9 +360,29 @@ def price_with_terms(notification: Notification) -> str:
     return f"{price} {terms}," if terms else price
 
 
-def headline(notification: Notification, *, wine: str | None = None) -> str:
-    """Returns the notification in one line. `wine` replaces the wine's name."""
-    return one_line(f"{wine or notification.wine} is {offer(notification)}")
+def name_with_size(wine: Wine) -> str:
+    """Returns “Ch. Montrose 2016”, or for any size but 75 cl “Ch. Montrose 2016 (Magnum, 1.5 l)”."""
+    return one_line(f"{wine} {size_note(wine)}")
+
+
+def size_note(wine: Wine) -> str:
+    return "" if wine.size_ml == BOTTLE_ML else f"({format_size(wine.size_ml)})"
+
+
+def headline(notification: Notification) -> str:
+    """Returns the notification in one line."""
+    return one_line(f"{name_with_size(notification.wine)} {_state_offer(notification)}")
+
+
+def _state_offer(notification: Notification) -> str:
+    price = _state_price(notification, price_with_terms(notification))
+    return f"{price} at {notification.merchant_name}, {reason(notification)}"
+
+
+def _state_price(notification: Notification, price: str) -> str:
+    """Returns “is $66.00”, or “was $66.00 on 18 Sep” if we have not seen the price for days."""
+    day = notification.facts.last_seen_on
+    return f"was {price} on {format_day(day)}" if day else f"is {price}"
 
 
 def push_text(notification: Notification, *, more_wines: int = 0) -> str:
@@ -384,9 +405,11 @@ def _more_wines(count: int) -> str:
 def alert_subject(notification: Notification, *, more_wines: int = 0) -> str:
     """Returns the headline within MAIL_SUBJECT_LONGEST. Shortens the wine's name first, so that the rest stays."""
     wine = one_line(str(notification.wine))
-    rest = one_line(f"is {offer(notification)}")
+    rest = _state_offer(notification)
     if more_wines:
-        rest = f"is {format_money(notification.price, notification.currency)}, and {_more_wines(more_wines)}"
+        price = _state_price(notification, format_money(notification.price, notification.currency))
+        rest = f"{price}, and {_more_wines(more_wines)}"
+    rest = one_line(f"{size_note(notification.wine)} {rest}")
     excess = len(f"{wine} {rest}") - settings.MAIL_SUBJECT_LONGEST
     if excess > 0:
         name = wine.removesuffix(f" {notification.wine.vintage_label}")

@@ -34,9 +34,11 @@ class AlertOffers:
             return tuple(wine.pk for wine in self._other_wines(alert))
         return self._watched[alert.pk].ids
 
-    def wine_of(self, alert: Alert, offer: CurrentOffer | None) -> Wine | None:
-        """Returns the wine of an offer, which may be another one than the alert's."""
-        return next((wine for wine in self._other_wines(alert) if offer and wine.pk == offer.wine_id), alert.wine)
+    def wine_of(self, alert: Alert, offer: CurrentOffer) -> Wine:
+        """Returns the wine of one of the alert's offers, which may be another one than the alert's."""
+        wine = next((wine for wine in self._other_wines(alert) if wine.pk == offer.wine_id), alert.wine)
+        assert wine is not None, "a search has offers only for the wines that it has found"
+        return wine
 
     def other_vintages(self, alert: Alert) -> list[Wine]:
         return [] if alert.is_search else self._watched[alert.pk].vintages

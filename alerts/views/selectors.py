@@ -297,7 +297,7 @@ def _make_cards(
     twins = [pair for pair in twins if pair.for_all_shops in alerts]
     found = AlertOffers([*alerts, *(pair.for_page for pair in twins)], earlier=since if spark else None)
     best = {alert.pk: found.best(alert) for alert in alerts}
-    wines = {alert.pk: found.wine_of(alert, best[alert.pk]) for alert in alerts}
+    wines = {alert.pk: found.wine_of(alert, offer) if (offer := best[alert.pk]) else alert.wine for alert in alerts}
     for for_page, for_all_shops in twins:
         pasted, other = found.best(for_page), best[for_all_shops.pk]
         if pasted and (other is None or pasted.price < other.price):

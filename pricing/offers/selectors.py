@@ -22,6 +22,7 @@ from pricing.offers import labels
 from pricing.offers.price_steps import ObservedPrice
 from pricing.offers.store import SHOP_OFFERS
 from pricing.shopper import CONDITIONS, OfferConditions, Shopper, assumed_conditions
+from pricing.times import WEEK
 
 # The price that each `offer` had at `earlier`, if it was in stock then. An offer that has not changed since had its
 # price already: the history may not have it yet. An offer that has returned from a lapse has kept its price meanwhile.
@@ -96,6 +97,10 @@ class CurrentOffer(OfferConditions):
     def last_seen_label(self) -> str:
         """Returns “last seen 24 Nov 2026”, or "" if the offer was confirmed recently."""
         return labels.describe_last_seen(labels.last_seen_day(self.seen_at, now=timezone.now()))
+
+    @property
+    def is_seen_this_week(self) -> bool:
+        return timezone.now() - self.seen_at < WEEK
 
     @property
     def tax_label(self) -> str:

@@ -12,13 +12,12 @@ from django.conf import settings
 from django.contrib.auth import get_user_model
 
 from alerts.deliver.digest.content import NewsLine, Week
-from alerts.labels import describe_shop, one_line
+from alerts.labels import describe_shop, name_with_size
 from pricing.constants import PRICE_CURRENCY
 from pricing.countries import country_of_zone, currency_of_country, delivery_country
 from pricing.history.price_drops import MIN_PERCENT, DropFinder, has_dropped
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.money.conversion import original_of
-from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.offers.selectors import CurrentOffer, load_offers
 from pricing.search.news import News, find_peoples_news, list_news
 from pricing.shopper import Shopper
@@ -127,7 +126,7 @@ def _load_shoppers(user_ids: Collection[int]) -> dict[int, Shopper]:
 def _make_line(wine: Wine, offer: CurrentOffer, shopper: Shopper, before: Decimal | None, is_mine: bool) -> NewsLine:
     return NewsLine(
         wine_id=wine.pk,
-        name=one_line(_name_with_size(wine)),
+        name=name_with_size(wine),
         currency=shopper.currency,
         now=offer.price,
         before=before,
@@ -135,7 +134,3 @@ def _make_line(wine: Wine, offer: CurrentOffer, shopper: Shopper, before: Decima
         terms=offer.terms_label,
         is_mine=is_mine,
     )
-
-
-def _name_with_size(wine: Wine) -> str:
-    return str(wine) if wine.size_ml == BOTTLE_ML else f"{wine} ({format_size(wine.size_ml)})"

@@ -19,7 +19,7 @@ from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content
 from alerts.deliver.digest.news import CurrentNews
 from alerts.deliver.price_check import check_prices, find_met
-from alerts.labels import chosen_price, describe_shop, one_line
+from alerts.labels import chosen_price, describe_shop, name_with_size
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import has_dropped
 from pricing.money.conversion import original_of
@@ -65,7 +65,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
         of_person.has_more_wines |= row.more_wines > 0
         if (row.alert_id, row.wine_id) not in listed:
             listed.add((row.alert_id, row.wine_id))
-            wine, merchant = one_line(str(row.wine)), describe_shop(row.merchant_name, row.facts.last_seen_label)
+            wine, merchant = name_with_size(row.wine), describe_shop(row.merchant_name, row.facts.last_seen_label)
             alert = content.SentAlert(
                 row.alert_id,
                 wine,
@@ -140,7 +140,7 @@ def find_drop(alert: Alert, offers: AlertOffers, *, before: Decimal | None) -> c
     best = offers.best(alert)
     if best is None or before is None or not has_dropped(before, best.price):
         return None
-    name = one_line(str(offers.wine_of(alert, best)))
+    name = name_with_size(offers.wine_of(alert, best))
     merchant = describe_shop(best.merchant_name, best.last_seen_label)
     return content.DigestDrop(
         best.wine_id, name, before, best.price, merchant, alert.currency, best.terms_label, alert.pk
@@ -152,6 +152,6 @@ def find_close(alert: Alert, offers: AlertOffers) -> content.NearTarget | None:
     best = offers.best(alert)
     if alert.state != Alert.State.ARMED or alert.target is None or best is None:
         return None
-    name = one_line(str(offers.wine_of(alert, best)))
+    name = name_with_size(offers.wine_of(alert, best))
     conditions = ", ".join(filter(None, (best.terms_label, best.last_seen_label)))
     return content.NearTarget(alert.pk, name, alert.currency, best.price, alert.target, conditions)

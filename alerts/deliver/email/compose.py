@@ -47,6 +47,7 @@ def _compose(
         "new_price": format_money(notification.price, notification.currency),
         "original": format_original(notification.price),
         "terms": notification.facts.terms_label,
+        "last_seen_on": notification.facts.last_seen_on,
         "rows": labels.offer_rows(notification),
         "rate_note": labels.rate_note(notification),
         "headline": labels.headline(notification),
