@@ -441,6 +441,10 @@ def reason(notification: Notification) -> str:
 
 def reason_of_other(notification: Notification) -> str:
     """Returns the reason of a further alert in an email, without an earlier price: the email has one already."""
+    if notification.alert.is_search:
+        return f"your search ({title(notification.alert)})"
+    if notification.alert.kind == Alert.Kind.ANY:
+        return "arrivals and price drops"
     is_further = notification.was_fired and chosen_price(notification) is None
     return "a further drop" if is_further else reason(notification)
 

@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Any
 
 from pricing.constants import PRICE_CURRENCY
-from pricing.money.conversion import dump_amount, load_amount
+from pricing.money.conversion import CurrencyAmount, dump_amount, load_amount, original_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,10 +156,13 @@ def select_content(
     """Returns a week without alerts that fired. Puts the largest drops and the closest targets first."""
     fell = sorted((each for each in drops if each.now < each.before), key=lambda d: (-d.percent, d.name, d.wine_id))
     nearest = sorted((each for each in close if each.now > each.target), key=lambda c: (c.percent, c.name, c.alert_id))
+    by_offer: dict[tuple[str, CurrencyAmount, str], NearTarget] = {}
+    for line in nearest:
+        by_offer.setdefault((line.name, original_of(line.now, line.currency), line.terms), line)
     return Week(
         drops=fell[:lines],
         drop_count=len(fell),
-        close=nearest[:lines],
+        close=list(by_offer.values())[:lines],
         cellar=cellar,
         drink=list(drink.ready[:lines]) if drink else [],
         overdue=list(drink.overdue[:lines]) if drink else [],

@@ -19,6 +19,7 @@ from alerts.cover.offers import AlertOffers
 from alerts.deliver.digest import content
 from alerts.deliver.digest.news import CurrentNews
 from alerts.deliver.price_check import check_prices, find_met
+from alerts.deliver.same_offers import ReportedOffer, offer_of
 from alerts.labels import chosen_price, describe_shop, name_with_size
 from alerts.models import Alert, Digest, Notification
 from pricing.history.price_drops import has_dropped
@@ -57,14 +58,14 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
     rows = list(available.select_related("alert__wine", "vintage").order_by("-created_at", "-pk"))
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
     fired: dict[int, FiredAlerts] = defaultdict(FiredAlerts)
-    listed: set[tuple[int, str]] = set()
+    listed: set[tuple[int, ReportedOffer]] = set()
     for row in find_met([row for row in rows if row.pk not in unsent]):
         of_person = fired[row.alert.user_id]
         of_person.notifications.append(row.pk)
         of_person.is_only_email |= row.state == COLLECTED
         of_person.has_more_wines |= row.more_wines > 0
-        if (row.alert_id, row.wine_id) not in listed:
-            listed.add((row.alert_id, row.wine_id))
+        if (row.alert.user_id, offer_of(row)) not in listed:
+            listed.add((row.alert.user_id, offer_of(row)))
             wine, merchant = name_with_size(row.wine), describe_shop(row.merchant_name, row.facts.last_seen_label)
             alert = content.SentAlert(
                 row.alert_id,

@@ -1,4 +1,4 @@
-"""Writes the email about an alert."""
+"""Writes the email about one wine."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from django.template.loader import render_to_string
 
 from alerts import labels
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
+from alerts.deliver.same_offers import group_by_offer
 from alerts.models import Notification
 from jobs.email.assembly import assemble_email
 from jobs.email.message_ids import stable_message_id
@@ -27,7 +28,7 @@ def compose(
 ) -> EmailMultiAlternatives:
     """Returns the email. The alert, its wine and its user must be loaded.
 
-    `others` are about other alerts of the same person that the same event met. By now, those for one merchant may have
+    `others` are about other alerts of the same person that this wine has met. By now, those for one merchant may have
     another price. The email is the same on every attempt, since providers compare emails with the same key: nothing in
     it depends on the time of sending.
     """
@@ -40,7 +41,7 @@ def _compose(
 ) -> EmailMultiAlternatives:
     alert = notification.alert
     stop_url = unsubscribe_url(request_for(Scope.ALERT, alert.user, alert))
-    same = [other for other in others if _same_offer(other, notification)]
+    of_this_offer, *of_other_offers = group_by_offer([notification, *others])
     context = {
         "wine": notification.wine,
         "merchant": notification.merchant_name,
@@ -58,9 +59,11 @@ def _compose(
         "picture_url": email_picture_url(notification.wine, picture),
         "wine_url": labels.wine_url(notification),
         "alert_url": labels.alert_url(notification),
-        "same_offer": [{"text": labels.reason_of_other(other), "alert_url": labels.alert_url(other)} for other in same],
+        "same_offer": [
+            {"text": labels.reason_of_other(other), "alert_url": labels.alert_url(other)} for other in of_this_offer[1:]
+        ],
         "other_offers": [
-            {"text": labels.offer(other), "alert_url": labels.alert_url(other)} for other in others if other not in same
+            {"text": labels.offer(other), "alert_url": labels.alert_url(other)} for other, *_ in of_other_offers
         ],
         "stop_url": stop_url,
         "stop_all_url": unsubscribe_url(request_for(Scope.ALERTS, alert.user)),
@@ -74,9 +77,3 @@ def _compose(
         unsubscribe_url=stop_url,
         headers={"X-Winecellar-Event-ID": notification.event_id, "X-Winecellar-Alert-ID": str(notification.alert_id)},
     )
-
-
-def _same_offer(one: Notification, other: Notification) -> bool:
-    """Returns whether both are about the same offer, perhaps in different currencies."""
-    first, second = ((row.wine_id, row.merchant_name, row.facts.terms, row.occurred_at) for row in (one, other))
-    return first == second

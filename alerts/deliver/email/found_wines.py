@@ -12,6 +12,7 @@ from django.urls import reverse
 from alerts import labels
 from alerts.deliver.email.compose import message_id
 from alerts.deliver.email.unsubscribe import Scope, request_for, unsubscribe_url
+from alerts.deliver.same_offers import group_by_offer
 from alerts.models import Alert, Notification
 from jobs.email.assembly import assemble_email
 from pricing.money.amounts import format_price
@@ -28,17 +29,15 @@ def compose_found_wines(notifications: Sequence[Notification]) -> EmailMultiAlte
 
 def _compose(notifications: Sequence[Notification]) -> EmailMultiAlternatives:
     first, user = notifications[0], notifications[0].alert.user
-    by_wine: dict[str, Notification] = {}
-    for row in notifications:
-        by_wine.setdefault(row.wine_id, row)
-    shown = list(by_wine.values())[:WINES_SHOWN]
-    total = len(by_wine) + first.more_wines
-    alerts = {row.alert_id: row.alert for row in shown}.values()
+    offers = _choose_offers(notifications)
+    shown = [of_offer[0] for of_offer in offers]
+    total = len({row.wine_id for row in notifications}) + first.more_wines
+    alerts = {row.alert_id: row.alert for of_offer in offers for row in of_offer}.values()
     stop_all_url = unsubscribe_url(request_for(Scope.ALERTS, user))
     context = {
         "heading": labels.found_heading(total),
         "wines": [_describe_wine(row) for row in shown],
-        "more": total - len(shown),
+        "more": total - len({row.wine_id for row in shown}),
         "more_url": settings.SITE_URL + reverse("found-wines"),
         "rate_note": next(filter(None, map(labels.rate_note, shown)), ""),
         "alerts": [_describe_alert(alert) for alert in alerts],
@@ -56,6 +55,13 @@ def _compose(notifications: Sequence[Notification]) -> EmailMultiAlternatives:
     )
 
 
+def _choose_offers(notifications: Sequence[Notification]) -> list[list[Notification]]:
+    """Returns the notifications of the first offers, and of all others that the page of found wines does not list."""
+    offers = group_by_offer(notifications)
+    not_on_page = [of_offer for of_offer in offers[WINES_SHOWN:] if not any(row.is_found_wine for row in of_offer)]
+    return offers[:WINES_SHOWN] + not_on_page
+
+
 def _describe_wine(row: Notification) -> dict[str, object]:
     return {
         "wine": row.wine,
@@ -70,9 +76,10 @@ def _describe_wine(row: Notification) -> dict[str, object]:
 
 
 def _describe_alert(alert: Alert) -> dict[str, str]:
+    size = labels.size_note(alert.wine) if alert.wine else ""
     return {
-        "title": labels.title(alert),
-        "condition": labels.condition(alert),
+        "title": labels.one_line(f"{labels.title(alert)} {size}"),
+        "condition": ", ".join(filter(None, (labels.condition(alert), labels.scope(alert)))),
         "url": settings.SITE_URL + reverse("alert", args=[alert.pk]),
         "stop_url": _stop_url(alert),
     }
