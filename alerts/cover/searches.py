@@ -88,9 +88,8 @@ WITH listed AS MATERIALIZED (
 ), search AS MATERIALIZED (
     SELECT DISTINCT word, query, vintage, colour FROM alerts_searchkey JOIN alerts_alert alert ON alert.id = alert_id
     WHERE word = ANY(ARRAY(SELECT word FROM listed)) AND alert.state <> 'paused' AND alert.deleted_at IS NULL
-      AND (alert.search ->> 'shop' IS NULL OR strpos(
-          (SELECT pricing_comparable(name) FROM pricing_merchant WHERE id = %(shop)s),
-          pricing_comparable(alert.search ->> 'shop')) > 0)
+      AND strpos((SELECT lower(name) FROM pricing_merchant WHERE id = %(shop)s),
+                 lower(coalesce(alert.search ->> 'shop', ''))) > 0
 ), candidate AS MATERIALIZED (
     SELECT word, wine_id, words, vintage, colour FROM listed
     CROSS JOIN LATERAL unnest(wine_ids) wine_id JOIN pricing_winedocument USING (wine_id)

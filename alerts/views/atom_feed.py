@@ -27,7 +27,7 @@ from security import rate_limits
 
 MEDIA_TYPE = "application/atom+xml; charset=utf-8"
 RETRY_AFTER_SECONDS = 600
-LAYOUT = "2"  # part of the ETag: change it with the text of the entries
+LAYOUT = "3"  # part of the ETag: change it with the text of the entries
 
 
 @require_safe

@@ -223,7 +223,7 @@ def test_alerts_wait_until_the_address_is_confirmed(stranger: Client) -> None:
 
     stranger.post(link_in(message))
     (notice,) = mails()
-    assert notice.subject == "Ch. Montrose 2016 is $140.00 at Merchant X, below your $160.00"
+    assert notice.subject == "Ch. Montrose 2016 was $140.00 on 14 Mar at Merchant X, below your $160.00"
     assert Alert.objects.get().state == "fired"
     assert chip not in stranger.get("/alerts").content.decode()
 

@@ -49,7 +49,7 @@ def test_both_parts_of_the_email_have_the_prices_the_shop_the_time_and_links(set
     event = price("154.00", minutes=1)
     drain()
     message = only_mail()
-    assert message["Subject"] == "Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00"
+    assert message["Subject"] == "Ch. Montrose 2016 was $154.00 on 14 Mar at Merchant X, below your $160.00"
     assert message["To"] == "alice@winecellar.example"
     for kind in ("plain", "html"):
         text = part(message, kind)
@@ -92,7 +92,7 @@ def test_an_email_has_the_chosen_format_also_in_its_stored_reason() -> None:
     User.objects.update(time_zone="America/New_York", region="DE")
     price("1540.00", minutes=1)
     drain()
-    assert "is 1.540,00 $ at Merchant X, below your 1.600,00 $" in mail.outbox[0].subject
+    assert "was 1.540,00 $ on 14 Mar at Merchant X, below your 1.600,00 $" in mail.outbox[0].subject
     notification = Notification.objects.get()
     notification.target, notification.reason = None, "down another 5% or more from $1,700.00"
     assert "or more from 1.700,00 $" in compose(notification).body
@@ -212,7 +212,7 @@ def test_names_with_newlines_and_markup_stay_text() -> None:
     message = only_mail()
     assert message["Bcc"] is None
     subject = message["Subject"].strip().replace("  ", " ")  # some Pythons double the space at which they fold a line
-    assert subject.startswith("Evil Bcc: all@example.org <b>Cru</b> 2016 is $154.00 at A & Söhne")
+    assert subject.startswith("Evil Bcc: all@example.org <b>Cru</b> 2016 was $154.00 on 14 Mar at A & Söhne")
     assert "<b>Cru</b>" not in part(message, "html")
     assert "&lt;b&gt;Cru&lt;/b&gt;" in part(message, "html")
     assert "A & Söhne" in part(message, "plain")
@@ -221,9 +221,9 @@ def test_names_with_newlines_and_markup_stay_text() -> None:
 @pytest.mark.parametrize(
     ("name", "begins"),
     [
-        ("Ch.\u202eMontrose\u2066", "Ch. Montrose 2016 is $154.00"),  # right to left, isolated
-        ("Ch.\u2028Mont\u200brose\x85\x00"[:-1], "Ch. Mont rose 2016 is $154.00"),
-        ("Œil de Perdrix 🍷", "Œil de Perdrix 🍷 2016 is $154.00"),
+        ("Ch.\u202eMontrose\u2066", "Ch. Montrose 2016 was $154.00 on 14 Mar"),  # right to left, isolated
+        ("Ch.\u2028Mont\u200brose\x85\x00"[:-1], "Ch. Mont rose 2016 was $154.00 on 14 Mar"),
+        ("Œil de Perdrix 🍷", "Œil de Perdrix 🍷 2016 was $154.00 on 14 Mar"),
         ("C" * 200, "CCCCCCC"),
         ("葡" * 200, "葡葡葡"),
     ],
@@ -235,7 +235,7 @@ def test_a_subject_is_one_clean_line_with_the_price_for_any_wine_name(name: str,
     drain()
     (sent,) = mail.outbox
     assert sent.subject.startswith(begins)
-    assert sent.subject.endswith(" is $154.00 at Merchant X, below your $160.00")
+    assert sent.subject.endswith(" was $154.00 on 14 Mar at Merchant X, below your $160.00")
     assert len(sent.subject) <= 160
     assert not set(sent.subject) & set("\u202e\u2066\u2028\u200b\x85\r\n\x00")
     raw = sent.message().as_bytes()

@@ -55,7 +55,7 @@ def test_an_entry_has_a_permanent_id_and_the_text_of_the_email(settings: Any) ->
     root = ET.fromstring(answer.content)
     (entry,) = root.findall(f"{ATOM}entry")
     assert entry.findtext(f"{ATOM}id") == f"tag:cellar.example,2026:alert/{price_alert.pk}/{event.event_id}"
-    assert entry.findtext(f"{ATOM}title") == "Ch. Montrose 2016 is $154.00 at A & Söhne, below your $160.00"
+    assert entry.findtext(f"{ATOM}title") == "Ch. Montrose 2016 was $154.00 on 14 Mar at A & Söhne, below your $160.00"
     assert entry.find(f"{ATOM}link").get("href") == "https://cellar.example/wines/wn_4417"  # type: ignore[union-attr]
     # What RFC 4287 asks of a feed: an id, a title, a time, an author, and where it is itself.
     assert all(root.findtext(f"{ATOM}{name}") for name in ("id", "title", "updated"))
@@ -146,4 +146,4 @@ def test_a_summary_is_html_in_which_names_are_only_text() -> None:
     summary = ET.fromstring(Client().get(address).content).find(f"{ATOM}entry/{ATOM}summary")
     assert summary is not None
     assert summary.get("type") == "html"
-    assert "Clos &lt;i&gt;Apalta&lt;/i&gt; &amp; Co 2016 is $154.00 at A &amp; Söhne" in str(summary.text)
+    assert "Clos &lt;i&gt;Apalta&lt;/i&gt; &amp; Co 2016 was $154.00 on 14 Mar at A &amp; Söhne" in str(summary.text)

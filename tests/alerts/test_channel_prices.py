@@ -86,7 +86,9 @@ def test_while_email_is_down_the_webhook_has_its_price_and_the_email_a_newer_one
         wait_for_end()
         drain()
     assert stated(receiver) == [154.0]
-    assert [sent.subject for sent in mail.outbox] == ["Ch. Montrose 2016 is $150.00 at Merchant X, below your $160.00"]
+    assert [sent.subject for sent in mail.outbox] == [
+        "Ch. Montrose 2016 was $150.00 on 14 Mar at Merchant X, below your $160.00"
+    ]
 
 
 @pytest.mark.slow

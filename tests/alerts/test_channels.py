@@ -75,7 +75,7 @@ def test_a_notification_arrives_as_a_signed_cloud_event_and_by_email(receiver: R
     payload = json.loads(body)
     assert headers["webhook-id"] == payload["id"] == f"{event.event_id}.{price_alert.pk}.{channel.pk}"
     assert (payload["specversion"], payload["type"]) == ("1.0", "winecellar.alert.notified")
-    assert payload["data"]["message"] == "Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00"
+    assert payload["data"]["message"] == "Ch. Montrose 2016 was $154.00 on 14 Mar at Merchant X, below your $160.00"
     assert b'"new_price":154.00' in body
     assert payload["data"]["alert_url"] == f"https://cellar.example/alerts/{price_alert.pk}"
     assert (get_delivery().state, get_delivery().tries, len(mail.outbox)) == ("taken", 1, 1)

@@ -16,7 +16,12 @@ from winecellar.templatetags.cellar import in_money
     ("kind", "text"),
     [
         ("back", "We’ll email you again when it sells out and comes back."),
-        ("threshold", "We’ll email you again if the price drops another 5%, or goes up and comes back down."),
+        (
+            "threshold",
+            "We’ll email you whenever this wine reaches your price. "
+            "At or below it, we’ll also email you about a drop of 5%, or a return after a month out of stock.",
+        ),
+        ("any", "We’ll email you whenever this wine arrives, drops by 5%, or is back after a month out of stock."),
     ],
 )
 def test_only_alerts_about_prices_promise_an_email_at_a_further_drop(kind: str, text: str) -> None:

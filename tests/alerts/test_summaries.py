@@ -261,3 +261,17 @@ def test_a_summary_that_nobody_wants_any_more_takes_its_alerts_along() -> None:
     drain()
     assert not mail.outbox
     assert (Digest.objects.get().state, Notification.objects.get().state) == ("unwanted", "unwanted")
+
+
+@pytest.mark.slow
+def test_a_summary_names_an_offer_once_however_many_alerts_it_meets() -> None:
+    user = subscriber()
+    alert("160.00")
+    alert("170.00")
+    price("154.00")
+    drain()
+    generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
+    drain()
+    (summary,) = mail.outbox
+    assert summary.body.count("$154.00") == 1
+    assert list(Notification.objects.values_list("state", flat=True)) == ["sent", "sent"]

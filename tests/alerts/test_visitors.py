@@ -95,7 +95,7 @@ def test_the_alert_of_a_visitor_sends_an_email() -> None:
     Client().post(link_for())
     mails()
     price("149.00", at=merchant())
-    assert "Ch. Montrose 2016 is $149.00 at Merchant X" in mail_to(NORA).subject
+    assert "Ch. Montrose 2016 was $149.00 on 14 Mar at Merchant X" in mail_to(NORA).subject
 
 
 @pytest.mark.slow
@@ -275,7 +275,7 @@ def test_a_wine_that_is_gone_by_then_is_refused_with_the_reason() -> None:
         ({"email": "a@b.example\r\nBcc: c@d.example"}, "Enter a valid email address."),
         ({"email": "n" * 300 + "@b.example"}, "at most 254 characters"),
         ({"email": "nora@château.example"}, "without accents"),
-        ({"target": ""}, "Enter the price you want to pay"),
+        ({"kind": "threshold", "target": ""}, "Enter the price you want to pay"),
         ({"kind": "sell"}, "Select a valid choice"),
     ],
 )

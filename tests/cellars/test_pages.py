@@ -770,7 +770,7 @@ def test_a_wish_list_becomes_alerts_once_and_only_if_its_owner_wants_them(alice:
         assert Alert.objects.count() == alerts
     assert set(Alert.objects.values_list("wine", "kind", "target")) == {
         ("wn_4417", Alert.Kind.THRESHOLD, Decimal(120)),
-        ("wn_2", Alert.Kind.LOW, None),
+        ("wn_2", Alert.Kind.ANY, None),
         (None, Alert.Kind.THRESHOLD, Decimal(500)),
     }
     assert not Bottle.objects.exists()

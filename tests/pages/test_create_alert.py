@@ -19,8 +19,6 @@ MONTROSE = "/wines/wn_4417"
 pytestmark = pytest.mark.usefixtures("cellar")
 
 NO_PRICE = {
-    "": "Enter the price you want to pay",
-    " ": "Enter the price you want to pay",
     "0": "The price must be greater than 0.",
     "0.00": "The price must be greater than 0.",
     "-5": "Enter a price, such as 150",
@@ -108,7 +106,7 @@ def test_what_is_no_target_is_refused_beside_the_field_and_kept_as_typed(
     (field,) = [one for one in seen.all("input") if one["name"] == "target"]
     assert field.get("value", "").replace("\ufffd", "\x00") == typed
     assert field["aria-invalid"] == "true"
-    assert field["aria-describedby"] == "id_target_sign id_target_error"
+    assert field["aria-describedby"] == "id_target_sign id_target_helptext id_target_error"
 
 
 @pytest.mark.slow
@@ -199,3 +197,25 @@ def test_a_shop_that_has_sold_out_can_be_chosen(as_alice: Client) -> None:
     one = Alert.objects.get()
     assert (one.kind, one.merchant_id) == ("back", "mch_083")
     assert as_alice.post(f"/alerts/{one.pk}/edit", {"kind": "threshold", "target": "9", "merchant": "mch_083"}).url
+
+
+@pytest.mark.parametrize("typed", ["", " "])
+def test_without_a_price_the_alert_is_for_arrivals_and_drops(as_alice: Client, typed: str) -> None:
+    as_alice.post(MONTROSE, {"kind": "", "target": typed})
+    assert Alert.objects.values_list("kind", "target").get() == ("any", None)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("typed", ["", " "])
+def test_a_form_that_asks_for_a_target_by_name_needs_one(as_alice: Client, typed: str) -> None:
+    response = as_alice.post(MONTROSE, {"kind": "threshold", "target": typed})
+    assert "Enter the price you want to pay" in page(response).words
+    assert not Alert.objects.exists()
+
+
+@pytest.mark.slow
+def test_the_price_of_an_alert_can_be_removed_and_added(as_alice: Client) -> None:
+    path = f"/alerts/{alert('150').pk}/edit"
+    for typed, stored in (("", ("any", None)), ("140", ("threshold", 140))):
+        as_alice.post(path, {"kind": "", "target": typed})
+        assert Alert.objects.values_list("kind", "target").get() == stored

@@ -128,7 +128,7 @@ def test_an_alert_email_has_the_producer_and_says_that_the_vintage_is_not_stated
     price("154.00")
     drain()
     (sent,) = mail.outbox
-    assert sent.subject == f"{name} is $154.00 at Merchant X, below your $160.00"
+    assert sent.subject == f"{name} was $154.00 on 14 Mar at Merchant X, below your $160.00"
     assert "below your $160.00.\nVintage not stated.\n" in sent.body
     byline = f"{producer} · Vintage not stated".removeprefix(" · ")
     assert f">{byline}</p>" in unindent(sent.alternatives[0].content)

@@ -103,7 +103,7 @@ def test_no_alert_is_called_active_if_none_is(as_alice: Client) -> None:
 
 def test_without_alerts_the_page_teaches_the_next_step(as_alice: Client) -> None:
     seen = page(as_alice)
-    assert "You don’t have any alerts yet. Find a wine and tell us your price." in seen.words
+    assert "You don’t have any alerts yet. Find a wine, and we’ll email you when its price drops." in seen.words
     assert {"class": "button", "href": "/wines"} in seen.all("a")
 
 
@@ -178,8 +178,8 @@ def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_
         Alert(user=user, wine=bottle, target=Decimal(number), state=Alert.State.ARMED) for number in range(1, 1_001)
     )
     # Alerts, offers, history, counts, pictures; the session, the person, their address, that it works, what is unread,
-    # and how often we check and they want emails; twins.
-    with django_assert_num_queries(5 + 7 + 1):
+    # and how often we check and they want emails; twins, and the wines that all alerts watch.
+    with django_assert_num_queries(5 + 7 + 2):
         seen = page(as_alice)
     targets = [f"Your price ${number}.00 Now" for number in range(1_000, 970, -1)]
     assert [target in seen.words.replace("$1,000", "$1000") for target in targets] == [True] * 24 + [False] * 6
@@ -281,8 +281,8 @@ def bulk(client: Client, act: str, *alerts: Alert) -> Page:
     ("act", "expected", "done", "undone"),
     [
         ("pause", "2 alerts paused.", {"state": "paused"}, {"state": "pending"}),
-        ("snooze-day", "2 alerts paused for a day.", {"state": "armed", "asleep": True}, {"state": "pending"}),
-        ("snooze-week", "2 alerts paused for a week.", {"state": "armed", "asleep": True}, {"state": "pending"}),
+        ("snooze-day", "2 alerts snoozed for a day.", {"state": "armed", "asleep": True}, {"state": "pending"}),
+        ("snooze-week", "2 alerts snoozed for a week.", {"state": "armed", "asleep": True}, {"state": "pending"}),
         ("delete", "2 alerts deleted.", {"state": "armed", "deleted": True}, {"state": "pending"}),
     ],
 )
@@ -506,12 +506,10 @@ def test_an_invalid_field_is_marked_and_kept_as_typed_and_changes_nothing(
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("period", "hours"), [("day", 24), ("week", 168), ("nonsense", 24)])
-def test_a_snooze_from_a_page_of_an_earlier_release_shows_its_end_and_can_be_ended(
-    as_alice: Client, period: str, hours: int
-) -> None:
+def test_a_snooze_shows_its_end_and_can_be_ended(as_alice: Client, period: str, hours: int) -> None:
     one = alert("150")
     response = as_alice.post(f"/alerts/{one.pk}/snooze", {"for": period}, follow=True)
-    assert "Paused until" in Page(response.content.decode()).words
+    assert "Snoozed until" in Page(response.content.decode()).words
     one.refresh_from_db()
     assert one.snoozed_until is not None
     assert abs(one.snoozed_until - timezone.now() - timedelta(hours=hours)) < timedelta(minutes=1)
@@ -524,15 +522,15 @@ def test_a_snooze_from_a_page_of_an_earlier_release_shows_its_end_and_can_be_end
 def test_snoozing_until_the_price_rises_is_for_alerts_that_have_emailed(as_alice: Client) -> None:
     met, waiting = alert("160", state="fired"), alert("150")
     response = as_alice.post(f"/alerts/{met.pk}/snooze", {"for": "rise"}, follow=True)
-    assert "Paused until the price rises" in Page(response.content.decode()).words
+    assert "Snoozed until the price rises" in Page(response.content.decode()).words
     response = as_alice.post(f"/alerts/{waiting.pk}/snooze", {"for": "rise"}, follow=True)
     assert PROMISE in Page(response.content.decode()).words
 
 
 @pytest.mark.slow
-def test_an_alert_can_be_edited_paused_or_deleted(as_alice: Client) -> None:
+def test_an_alert_can_be_edited_snoozed_paused_or_deleted(as_alice: Client) -> None:
     seen = words(as_alice, f"/alerts/{alert('160', state='fired').pk}")
-    assert "Manage alert Edit alert Pause alert Delete alert History" in seen
+    assert "Manage alert Edit alert Snooze for a week Pause alert Delete alert History" in seen
 
 
 @pytest.mark.slow

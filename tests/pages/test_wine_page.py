@@ -133,7 +133,7 @@ def test_the_page_suggests_prices_for_an_alert(stranger: Client) -> None:
     assert "$152.00 5% below today, reached twice since " in suggested
     assert "$149.00 7% below today, reached once since " in suggested
     assert suggested.count(", reached") == 2  # the price was never $144.00
-    assert value_of(seen, "target") == "152.00"
+    assert value_of(seen, "target") == ""
 
 
 @pytest.mark.usefixtures("cellar")
@@ -175,7 +175,7 @@ def test_my_own_price_is_in_the_chart_and_my_alerts_are_listed(as_alice: Client)
     text = unindent(as_alice.get(MONTROSE).text)
     assert "your price $145.00</text>" in text
     seen = words(as_alice)
-    assert "Create alert $151.00 or less Paused $145.00 or less Active $140.00 or less Active" in seen
+    assert "My alerts $151.00 or less Paused $145.00 or less Active $140.00 or less Active" in seen
     assert "155" not in seen
 
 
@@ -452,3 +452,14 @@ def test_the_file_of_no_wine_is_not_there(stranger: Client) -> None:
 def test_other_methods_are_refused(stranger: Client) -> None:
     assert stranger.put(MONTROSE).status_code == 405
     assert stranger.delete(MONTROSE).status_code == 405
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("cellar")
+@pytest.mark.parametrize(("days", "is_compared"), [(1, True), (8, False)])
+def test_the_page_says_nothing_of_a_week_in_which_we_did_not_see_the_price(
+    stranger: Client, days: int, is_compared: bool
+) -> None:
+    seen_at = timezone.now() - timedelta(days=days)
+    Offer.objects.update(seen_at=seen_at, occurred_at=seen_at)
+    assert ("this week" in words(stranger)) is is_compared

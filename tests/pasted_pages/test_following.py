@@ -93,10 +93,10 @@ def test_a_confirmed_page_becomes_an_alert(client, open_shop, system):
 
 
 @pytest.mark.slow
-def test_without_a_target_the_alert_is_for_a_new_low_or_a_return(client, site):
+def test_without_a_target_the_alert_is_for_arrivals_and_drops(client, site):
     follow_page(client, show(site, offer(), path="/a"))
     follow_page(client, show(site, offer(None, availability="SoldOut", priceCurrency="USD")))
-    assert list(Alert.objects.order_by("pk").values_list("kind", flat=True)) == ["low", "back"]
+    assert list(Alert.objects.order_by("pk").values_list("kind", flat=True)) == ["any", "any"]
     show(site, offer())
     [email] = next_day()
     assert "back in stock" in email

@@ -69,3 +69,21 @@ def test_an_alert_with_another_target_stays_apart(alice):
     other = cast.alert("100")
     alice.post(reverse("alert-delete", args=[other.pk]))
     assert Alert.live.count() == 2
+
+
+def test_the_wines_page_shows_her_alert_once_also_if_it_is_only_for_the_page(alice):
+    assert text_of(alice.get("/wines/wn_4417")).count("$140.00 or less") == 1
+    for_all_shops().delete()
+    assert "For the page that you added" in text_of(alice.get("/wines/wn_4417"))
+
+
+def test_without_a_price_she_has_one_alert_for_drops_on_the_page_and_elsewhere(site):
+    cast.price("189.00")
+    client = signed_in()
+    follow_page(client, show(site, offer("154"), name=MONTROSE))
+    assert list(Alert.objects.values_list("kind", flat=True)) == ["any", "any"]
+    assert (len(cards(client)), next_day()) == (1, [])
+    show(site, offer("130"), name=MONTROSE)
+    assert readers(next_day()) == ["alice"]
+    cast.price("120.00", minutes=5)
+    assert readers(next_day()) == ["alice"]

@@ -58,7 +58,7 @@ def test_the_form_reads_the_price_and_shows_what_the_search_covers_today(client)
     offer(bottle("Barolo Chinato", colour="fortified"), 30)
     emails()
     form = client.get(link(client.get("/wines?q=barolo+under+£50&colour=red"), "Create an alert for this search"))
-    assert "2 wines, counting each vintage and size. 1 costs £50.00 or less right now" in words(form)
+    assert "2 wines, counting each vintage and size. 1 of them already costs £50.00 or less." in words(form)
     assert "Barolo Brunate 2019 £45.00 at Shop GB" in words(form)
     client.post("/alerts/search", form.context["form"].data)
     alert = Alert.objects.get()
@@ -134,7 +134,7 @@ def test_the_pages_of_the_list_have_each_alert_once(client, monkeypatch, sort):
     listed, after = [], ""
     while after is not None:
         page = client.get("/alerts", {"sort": sort, "after": after}).context["page"]
-        listed, after = listed + [view.alert.pk for view in page.cards], page.next_after
+        listed, after = listed + [card.alert.pk for card in page.cards], page.next_after
     assert sorted(listed) == [alert.pk for alert in alerts]
 
 

@@ -6,14 +6,19 @@ from io import StringIO
 
 import pytest
 from django.core.management import CommandError, call_command
+from django.db import transaction
 from django.utils import timezone
 
 from alerts.models import Alert
+from jobs.testing import run_pending
 from pricing.following.shops.price_lists import alert_interval
 from pricing.following.sources import services
+from pricing.following.sources.scheduled_jobs import SEARCH_DELAY
+from pricing.listings.wines import describe
 from pricing.models import Merchant, PriceSource, Wine
 from tests import cast
 from tests.catalogues.importing import shelf
+from tests.searches.shops import watch
 from tests.sources.following import check, follow, preview, quoted, run_schedule
 from tests.sources.test_markets import LIST, market
 
@@ -121,6 +126,27 @@ def test_a_shop_is_read_early_only_while_one_of_its_wines_has_an_alert(site):
     Alert.objects.update(state=Alert.State.ARMED)
     run_schedule()
     assert quoted() == {"wn_1": "18.00 USD"}
+
+
+@pytest.mark.slow
+def test_a_search_has_its_shop_read_early_but_later_than_an_alert_for_a_wine(site):
+    def read_if_early_since(delay):
+        run_pending()
+        PriceSource.objects.update(early_at=timezone.now() - delay)
+        run_schedule()
+        return quoted()["wn_1"]
+
+    shelf(1)
+    with transaction.atomic():
+        describe(wines=Wine.objects.all(), now=timezone.now())
+    follow(market(site, "", "20.00", "USD"))
+    market(site, "", "18.00", "USD")
+    watch("barolo")
+    assert read_if_early_since(SEARCH_DELAY) == "20.00 USD"
+    assert PriceSource.objects.get().early_at > timezone.now() - SEARCH_DELAY, "other shops are compared first"
+    watch(Wine.objects.get().name, 5)
+    assert read_if_early_since(timedelta(0)) == "20.00 USD"
+    assert read_if_early_since(SEARCH_DELAY) == "18.00 USD"
 
 
 def test_a_long_list_is_read_less_often():

@@ -6,9 +6,11 @@ from io import StringIO
 
 import pytest
 from django.core.management import call_command
+from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
+from jobs.testing import run_pending
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap import pacing, sitemaps, visits
 from pricing.following.shops.sitemap.pages import save_pages
@@ -16,9 +18,11 @@ from pricing.following.shops.sitemap.sitemaps import SitemapEntry
 from pricing.following.sources import services
 from pricing.following.sources.checks import check_source
 from pricing.following.sources.services import discard
+from pricing.listings.wines import describe
 from pricing.models import AnyOffer, Arrival, FetchHost, Listing, PriceSource, SitemapPage, Wine
 from tests import cast
 from tests.catalogues.importing import shelf
+from tests.searches.shops import watch
 from tests.sources import sitemap_shops as shops
 from tests.sources.following import check, follow, preview, quoted, run_schedule
 from tests.sources.sitemap_shops import index, offer, page, product, urlset
@@ -254,6 +258,29 @@ def test_only_the_pages_with_alerts_are_read_between_passes(site):
         assert quoted()["wn_2"] == f"{price} EUR"
         assert pages_read(site, run_schedule) == []
         go_forward(hours=3)
+
+
+@pytest.mark.slow
+def test_searches_get_the_pages_that_other_alerts_leave_and_the_narrowest_is_first(site):
+    def due_with_room_for(pages):
+        due = pacing.Pacing(PriceSource.objects.get(), daily=24 * pages).due_pages(timezone.now())
+        return [row.url.rpartition("/")[2] for row in due]
+
+    follow(stock(site, 4))
+    for number, name in enumerate(["Barolo Brunate", "Barolo Cannubi", "Sassicaia", "Tignanello"], start=1):
+        Wine.objects.filter(pk=f"wn_{number}").update(name=name)
+    with transaction.atomic():
+        describe(wines=Wine.objects.all(), now=timezone.now())
+    cast.alert("1", wine=Wine.objects.get(pk="wn_4"))
+    watch("barolo")
+    watch("sassicaia")
+    run_pending()
+    go_forward(hours=3)
+    assert due_with_room_for(1) == ["w4"]
+    assert due_with_room_for(2) == ["w4", "w3"]
+    assert len(due_with_room_for(3)) == 3
+    assert "w3" in due_with_room_for(3)
+    assert sorted(due_with_room_for(4)) == ["w1", "w2", "w3", "w4"]
 
 
 @pytest.mark.slow

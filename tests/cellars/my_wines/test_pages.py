@@ -88,7 +88,7 @@ def test_one_tap_creates_one_alert_for_any_vintage(alice):
     sold("2017", "90.00", vintage=2017)
     assert "You already have this alert." in post(alice, f"{page_of(held)}/alert")
     alert = Alert.objects.get()
-    assert (alert.wine_id, alert.kind, alert.any_vintage) == ("wn_2016", "low", True)
+    assert (alert.wine_id, alert.kind, alert.any_vintage) == ("wn_2016", "any", True)
     assert "See my alert" in get(alice, page_of(held))
     assert "See my alert" not in get(member(), page_of(held))
 
@@ -100,7 +100,7 @@ def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
         post(alice, f"{page_of(row)}/alert")
         assert "See my alert" in get(alice, page_of(row))
     assert list(Alert.objects.order_by("pk").values_list("kind", "search")) == [
-        ("back", None),
+        ("any", None),
         ("any", {"text": "Jean Foillard Morgon Côte du Py"}),
     ]
 
