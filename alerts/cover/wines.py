@@ -165,5 +165,5 @@ def select_chosen_wines(alerts: QuerySet[Alert]) -> QuerySet[Any, Any]:
     """Returns a query of the IDs of the alerts' own and ticked wines, without other vintages."""
     each_ticked = Func("similar_wine_ids", function="unnest", output_field=TextField())
     ticked = Wine.objects.filter(pk__in=alerts.filter(HAS_SIMILAR_WINES).values_list(each_ticked)).order_by()
-    own = alerts.exclude(wine=None).order_by().values_list("wine")
+    own = alerts.exclude(wine=None).order_by().values_list("wine").distinct()
     return own.union(ticked.values_list(Coalesce("merged_into", "pk", output_field=TextField())))

@@ -29,6 +29,7 @@ def found(wine, *, search="", shop="Shop A", last_seen_on=None):
         alert=Alert(user=ALICE, target=Decimal(70), created_at=AT, **watched),
         vintage=wine,
         is_found_wine=bool(search),
+        reason="",
         event_id="evt_1",
         new_price=Decimal(66),
         target=Decimal(70),

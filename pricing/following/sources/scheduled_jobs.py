@@ -56,8 +56,9 @@ def _advance_searched_shops(run: Run, now: datetime) -> None:
     """Makes the shops due that only searches watch, behind all that are due already."""
     waiting = _may_be_read_early(now).filter(paused_at=None, merchant__isnull=False, early_at__lte=now - SEARCH_DELAY)
     for pk, merchant_id in waiting.order_by("early_at").values_list("pk", "merchant")[:SEARCHED_SHOPS_PER_RUN]:
+        is_searched = bool(callbacks.find_searched_wines(merchant_id))
         with run.fenced():
-            if callbacks.find_searched_wines(merchant_id):
+            if is_searched:
                 waiting.filter(pk=pk).update(due_at=now)
             else:
                 waiting.filter(pk=pk).update(early_at=now)
