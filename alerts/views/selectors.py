@@ -18,6 +18,7 @@ from django.utils.text import capfirst
 from alerts import labels
 from alerts.cover.offers import AlertOffers
 from alerts.cover.twins import Twins, find_twins
+from alerts.cover.wines import own_alerts_covering
 from alerts.models import Alert, Decision, Notification
 from alerts.offer_facts import OfferFacts, marked
 from alerts.views import sparklines
@@ -54,7 +55,7 @@ DEFAULT_SORT = "met"
 
 
 @dataclass(frozen=True, slots=True)
-class AlertView:
+class AlertCard:
     """An alert with its best offer, priced in its currency. `wine` is that of the offer, or the alert's."""
 
     alert: Alert
@@ -121,7 +122,7 @@ class AlertView:
 
     @property
     def is_paused(self) -> bool:
-        return self.status.startswith(labels.PAUSED)
+        return self.status.startswith((labels.PAUSED, labels.SNOOZED))
 
     @property
     def target_label(self) -> str:
@@ -156,7 +157,7 @@ class AlertPage:
     `next_after` is the id of the last alert if there is another page. `counts` are by filter.
     """
 
-    views: list[AlertView]
+    cards: list[AlertCard]
     next_after: int | None
     counts: dict[str, int]
 
@@ -216,33 +217,45 @@ def list_alerts(
         rows = rows.filter(_is_after(own.filter(pk=after).select_related("wine").first(), sort))
     alerts = list(rows[: PAGE_SIZE + 1])
     next_after = alerts[PAGE_SIZE - 1].pk if len(alerts) > PAGE_SIZE else None
-    views = _make_views(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
-    return AlertPage(views, next_after, _count_by_filter(own, now))
+    cards = _make_cards(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
+    return AlertPage(cards, next_after, _count_by_filter(own, now))
 
 
-def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> AlertView:
+def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> AlertCard:
     """Returns a person's alert, deleted or not: 3 queries. Raises Alert.DoesNotExist for another person's."""
     alert = Alert.objects.select_related("wine", "merchant").get(user_id=user_id, pk=pk)
-    return _make_views([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
+    return _make_cards([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
 
 
-def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertView]:
+def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertCard]:
     """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 3 queries."""
     fired = Alert.live.filter(user_id=user_id, state=Alert.State.FIRED, wine__retired_at=None)
     alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * limit])
     twins = find_twins(user_id) if alerts else []
     hidden_ids = {pair.hidden.pk for pair in twins}
-    views = _make_views([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
-    return [view for view in views if view.offer and (view.is_met or view.alert.target is None)][:limit]
+    cards = _make_cards([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
+    return [card for card in cards if card.offer and (card.is_met or card.alert.target is None)][:limit]
 
 
-def list_alerts_on_wine(*, user_id: int | None, wine_id: str, confirmed: bool, now: datetime) -> list[AlertView]:
-    """Returns a person's alerts on a wine without prices, highest target first: 1 query, or none for a visitor."""
+def list_alerts_on_wine(*, user_id: int | None, wine: Wine, confirmed: bool, now: datetime) -> list[AlertCard]:
+    """Returns a person's alerts that watch a wine, without prices: 1 query, and more for alerts for other wines.
+
+    The wine's own alerts are first and searches last, each with the highest target first.
+    """
     if user_id is None:
         return []
-    alerts = Alert.live.filter(user_id=user_id, wine_id=wine_id).select_related("wine", "merchant")
-    ordered = alerts.order_by(F("target").desc(nulls_last=True), "-pk")
-    return [AlertView(each, each.wine, labels.status(each, confirmed=confirmed, now=now)) for each in ordered]
+    alerts = own_alerts_covering(user_id, [wine])
+    if any(alert.wine and alert.wine.is_private and alert.wine != wine for alert in alerts):
+        shown_by_twin = {pair.for_page for pair in find_twins(user_id)}
+        alerts = [alert for alert in alerts if alert not in shown_by_twin]
+    alerts.sort(key=lambda alert: (alert.wine != wine, alert.is_search, -(alert.target or 0), -alert.pk))
+    cards = []
+    for alert in alerts:
+        status = labels.status(alert, confirmed=confirmed, now=now)
+        if status in labels.MET and alert.wine != wine:
+            status = labels.ACTIVE  # another wine may have met it
+        cards.append(AlertCard(alert, alert.wine, status))
+    return cards
 
 
 def get_log(alert: Alert) -> list[LogEntry]:
@@ -277,21 +290,21 @@ def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
     return next((row.price for row in sent if not row.is_found_wine), alert.last_notified_price)
 
 
-def _make_views(
+def _make_cards(
     alerts: Sequence[Alert], twins: Sequence[Twins], *, confirmed: bool, now: datetime, spark: bool = False
-) -> list[AlertView]:
+) -> list[AlertCard]:
     since = now - CHART_PERIOD
     twins = [pair for pair in twins if pair.for_all_shops in alerts]
     found = AlertOffers([*alerts, *(pair.for_page for pair in twins)], earlier=since if spark else None)
     best = {alert.pk: found.best(alert) for alert in alerts}
-    wines = {alert.pk: found.wine_of(alert, best[alert.pk]) for alert in alerts}
+    wines = {alert.pk: found.wine_of(alert, offer) if (offer := best[alert.pk]) else alert.wine for alert in alerts}
     for for_page, for_all_shops in twins:
         pasted, other = found.best(for_page), best[for_all_shops.pk]
         if pasted and (other is None or pasted.price < other.price):
             best[for_all_shops.pk], wines[for_all_shops.pk] = pasted, for_all_shops.wine
     drawn = sorted({wine.pk for wine in wines.values() if wine}) if spark else []
     observations = load_observations(drawn, found.offers, since=since, until=now)
-    views = []
+    cards = []
     for alert in alerts:
         wine = wines[alert.pk]
         wine_id = wine.pk if wine and not alert.is_search else ""
@@ -300,8 +313,8 @@ def _make_views(
         status, offer = labels.status(alert, confirmed=confirmed, now=now), best[alert.pk]
         if status == labels.AT_YOUR_PRICE and alert.target and (offer is None or offer.price > alert.target):
             status = labels.ACTIVE  # matching is behind, or an exchange rate has moved
-        views.append(
-            AlertView(
+        cards.append(
+            AlertCard(
                 alert=alert,
                 wine=wine,
                 status=status,
@@ -317,7 +330,7 @@ def _make_views(
                 found_count=found.count_found(alert),
             )
         )
-    return views
+    return cards
 
 
 def _filter(name: str, now: datetime) -> Q:
