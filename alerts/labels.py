@@ -445,7 +445,7 @@ def reason_of_other(notification: Notification) -> str:
         return f"your search ({title(notification.alert)})"
     if notification.alert.kind == Alert.Kind.ANY:
         return "arrivals and price drops"
-    is_further = notification.was_fired and chosen_price(notification) is None
+    is_further = notification.was_fired and (chosen_price(notification) is None or notification.facts.highest)
     return "a further drop" if is_further else reason(notification)
 
 
@@ -512,7 +512,8 @@ def _shop_price(notification: Notification) -> str:
 def _earlier_price(notification: Notification) -> tuple[str, str]:
     """Returns the shop's previous price, unless the reason compares with another one: one comparison is enough."""
     facts, old = notification.facts, notification.old_price
-    if old is None or notification.alert.percent or (notification.was_fired and notification.target is None):
+    is_compared = notification.was_fired and (notification.target is None or facts.highest)
+    if old is None or notification.alert.percent or is_compared:
         return "", ""
     text = format_price(marked(old, facts.old_original), notification.currency)
     change = price_change(old, notification.new_price)

@@ -68,8 +68,8 @@ def list_found(
 ) -> tuple[list[FoundRow], bool]:
     """Returns a page of a person's wines, the last to be reported first, and whether there is another: 2 queries."""
     rows = _reported_to(user_id)
-    if alert_id is None:  # several alerts may have found one offer
-        latest = rows.order_by("wine_id", "merchant_name", "-reported_at", "pk").distinct("wine_id", "merchant_name")
+    if alert_id is None:  # several alerts may have found one wine
+        latest = rows.order_by("wine_id", "-reported_at", "pk").distinct("wine_id")
         rows = rows.filter(pk__in=latest)
     else:
         rows = rows.filter(alert=alert_id)

@@ -287,7 +287,7 @@ def get_log(alert: Alert) -> list[LogEntry]:
 def last_alert_price(alert: Alert, log: Sequence[LogEntry]) -> Decimal | None:
     """Returns the price of the last notification, with the shop's own amount if the log still has it."""
     sent = (entry.notification for entry in log if entry.notification and not entry.notification.withdrawn)
-    return next((row.price for row in sent if not row.is_found_wine), alert.last_notified_price)
+    return next((row.price for row in sent if row.new_price == alert.last_notified_price), alert.last_notified_price)
 
 
 def _make_cards(

@@ -146,4 +146,4 @@ def test_a_summary_is_html_in_which_names_are_only_text() -> None:
     summary = ET.fromstring(Client().get(address).content).find(f"{ATOM}entry/{ATOM}summary")
     assert summary is not None
     assert summary.get("type") == "html"
-    assert "Clos &lt;i&gt;Apalta&lt;/i&gt; &amp; Co 2016 was $154.00 on 14 Mar at A &amp; Söhne" in str(summary.text)
+    assert "Clos &lt;i&gt;Apalta&lt;/i&gt; &amp; Co 2016 is $154.00 at A &amp; Söhne" in str(summary.text)

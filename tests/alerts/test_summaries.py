@@ -270,7 +270,8 @@ def test_a_summary_names_an_offer_once_however_many_alerts_it_meets() -> None:
     alert("170.00")
     price("154.00")
     drain()
-    generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
+    with fenced():
+        generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
     drain()
     (summary,) = mail.outbox
     assert summary.body.count("$154.00") == 1

@@ -35,7 +35,9 @@ def test_a_price_reaches_its_email_through_a_real_worker(processes, provider) ->
     Shop().ask("154.00")
     wait_until(lambda: emails and not Delivery.objects.exists(), what="the email is sent and the queue is empty")
 
-    assert [email["subject"] for email in emails] == ["Ch. Montrose 2016 is $154.00 at Merchant X, below your $160.00"]
+    assert [email["subject"] for email in emails] == [
+        "Ch. Montrose 2016 was $154.00 on 14 Mar at Merchant X, below your $160.00"
+    ]
     assert Notification.objects.get().state == "sent"
     worker.terminate()
     assert worker.wait() == 0

@@ -144,7 +144,8 @@ def test_an_alert_and_its_email_name_an_unusual_size(as_alice: Client) -> None:
     drain()
     (sent,) = mail.outbox
     pages = (html(as_alice, path) for path in ("/alerts", f"/alerts/{created.pk}"))
-    assert all("Half bottle, 37.5\u00a0cl" in text for text in (sent.body, sent.alternatives[0].content, *pages))
+    assert all("Half bottle, 37.5\u00a0cl" in text for text in (sent.alternatives[0].content, *pages))
+    assert all("(Half bottle, 37.5 cl)" in text for text in (sent.subject, sent.body))
 
 
 @pytest.mark.django_db(transaction=True)
