@@ -207,7 +207,7 @@ def why_emailed(alert: Alert) -> str:
     wine = _watched_wines(alert)
     match alert.kind:
         case Alert.Kind.ANY:
-            return f"You asked us to email you when {wine} arrives or drops in price."
+            return f"You asked us to email you about {wine}, at any price."
         case Alert.Kind.LOW:
             if alert.low_days is None:
                 return f"You asked us to email you when {wine} reaches a new low."
@@ -224,7 +224,7 @@ def why_emailed(alert: Alert) -> str:
 def _watched_wines(alert: Alert) -> str:
     """Returns the subject of `why_emailed`. The email may be about a ticked wine, so that “this wine” would mislead."""
     if alert.is_search:
-        return f"a wine in your search ({title(alert)})"
+        return f"any wine in your search ({title(alert)})"
     wine = f"{title(alert)} or a similar wine that you ticked" if alert.similar_wine_ids else "this wine"
     return f"any vintage of {wine}" if alert.any_vintage else wine
 
@@ -445,8 +445,10 @@ def reason_of_other(notification: Notification) -> str:
         return f"your search ({title(notification.alert)})"
     if notification.alert.kind == Alert.Kind.ANY:
         return "arrivals and price drops"
-    is_further = notification.was_fired and (chosen_price(notification) is None or notification.facts.highest)
-    return "a further drop" if is_further else reason(notification)
+    if not notification.was_fired:
+        return reason(notification)
+    target = chosen_price(notification)
+    return f"below your {format_money(target, notification.currency)}" if target else "a further drop"
 
 
 def chosen_price(notification: Notification) -> Decimal | None:

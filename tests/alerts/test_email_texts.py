@@ -62,7 +62,7 @@ def test_a_long_name_is_cut_and_its_size_stays():
 
 def test_the_email_about_one_wine_names_the_search_that_found_it():
     of_search = found(barolo(), search="barolo")
-    assert "when a wine in your search (“barolo”) costs $70.00 or less." in compose(of_search).body
+    assert "when any wine in your search (“barolo”) costs $70.00 or less." in compose(of_search).body
     assert "other alerts:\n- your search (“barolo”): " in compose(found(barolo()), of_search).body
 
 
