@@ -9,6 +9,7 @@ from django.db.backends.utils import CursorWrapper
 from django.utils import timezone
 
 from alerts.cover.searches import CURRENCIES
+from alerts.decide.batch_offers import BatchOffers
 from alerts.decide.context import MatchingContext
 from alerts.decide.inputs import WineCause
 from alerts.decide.last_prices import LAST_PRICES, fetch_last_prices
@@ -62,10 +63,8 @@ def load_context(
         each.is_arrival = (each.event.wine_id, each.key) in arrivals
     return MatchingContext(
         events=replayed,
-        offers=offers_after,
-        current_offers=current,
-        conditions=conditions,
-        arrivals=arrivals,
+        offers=BatchOffers(current, conditions, arrivals),
+        last_prices=offers_after,
         currencies=[PRICE_CURRENCY, *(currency for (currency,) in currencies.fetchall())],
         decided_events=[event_id for (event_id,) in decided.fetchall()],
     )
@@ -77,7 +76,7 @@ def load_current(wine_ids: Iterable[str]) -> MatchingContext:
         offers = run(OFFERS, {"wines": list(wine_ids)})
     current, conditions = _fetch_offers(offers)
     replayed, _ = replay([Look("", WineCause.RECHECK)], last_prices={}, current=current)
-    return MatchingContext(replayed, current, current, conditions)
+    return MatchingContext(replayed, BatchOffers(current, conditions), last_prices=current)
 
 
 def _fetch_offers(cursor: CursorWrapper) -> tuple[dict[str, Offers], dict[tuple[str, OfferKey], OfferConditions]]:

@@ -34,12 +34,20 @@ class StoredMemory(NamedTuple):
 
     @classmethod
     def of(cls, memory: WineMemory, currency: str) -> StoredMemory:
-        emailed = original_of(memory.emailed_price, currency) if memory.emailed_price else (None, "")
-        highest = original_of(memory.highest, currency) if memory.highest else (None, "")
+        emailed = original_of(memory.emailed_price, currency) if memory.emailed_price else None
+        highest = original_of(memory.highest, currency) if memory.highest else None
         if highest == emailed:
-            highest = (None, "")
-        state = "fired" if memory.is_met else "armed"
-        return cls(state, *emailed, memory.emailed_at, *highest, memory.recheck_at, memory.offer_id)
+            highest = None
+        return cls(
+            state="fired" if memory.is_met else "armed",
+            price=emailed.amount if emailed else None,
+            currency=emailed.currency if emailed else "",
+            last_notified_at=memory.emailed_at,
+            highest_price=highest.amount if highest else None,
+            highest_currency=highest.currency if highest else "",
+            recheck_at=memory.recheck_at,
+            known_offer_id=memory.offer_id,
+        )
 
     def convert(self, converter: Converter, currency: str) -> WineMemory:
         highest = emailed = self.price and converter.convert(CurrencyAmount(self.price, self.currency), currency)
@@ -115,7 +123,8 @@ WITH summary AS MATERIALIZED (
 )
 UPDATE alerts_alert alert SET state = summary.state,
     snoozed_until_rise = snoozed_until_rise AND summary.state = 'fired',
-    recheck_at = NULL, highest_price = NULL, last_notified_price = coalesce(summary.price, last_notified_price),
+    recheck_at = NULL, highest_price = NULL, known_offer_id = '',
+    last_notified_price = coalesce(summary.price, last_notified_price),
     last_notified_at = coalesce(summary.at, last_notified_at), matched_email_at = coalesce(summary.at, matched_email_at)
 FROM summary WHERE alert.id = summary.id AND (summary.at IS NOT NULL OR summary.state <> alert.state)
 """  # noqa: S608

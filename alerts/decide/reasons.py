@@ -90,8 +90,8 @@ def no_longer_met(alert: AlertTerms, wine: WineSituation) -> str:
 def snoozed(alert: AlertTerms, now: datetime) -> str:
     """Returns "" if the alert is not snoozed."""
     if alert.snoozed_until_rise:
-        return "Paused until the price goes up."
-    return "Paused." if alert.snoozed_until is not None and alert.snoozed_until > now else ""
+        return "Snoozed until the price goes up."
+    return "Snoozed." if alert.snoozed_until is not None and alert.snoozed_until > now else ""
 
 
 def _fall(before: Decimal, price: Decimal) -> str:

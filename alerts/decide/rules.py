@@ -80,7 +80,7 @@ def _meets(alert: AlertTerms, memory: WineMemory, wine: WineSituation) -> bool:
 
 
 def _decide_not_met(alert: AlertTerms, memory: WineMemory, wine: WineSituation, *, was_met: bool) -> AlertDecision:
-    memory = memory._replace(is_met=False, recheck_at=None)
+    memory = memory._replace(is_met=False, recheck_at=None, offer_id="" if was_met else memory.offer_id)
     if wine.cause is WineCause.CHECK:
         return AlertDecision(memory, reasons.not_met_yet(alert, wine), DecisionOutcome.ARMED)
     return AlertDecision(memory, reasons.no_longer_met(alert, wine) if was_met else "", DecisionOutcome.ARMED)

@@ -58,10 +58,9 @@ SharedRows = dict[RowKey, dict[str, Any]]
 
 
 class NewsOrigin(NamedTuple):
-    """The event that has brought a notification, and its wine and merchant."""
+    """The event that has brought a notification, and the merchant to whose list it may belong."""
 
     event_id: str
-    wine_id: str
     merchant_id: str
 
 
@@ -163,8 +162,9 @@ class DecisionWriter:
         self._notifications.setdefault(key, row).setdefault("alerts", []).extend(watch.alert_ids)
 
         if event_id not in self._origins:
-            merchant_id = event.key.merchant_id or offer.merchant_id
-            self._origins[event_id] = NewsOrigin(event.event.event_id, offer.wine_id, merchant_id)
+            is_check = event.cause in (WineCause.CHECK, WineCause.RECHECK)
+            merchant_id = "" if is_check else event.key.merchant_id or offer.merchant_id
+            self._origins[event_id] = NewsOrigin(event.event.event_id, merchant_id)
         if watch.is_pending:
             self._pending.update(watch.alert_ids)
         elif other_email_at := watch.other_email_at:

@@ -14,8 +14,9 @@ from typing import Any
 
 from alerts.cover.countries import find_countries
 from alerts.cover.wines import AlertWines
+from alerts.decide.batch_offers import Viewpoint
 from alerts.decide.candidates import LockedAlert, find_decided
-from alerts.decide.context import MatchingContext, Viewpoint
+from alerts.decide.context import MatchingContext
 from alerts.decide.inputs import AlertTerms, WineMemory
 from alerts.decide.memories import NOTHING_STORED, StoredMemory, load_matches
 from alerts.models import Alert, Notification
@@ -47,7 +48,7 @@ class Watch:
 def make_watches(alerts: Sequence[LockedAlert], wines: AlertWines, context: MatchingContext) -> list[Watch]:
     """`wines` are those of the alerts that are not for one bottle."""
     alert_ids = [alert.id for alert in alerts]
-    countries = find_countries(alert_ids, context.conditions.values())
+    countries = find_countries(alert_ids, context.offers.conditions.values())
     decided = find_decided(alert_ids, context.decided_events)
     stated = _load_stated_prices(alerts, context)
     matched = {alert.id: _concerned_wines(alert, wines, context) for alert in alerts if alert.has_matches}
@@ -73,7 +74,7 @@ def make_watches(alerts: Sequence[LockedAlert], wines: AlertWines, context: Matc
             alert=alert,
             terms=terms,
             viewpoint=Viewpoint.of(terms, alert.shopper(countries.get(alert.id, "")), wine_ids),
-            memory=stored.convert(context.converter, alert.currency),
+            memory=stored.convert(context.offers.converter, alert.currency),
             is_pending=alert.state == Alert.State.PENDING,
             decided=decided.get(alert.id, frozenset()),
         )
@@ -90,8 +91,10 @@ def _concerned_wines(alert: LockedAlert, wines: AlertWines, context: MatchingCon
 
 def _own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> StoredMemory:
     price, currency = stated.get(alert.id, (alert.emailed_price, alert.currency))
+    # A pause or a check replaces the state, but the owner still knows the offer that has met their price.
+    was_met = alert.state == Alert.State.PENDING and alert.target is not None and alert.known_offer_id
     return StoredMemory(
-        state=alert.state,
+        state=Alert.State.FIRED if was_met else alert.state,
         price=price,
         currency=currency,
         last_notified_at=alert.emailed_at,
@@ -104,7 +107,7 @@ def _own_memory(alert: LockedAlert, stated: Mapping[int, CurrencyAmount]) -> Sto
 
 def _load_stated_prices(alerts: Sequence[LockedAlert], context: MatchingContext) -> dict[int, CurrencyAmount]:
     """Returns the converted prices of last emails as their shops stated them. With one currency it makes no query."""
-    currencies = context.stated_currencies()
+    currencies = context.offers.stated_currencies()
     emailed = (alert for alert in alerts if alert.emailed_price and not alert.has_matches)
     alert_ids = [alert.id for alert in emailed if currencies != {alert.currency}]
     if not alert_ids:

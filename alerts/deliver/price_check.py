@@ -23,7 +23,7 @@ from django.db.models import Q
 from alerts import labels
 from alerts.cover.countries import find_countries
 from alerts.cover.wines import wines_of
-from alerts.decide.context import Viewpoint
+from alerts.decide.batch_offers import Viewpoint
 from alerts.decide.engine import load_repeat_rules
 from alerts.decide.inputs import AlertKind, AlertTerms, OfferAfterEvent, WineMemory, WineSituation
 from alerts.decide.loading import load_current
@@ -103,7 +103,7 @@ class _CurrentPrices:
         wines = {row.pk: (row.wine_id,) if row.is_found_wine else watched[row.alert_id].ids for row in notifications}
         self._context = load_current(set().union(*wines.values()))
         [self._look] = self._context.events
-        countries = find_countries({row.alert_id for row in notifications}, self._context.conditions.values())
+        countries = find_countries({row.alert_id for row in notifications}, self._context.offers.conditions.values())
         self._viewpoints = {
             row.pk: Viewpoint.of(_terms(row.alert), row.alert.shopper(countries.get(row.alert_id, "")), wines[row.pk])
             for row in notifications
@@ -120,13 +120,13 @@ class _CurrentPrices:
         """Returns what the alert would remember of the wine without this notification."""
         facts = row.facts
         emailed = row.previous_price and marked(row.previous_price, facts.last_original)
-        highest = self._context.converter.convert(facts.highest, row.currency) if facts.highest else emailed
+        highest = self._context.offers.converter.convert(facts.highest, row.currency) if facts.highest else emailed
         return WineMemory(is_met=row.was_fired, highest=highest, emailed_price=emailed, emailed_at=row.previous_at)
 
     def today(self, notification: Notification) -> Decimal:
         """Returns a notification's price by the latest exchange rates."""
         stated = original_of(notification.price, notification.currency)
-        return self._context.converter.convert(stated, notification.currency)
+        return self._context.offers.converter.convert(stated, notification.currency)
 
     def facts(self, notifications: Iterable[Notification]) -> dict[OfferAfterEvent, OfferFacts]:
         """Returns what emails say about the best offers of those notifications whose price is no longer current."""
@@ -140,14 +140,14 @@ class _CurrentPrices:
     def is_current(self, notification: Notification) -> bool:
         """Returns whether a notification's price is still current and no other offer is cheaper."""
         viewpoint, best = self._viewpoints[notification.pk], self.best(notification)
-        price, context = self.today(notification), self._context
+        price, offers = self.today(notification), self._context.offers
         if best is None or best.price < price:
             return False
         return any(
-            context.conditions_of(wine_id, key).merchant_name == notification.merchant_name
+            offers.conditions_of(wine_id, key).merchant_name == notification.merchant_name
             and (wine_id, key.terms) == (notification.wine_id, notification.facts.terms)
-            and (offer.event_id == notification.event_id or context.price(offer, notification.currency) == price)
-            for wine_id, key, offer in context.in_stock(self._look, viewpoint)
+            and (offer.event_id == notification.event_id or offers.price(offer, notification.currency) == price)
+            for wine_id, key, offer in offers.in_stock(self._look, viewpoint)
         )
 
 

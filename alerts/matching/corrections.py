@@ -93,7 +93,8 @@ def _adjust(rows: QuerySet[Alert], divided_shops: Collection[str], now: datetime
         is_waiting = alert.state == State.ARMED or alert.pk in misled
         if is_waiting and is_met and alert.kind != Alert.Kind.LOW:
             to_check.append(alert)
-    Alert.objects.filter(pk__in=to_arm, state=State.FIRED).update(state=State.ARMED, snoozed_until_rise=False)
+    no_longer_met = Alert.objects.filter(pk__in=to_arm, state=State.FIRED)
+    no_longer_met.update(state=State.ARMED, snoozed_until_rise=False, known_offer_id="")
     # A wrong price must not keep back the email about a right one.
     Alert.objects.filter(pk__in=misled).update(**services.NO_MEMORY)
     waiting_for_stock = [alert.pk for alert in to_check if alert.kind == Alert.Kind.BACK and alert.state == State.ARMED]

@@ -62,7 +62,7 @@ def _match_events(messages: Sequence[Message]) -> None:
         named=[*context.looks, *cover.by_alert],
     )
     notifications = decide_on_alerts(alert_ids, cover.by_alert, context, now=now)
-    save_last_prices((event for event in events if not isinstance(event, Look)), context.offers)
+    save_last_prices((event for event in events if not isinstance(event, Look)), context.last_prices)
 
     single_ids = {each.event.event_id for each in context.events if _is_single(each, cover, attributes)}
     report_new(notifications, attributes, single_ids=single_ids, now=now)

@@ -42,7 +42,8 @@ def _pauses(notification: NewNotification, now: datetime) -> bool:
 def _let_wait(notifications: Sequence[NewNotification], now: datetime) -> None:
     alike: dict[tuple[str, datetime], list[int]] = defaultdict(list)
     for each in notifications:
-        alike[each.origin.merchant_id, now + waiting.PAUSE if _pauses(each, now) else now].append(each.id)
+        merchant_id = "" if each.is_alert_pending else each.origin.merchant_id
+        alike[merchant_id or waiting.NO_MERCHANT, now + waiting.PAUSE if _pauses(each, now) else now].append(each.id)
     for (merchant_id, report_after), ids in alike.items():
         Notification.objects.filter(pk__in=ids).update(awaited_merchant_id=merchant_id, report_after=report_after)
     waiting.request_reports({merchant_id for merchant_id, _ in alike})
@@ -56,17 +57,16 @@ def report_checked(alert_ids: Collection[int]) -> None:
 
 
 def report_lists(merchant_ids: Collection[str], *, now: datetime) -> None:
-    """Reports what has waited for these merchants' lists, with all else that is ready for the same people."""
-    all_rows = waiting.waiting_notifications()
+    """Reports what has waited for these merchants' lists. A person's paused wines go with those that are due."""
+    all_rows = waiting.waiting_notifications().filter(awaited_merchant_id__in=merchant_ids)
     is_being_checked = Q(alert__state=Alert.State.PENDING, created_at__gt=now - waiting.LONGEST_WAIT)
     checked = all_rows.exclude(is_being_checked)
-    due = checked.filter(awaited_merchant_id__in=merchant_ids, report_after__lte=now)
+    due = checked.filter(report_after__lte=now)
     owners = list(due.order_by("alert__user").values_list("alert__user", flat=True)[:ROWS_AT_ONCE])
     if owners:
-        unfinished = waiting.importing_files().exclude(merchant__in=merchant_ids).values("merchant")
-        rows = _take(checked.filter(alert__user__in=set(owners)).exclude(awaited_merchant_id__in=unfinished))
+        rows = _take(checked.filter(alert__user__in=set(owners)))
         publish_reports(choose_wines(rows), load_attributes({row.event_id for row in rows}))
-    remaining = all_rows.filter(awaited_merchant_id__in=merchant_ids).values_list("awaited_merchant_id", flat=True)
+    remaining = all_rows.values_list("awaited_merchant_id", flat=True)
     if len(owners) == ROWS_AT_ONCE:
         waiting.continue_reports(remaining.distinct())
     else:
@@ -75,8 +75,10 @@ def report_lists(merchant_ids: Collection[str], *, now: datetime) -> None:
 
 def _take(rows: QuerySet[Notification]) -> list[Notification]:
     """Ends their wait, and returns them with their alerts and wines. Locks the alerts in id order."""
-    alerts = Alert.objects.filter(pk__in=rows.values("alert")).order_by("pk").select_for_update(no_key=True)
-    locked_ids = list(alerts.values_list("pk", flat=True))
-    taken = list(rows.filter(alert__in=locked_ids).select_related("alert__wine", "vintage"))
-    Notification.objects.filter(pk__in=[row.pk for row in taken]).update(report_after=None)
+    alert_ids = dict(rows.values_list("pk", "alert"))
+    alerts = Alert.objects.filter(pk__in=set(alert_ids.values())).order_by("pk")
+    list(alerts.select_for_update(no_key=True).values_list("pk"))
+    still_waiting = waiting.waiting_notifications().filter(pk__in=alert_ids)
+    taken = list(still_waiting.select_related("alert__wine", "vintage"))
+    still_waiting.update(report_after=None)
     return taken

@@ -26,6 +26,7 @@ from pricing.times import format_time, parse_time
 LONGEST_WAIT = timedelta(minutes=3)
 # After a search's email, its other wines wait this long. Prices that a shop sends one by one then share an email.
 PAUSE = timedelta(minutes=2)
+NO_MERCHANT = "none"  # for what the check of an alert finds at any of them
 IMPORT = "import"
 # The import, and then the subscriptions in the order in which a new wine passes them. A step that is stuck is skipped.
 LONGEST_WAITS = {
@@ -97,22 +98,22 @@ def waiting_notifications() -> QuerySet[Notification]:
     return Notification.objects.filter(report_after__isnull=False).order_by()
 
 
-def importing_files() -> QuerySet[CatalogueFile]:
-    return CatalogueFile.objects.filter(status__in=CatalogueFile.RUNNING)
-
-
 def _advance(request: ReportRequest, now: datetime) -> ReportRequest | None:
     """Returns the request with the step that it has to wait for, or None if all have passed."""
     since = request.since
     for step in STEPS[STEPS.index(request.step) :]:
         if step == IMPORT:
-            is_waiting = importing_files().filter(merchant=request.merchant_id).exists()
+            is_waiting = _is_importing(request.merchant_id)
         else:
             is_waiting = is_behind(step, published_before=since)
         if is_waiting and now - since < LONGEST_WAITS[step]:
             return ReportRequest(request.merchant_id, step, since)
         since = database.now()
     return None
+
+
+def _is_importing(merchant_id: str) -> bool:
+    return CatalogueFile.objects.filter(merchant=merchant_id, status__in=CatalogueFile.RUNNING).exists()
 
 
 def _publish(requests: list[ReportRequest], every_seconds: int, now: datetime) -> None:

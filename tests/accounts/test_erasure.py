@@ -388,10 +388,10 @@ def test_erasing_during_matching_leaves_no_orphans_and_no_errors(alice: User, mo
     holds, go = threading.Event(), threading.Event()
     real = DecisionWriter.write
 
-    def write_when_let(decided: DecisionWriter, *arguments) -> None:
+    def write_when_let(decided: DecisionWriter, *arguments):
         holds.set()
         assert go.wait(WAIT_TIMEOUT)
-        real(decided, *arguments)
+        return real(decided, *arguments)
 
     monkeypatch.setattr(DecisionWriter, "write", write_when_let)
     worker, worker_failed = in_thread(lambda: drain(["alert-matching"]))

@@ -101,16 +101,16 @@ def test_a_return_at_the_price_of_the_last_email_sends_none() -> None:
 
 
 @pytest.mark.slow
-def test_a_return_at_another_price_sends_an_email() -> None:
+@pytest.mark.parametrize(("price", "emailed"), [("150.00", []), ("146.30", ["146.30"])])
+def test_a_quick_return_sends_an_email_only_for_a_drop(price, emailed) -> None:
     alert("160.00")
     observe_price("154.00", 0)
     run_matching()
     withdraw_offer(1)
     run_matching()
-    observe_price("150.00", 2)
+    observe_price(price, 2)
     run_matching()
-    assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "150.00"]
-    assert list_decisions()[-1] == ("mailed", "below your price")
+    assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", *emailed]
 
 
 def test_a_return_at_another_price_is_decided_once() -> None:
@@ -140,9 +140,7 @@ def test_an_alert_on_a_wine_out_of_stock_fires_when_it_returns() -> None:
 
 
 @pytest.mark.slow
-def test_a_return_at_another_merchant_sends_an_email() -> None:
-    observe_price("155.00", 0, at="083")
-    withdraw_offer(1, at="083")
+def test_a_sold_out_wine_that_another_merchant_begins_to_sell_sends_an_email() -> None:
     alert("160.00")
     observe_price("155.00", 1)
     run_matching()
@@ -159,8 +157,8 @@ def test_similar_alerts_with_different_last_emails_are_decided_separately() -> N
     run_matching()
     withdraw_offer(1)
     run_matching()
-    Notification.objects.filter(alert=other).update(merchant_name="Merchant 083")
-    observe_price("154.00", 2)
+    Alert.objects.filter(pk=other.pk).update(last_notified_price=Decimal("160.00"))
+    observe_price("152.00", 2)
     with patch("django.conf.settings.ALERT_COOLDOWN", timedelta(0)):
         run_matching()
     newest = dict(Decision.objects.order_by("id").values_list("alert", "outcome"))
@@ -196,11 +194,11 @@ def test_single_messages_give_the_same_result_as_a_batch() -> None:
     withdraw_offer(1)
     observe_price("154.00", 2)
     withdraw_offer(3)
-    observe_price("150.00", 4)
+    observe_price("140.00", 4)
     run_matching()
     maintenance.limit(name="alert-matching", batch=None)
     assert state_of(price_alert) == "fired"
-    assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "150.00"]
+    assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "140.00"]
 
 
 @pytest.mark.slow

@@ -111,9 +111,9 @@ def test_a_superseded_price_sends_no_email() -> None:
 
 
 def test_a_rise_and_a_drop_in_one_batch_send_one_email() -> None:
-    alert("160.00", state="fired")
     price("158.00")
     drain(["alert-matching"])
+    alert("160.00", state="fired")
     price("170.00", minutes=1)
     last = price("150.00", minutes=2)
     drain(["alert-matching"])

@@ -230,15 +230,15 @@ def test_an_alert_for_any_vintage_fires_for_one_that_appears_later():
     assert "Tignanello 2022 is €141.00" in page("/notifications", user=person())
     sell("DE", "170.00", of=tignanello(2021))
     sell("DE", "140.00", of=tignanello(2021))
-    assert [email.to for email in emails()] == [["bob@winecellar.example"]]
+    assert sorted(email.to for email in emails()) == [["alice@winecellar.example"], ["bob@winecellar.example"]]
 
 
 @pytest.mark.slow
-def test_a_new_alert_for_any_vintage_sends_one_email_about_the_cheapest():
+def test_a_new_alert_for_any_vintage_sends_one_email_with_those_at_its_price():
     for vintage, amount in ((2019, "149.00"), (2020, "139.00"), (2021, "159.00")):
         sell("DE", amount, of=tignanello(vintage))
     ask("150", of=tignanello(2021), any_vintage=True)
-    assert subjects() == ["Antinori Tignanello 2020 is €139.00 at Shop DE, below your €150.00"]
+    assert subjects() == ["Antinori Tignanello 2020 is €139.00, and 1 more wine"]
 
 
 @pytest.mark.slow

@@ -8,7 +8,8 @@ from typing import Any
 import pytest
 from django.db import connection, transaction
 
-from alerts.decide import candidates, context
+from alerts.cover import wines
+from alerts.decide import loading
 from jobs.lib import database
 from jobs.queue import leases, ready
 from pricing.history import daily_store
@@ -18,16 +19,16 @@ from winecellar.purchases import services as purchases_services
 from winecellar.purchases.payments import handler as payments_handler
 
 pytestmark = pytest.mark.django_db(transaction=True)
-# The statements that run within jobs.lib.database.by_index. Without context.CURRENCIES, which reads an index from its
+# The statements that run within jobs.lib.database.by_index. Without loading.CURRENCIES, which reads an index from its
 # end and stops at the first row.
 STATEMENTS = {
     "partitions with work": ready.READY_PARTITIONS,
     "ack": leases.ACK,
-    "watched wines": candidates.WINES_WITH_ALERTS,
-    "offers": context.OFFERS,
-    "last prices": context.LAST_PRICES,
-    "wines with alerts for any vintage": candidates.WINES_WITH_VINTAGE_ALERTS,
-    "decided events": context.DECIDED_EVENTS,
+    "watched wines": wines.WINES_WITH_OWN_ALERTS,
+    "offers": loading.OFFERS,
+    "last prices": loading.LAST_PRICES,
+    "alerts with other wines": wines.ALERTS_WITH_OTHER_WINES,
+    "decided events": loading.DECIDED_EVENTS,
     "a document's price": search_index.UPDATE_OFFERS,
     "a wine's days": daily_store.READ,
     "lock the item": purchases_services.LOCK_ITEM,

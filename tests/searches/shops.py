@@ -45,6 +45,13 @@ def offer(wine, amount, *, at="GB", arrives=True, terms="", **more):
     return wine
 
 
+def send_list(prices, *, at="GB"):
+    """Lets a shop send the amounts of several wines in one request."""
+    observed = [PriceObservation.of(wine.pk, Decimal(prices[wine]), CURRENCIES[at], moment(0)) for wine in prices]
+    listed = [each.wine_terms for each in observed]
+    record_observations(merchant=shop(at), observations=observed, attributes={}, now=moment(0), newly_listed=listed)
+
+
 def end_offer(wine, *, at="GB", is_lapse=False):
     withdraw_offers(merchant=shop(at), wine_ids=[wine.pk], at=moment(0), why="", now=moment(0), is_lapse=is_lapse)
 
@@ -72,6 +79,8 @@ def emails(*subscriptions):
 
 def lines(email):
     """Returns each wine of an email with its offer."""
+    if "for your alerts" not in email.body.splitlines()[0]:  # it is about one wine
+        return [plain(email.body.splitlines()[0]).replace(" is ", " ", 1).removesuffix(".")]
     wines = email.body.partition("You asked us")[0].split("\n\n")
     return [plain(" ".join(wine.splitlines()[:2])) for wine in wines if "\n  " in wine]
 

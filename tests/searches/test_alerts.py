@@ -250,7 +250,7 @@ def test_a_broad_search_is_checked_in_parts_and_reported_together(monkeypatch):
 def test_a_price_that_has_ended_before_the_email_is_reported_when_it_is_back():
     kept, gone = offer(bottle("Barolo Brunate"), 40), offer(bottle("Barolo Cannubi"), 30)
     watch("barolo", 50)
-    emails("search-index", "search-alerts", "found-wines")
+    emails("search-index", "alert-matching", "search-alerts", "found-wines")
     offer(kept, 41)
     end_offer(gone)
     assert reported("notification-delivery") == ["Barolo Brunate 2019 £41.00 at Shop GB, below your £50.00"]

@@ -18,20 +18,20 @@ def subjects():
 
 
 @pytest.mark.slow
-def test_a_vintage_that_arrives_at_the_price_of_a_met_alert_is_reported_once():
+def test_a_vintage_is_reported_whenever_it_reaches_the_price_of_a_met_alert():
     sell("a", {"Château Dravelome 1999": 350})
     alert = ask(400, "Château Dravelome 1999", any_vintage=True)
     assert len(emails()) == 1
     sell("a", {"Château Dravelome 2019": 375, "Château Dravelome 2020": 450})
     assert subjects() == ["Château Dravelome 2019 is $375.00 at Shop a, below your $400.00"]
-    for price in (420, 380):
+    for price, count in ((380, 0), (420, 0), (385, 1)):
         sell("a", {"Château Dravelome 2019": price})
-        assert subjects() == []
+        assert len(subjects()) == count
     sell("a", {"Château Dravelome 2020": 390})
     assert subjects() == ["Château Dravelome 2020 is $390.00 at Shop a, below your $400.00"]
     shown = words(f"/alerts/{alert.pk}", signed_in(person()))
     assert "My alerts Château Dravelome $400.00 or less" in shown
-    assert "$380.00 at Shop a (2019) Not below $350.00" in shown
+    assert "$380.00 at Shop a (2019) Not below $375.00" in shown
 
 
 @pytest.mark.slow
@@ -42,7 +42,7 @@ def test_each_of_several_vintages_that_arrive_together_is_named_once():
     sell("a", {"Château Dravelome 2018": 390, "Château Dravelome 2019": 380, "Château Dravelome 2020": 385})
     first = emails("search-index", "search-alerts", "alert-matching", "notification-delivery")
     bodies = [email.body for email in (*first, *emails())]
-    assert len(bodies) == 2
+    assert len(bodies) == 1
     assert [sum(f"Dravelome {year}" in body for body in bodies) for year in (2018, 2019, 2020)] == [1, 1, 1]
 
 

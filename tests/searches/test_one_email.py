@@ -10,6 +10,7 @@ from django.db.models import F
 from django.test import Client
 from django.utils import timezone
 
+from alerts import services
 from alerts.deliver.channels import apprise_services
 from alerts.deliver.channels import services as channels
 from alerts.deliver.digest.generate import create_summaries
@@ -18,11 +19,12 @@ from alerts.report import waiting
 from jobs.testing import run_pending
 from pricing.catalogues import importer, leases
 from pricing.catalogues.prefetcher import Prefetcher
-from tests.alerts.market import page, set_rates, shop
+from pricing.models import CatalogueFile
+from tests.alerts.market import ask, page, set_rates, shop
 from tests.alerts.receiver import answers, receiving
 from tests.cast import person
 from tests.catalogues.importing import csv, received
-from tests.searches.shops import SUBSCRIPTIONS, bottle, emails, lines, offer, reported, watch
+from tests.searches.shops import SUBSCRIPTIONS, bottle, emails, lines, offer, reported, send_list, watch
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 
@@ -64,9 +66,8 @@ def test_the_email_waits_for_the_wines_that_the_index_does_not_have_yet():
     known = offer(bottle("Barolo Brunate"), 60)
     watch("barolo", 50)
     emails()
-    offer(known, 45)
-    offer(bottle("Barolo Cannubi"), 40)
-    assert emails("search-alerts", "found-wines", "notification-delivery") == []
+    send_list({known: 45, bottle("Barolo Cannubi"): 40})
+    assert emails("alert-matching", "search-alerts", "found-wines", "notification-delivery") == []
     assert len(reported()) == 2
 
 
@@ -145,3 +146,66 @@ def test_the_link_of_the_email_pauses_its_alert():
     link = email.extra_headers["List-Unsubscribe"].strip("<>")
     assert "We won’t email you about “barolo”." in Client().post(link).text
     assert Alert.objects.get().state == Alert.State.PAUSED
+
+
+@pytest.mark.slow
+def test_a_single_price_does_not_wait_and_is_one_email_for_a_bottle_and_a_search(monkeypatch):
+    monkeypatch.setattr(waiting, "PAUSE", timedelta(hours=1))
+    wine = offer(bottle("Sassicaia"), 280)
+    ask(250, of=wine, currency="GBP")
+    watch("sassicaia")
+    emails()
+    offer(wine, 240)
+    assert reported("alert-matching", "notification-delivery") == [
+        "Sassicaia 2019 £240.00 at Shop GB, below your £250.00"
+    ]
+    assert (emails(), Notification.objects.filter(state="sent").count()) == ([], 2)
+
+
+@pytest.mark.slow
+def test_a_list_is_one_email_that_names_each_offer_once_whichever_alerts_found_it():
+    wines = [offer(bottle("Barolo Brunate", vintage), 60) for vintage in range(2010, 2016)]
+    for wine in wines:
+        ask(50, of=wine, currency="GBP")
+    ask(55, of=wines[0], currency="GBP", any_vintage=True)
+    watch("barolo")
+    emails()
+    send_list(dict.fromkeys(wines, 45))
+    assert sorted(line.partition(" £")[0] for line in reported()) == [str(wine) for wine in wines]
+    assert Notification.objects.filter(state="sent").count() == 18
+
+
+@pytest.mark.slow
+def test_a_new_vintage_is_one_email_for_its_alert_and_a_search_that_finds_it_later():
+    ask(250, of=offer(bottle("Sassicaia"), 280), currency="GBP", any_vintage=True)
+    watch("sassicaia")
+    emails()
+    offer(bottle("Sassicaia", 2020), 240)
+    assert emails("alert-matching", "found-wines", "notification-delivery") == []
+    assert (len(reported()), Notification.objects.filter(state="sent").count()) == (1, 2)
+
+
+@pytest.mark.slow
+def test_a_long_import_sends_what_it_has_within_the_promise(settings):
+    wines = [offer(bottle("Barolo Brunate", vintage), 60) for vintage in (2010, 2011)]
+    watch("barolo", 50)
+    emails()
+    file = received(shop("GB"), csv("a,Barolo Cannubi 2019,75cl,,30,GBP"))
+    CatalogueFile.objects.filter(pk=file.pk).update(status=CatalogueFile.RUNNING[-1])
+    send_list(dict.fromkeys(wines, 45))
+    assert emails() == []
+    Notification.objects.update(created_at=F("created_at") - settings.ALERT_PROMISE + timedelta(minutes=1))
+    assert len(reported()) == 2
+
+
+@pytest.mark.slow
+def test_a_wine_whose_alert_is_paused_before_the_email_of_its_list_is_reported_afterwards():
+    wines = [offer(bottle("Barolo Brunate", vintage), 60) for vintage in (2010, 2011)]
+    paused, _ = (ask(50, of=wine, currency="GBP") for wine in wines)
+    emails()
+    send_list(dict.fromkeys(wines, 45))
+    emails(*SUBSCRIPTIONS[:-1])
+    services.pause(alert=paused, now=timezone.now())
+    assert reported() == ["Barolo Brunate 2011 £45.00 at Shop GB, below your £50.00"]
+    services.resume(alert=paused, now=timezone.now())
+    assert reported() == ["Barolo Brunate 2010 £45.00 at Shop GB, below your £50.00"]

@@ -45,6 +45,8 @@ def prepare(messages: Sequence[Message]) -> list[EmailMultiAlternatives | None]:
     repeated = {pk for command in commands if possibly_sent.intersection(command) for pk in command}
     if repeated - rows.keys():  # an alert was turned off, but the email stays the same while another one needs it
         rows |= _load(Notification.objects.filter(pk__in=repeated - rows.keys(), open_attempts__gt=0))
+    if left_out := set(ids) - rows.keys() - unsent.keys():  # they must not count as sent with the rest of their email
+        withdraw_turned_off(sorted(left_out), now=now)
     begin_attempts(rows.values())
     emails = [[rows[pk] for pk in command if pk in rows] for command in commands]
     pictures = find_pictures({row.wine_id for row in rows.values()}) if rows else {}
@@ -72,7 +74,6 @@ def record(results: Sequence[tuple[Message, str | None]]) -> None:
     unsent = [pk for message, result in results if result is None for pk in notification_ids(message)]
     if unsent:
         now = timezone.now()
-        withdraw_turned_off(unsent, now=now)
         queued = Notification.objects.filter(pk__in=unsent, state=State.QUEUED)
         collected = queued.filter(is_still_wanted(now), gets_alert_emails("alert__user"), gets_summaries("alert__user"))
         ids = list(collected.values_list("pk", flat=True))
