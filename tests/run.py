@@ -62,6 +62,8 @@ def main(arguments: list[str]) -> int:
             # Type checking keeps one core busy for a minute, so the tests do not wait for it.
             with ThreadPoolExecutor() as pool:
                 checks = pool.submit(_failed_checks)
+                if not (ROOT / ".pytest_cache").exists():
+                    _prepare_first_run()
                 failed = _failed_tests(arguments if suite == "all" else [*WITHOUT_SCHEMATHESIS, *arguments])
                 failed += checks.result()
     finally:
@@ -76,6 +78,19 @@ def _path(area: str) -> str:
     """Returns the path of an area: a folder of tests by its name, or anything that pytest takes."""
     folder = ROOT / "tests" / area
     return str(folder.relative_to(ROOT)) if folder.is_dir() else area
+
+
+def _prepare_first_run() -> None:
+    """Compiles the tests once instead of in each test process, and meanwhile migrates the database that they copy.
+
+    If either fails, the tests fail in the same way, and report it.
+    """
+    print("Compiling the tests and creating their database …", flush=True)
+    collect = ["-m", "pytest", "--collect-only", *WITHOUT_SCHEMATHESIS]
+    migrate = ["manage.py", "shell", "--no-imports", "-c", "from tests import databases; databases.migrated()"]
+    with ThreadPoolExecutor() as pool:
+        for command in (collect, migrate):
+            pool.submit(subprocess.run, [sys.executable, *command], capture_output=True)
 
 
 def _failed_tests(arguments: list[str]) -> list[str]:

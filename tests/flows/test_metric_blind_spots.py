@@ -27,9 +27,9 @@ from tests.jobs.metrics.conftest import counting, pass_time
 
 __all__ = ["counting", "queue_db", "send"]
 pytestmark = [
-    pytest.mark.publishes_malformed_events,
+    pytest.mark.publishes_malformed_events,  # the queue's own tests' events, which have no schema
     pytest.mark.slow,
-]  # the queue's own tests' events, which have no schema
+]
 MINUTE = timedelta(minutes=1)
 NONE = timedelta(0)
 Count = Callable[[], MetricsSnapshot]
