@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from importlib.util import find_spec
 from pathlib import Path
@@ -28,12 +29,15 @@ def task_modules() -> dict[str, Path]:
 
 
 def _find_task_files(folder: Path) -> Iterator[Path]:
-    yield from folder.glob("tasks.py")
-    yield from sorted(folder.glob("tasks/**/*.py"))
-    for inner in sorted(folder.glob("*/")):
-        is_searched = inner.name.isidentifier() and inner.name not in NOT_SEARCHED and not inner.is_symlink()
-        if is_searched and any(inner.glob("*.py")):
-            yield from _find_task_files(inner)
+    for path, folders, files in os.walk(folder):  # lists each folder once, and follows no links
+        current = Path(path)
+        if current != folder and not any(name.endswith(".py") for name in files):
+            folders.clear()
+        if "tasks.py" in files:
+            yield current / "tasks.py"
+        if "tasks" in folders:
+            yield from sorted(current.glob("tasks/**/*.py"))
+        folders[:] = sorted(name for name in folders if name.isidentifier() and name not in NOT_SEARCHED)
 
 
 def _packages() -> dict[str, Path]:
