@@ -222,7 +222,7 @@ def test_the_page_leads_from_an_empty_machine_to_an_alert_email_and_a_restore(ma
 @pytest.mark.soak(minutes=6)
 @pytest.mark.processes
 def test_the_upgrade_from_the_last_release_loses_no_price_and_leaves_no_old_file(machine: Machine) -> None:
-    released = sections(git("show", f"{PREVIOUS_RELEASE}:docs/server.md"))
+    released = sections(git("show", f"{PREVIOUS_RELEASE}:docs/hosting/server.md"))
     machine.install(released, PREVIOUS_RELEASE)
     machine.run(f"WINE={machine.ask('SELECT id FROM pricing_wine')[0]}")
     machine.run(f"({MERCHANT}) < /dev/null > /dev/null 2>&1 &")

@@ -238,3 +238,22 @@ def test_a_rolling_upgrade_refuses_loses_and_duplicates_no_price(releases: tuple
     for release in releases:
         assert release.list_offers() == last_prices
         assert "Traceback" not in release.log(), release.log()[-3000:]
+
+
+def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_schema(
+    releases: tuple[Release, Release], url: str, tmp_path: Path
+) -> None:
+    """Their SQL names columns and tables that no model has."""
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    after.manage("migrate", "-v", "0")
+    price_list = tmp_path / "prices.csv"
+    price_list.write_text("id,title,price,currency\n1,Rivetto Solenne 2019 750ml,31.00,USD\n")
+    before.manage("create_feed_key", MERCHANT, "--new-merchant", "Rolling Wines")
+    before.manage("import_catalogue", MERCHANT, str(price_list))
+    with psycopg.connect(url, autocommit=True) as database:
+        prices = database.execute("SELECT price_usd FROM pricing_offer WHERE merchant_id = %s", [MERCHANT])
+        assert prices.fetchall() == [(31,)]
+        database.execute("TRUNCATE cellars_night, cellars_valuation")
+        before.manage("value_cellars")
+        assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0

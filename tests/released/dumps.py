@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from functools import cache
 
 from tests.released import HERE
 from winecellar.embedded_postgres import Cluster
@@ -14,6 +15,7 @@ def restore(release: str, url: str) -> None:
     subprocess.run(command, check=True, input=f"SET synchronous_commit = off;\n{script}", text=True)
 
 
+@cache
 def list_migrations(release: str) -> set[tuple[str, str]]:
     """Returns the app and name of each migration that the release has applied."""
     rows = _read_script(release, "--data-only", "--table=django_migrations")

@@ -7,14 +7,19 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Iterator
+from datetime import timedelta
+from decimal import Decimal
 from io import StringIO
+from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
 import psycopg
 import pytest
 from django.apps import apps
+from django.core import mail
 from django.core.management import call_command
 from django.db import connection, transaction
 from django.db.models import F
@@ -30,8 +35,21 @@ from jobs.tasks import cancel
 from jobs.testing import run_job, run_pending
 from pricing.corrections.services import undo
 from pricing.history.rebuilding import compare_with_log
-from pricing.models import Correction, DailyPrice, Listing, Offer, PriceHistory, SigningSecret, SpecialOffer, Wine
+from pricing.lapses import is_warned, senders_with_offers
+from pricing.models import (
+    Correction,
+    DailyPrice,
+    Listing,
+    Merchant,
+    Offer,
+    PriceHistory,
+    SigningSecret,
+    SpecialOffer,
+    Wine,
+)
 from pricing.offers.selectors import load_offers
+from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
 from pricing.vintages import find_other_vintages, members_of
 from security.encryption import unseal
 from tests import databases
@@ -42,11 +60,13 @@ from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH
 from winecellar.cellars.importing.apply.services import apply_import
 from winecellar.cellars.importing.preview.services import preview_file
-from winecellar.cellars.models import Bottle, Cellar
+from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
+from winecellar.purchases.models import Purchase
 from winecellar.upgrades import CONVERSIONS
 
 pytestmark = [pytest.mark.django_db, pytest.mark.promise, pytest.mark.slow]
 PERSON = "demo@winecellar.example"
+ALICE = "alice@mailbox.example"
 # Written by `migrate`, which adds to them.
 GROWING = {
     *("accounts_cacheentry", "auth_permission", "django_content_type", "django_migrations"),
@@ -99,6 +119,12 @@ def digest_columns(session: Any) -> Values:
     return found
 
 
+def signed_in(email: str) -> Client:
+    client = Client()
+    client.force_login(User.objects.get(email=email))
+    return client
+
+
 def test_every_row_and_value_is_still_there(upgraded: Values) -> None:
     with connection.cursor() as cursor:
         after = digest_columns(cursor)
@@ -135,8 +161,7 @@ def test_it_has_the_rows_of_a_new_database(upgraded: Values, new_database: psyco
 
 @pytest.mark.parametrize("address", ["/cellar", "/alerts", "/wines", "/account", "/"])
 def test_its_people_find_their_pages(upgraded: Values, address: str) -> None:
-    client = Client()
-    client.force_login(User.objects.get(email=PERSON))
+    client = signed_in(PERSON)
     assert client.get(address).status_code == 200
 
 
@@ -196,8 +221,7 @@ def test_its_history_regains_the_shops_own_amounts(upgraded: Values) -> None:
 
 
 def test_no_session_is_stored_under_the_browsers_key(upgraded: Values) -> None:
-    client = Client()
-    client.force_login(User.objects.get(email=PERSON))
+    client = signed_in(PERSON)
     assert not Session.objects.filter(session_key=client.session.session_key).exists()
     run_job("session-keys")
     assert {len(key) for key in Session.objects.values_list("session_key", flat=True)} == {HASH_LENGTH}
@@ -226,11 +250,17 @@ def test_its_cellar_export_imports_to_the_same_cellar(upgraded: Values, request:
     preview = preview_file(cellar=anew, file_name="cellar.csv", content=export, now=timezone.now())
     apply_import(cellar=anew, import_id=preview.pk, now=timezone.now())
     assert bottles(anew) == bottles(theirs) != []
+    assert diary(anew) == diary(theirs) or request.node.callspec.params["upgraded"] == "2be6da4"  # it exported none
+
+
+def diary(cellar: Cellar) -> list[tuple[Any, ...]]:
+    entries = cellar.entries.values_list("bottle__name", "name", "quantity", "how", "on", "rating", "in_stars", "note")
+    return sorted(entries, key=str)
 
 
 def bottles(cellar: Cellar) -> list[dict[str, Any]]:
     """Returns what the owner said of each bottle."""
-    own = {"id", "cellar", "imported_by", "added_by", "created_at", "changed_at", "linked_by", "file_values"}
+    own = {"id", "cellar", "imported_by", "added_by", "author", "created_at", "changed_at", "linked_by", "file_values"}
     own |= {"wants_wine", "guess", "declined_wines", "family_id", "match_keys", "matched_version"}
     names = [field.name for field in Bottle._meta.concrete_fields if field.name not in own]
     return sorted(cellar.bottles.values(*names), key=str)
@@ -314,8 +344,7 @@ def test_its_operator_finds_dead_letters_merchants_and_orders(upgraded: Values, 
 
 @pytest.mark.parametrize("upgraded", ["1f610429"], indirect=True)
 def test_its_household_shares_the_cellar_with_its_diary_and_photo(upgraded: Values) -> None:
-    client = Client()
-    client.force_login(User.objects.get(email="alice@mailbox.example"))
+    client = signed_in(ALICE)
     assert "Dana" in client.get("/cellar/household").content.decode()
     assert "Apricot and honey" in client.get("/cellar/diary").content.decode()
     assert client.get("/cellar/bottles/21/large.webp")["Content-Type"] == "image/webp"
@@ -339,3 +368,124 @@ def test_its_tasks_keep_their_priorities_and_can_be_cancelled(upgraded: Values) 
     for result_id in TaskRecord.objects.filter(status="READY").values_list("pk", flat=True):
         cancel(result_id)
     assert not waiting.exists()
+
+
+def collect_emails() -> list[tuple[str, str]]:
+    """Handles all deliveries, and returns the recipient of each new email with the first price in its subject."""
+    while run_pending(delayed=True):
+        pass
+    emails = sorted((email.to[0], re.findall(r"\$\d+", email.subject)[0]) for email in mail.outbox)
+    mail.outbox.clear()
+    return emails
+
+
+def send_price(merchant_id: str, wine_id: str, price: int) -> None:
+    observation = PriceObservation(wine_id, Decimal(price), timezone.now())
+    merchant = Merchant.objects.get(pk=merchant_id)
+    record_observations(
+        merchant=merchant,
+        observations=[observation],
+        attributes={},
+        now=timezone.now(),
+        newly_listed=[observation.wine_terms],
+    )
+
+
+@pytest.fixture
+def without_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Moves the clock on whenever it is read, so that no email waits for the pause after another."""
+    now = timezone.now
+    minutes = count()
+    monkeypatch.setattr(timezone, "now", lambda: now() + timedelta(minutes=next(minutes)))
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+def test_its_twelve_waiting_deliveries_give_four_emails_and_read_the_label(
+    upgraded: Values, without_pauses: None
+) -> None:
+    assert Delivery.objects.count() == 12
+    assert collect_emails() == [(ALICE, "$19"), (PERSON, "$19"), (PERSON, "$35"), (PERSON, "$66")]
+    assert LabelPhoto.objects.get().state == LabelPhoto.State.READ
+    assert not Delivery.objects.exists()
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+def test_its_alerts_remember_what_they_have_reported_and_go_on(upgraded: Values, without_pauses: None) -> None:
+    LabelPhoto.objects.all().delete()  # reading it takes seconds
+    collect_emails()
+    barolo, riesling = "wn_8092f15fc1f4", "wn_4986b4640a8a"
+    awaited = Wine.objects.create(id="wn_awaited", name="Marivent", vintage=2013)
+    described(awaited)
+    steps = [
+        ("any vintage, just below the reported price", "mch_1001", barolo, 73, []),
+        ("any vintage", "mch_1001", barolo, 55, [PERSON]),
+        ("two searches, just below the reported price", "mch_1001", riesling, 23, []),
+        ("two searches", "mch_1001", riesling, 17, [ALICE, PERSON]),
+        ("the search that waits for its wine", "mch_1001", awaited.pk, 50, [PERSON]),
+        ("the similar wine", "mch_1002", "wn_9191c405f610", 30, [PERSON]),
+        ("the twin of the pasted page", "mch_1002", "wn_26649f747326", 27, [PERSON]),
+        ("the lapsed offer", "mch_1003", "wn_a26db47a80eb", 24, [PERSON]),
+    ]
+    for alert, merchant_id, wine_id, price, recipients in steps:
+        send_price(merchant_id, wine_id, price)
+        assert collect_emails() == [(recipient, f"${price}") for recipient in recipients], alert
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+@pytest.mark.parametrize(
+    ("user", "address", "texts"),
+    [
+        (PERSON, "/alerts", ["falkenried riesling", "marivent 2013", "Bricco Alto", "Torre Vieja", "$28.00"]),
+        (ALICE, "/alerts", ["falkenried"]),
+        (
+            ALICE,
+            "/cellar/diary",
+            ["Do not buy again.", "I liked it more than Dana.", "Too much oak", "cedar and plums"],
+        ),
+        (ALICE, "/cellar/bottles/21", ["Decant it.", "cedar and plums"]),
+        (PERSON, "/purchases/1", ["Barolo Bricco Alto 2019 (Magnum", "$175.00"]),
+    ],
+)
+def test_its_people_find_their_alerts_notes_and_order(
+    upgraded: Values, user: str, address: str, texts: list[str]
+) -> None:
+    page = signed_in(user).get(address).content.decode()
+    assert [text for text in texts if text not in page] == []
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+def test_its_ratings_keep_their_authors_and_scales(upgraded: Values) -> None:
+    rated = Cellar.objects.get(owner__email=PERSON).entries.exclude(rating=None)
+    assert set(rated.values_list("author__name", "rating", "in_stars", "bottle")) == {
+        ("Dana", 88, False, None),
+        ("Dana", 93, False, 21),
+        ("Alice", 90, True, None),
+        ("Alice", 60, True, None),
+    }
+    assert Bottle.objects.get(pk=21).rating == 90
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+def test_its_json_link_gives_the_estimate_the_lapsed_price_and_the_spirit(upgraded: Values) -> None:
+    document = Client().get("/cellar/json/dutNRCnPjU7K69bH-_pM6u4-woKJsSJvsCUeiHDpT88").json()
+    rows = {row["id"]: row for row in document["bottles"]}
+    assert document["totals"]["bottles"] == 46
+    assert (rows[22]["bottle_value"], rows[22]["value_source"]) == (78, "own")
+    assert (rows[23]["bottle_value"], rows[23]["value_source"]) == (27, "last_offer")
+    assert rows[24]["drink_until"] is None
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+def test_its_offers_stay_lapsed_and_its_silent_merchant_stays_warned(upgraded: Values) -> None:
+    assert Offer.objects.filter(merchant="mch_1003", withdrawn_at=F("lapsed_at")).count() == 2
+    assert [merchant.pk for merchant in senders_with_offers() if is_warned(merchant)] == ["mch_1004"]
+
+
+@pytest.mark.parametrize("upgraded", ["11fbfea6"], indirect=True)
+def test_its_order_names_the_merchants_product(upgraded: Values) -> None:
+    assert Purchase.objects.values_list("state", "size_ml", "product_id", "product_title").get() == (
+        "completed",
+        1500,
+        "HL-3",
+        "Barolo Bricco Alto",
+    )

@@ -1,6 +1,6 @@
 """No migration holds up, or breaks, what is running: each is read by squawk, which knows what Postgres locks for what.
 
-Initial and squashed migrations are not looked at: they run on empty tables, or after an old release has stopped. A
+Released migrations are not looked at: they run on empty tables, or after an older release has stopped. A
 migration that must do what a rule forbids says so, and why it may: a line `# squawk: the-rule: why` in its file.
 """
 
@@ -29,7 +29,8 @@ ALLOWED = re.compile(r"^# squawk: (?P<rule>[a-z-]+): (?P<why>.{10,})$", re.MULTI
 def can_run_on_a_live_site(migration: Migration) -> bool:
     folder = Path(apps.get_app_config(migration.app_label).path)
     is_ours = folder.is_relative_to(ROOT) and "site-packages" not in folder.parts
-    return is_ours and not migration.initial and not migration.replaces
+    is_released = (migration.app_label, migration.name) in dumps.list_migrations(PREVIOUS_RELEASE)
+    return is_ours and not is_released and not migration.initial and not migration.replaces
 
 
 def collect_sql() -> Iterator[tuple[Migration, str]]:
