@@ -16,7 +16,7 @@ class Migration(migrations.Migration):
 
     operations = [
         migrations.RunSQL(VALIDATE, migrations.RunSQL.noop),
-        # Remove after 0.4.0, in a new migration: the column and its index, which 0.3.0 reads.
+        # The column and its index stay, since catalogues/diff.py reads them.
         migrations.SeparateDatabaseAndState(
             state_operations=[
                 migrations.RemoveIndex("wine", "pricing_wine_by_names"),

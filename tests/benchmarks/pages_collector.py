@@ -26,8 +26,9 @@ INSERT INTO cellars_bottle (cellar_id, name, producer, vintage, non_vintage, siz
 SELECT (SELECT id FROM cellars_cellar), name, producer, coalesce(vintage, 2010) - k % 3, false, 750, colour, country,
        region, 1, '', '', '', '', 'Rack ' || k % 40, '', '', ARRAY['wc:' || k], ''
 FROM generate_series(0, {bottles} - 1) k JOIN names ON n = 1 + k / 3;
-INSERT INTO cellars_consumption (bottle_id, quantity, how, "on", rating, note)
-SELECT id, 1, 'drunk', current_date - id::int % 3000, 80 + id % 20, repeat('Cherries, cedar and a long finish. ', 6)
+INSERT INTO cellars_consumption (cellar_id, bottle_id, quantity, how, "on", rating, note)
+SELECT cellar_id, id, 1, 'drunk', current_date - id::int % 3000, 80 + id % 20,
+       repeat('Cherries, cedar and a long finish. ', 6)
 FROM cellars_bottle ORDER BY hashint8(id) LIMIT {notes} / 3;
 INSERT INTO cellars_consumption (cellar_id, name, producer, vintage, colour, quantity, how, "on", rating, note)
 SELECT (SELECT id FROM cellars_cellar), name, producer, 2000 + k % 20, colour, 1, 'drunk', current_date - k % 3000,

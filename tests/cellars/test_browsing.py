@@ -60,7 +60,7 @@ def filled() -> None:
     bottle(name="Anon", country="France", size_ml=1500, location="Attic", quantity=5)
     bottle(name="Ältester Spätburgunder", vintage=1990, drink_from=2000, drink_until=2010, imported_value="5")
     heredia = bottle(name="Heredia Viura", vintage=2015, region="La Rioja", paid="20", drink_from=2040)
-    Consumption.objects.create(bottle=heredia, quantity=1, on=SLOT.date(), note="At my birthday")
+    Consumption.objects.create(cellar=heredia.cellar, bottle=heredia, quantity=1, on=SLOT.date(), note="At my birthday")
     bottle(name="Theirs Champagne", inside=cellar("bob"))
     search_index.rebuild()
 
@@ -140,7 +140,7 @@ def test_facts_follow_every_change_of_a_bottle_or_its_diary_even_by_plain_sql() 
     assert names(search="chablis") == []
     Bottle.objects.update(region="Chablis")
     assert names(search="chablis") == ["Old"]
-    Consumption.objects.create(bottle=row, quantity=1, on=SLOT.date(), note="Wedding")
+    Consumption.objects.create(cellar=row.cellar, bottle=row, quantity=1, on=SLOT.date(), note="Wedding")
     assert names(search="wedding") == ["Old"]
     Consumption.objects.all().delete()
     assert names(search="wedding") == []

@@ -221,7 +221,7 @@ def test_tasting_notes_that_are_stored_with_a_bottle_are_known(
     db: None, key: str, entry: dict[str, Any], different: int
 ) -> None:
     row = bottle(name="Château Montrose", vintage=2016, quantity=0, keys=[key])
-    Consumption.objects.create(bottle=row, quantity=1, on=MAY_DAY, **entry)
+    Consumption.objects.create(cellar=row.cellar, bottle=row, quantity=1, on=MAY_DAY, **entry)
     assert counts(bring(tabs(NOTES, {}))) == (0, 1, different)
 
 
@@ -243,7 +243,7 @@ def test_the_export_has_all_notes_and_imports_without_doubles(db: None) -> None:
     services.add_notes(cellar=cellar_of(), notes=written, now=timezone.now())
     for name in ("alice", "bob"):
         bring(vivino({}), name)
-    Consumption.objects.create(bottle=bottle(), quantity=1, on=MAY_DAY, rating=70, in_stars=True)
+    Consumption.objects.create(cellar=cellar(), bottle=bottle(), quantity=1, on=MAY_DAY, rating=70, in_stars=True)
     content = export()
     for name in ("alice", "bob"):
         assert counts(bring(content, name)) == (0, 5, 0)

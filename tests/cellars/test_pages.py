@@ -143,7 +143,7 @@ def test_a_newly_matched_bottle_is_no_rise_on_the_page_or_in_the_chart(alice: Cl
 
 def test_a_wines_page_shows_my_bottles_and_last_note_of_its_other_vintages(alice: Client) -> None:
     older = bottle(wine("2", vintage=2010), quantity=2, location="Attic", bin="B2")
-    Consumption.objects.create(bottle=older, quantity=1, on="2024-05-01", rating=95, note="Cedar")
+    Consumption.objects.create(cellar=older.cellar, bottle=older, quantity=1, on="2024-05-01", rating=95, note="Cedar")
     wine()
     Wine.objects.update(family_id="00000000-0000-4000-8000-000000000001")
     bottle(vintage=1990, family_id=Wine.objects.first().family_id)
@@ -597,7 +597,7 @@ def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
 
     for number in range(30):
         gone = bottle(wine(str(number)), quantity=0)
-        Consumption.objects.create(bottle=gone, quantity=1, on="2024-01-01")
+        Consumption.objects.create(cellar=gone.cellar, bottle=gone, quantity=1, on="2024-01-01")
         if not number:
             few = count()
     assert count() == few
@@ -837,7 +837,7 @@ def test_the_export_downloads_and_imports_again(alice: Client) -> None:
 @pytest.mark.slow
 def test_other_users_objects_are_a_404_and_visitors_must_sign_in(alice: Client) -> None:
     bobs = bottle(inside=cellar("bob"), quantity=2)
-    gone = Consumption.objects.create(bottle=bobs, quantity=1, on=timezone.now().date())
+    gone = Consumption.objects.create(cellar=bobs.cellar, bottle=bobs, quantity=1, on=timezone.now().date())
     one = Import.objects.create(cellar=cellar("bob"), file_name="x", content=b"x")
     reads = [f"/cellar/bottles/{bobs.pk}", f"/cellar/bottles/{bobs.pk}/edit", f"/cellar/bottles/{bobs.pk}/wine",
              f"/cellar/imports/{one.pk}", f"/cellar/imports/{one.pk}/columns"]  # fmt: skip

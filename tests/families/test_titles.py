@@ -52,7 +52,9 @@ def test_the_page_has_my_last_note_and_nobody_elses():
         cellar=cellar, wine=wine_of(TITLE), name="Lestage", quantity=1, linked_by="person", note="A gift"
     )
     assert "A gift" in words(path, signed_in(cast.person()))
-    Consumption.objects.create(bottle=bottle, quantity=1, on=today - timedelta(days=9), rating=93, note="Still young")
-    Consumption.objects.create(bottle=bottle, quantity=1, on=today)
+    Consumption.objects.create(
+        cellar=bottle.cellar, bottle=bottle, quantity=1, on=today - timedelta(days=9), rating=93, note="Still young"
+    )
+    Consumption.objects.create(cellar=bottle.cellar, bottle=bottle, quantity=1, on=today)
     assert "93/100 Still young" in words(path, signed_in(cast.person()))
     assert "Still young" not in words(path, signed_in(cast.person("bob")))

@@ -83,7 +83,7 @@ def fill() -> dict[str, Any]:
         alert=price_alert, event_id="evt_1", new_price=1, merchant_name="Merchant X", occurred_at=NOW
     )
     digest = Digest.objects.create(user=alice, monday=NOW.date(), facts={}, created_at=NOW)
-    Consumption.objects.create(bottle=mine, quantity=1, on=NOW.date(), note="Superb")
+    Consumption.objects.create(cellar=mine.cellar, bottle=mine, quantity=1, on=NOW.date(), note="Superb")
     describe_bottles([mine.pk])
     BottlePhoto.objects.create(bottle=mine, small=b"small", large=b"large")
     photo = LabelPhoto.objects.create(

@@ -5,9 +5,9 @@ from decimal import Decimal
 import pytest
 from django.core.exceptions import ValidationError
 
+from pricing.countries import COUNTRIES
 from tests.cast import ADDRESS
 from winecellar.purchases.delivery import (
-    DESTINATIONS,
     add_tax,
     format_address,
     read_rates,
@@ -81,9 +81,13 @@ def test_an_address_is_written_as_in_its_country(address: dict[str, str], lines:
     assert label == ["Alice Winter", "Rebstr. 7", "2nd floor", *lines, "Phone: +49 30 1234"]
 
 
+def test_a_territory_can_have_its_own_shipping_rate() -> None:
+    assert [rate.countries for rate in read_rates("IC: 25 EUR")] == [{"IC"}]
+
+
 def test_only_real_countries_are_listed() -> None:
-    assert {"DE", "US", "XK", "GB"} <= DESTINATIONS.keys()
-    assert not {"EU", "ZZ", "XA"} & DESTINATIONS.keys()
+    assert {"DE", "US", "XK", "GB"} <= COUNTRIES.keys()
+    assert not {"EU", "ZZ", "XA"} & COUNTRIES.keys()
 
 
 @pytest.mark.parametrize(

@@ -18,8 +18,6 @@ from pricing.money.currency_marks import currencies_of
 from winecellar.purchases import labels
 from winecellar.purchases.payments.minor_units import smallest_amount
 
-# Remove after 0.4.0, and use COUNTRIES: 0.3.0 fails on an address or a shipping rate with one of these territories.
-DESTINATIONS = {code: name for code, name in COUNTRIES.items() if code not in {"CP", "CQ", "DG", "EA", "IC"}}
 POSTCODE_LAST = frozenset({"AU", "CA", "GB", "HK", "IE", "IN", "NZ", "SG", "US", "ZA"})
 ELSEWHERE = "*"
 _RATE = re.compile(r"(\*|[A-Z]{2}(?:[ ,]+[A-Z]{2})*) *: *([0-9]{1,7}(?:\.[0-9]{1,2})?) *([A-Z]{3})")
@@ -80,7 +78,7 @@ def read_rates(text: str) -> list[ShippingRate]:
     for line in filter(None, map(str.strip, text.splitlines())):
         found = _RATE.fullmatch(line)
         codes = frozenset(re.findall(r"[A-Z]{2}|\*", found[1])) if found else frozenset()
-        is_known = found is not None and found[3] in CURRENCIES and codes <= {ELSEWHERE, *DESTINATIONS}
+        is_known = found is not None and found[3] in CURRENCIES and codes <= {ELSEWHERE, *COUNTRIES}
         if found is None or not is_known or Decimal(found[2]) % smallest_amount(found[3]):
             raise ValidationError(labels.INVALID_SHIPPING_RATE.format(line=line))
         rates.append(ShippingRate(codes, Decimal(found[2]).quantize(CENT), found[3]))

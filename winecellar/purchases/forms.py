@@ -9,9 +9,10 @@ from typing import Any
 from django import forms
 from django.conf import settings
 
+from pricing.countries import COUNTRIES
 from pricing.models.fields import PRICE_DECIMALS
 from winecellar.purchases import labels
-from winecellar.purchases.delivery import DESTINATIONS, one_line
+from winecellar.purchases.delivery import one_line
 from winecellar.purchases.models import AMOUNT_DIGITS
 from winecellar.purchases.selectors import Checkout
 
@@ -72,7 +73,7 @@ class DeliveryAddressForm(forms.Form):
     region = _text("State or region", "address-level1", required=False)
     country = forms.ChoiceField(
         label="Country",
-        choices=[("", "Choose a country"), *DESTINATIONS.items()],
+        choices=[("", "Choose a country"), *COUNTRIES.items()],
         widget=forms.Select({"autocomplete": "shipping country"}),
     )
     phone = _text("Phone, for the carrier", "tel", max_length=30, required=False)

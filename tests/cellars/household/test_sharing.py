@@ -89,7 +89,7 @@ def test_a_new_name_shows_on_old_notes(alice: Client) -> None:
 def test_the_note_of_an_erased_member_gets_an_author_only_with_other_words() -> None:
     bob = member()
     pommard = bottle(name="Pommard", quantity=3, note="One\nTwo")
-    entry = Consumption.objects.create(bottle=pommard, quantity=1, on=NIGHT, note="One\nTwo")
+    entry = Consumption.objects.create(cellar=pommard.cellar, bottle=pommard, quantity=1, on=NIGHT, note="One\nTwo")
     for note, author in (("One\r\nTwo", "None"), ("Three", "Bobby")):
         post(bob, f"/cellar/bottles/{pommard.pk}/edit", **DETAILS, location="Garage", note=note)
         post(bob, f"/cellar/diary/{entry.pk}", on="2024-01-01", note=note)

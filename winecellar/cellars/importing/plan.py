@@ -49,8 +49,6 @@ class ImportOptions(NamedTuple):
 
     def as_columns(self) -> dict[str, Any]:
         choices = self._asdict()
-        if not self.same_as:  # Remove after 0.4.0: 0.3.0 cannot read a preview with this choice.
-            del choices["same_as"]
         return {name: choices.pop(name) for name in OWN_COLUMNS} | {"choices": choices}
 
 

@@ -8,7 +8,6 @@ from winecellar.cellars.models.valuations import (
     EXACT_DECIMALS,
     FrozenPrice,
     Night,
-    NightPrice,
     Valuation,
     ValuationLines,
 )
@@ -30,7 +29,6 @@ __all__ = [
     "LabelPhoto",
     "Membership",
     "Night",
-    "NightPrice",
     "Valuation",
     "ValuationLines",
 ]

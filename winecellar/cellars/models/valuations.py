@@ -34,33 +34,6 @@ class Night(models.Model):
         return f"{self.day}"
 
 
-class NightPrice(models.Model):
-    """Remove after 0.4.0: 0.3.0 keeps the prices of a night here. We only delete old rows."""
-
-    pk = models.CompositePrimaryKey("day", "wine_id")
-    day = models.DateField()
-    # Without a constraint, which would lock and check each wine each night.
-    wine = models.ForeignKey(Wine, on_delete=models.DO_NOTHING, related_name="+", db_constraint=False, db_index=False)
-    size_ml = models.PositiveIntegerField()
-    offer_usd = models.DecimalField(max_digits=EXACT_DIGITS, decimal_places=EXACT_DECIMALS, null=True)
-    last_usd = models.DecimalField(max_digits=EXACT_DIGITS, decimal_places=EXACT_DECIMALS, null=True)
-    last_seen_on = models.DateField(null=True)
-    currency = models.CharField(max_length=3, db_default="USD", help_text="In which the shop stated the price.")
-    previous_share = models.FloatField(null=True, help_text="The price of the night before, divided by this one.")
-
-    class Meta:
-        constraints = (
-            models.CheckConstraint(
-                name="cellars_nightprice_either",
-                condition=Q(offer_usd__isnull=False, last_usd__isnull=True, last_seen_on__isnull=True)
-                | Q(offer_usd__isnull=True, last_usd__isnull=False, last_seen_on__isnull=False),
-            ),
-        )
-
-    def __str__(self) -> str:
-        return f"{self.wine_id} {self.day}"
-
-
 class FrozenPrice(models.Model):
     """The price of a wine on a night for some owners: of their best current offer, or of the last known one."""
 

@@ -203,5 +203,5 @@ def _purge_details(night: Night, previous: Night | None) -> None:
     The previous night keeps them however old it is, since the nights after it may still be caught up.
     """
     oldest = min(night.day - settings.VALUATION_DETAIL_RETENTION, previous.day if previous else night.day)
-    for table in ("cellars_valuationlines", "cellars_frozenprice", "cellars_nightprice"):
+    for table in ("cellars_valuationlines", "cellars_frozenprice"):
         execute(f"DELETE FROM {table} WHERE day < %s", [oldest])  # noqa: S608  # constant names

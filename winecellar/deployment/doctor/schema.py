@@ -19,8 +19,7 @@ TRIGGERS = {
     "jobs_tally_updated": ("jobs_deadletter", False),
     "jobs_tally_deleted": ("jobs_deadletter", False),
 }
-# Columns that no model has. Our SQL reads `words`.
-# Remove after 0.4.0: `names`, which 0.3.0 reads. Drop it, its index and the function pricing_wine_names.
+# Columns that no model has. The SQL of pricing/catalogues/diff.py and pricing/listings/known_wines.py reads them.
 KEPT_COLUMNS = {"pricing_wine": {"names", "words"}}
 
 # Visible are those of the schemas in the role's search_path, if it may use them.

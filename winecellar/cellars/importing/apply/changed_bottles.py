@@ -129,7 +129,10 @@ def _write_row(
     copied = {each.attname: getattr(bottle, each.attname) for each in Bottle._meta.fields if not each.primary_key}
     added = [Bottle.objects.create(**copied | _columns(bottle, part, now)).pk for part in others]
     Bottle.objects.filter(pk=bottle.pk).update(**values)
-    diary = [Consumption.objects.create(bottle=bottle, created_at=now, **entry._asdict()).pk for entry in entries]
+    diary = [
+        Consumption.objects.create(cellar_id=bottle.cellar_id, bottle=bottle, created_at=now, **entry._asdict()).pk
+        for entry in entries
+    ]
     return {"id": bottle.pk, "before": before, "added": added, "entries": diary}
 
 

@@ -42,7 +42,7 @@ def _add_history(import_: Import, plan: Plan, lots: Sequence[Lot], now: datetime
     bottles = [Bottle(**dict(zip(COLUMNS, _bottle_row(import_, plan, lot, now), strict=True))) for lot in lots]
     Bottle.objects.bulk_create(bottles, batch_size=HISTORY_CHUNK)
     entries = [
-        Consumption(bottle=bottle, created_at=now, **entry._asdict())
+        Consumption(cellar_id=bottle.cellar_id, bottle=bottle, created_at=now, **entry._asdict())
         for bottle, lot in zip(bottles, lots, strict=True)
         for entry in lot.entries
     ]
