@@ -12,6 +12,7 @@ from winecellar.cellars.valuation.rules import BEST_PRICE_FIRST, IS_SAME_MARKET,
 # Each offer's price as of the slot: its own, or from the price history if it is newer. Prices in other currencies are
 # converted at this night's rate. `ended_at` is set if the price was withdrawn by then, which the offer shows, or the
 # availability history if the offer came back since. Wines without a current offer keep their last one.
+# The history can lag behind the offer, so a withdrawal from before `offered_at` is over even if it has no return yet.
 FREEZE_PRICES = f"""
 WITH rate AS MATERIALIZED (
     SELECT key AS currency, value::numeric AS per_usd
@@ -27,10 +28,10 @@ WITH rate AS MATERIALIZED (
     FROM {SHOP_OFFERS} o WHERE wine_id IN (SELECT wine_id FROM shopper)
 ), price AS (
     SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, lapsed_at, price_usd, native_price, native_currency,
-           CASE WHEN withdrawn_at <= %(slot)s THEN withdrawn_at END AS ended_at
+           CASE WHEN withdrawn_at <= %(slot)s THEN withdrawn_at END AS ended_at, occurred_at AS offered_at
     FROM needed WHERE occurred_at <= %(slot)s
     UNION ALL
-    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, lapsed_at, past.*, NULL
+    SELECT wine_id, merchant_id, terms, is_untaxed, delivers_to, lapsed_at, past.*, NULL, '-infinity'
     FROM needed o CROSS JOIN LATERAL (
         SELECT h.price_usd, h.native_price, h.native_currency FROM pricing_pricehistory h
         WHERE h.wine_id = o.wine_id AND h.merchant_id = o.merchant_id AND h.terms = o.terms AND NOT h.late
@@ -45,7 +46,7 @@ WITH rate AS MATERIALIZED (
     FROM price LEFT JOIN rate ON currency = native_currency LEFT JOIN LATERAL (
         SELECT CASE WHEN a.price_usd IS NULL THEN a.observed_at END AS ended_at FROM pricing_availability a
         WHERE a.wine_id = price.wine_id AND a.merchant_id = price.merchant_id AND a.terms = price.terms
-          AND a.observed_at <= %(slot)s
+          AND a.observed_at BETWEEN price.offered_at AND %(slot)s
         ORDER BY a.observed_at DESC, a.id DESC LIMIT 1
     ) availability ON true
 ), lapse AS (
@@ -54,7 +55,7 @@ WITH rate AS MATERIALIZED (
 INSERT INTO cellars_frozenprice (day, wine_id, country, includes_untaxed, size_ml, usd, currency, last_seen_on,
                                  merchant_id, lapsed_merchant_ids)
 SELECT DISTINCT ON (wine_id, shopper.country, includes_untaxed)
-       %(day)s, wine_id, shopper.country, includes_untaxed, size_ml, usd, currency, ended_at::date,
+       %(day)s, wine_id, shopper.country, includes_untaxed, size_ml, usd, currency, ended_at::date AS last_seen_on,
        merchant_id, coalesce(lapse.merchant_ids, '{{}}')
 FROM shopper JOIN offer USING (wine_id) LEFT JOIN lapse USING (wine_id) JOIN pricing_wine wine ON wine.id = wine_id
 ORDER BY wine_id, shopper.country, includes_untaxed, {BEST_PRICE_FIRST}
