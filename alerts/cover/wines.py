@@ -26,26 +26,32 @@ SELECT wine.id FROM unnest(%(wines)s::text[]) AS wine (id) CROSS JOIN LATERAL (
     SELECT FROM alerts_alert WHERE wine_id = wine.id AND NOT (state = 'paused') AND deleted_at IS NULL LIMIT 1
 ) AS alert
 """
-# The alerts for any vintage or with similar wines that may watch one of these wines: as their own, as a similar one
-# that may have been merged since, or as another vintage of either. Those with the same wines share a row.
-ALERTS_WITH_OTHER_WINES = """
-WITH related (id) AS (
+# These wines and their other vintages.
+RELATED = """related (id) AS (
     SELECT unnest(%(wines)s::text[]) UNION SELECT other.id FROM pricing_wine wine, LATERAL (
         SELECT id FROM pricing_wine WHERE family_id = wine.family_id AND size_ml = wine.size_ml OFFSET 0
     ) other WHERE wine.id = ANY(%(wines)s)
-), ticked (id) AS (
+)"""
+# In the next two, alerts with the same wines share a row.
+COVERAGE = "wine_id, vintage_name, similar_wine_ids"
+ALERTS_FOR_ANY_VINTAGE = f"""
+WITH {RELATED} SELECT alike.* FROM related, LATERAL (
+    SELECT array_agg(id), {COVERAGE} FROM alerts_alert
+    WHERE wine_id = related.id AND NOT (vintage_name = '') GROUP BY {COVERAGE}
+) alike
+"""  # noqa: S608  (constants)
+# A related wine may be their own, or a similar one that may have been merged since.
+ALERTS_WITH_SIMILAR_WINES = f"""
+WITH {RELATED}, ticked (id) AS (
     SELECT id::text FROM related UNION SELECT id FROM pricing_wine WHERE merged_into_id = ANY(ARRAY(TABLE related))
 )
-SELECT array_agg(id), wine_id, vintage_name, similar_wine_ids FROM alerts_alert WHERE id = ANY(ARRAY(
-    SELECT id FROM alerts_alert WHERE NOT (vintage_name = '') AND wine_id = ANY(ARRAY(TABLE related))
+SELECT array_agg(id), {COVERAGE} FROM (
+    SELECT id, {COVERAGE} FROM alerts_alert WHERE similar_wine_ids IS NOT NULL AND wine_id = ANY(ARRAY(TABLE related))
     UNION
-    SELECT id FROM (
-        SELECT id FROM alerts_alert WHERE similar_wine_ids IS NOT NULL AND wine_id = ANY(ARRAY(TABLE related))
-        UNION
-        SELECT id FROM alerts_alert WHERE similar_wine_ids IS NOT NULL AND similar_wine_ids && ARRAY(TABLE ticked)
-    ) alert WHERE EXISTS (SELECT FROM alerts_alert WHERE similar_wine_ids IS NOT NULL)
-)) GROUP BY wine_id, vintage_name, similar_wine_ids
-"""
+    SELECT id, {COVERAGE} FROM alerts_alert
+    WHERE similar_wine_ids IS NOT NULL AND similar_wine_ids && ARRAY(TABLE ticked)
+) alert WHERE EXISTS (SELECT FROM alerts_alert WHERE similar_wine_ids IS NOT NULL) GROUP BY {COVERAGE}
+"""  # noqa: S608
 HAS_SEARCHES = "SELECT EXISTS (SELECT FROM alerts_searchkey)"
 
 AlertWines = dict[int, tuple[str, ...]]  # the IDs of wines, by alert
@@ -107,11 +113,12 @@ def alerts_covering(wine_ids: set[str]) -> Cover:
     wines = {"wines": list(wine_ids)}
     with pipelined(), by_index():
         with_own_alerts = run(WINES_WITH_OWN_ALERTS, wines)
-        with_other_wines = run(ALERTS_WITH_OTHER_WINES, wines)
+        for_any_vintage = run(ALERTS_FOR_ANY_VINTAGE, wines)
+        with_similar_wines = run(ALERTS_WITH_SIMILAR_WINES, wines)
         any_search = run(HAS_SEARCHES, [])
     alike = {
         Alert(pk=ids[0], wine_id=wine_id, vintage_name=vintage_name, similar_wine_ids=similar_ids): ids
-        for ids, wine_id, vintage_name, similar_ids in with_other_wines.fetchall()
+        for ids, wine_id, vintage_name, similar_ids in (*for_any_vintage.fetchall(), *with_similar_wines.fetchall())
     }
     watched = wines_of(alike)
     by_alert: AlertWines = {}

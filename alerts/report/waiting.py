@@ -102,10 +102,7 @@ def _advance(request: ReportRequest, now: datetime) -> ReportRequest | None:
     """Returns the request with the step that it has to wait for, or None if all have passed."""
     since = request.since
     for step in STEPS[STEPS.index(request.step) :]:
-        if step == IMPORT:
-            is_waiting = _is_importing(request.merchant_id)
-        else:
-            is_waiting = is_behind(step, published_before=since)
+        is_waiting = _is_importing(request.merchant_id) if step == IMPORT else is_behind(step, published_before=since)
         if is_waiting and now - since < LONGEST_WAITS[step]:
             return ReportRequest(request.merchant_id, step, since)
         since = database.now()

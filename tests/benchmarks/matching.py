@@ -1,7 +1,8 @@
 """Measures matching prices with alerts: `python -m tests.benchmarks.matching` (about three minutes on two cores).
 
 SQL creates a million armed alerts for a hundred thousand wines, and another hundred thousand alerts for one more wine.
-It times the handler with its commit: what matching adds to a claim and its ack.
+It times the handler with its commit: what matching adds to a claim and its ack. CPU times include Postgres.
+Last, one price meets 2,000 alerts for its wine, and another meets 2,000 searches.
 """
 
 from __future__ import annotations
@@ -101,6 +102,8 @@ def run_child(what: str, arguments: list[str]) -> dict[str, Any]:
         return {}
     if what == "batches":
         return many_wines(wines=int(arguments[0]), batches=int(arguments[1]))
+    if what == "shared":
+        return alerts_and_searches(int(arguments[0]))
     assert what == "hot"
     return one_wine()
 
@@ -108,12 +111,14 @@ def run_child(what: str, arguments: list[str]) -> dict[str, Any]:
 def many_wines(*, wines: int, batches: int) -> dict[str, Any]:
     """Matches batches of prices of different wines. Returns the milliseconds per event for each batch."""
     dice, took = random.Random(5), []
+    began_cpu = _cpu_seconds()
     for number in range(batches):
         chosen = dice.sample(range(1, wines + 1), min(BATCH, wines))
         prices = {f"wn_{wine}": 60 + dice.randrange(100) for wine in chosen}
         took.append(_match(prices, number) / len(prices) * 1000)
     ordered = sorted(took)
     return {
+        "cpu_seconds": _cpu_seconds() - began_cpu,
         "events": batches * BATCH,
         "p50_ms": statistics.median(ordered),
         "p99_ms": ordered[int(len(ordered) * 0.99) - (len(ordered) < 100)],
@@ -125,14 +130,55 @@ def many_wines(*, wines: int, batches: int) -> dict[str, Any]:
 def one_wine() -> dict[str, Any]:
     """Matches one price of the wine with a hundred thousand alerts."""
     before, began_mb = _count("alerts_notification"), _memory()
+    began_cpu = _cpu_seconds()
     seconds = _match({HOT: 140}, 0)
+    cpu_seconds = _cpu_seconds() - began_cpu
     commands = _count("alerts_notification") - before
     return {
         "commands": commands,
         "seconds": seconds,
+        "cpu_seconds": cpu_seconds,
         "commands_per_second": commands / seconds,
         "memory_grown_mb": _memory() - began_mb,
     }
+
+
+def alerts_and_searches(count: int) -> dict[str, Any]:
+    """Returns the CPU seconds from a price to the email commands, for alerts on its wine and for searches."""
+    from alerts.cover.searches import save_keys
+    from alerts.models import Alert
+    from jobs.lib.database import execute
+    from jobs.testing import run_pending
+    from tests.searches.shops import SUBSCRIPTIONS, bottle, offer
+
+    without_emails = [name for name in SUBSCRIPTIONS if name != "notification-delivery"]
+    cpu_seconds = {}
+    for name in ("warming", "alerts", "searches"):
+        wine = offer(bottle(f"Dravelome {name}"), 200, at="US")
+        run_pending(*without_emails)
+        subject = {"search": {"text": wine.name}} if name == "searches" else {"wine": wine}
+        alerts = [Alert(user_id=1 + n, target=150 + n % 50, state="armed", **subject) for n in range(count)]
+        Alert.objects.bulk_create(alerts)
+        save_keys([alert for alert in alerts if alert.is_search])
+        execute("ANALYZE alerts_alert, alerts_searchkey, alerts_notification")
+        offer(wine, 140, at="US")
+        before, began_cpu = _count("alerts_notification"), _cpu_seconds()
+        while run_pending(*without_emails, delayed=True):
+            pass
+        cpu_seconds[name] = _cpu_seconds() - began_cpu
+        assert _count("alerts_notification") - before == count
+    del cpu_seconds["warming"]
+    return cpu_seconds
+
+
+def _cpu_seconds() -> float:
+    """Returns those of this process and its session in Postgres."""
+    import psutil
+
+    from jobs.lib.database import fetch_value
+
+    session = psutil.Process(fetch_value("SELECT pg_backend_pid()")).cpu_times()
+    return time.process_time() + session.user + session.system
 
 
 def _match(prices: dict[str, int], number: int) -> float:
@@ -194,6 +240,8 @@ def main() -> None:
         server.execute("CHECKPOINT", DATABASE)
         found = child("hot")
         print(f"one wine with {size.watchers:,} watchers:", json.dumps(found))
+        count = min(2_000, size.watchers)
+        print(f"CPU seconds for {count:,} on one wine:", json.dumps(child("shared", str(count))))
         server.drop(DATABASE)
 
 

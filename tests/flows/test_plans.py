@@ -27,7 +27,7 @@ STATEMENTS = {
     "watched wines": wines.WINES_WITH_OWN_ALERTS,
     "offers": loading.OFFERS,
     "last prices": loading.LAST_PRICES,
-    "alerts with other wines": wines.ALERTS_WITH_OTHER_WINES,
+    "alerts for any vintage": wines.ALERTS_FOR_ANY_VINTAGE,
     "decided events": loading.DECIDED_EVENTS,
     "a document's price": search_index.UPDATE_OFFERS,
     "a wine's days": daily_store.READ,
