@@ -241,13 +241,11 @@ def notify_again(alert: Alert) -> str:
         wine = "a wine"
     elif alert.any_vintage:
         wine = "a vintage"
+    drop_or_return = f"drops by {percent}, or is back after a month out of stock"
     if alert.kind == Alert.Kind.ANY:
-        return f"We’ll email you whenever {wine} arrives, drops by {percent}, or is back after a month out of stock."
+        return f"We’ll email you whenever {wine} arrives, {drop_or_return}."
     target = "your price" if alert.percent is None else "the target"
-    return (
-        f"We’ll email you whenever {wine} reaches {target}. "
-        f"At or below it, we’ll also email you about a drop of {percent}, or a return after a month out of stock."
-    )
+    return f"We’ll email you each time {wine} reaches {target}, and if it then {drop_or_return}."
 
 
 def last_day(alert: Alert) -> date | None:
@@ -279,9 +277,9 @@ def status(alert: Alert, *, confirmed: bool, now: datetime) -> str:
 
 
 def _format_time(at: datetime, now: datetime) -> str:
-    """Returns “Fri, 9:12 AM” within a week, and “21 Mar” later, in the reader's time zone."""
+    """Returns “9:12 AM” for today, and “21 Mar” later, in the reader's time zone."""
     at = timezone.localtime(at)
-    return f"{at:%a}, {format_clock(at)}" if at - now < timedelta(days=7) else format_day(at)
+    return format_clock(at) if at.date() == timezone.localdate(now) else format_day(at)
 
 
 def first_check() -> str:

@@ -190,7 +190,7 @@ def _alert_entry(row: Notification) -> InboxEntry:
 
 def _digest_entry(row: Digest) -> InboxEntry:
     url = reverse("digest", args=[row.pk])
-    text = "Wines for your alerts" if row.days == 1 else "Your week"
+    text = "Daily summary" if row.days == 1 else "Your week"
     return InboxEntry(row.created_at, "digest", row.pk, text, url, row.read_at is None, (_email_status(row),))
 
 

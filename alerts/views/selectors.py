@@ -228,13 +228,17 @@ def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> Alert
 
 
 def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertCard]:
-    """Returns alerts whose condition a shop's offer meets right now, the last to fire first: 3 queries."""
+    """Returns one alert for each offer that meets any right now, the last to fire first: 3 queries."""
     fired = Alert.live.filter(user_id=user_id, state=Alert.State.FIRED, wine__retired_at=None)
     alerts = list(fired.select_related("wine", "merchant").order_by("-last_notified_at", "-pk")[: 2 * limit])
     twins = find_twins(user_id) if alerts else []
     hidden_ids = {pair.hidden.pk for pair in twins}
     cards = _make_cards([alert for alert in alerts if alert.pk not in hidden_ids], twins, confirmed=True, now=now)
-    return [card for card in cards if card.offer and (card.is_met or card.alert.target is None)][:limit]
+    by_offer: dict[tuple[str, str, str], AlertCard] = {}
+    for card in cards:
+        if card.offer and (card.is_met or card.alert.target is None):
+            by_offer.setdefault((card.offer.wine_id, card.offer.merchant_id, card.offer.terms), card)
+    return list(by_offer.values())[:limit]
 
 
 def list_alerts_on_wine(*, user_id: int | None, wine: Wine, confirmed: bool, now: datetime) -> list[AlertCard]:

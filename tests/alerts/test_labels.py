@@ -18,8 +18,8 @@ from winecellar.templatetags.cellar import in_money
         ("back", "We’ll email you again when it sells out and comes back."),
         (
             "threshold",
-            "We’ll email you whenever this wine reaches your price. "
-            "At or below it, we’ll also email you about a drop of 5%, or a return after a month out of stock.",
+            "We’ll email you each time this wine reaches your price, "
+            "and if it then drops by 5%, or is back after a month out of stock.",
         ),
         ("any", "We’ll email you whenever this wine arrives, drops by 5%, or is back after a month out of stock."),
     ],

@@ -78,3 +78,16 @@ def test_the_page_of_found_wines_names_an_offer_once():
     watch("dravelome 2018", 125, currency="USD")
     emails()
     assert words("/alerts/found", signed_in(person())).count("$120.00") == 1
+
+
+def test_the_home_page_names_an_offer_once():
+    ask(125, OWN, any_vintage=True)
+    watch("dravelome", 125, currency="USD")
+    assert words("/", signed_in(person())).count("$120.00 at Shop b, your price") == 1
+
+
+def test_the_home_page_speaks_of_no_price_to_a_person_who_gave_none():
+    watch("dravelome")
+    assert "at your price" not in words("/", signed_in(person())).lower()
+    ask(100, OWN)
+    assert "None of your wines are at your price" in words("/", signed_in(person()))
