@@ -43,7 +43,7 @@ class AlertTerms(NamedTuple):
     @property
     def follows_best_price(self) -> bool:
         """Returns False for “new low” and “back in stock”, which judge single offers, and all their wines as one."""
-        return self.kind not in (AlertKind.LOW, AlertKind.BACK)
+        return self.target is not None or self.kind is AlertKind.ANY
 
     def accepts(self, price: Decimal) -> bool:
         return (self.target is None or price <= self.target) and (self.floor is None or price >= self.floor)

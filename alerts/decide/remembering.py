@@ -12,8 +12,10 @@ from alerts.decide.inputs import NO_STOCK, AlertKind, AlertTerms, RepeatRules, W
 
 
 def remember(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: RepeatRules) -> WineMemory:
+    if memory.highest is None and alert.target is not None:
+        return memory  # its owner has not heard of the wine yet
     if wine.lapsed_price is not None and _knew_lapsed_offer(alert, memory, wine, wine.lapsed_price):
-        memory = _continue_after_lapse(alert, memory, wine, wine.lapsed_price, rules)
+        memory = _continue_after_lapse(alert, memory, wine, wine.lapsed_price)
     elif not alert.follows_best_price:
         return memory
     elif wine.cause is WineCause.CORRECTION:
@@ -22,7 +24,8 @@ def remember(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: 
         memory = _follow_without_price(alert, memory, wine, rules)
     else:
         memory = _follow_shops(alert, memory, wine, rules)
-    return _raise_highest(memory, wine.best_price) if alert.follows_best_price else memory
+    may_rise = alert.follows_best_price and wine.cause is not WineCause.LAPSE
+    return _raise_highest(memory, wine.best_price) if may_rise else memory
 
 
 def _follow_shops(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: RepeatRules) -> WineMemory:
@@ -78,21 +81,18 @@ def _knew_lapsed_offer(alert: AlertTerms, memory: WineMemory, wine: WineSituatio
         return False
     if alert.kind is AlertKind.LOW:
         return memory.emailed_price is not None and lapsed_price <= memory.emailed_price
-    return alert.kind is AlertKind.BACK or (memory.highest is not None and alert.accepts(lapsed_price))
+    return alert.kind is AlertKind.BACK or alert.accepts(lapsed_price)
 
 
 def _continue_after_lapse(
-    alert: AlertTerms, memory: WineMemory, wine: WineSituation, lapsed_price: Decimal, rules: RepeatRules
+    alert: AlertTerms, memory: WineMemory, wine: WineSituation, lapsed_price: Decimal
 ) -> WineMemory:
     """Goes on as if the offer had stayed. A dearer one that stood in for it was no rise."""
     if not alert.follows_best_price:
         return memory._replace(is_met=True)
-    best_price = lapsed_price
-    if wine.absence is None and wine.earlier_price is not None:
-        best_price = min(lapsed_price, wine.earlier_price)
-    highest = memory.highest
-    if highest is None or not alert.accepts(highest) or best_price <= rules.drop_level(highest):
-        highest = best_price
+    highest, meanwhile = memory.highest, wine.earlier_price or lapsed_price
+    if highest is None or lapsed_price < meanwhile <= highest:
+        highest = min(lapsed_price, meanwhile)
     return _note(memory, highest)
 
 

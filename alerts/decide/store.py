@@ -29,6 +29,7 @@ FROM jsonb_to_recordset(%(decisions)s::jsonb) AS decision (
     wine_id text),
     unnest(decision.alerts) AS alert_id
 """
+# Reads each target from its alert, so that alerts with different ones share a row of the JSON.
 # Returns the owners too, since a person gets one email for all alerts that an event meets.
 NOTIFICATIONS = """
 WITH notification AS (
@@ -38,10 +39,11 @@ INSERT INTO alerts_notification (alert_id, event_id, state, currency, old_price,
 SELECT alert_id, event_id, 'queued', currency, old_price, price, target, reason, merchant_name, occurred_at, %(now)s,
        was_fired, previous_price, previous_at, offer, vintage_id, is_found_wine IS TRUE
 FROM jsonb_to_recordset(%(decisions)s::jsonb) AS decision (
-    alerts bigint[], event_id text, currency text, old_price numeric, price numeric, target numeric, reason text,
+    alerts bigint[], event_id text, old_price numeric, price numeric, reason text,
     merchant_name text, occurred_at timestamptz, was_fired boolean, previous_price numeric, previous_at timestamptz,
     offer jsonb, vintage_id text, is_found_wine boolean),
-    unnest(decision.alerts) AS alert_id
+    unnest(decision.alerts) AS alert_id,
+    LATERAL (SELECT currency, target FROM alerts_alert WHERE id = alert_id OFFSET 0) own
 RETURNING id, alert_id, event_id)
 SELECT notification.id, notification.alert_id, notification.event_id,
        (SELECT user_id FROM alerts_alert WHERE id = notification.alert_id)
@@ -147,8 +149,6 @@ class DecisionWriter:
             "merchant_name": offer.merchant_name,
             "old_price": offer.old_price,
             "occurred_at": offer.occurred_at,
-            "currency": alert.currency,
-            "target": alert.target,
             "was_fired": before.is_met,
             "previous_price": before.emailed_price,
             "previous_at": before.emailed_at,

@@ -257,3 +257,49 @@ def test_the_previous_release_imports_price_lists_and_values_cellars_on_the_new_
         database.execute("TRUNCATE cellars_night, cellars_valuation")
         before.manage("value_cellars")
         assert database.execute("SELECT FROM cellars_valuation WHERE value > 0").rowcount > 0
+
+
+# Sends prices of the release's Riesling, which two searches cover, and of its Barolo with an alert for any vintage.
+SEND_AND_WORK = """
+from decimal import Decimal
+from django.core import mail
+from django.utils import timezone
+from jobs.testing import run_job, run_pending
+from pricing.models import Merchant
+from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
+
+def send(riesling, barolo):
+    now, shop = timezone.now(), Merchant.objects.get(pk="mch_1001")
+    for wine_id, price in (("wn_4986b4640a8a", riesling), ("wn_8092f15fc1f4", barolo)):
+        record_observations(
+            merchant=shop, observations=[PriceObservation(wine_id, Decimal(price), now)], attributes={}, now=now
+        )
+
+def finish():
+    from alerts.report import waiting
+    waiting.PAUSE *= 0
+    mail.outbox = []
+    run_job("alert-snoozes")
+    names = ("search-index", "alert-matching", "search-alerts", "found-wines", "notification-delivery")
+    while run_pending(*names, delayed=True):
+        pass
+    print("emails:", *sorted(email.subject.partition("$")[2][:2] for email in mail.outbox))
+"""
+
+
+def test_a_price_is_reported_once_whichever_release_takes_which_of_its_subscriptions(
+    releases: tuple[Release, Release], url: str
+) -> None:
+    def run(release: Release, steps: str) -> list[str]:
+        output = release.manage("shell", "--no-imports", "-c", SEND_AND_WORK + steps)
+        return [line for line in output.splitlines() if line.startswith("emails:")]
+
+    before, after = releases
+    dumps.restore(PREVIOUS_RELEASE, url)
+    after.manage("migrate", "-v", "0")
+    run(after, "finish(); send(20, 55); run_pending('search-alerts')")
+    run(before, "run_pending('alert-matching')")
+    assert run(after, "finish(); send(20, 54); finish(); send(17, 50)") == ["emails: 20 20 55", "emails:"]
+    run(before, "run_pending('search-alerts')")
+    assert run(after, "finish()") == ["emails: 17 17 50"]

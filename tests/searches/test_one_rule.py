@@ -95,6 +95,17 @@ def test_a_shop_that_stood_in_for_a_lapsed_one_makes_its_return_no_drop(wine, al
     assert everybody_hears() == "£38.00"
 
 
+def test_a_lapse_does_not_swallow_a_drop_that_was_held_back(wine, alerts):
+    for amount, expected in [(30, "£30.00"), (40, None), (30, None)]:
+        offer(wine, amount)
+        assert everybody_hears() == expected
+    end_offer(wine, is_lapse=True)
+    offer(wine, 30)
+    assert everybody_hears() is None
+    let_pass(7)
+    assert everybody_hears() == "£30.00"
+
+
 def test_a_return_is_reported_after_a_month(wine, alerts):
     for days, expected in [(29, None), (30, "£40.00")]:
         end_offer(wine)
