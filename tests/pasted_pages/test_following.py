@@ -29,6 +29,7 @@ from pricing.models import (
 )
 from tests import cast
 from tests.pasted_pages.markup import NAME, offer, page, show
+from tests.pasted_pages.test_erasure import trust
 from tests.pasted_pages.user import choose, follow_page, form_of, next_day, paste, signed_in, submit, text_of, work
 from tests.pictures.shop import open_shop as other_site
 from tests.sources.following import follow
@@ -99,7 +100,18 @@ def test_without_a_target_the_alert_is_for_arrivals_and_drops(client, site):
     assert list(Alert.objects.order_by("pk").values_list("kind", flat=True)) == ["any", "any"]
     show(site, offer())
     [email] = next_day()
-    assert "back in stock" in email
+    assert "newly in stock" in email
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("price", [None, "154"])
+def test_a_sold_out_bottle_of_a_trusted_shop_is_reported_when_it_arrives(client, site, price):
+    follow_page(client, show(site, offer(price, availability="SoldOut", priceCurrency="USD")))
+    trust()
+    assert next_day() == []
+    show(site, offer())
+    [email] = next_day()
+    assert "newly in stock" in email
 
 
 @pytest.mark.slow

@@ -154,7 +154,7 @@ def _record_bottle(followed: FollowedBottle, found: Reading | str, now: datetime
         variant = _find_variant(followed, found, now)
         if not followed.listing_id or publishing.may_be_public(followed):
             with transaction.atomic():
-                prices.record_price(followed, variant, now=now)
+                prices.record_price(followed, variant, now=now, is_later_reading=True)
     except (MissingError, FeedError) as error:
         prices.record_price(followed, None, now=now)
         return error.message if isinstance(error, FeedError) else str(error)

@@ -74,14 +74,19 @@ def is_storable(variant: Variant, bottle: PageBottle, *, now: datetime) -> bool:
     return bool(each and converted.price_usd and converted.price_usd <= LARGEST_PRICE)
 
 
-def record_price(followed: FollowedBottle, variant: Variant | None, *, now: datetime) -> None:
-    """Records the variant's price and stock. None is a variant that is missing. Call it in a transaction."""
+def record_price(
+    followed: FollowedBottle, variant: Variant | None, *, now: datetime, is_later_reading: bool = False
+) -> None:
+    """Records the variant's price and stock. None is a variant that is missing. Call it in a transaction.
+
+    If `is_later_reading`, a first price is an arrival: the bottle was sold out when its page was pasted.
+    """
     pin, merchant, wine_id = stored.load_pin(followed.pin), merchant_of(followed), followed.private_wine_id
     if wine_id is None:
         if variant is None:
             end_listing(merchant, followed.listing_id, now=now)
         else:
-            _record_listing(followed, variant, now)
+            _record_listing(followed, variant, now, has_arrivals=is_later_reading)
         return
     if variant is None or variant.price is None or not variant.in_stock:
         withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, why=labels.NOT_ON_PAGE, now=now, terms=None)
@@ -101,14 +106,20 @@ def record_price(followed: FollowedBottle, variant: Variant | None, *, now: date
     )
     # checks.py has refused jumps, so that no user's page puts held prices before an operator.
     record_observations(
-        merchant=merchant, observations=[observation], attributes={}, now=now, trusted=True, private=True
+        merchant=merchant,
+        observations=[observation],
+        attributes={},
+        now=now,
+        trusted=True,
+        private=True,
+        newly_listed=[observation.wine_terms] if is_later_reading else [],
     )
 
 
-def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime) -> None:
+def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime, *, has_arrivals: bool) -> None:
     merchant, price = merchant_of(followed), listed_price(followed, variant, now=now)
     attributes = documents.save_evidence(merchant, evidence_for(price, followed, variant), now=now)
-    listings.record_prices(merchant=merchant, prices=[price], attributes=attributes, now=now)
+    listings.record_prices(merchant=merchant, prices=[price], attributes=attributes, has_arrivals=has_arrivals, now=now)
 
 
 def end_listing(merchant: Merchant, listing_id: str, *, now: datetime) -> None:
