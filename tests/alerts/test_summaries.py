@@ -276,3 +276,18 @@ def test_a_summary_names_an_offer_once_however_many_alerts_it_meets() -> None:
     (summary,) = mail.outbox
     assert summary.body.count("$154.00") == 1
     assert list(Notification.objects.values_list("state", flat=True)) == ["sent", "sent"]
+
+
+@pytest.mark.slow
+def test_a_summary_says_why_an_alert_without_a_price_reports_a_wine() -> None:
+    user = subscriber()
+    price("200.00")
+    drain()
+    alert(None, kind="any")
+    price("150.00", minutes=1)
+    drain()
+    with fenced():
+        generate.create_summaries([user.pk], day=FRIDAY.date(), now=timezone.now())
+    drain()
+    (summary,) = mail.outbox
+    assert "down 25% from $200.00" in summary.body

@@ -10,7 +10,7 @@ from pricing.following.shops.alerted import alerted_listings
 from pricing.models import Wine
 from tests.cast import person
 from tests.families.shops import ask, sell, signed_in, wine_of, words
-from tests.searches.shops import emails, watch
+from tests.searches.shops import bottle, emails, end_offer, offer, watch
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 OWN, VINTAGE, MAGNUM = "Château Dravelome 2016", "Château Dravelome 2018", "Château Dravelome 2018 Magnum"
@@ -91,3 +91,13 @@ def test_the_home_page_speaks_of_no_price_to_a_person_who_gave_none():
     assert "at your price" not in words("/", signed_in(person())).lower()
     ask(100, OWN)
     assert "None of your wines are at your price" in words("/", signed_in(person()))
+
+
+def test_an_alert_without_a_price_reports_the_return_of_a_wine_that_was_sold_out_when_it_began():
+    wine = offer(bottle("Barolo Brunate"), 45, at="US")
+    end_offer(wine, at="US")
+    emails()
+    signed_in(person()).post(f"/wines/{wine.pk}", {"target": ""})
+    assert emails() == []
+    offer(wine, 45, at="US")
+    assert len(emails()) == 1

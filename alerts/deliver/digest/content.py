@@ -44,6 +44,7 @@ class SentAlert:
     merchant: str
     terms: str = ""
     title: str = ""  # the shop's
+    reason: str = ""  # of a line without a target, such as “back in stock”
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,8 +173,9 @@ def select_content(
 def to_json(week: Week) -> dict[str, Any]:
     """Returns the week as JSON values, with amounts as strings."""
     stored = {part.name: _as_json(getattr(week, part.name)) for part in fields(week)}
-    # The stored form has these two beside the lines and the cellar. Older summaries lack them.
+    # The stored form has these beside the lines and the cellar. Older summaries lack them.
     stored["fired_titles"] = [line.pop("title") for line in stored["fired"]]
+    stored["fired_reasons"] = [line.pop("reason") for line in stored["fired"]]
     if stored["cellar"]:
         stored["by_prices"] = stored["cellar"].pop("by_prices")
     return stored
@@ -197,7 +199,11 @@ def from_json(stored: dict[str, Any]) -> Week:
     lines = stored.get("lines", stored)  # some stored weeks have their lists under this key
     entries, by_alert = lines.get("fired", []), stored.get("titles", {})  # some stored weeks have titles by alert
     titles = stored.get("fired_titles") or [by_alert.get(str(entry["alert_id"]), "") for entry in entries]
-    fired = [load(entry) | {"title": title} for entry, title in zip(entries, titles, strict=True)]
+    reasons = stored.get("fired_reasons") or [""] * len(entries)
+    fired = [
+        load(entry) | {"title": title, "reason": reason}
+        for entry, title, reason in zip(entries, titles, reasons, strict=True)
+    ]
     return Week(
         drops=[DigestDrop(**load(entry)) for entry in lines.get("drops", [])],
         drop_count=stored.get("drop_count", 0),

@@ -57,6 +57,7 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
     available = notifications.filter(withdrawn=False).exclude(state=COLLECTED, open_attempts__gt=0)
     rows = list(available.select_related("alert__wine", "vintage").order_by("-created_at", "-pk"))
     unsent = check_prices([row for row in rows if row.state == COLLECTED], by_email=True, now=now)
+    decided_prices = {row.pk: row.new_price for row in rows}
     fired: dict[int, FiredAlerts] = defaultdict(FiredAlerts)
     listed: set[tuple[int, ReportedOffer]] = set()
     for row in find_met([row for row in rows if row.pk not in unsent]):
@@ -66,19 +67,23 @@ def load_fired_alerts(notifications: QuerySet[Notification], *, now: datetime) -
         of_person.has_more_wines |= row.more_wines > 0
         if (row.alert.user_id, offer_of(row)) not in listed:
             listed.add((row.alert.user_id, offer_of(row)))
-            wine, merchant = name_with_size(row.wine), describe_shop(row.merchant_name, row.facts.last_seen_label)
-            alert = content.SentAlert(
-                row.alert_id,
-                wine,
-                row.currency,
-                row.price,
-                chosen_price(row),
-                merchant,
-                row.facts.terms_label,
-                row.facts.title,
-            )
-            of_person.alerts.append(alert)
+            of_person.alerts.append(_make_line(row, decided_price=decided_prices[row.pk]))
     return fired
+
+
+def _make_line(row: Notification, *, decided_price: Decimal) -> content.SentAlert:
+    """Without a target, the line gives the reason, unless that is about another price than today's."""
+    return content.SentAlert(
+        alert_id=row.alert_id,
+        name=name_with_size(row.wine),
+        currency=row.currency,
+        price=row.price,
+        target=chosen_price(row),
+        merchant=describe_shop(row.merchant_name, row.facts.last_seen_label),
+        terms=row.facts.terms_label,
+        title=row.facts.title,
+        reason=row.reason if row.target is None and row.new_price == decided_price else "",
+    )
 
 
 def refresh_digests(digests: Sequence[Digest], *, now: datetime) -> list[Digest]:
