@@ -14,7 +14,7 @@ from pricing.offers.services import record_observations
 from pricing.price_rules import PriceObservation
 from tests.alerts.test_matching import first_check
 from tests.cast import NOW, alert, merchant, wine
-from winecellar.demo.report.alert_model import AlertModel, expected_emails
+from winecellar.demo.report.alert_model import AlertModel, expected_notifications
 from winecellar.demo.report.queries import price_events_since
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -226,10 +226,11 @@ def test_an_offer_whose_first_event_is_queued_decides_nothing() -> None:
 
 
 @pytest.mark.slow
-def test_the_demo_expects_the_same_emails() -> None:
+def test_the_demo_expects_the_same_emails(settings) -> None:
+    settings.ALERT_COOLDOWN = timedelta(0)
     price_alert = alert("160.00")
     since = price_alert.created_at
-    model = AlertModel(price_alert.pk, price_alert.wine_id, None, price_alert.target, is_armed=True)
+    model = AlertModel(price_alert.pk, price_alert.wine_id, None, price_alert.target)
     steps = [
         lambda: observe_price("154.00", 0),
         lambda: observe_price("158.00", 0, at="083"),
@@ -241,13 +242,17 @@ def test_the_demo_expects_the_same_emails() -> None:
         lambda: withdraw_offer(5),
         lambda: observe_price("158.00", 6, at="083"),
         lambda: withdraw_offer(7, at="083"),
-        lambda: observe_price("150.00", 8),
+        lambda: observe_price("146.00", 8),
+        lambda: withdraw_offer(9),
+        lambda: observe_price("150.00", 10, at="084"),
     ]
     for step in steps:
         step()
         run_matching()
-    due = expected_emails(alerts=[model], prices={}, events=price_events_since(since), further_fall=Decimal("0.05"))
+    due = expected_notifications(
+        alerts=[model], prices={}, events=price_events_since(since), further_fall=Decimal("0.05")
+    )
     assert [mail.event_id for mail in due] == list(
         Notification.objects.order_by("id").values_list("event_id", flat=True)
     )
-    assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "158.00", "150.00"]
+    assert [str(mail.new_price) for mail in Notification.objects.order_by("id")] == ["154.00", "146.00", "150.00"]

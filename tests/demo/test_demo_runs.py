@@ -136,7 +136,8 @@ def test_demo_with_a_time_limit_succeeds_and_ends_all_processes(cluster):
     withdrawn = sum(map(int, re.findall(r"before sending: ([0-9]+)", output)))
     price_subscriptions = ("price-history", "alert-matching", "search-alerts", "search-index", "analytics-rollup")
     assert [name for name in price_subscriptions if f"{name} {events:,}" not in output] == []
-    email_commands = acked - len(price_subscriptions) * events
+    report_commands = sum(map(int, re.findall(r"found-wines ([0-9]+)", output)))
+    email_commands = acked - len(price_subscriptions) * events - report_commands
     assert emails <= email_commands <= emails + withdrawn, "withdrawn notifications can share a command"
     assert emails >= 1
     assert duplicates >= 1

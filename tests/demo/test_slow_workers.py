@@ -1,19 +1,24 @@
 """Tests the demo's verification against the real workers when prices change before an email is sent."""
 
 import random
+from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
 
 import pytest
 from django.core import mail
+from django.db.models import F
 
-from alerts.models import Notification
+from alerts.models import Alert, Notification
+from jobs.testing import run_pending
 from jobs.worker.worker import drain
-from tests.alerts.test_availability import observe_price, withdraw_offer
-from tests.cast import NOW, alert
+from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
+from tests.alerts.test_availability import withdraw_offer
+from tests.cast import NOW, alert, merchant, wine
 from winecellar.demo.report import queries
 from winecellar.demo.runner.run import verify_run
-from winecellar.demo.stubs.mail_store import ReceivedEmail
+from winecellar.demo.stubs.mail_store import WINE_LINK, ReceivedEmail
 
 pytestmark = pytest.mark.django_db(transaction=True)
 WORKERS = {"match": "alert-matching", "send": "notification-delivery"}
@@ -21,11 +26,16 @@ MERCHANTS = {"a": "082", "b": "083"}
 
 
 class Scenario:
-    """Runs steps for one user's alerts: `a95` is merchant a's price, `a-` ends its offer, `match` and `send` work."""
+    """Runs steps for one user's alerts. `match`, `report` and `send` let a worker catch up.
+
+    `a95` is merchant a's price, and `a-` ends its offer. `a95,40` is a list with a second wine, whose target is 50.
+    """
 
     def __init__(self, *targets):
         for target in targets:
             alert(target)
+        self.wines = [wine(), wine("2", name="Other")]
+        alert("50", wine=self.wines[1])
         self.minutes = 0
         self.play("a120 b130 match")
         self.before = queries.take_snapshot()
@@ -35,19 +45,31 @@ class Scenario:
             self.minutes += 1
             if step in WORKERS:
                 drain([WORKERS[step]])
+            elif step == "report":
+                drain(["search-index", "search-alerts"])
+                run_pending("found-wines", delayed=True)
             elif step[1:] == "-":
                 withdraw_offer(self.minutes, at=MERCHANTS[step[0]])
             else:
-                observe_price(step[1:], self.minutes, at=MERCHANTS[step[0]])
+                self.observe(MERCHANTS[step[0]], step[1:].split(","))
         return self
 
-    def verify(self):
-        self.play("match send")
-        emails = [
-            ReceivedEmail(NOW, int(headers["X-Winecellar-Alert-ID"]), headers["X-Winecellar-Event-ID"], "", "", "")
-            for headers in (email.extra_headers for email in mail.outbox)
-        ]
-        return verify_run(self.before, acknowledged=[], emails=emails)
+    def observe(self, number, prices):
+        at = NOW + timedelta(minutes=self.minutes)
+        seen = [PriceObservation(each.pk, Decimal(price), at) for each, price in zip(self.wines, prices, strict=False)]
+        record_observations(merchant=merchant(number, f"Merchant {number}"), observations=seen, attributes={}, now=NOW)
+
+    def emails(self):
+        self.play("match report send")
+        return [receive(email) for email in mail.outbox]
+
+    def verify(self, *emails):
+        return verify_run(self.before, acknowledged=[], emails=emails or self.emails())
+
+
+def receive(email):
+    alert_id, event_id = (email.extra_headers[f"X-Winecellar-{name}-ID"] for name in ("Alert", "Event"))
+    return ReceivedEmail(NOW, int(alert_id), event_id, "", email.to[0], "", WINE_LINK.findall(email.body))
 
 
 @pytest.fixture(autouse=True)
@@ -66,6 +88,9 @@ def _no_cooldown(settings):
         pytest.param("a95 match b80 send", [80], id="repriced down"),
         pytest.param("a80 match a99 send match a90", [99, 90], id="repriced up"),
         pytest.param("a95 match send a80 match a94 send match a89", [95, 89], id="further fall withdrawn"),
+        pytest.param("a95 match a120 a96 send", [96], id="repriced ahead of matching"),
+        pytest.param("a95,40 match a120", [40], id="one wine of a list withdrawn"),
+        pytest.param("a95,60 match a80 match send", [80], id="a single price overtakes a list"),
     ],
 )
 def test_a_justified_change_passes_and_a_lost_email_after_it_fails(steps, sent_prices):
@@ -75,6 +100,36 @@ def test_a_justified_change_passes_and_a_lost_email_after_it_fails(steps, sent_p
     assert result.is_success, result
     mail.outbox.pop()
     assert scenario.verify().missing == result.expected[-1:]
+
+
+@pytest.mark.slow
+def test_every_wine_of_a_list_must_be_in_its_email_once():
+    scenario = Scenario("90", "100").play("a85,40")
+    [email] = scenario.emails()
+    result = scenario.verify(email)
+    assert (result.is_success, len(result.expected), result.emails) == (True, 3, 1)
+    assert scenario.verify(replace(email, wine_ids=["wn_4417"])).missing == [
+        each for each in result.expected if each.alert_id == scenario.before.alerts[-1].id
+    ]
+    for extra in ("wn_2", "wn_3"):
+        assert scenario.verify(replace(email, wine_ids=[*email.wine_ids, extra])).unexpected
+    assert set(scenario.verify(email, email).sent_twice) == set(result.expected)
+
+
+@pytest.mark.slow
+def test_a_list_that_is_never_reported_is_missing():
+    scenario = Scenario("100").play("a95,40 match")
+    Notification.objects.update(report_after=None)
+    assert len(scenario.verify().missing) == 2
+
+
+@pytest.mark.slow
+def test_a_week_after_an_email_the_same_sale_is_expected_again():
+    scenario = Scenario("100").play("a90 match send a99 match")
+    Alert.objects.filter(state="fired").update(last_notified_at=F("last_notified_at") - timedelta(days=8))
+    scenario.before = queries.take_snapshot()
+    result = scenario.play("a90 match send a99 match a90").verify()
+    assert (result.is_success, result.emails) == (True, 1)
 
 
 @pytest.mark.slow
@@ -104,6 +159,7 @@ def test_an_unjustified_withdrawal_is_a_missing_email(steps):
     assert [email.event_id for email in scenario.play(steps).verify().missing] == [lost.event_id]
 
 
+@pytest.mark.slow
 def test_a_repricing_to_a_price_that_never_existed_excuses_no_email():
     scenario = Scenario("100").play("a95 match a80 send")
     Notification.objects.update(new_price=Decimal(81))
@@ -113,7 +169,7 @@ def test_a_repricing_to_a_price_that_never_existed_excuses_no_email():
 @pytest.mark.slow
 def test_the_snapshot_ignores_withdrawn_notifications():
     Scenario("100").play("a95 match send a80 match a94 send match")
-    assert queries.take_snapshot().alerts[0].last_email == ("mch_082", Decimal(95))
+    assert queries.take_snapshot().alerts[0].memory.recent_price == 95
 
 
 @pytest.mark.slow
@@ -124,6 +180,8 @@ def test_any_order_of_prices_matching_and_sending_passes(seed):
         for merchant in MERCHANTS
         for price in ["-", "70", "80", "88", "94", "96", "100", "110", "120", "130"]
     ]
-    steps = " ".join(random.Random(seed).choices([*prices, *["match"] * 10, *["send"] * 5], k=80))
+    lists = ["a80,40", "a96,60", "b88,45", "b120,55"]
+    workers = [*["match"] * 10, *["report"] * 3, *["send"] * 5]
+    steps = " ".join(random.Random(seed).choices([*prices, *lists, *workers], k=80))
     result = Scenario("90", "100").play(steps).verify()
     assert result.is_success, (steps, result)

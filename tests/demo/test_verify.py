@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 
 from winecellar.demo.data.market import Quote
-from winecellar.demo.report.alert_model import AlertModel, ExpectedEmail, PriceEvent
+from winecellar.demo.report.alert_model import AlertModel, ExpectedNotification, PriceEvent
 from winecellar.demo.report.verify import (
     RunStatistics,
     format_statistics,
@@ -19,7 +19,7 @@ from winecellar.demo.stubs.mail_store import ReceivedEmail
 from winecellar.demo.traffic import AcceptedQuote, Totals
 
 AT = datetime(2030, 5, 17, 9, 30, tzinfo=UTC)
-ALERT = AlertModel(1, "wn_1", None, Decimal(100), is_armed=True)
+ALERT = AlertModel(1, "wn_1", None, Decimal(100))
 DROP = PriceEvent("evt_1", "wn_1", "mch_082", Decimal(95))
 RISE = PriceEvent("evt_2", "wn_1", "mch_082", Decimal(120))
 
@@ -28,9 +28,9 @@ def email(event_id="evt_1", alert_id=1, after=0.05):
     return ReceivedEmail(AT + timedelta(seconds=after), alert_id, event_id, f"<{event_id}>", "dana@x.example", "Cheap")
 
 
-def verify(*, published=(DROP, RISE), emails=(), superseded=(), acknowledged=("evt_1", "evt_2")):
+def verify(*, alerts=(ALERT,), published=(DROP, RISE), emails=(), superseded=(), acknowledged=("evt_1", "evt_2")):
     return verify_emails(
-        alerts=[ALERT],
+        alerts=alerts,
         prices={("wn_1", "mch_082"): Decimal(130)},
         acknowledged=acknowledged,
         published=published,
@@ -44,22 +44,27 @@ def verify(*, published=(DROP, RISE), emails=(), superseded=(), acknowledged=("e
 def test_run_succeeds_when_every_expected_email_arrived():
     result = verify(emails=[email()])
     assert result.is_success
-    assert result.expected == [ExpectedEmail(1, "evt_1")]
+    assert result.expected == [ExpectedNotification(1, "evt_1")]
 
 
 def test_missing_email_is_reported():
     result = verify()
-    assert result.missing == [ExpectedEmail(1, "evt_1")]
+    assert result.missing == [ExpectedNotification(1, "evt_1")]
     assert not result.is_success
 
 
 def test_superseded_price_needs_no_email():
-    assert verify(superseded=[ExpectedEmail(1, "evt_1")]).is_success
+    assert verify(superseded=[ExpectedNotification(1, "evt_1")]).is_success
 
 
 def test_unexpected_and_duplicate_emails_are_reported():
-    assert verify(emails=[email(), email("evt_2")]).unexpected == [ExpectedEmail(1, "evt_2")]
-    assert verify(emails=[email(), email()]).sent_twice == [ExpectedEmail(1, "evt_1")]
+    assert verify(emails=[email(), email("evt_2")]).unexpected == [ExpectedNotification(1, "evt_2")]
+    assert verify(emails=[email(), email()]).sent_twice == [ExpectedNotification(1, "evt_1")]
+
+
+def test_two_emails_to_one_person_about_one_price_are_reported():
+    alerts = [ALERT, AlertModel(2, "wn_1", None, Decimal(110))]
+    assert verify(alerts=alerts, emails=[email(), email(alert_id=2)]).sent_twice == [ExpectedNotification(2, "evt_1")]
 
 
 def test_emails_of_other_alerts_and_first_checks_are_ignored():

@@ -10,18 +10,28 @@ from decimal import Decimal
 from django.db.models import Count, QuerySet
 
 from alerts.decide.reasons import SUPERSEDED
-from alerts.events import ALERT_CREATED, SEND_ALERT_EMAIL
+from alerts.events import ALERT_CREATED, SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL
 from alerts.models import Alert, Decision, Notification
 from jobs.lib.database import now
 from jobs.models import DeadLetter, Delivery, LoggedMessage, Process, ProcessedMessage
 from pricing.constants import PRICE_CURRENCY
+from pricing.currencies.display_currency import latest_converter
 from pricing.events import OFFER_RETURNED, OFFER_WITHDRAWN, PRICE_CHANGED, on_any_terms
 from pricing.models import AnyOffer, Merchant
-from pricing.money.conversion import stated_price
+from pricing.money.conversion import CurrencyAmount, stated_price
 from pricing.terms import PLAIN
+from pricing.times import WEEK
 from winecellar.demo.data import catalogue
 from winecellar.demo.data.market import MarketListing
-from winecellar.demo.report.alert_model import NEVER, AlertModel, ExpectedEmail, PriceEvent, RecordedNotification
+from winecellar.demo.report.alert_model import (
+    NEVER,
+    AlertModel,
+    ExpectedNotification,
+    ModelMemory,
+    PriceEvent,
+    Prices,
+    RecordedNotification,
+)
 
 
 @dataclass(frozen=True)
@@ -32,7 +42,7 @@ class SiteSnapshot:
     """
 
     at: datetime
-    prices: dict[tuple[str, str], Decimal]
+    prices: Prices
     alerts: list[AlertModel]
     alert_names: dict[int, str]
 
@@ -41,36 +51,31 @@ def take_snapshot() -> SiteSnapshot:
     """Reads the current prices and alerts. Call it when no delivery is pending, or they may not match.
 
     Leaves out alerts that the model of the alerts does not cover: without a target in dollars, expiring or snoozed,
-    or with an offer on special terms that counts for them.
+    for several wines, or with an offer on special terms that counts for them.
     """
-    with_untaxed = Alert.live.filter(includes_untaxed=True).exclude(wine=None)
     alerts = list(
         _active_alerts()
         .filter(target__isnull=False, currency=PRICE_CURRENCY, expires_at__isnull=True)
         .exclude(wine__in=catalogue.CASES.wine_ids)
-        .exclude(wine__in=with_untaxed.values("wine"))  # one email can be about several
+        .filter(includes_untaxed=False, vintage_name="", similar_wine_ids__isnull=True)
         .select_related("user", "wine")
-        .order_by("pk")  # the email about several alerts names the first
+        .order_by("pk")
     )
-    merchant_ids = dict(Merchant.objects.values_list("name", "pk"))
-    last_emails = {
-        email.alert_id: (merchant_ids.get(email.merchant_name, ""), email.new_price)
-        for email in Notification.objects.filter(withdrawn=False).order_by("alert_id", "-id").distinct("alert_id")
-    }
-    plain_offers = AnyOffer.objects.filter(terms=PLAIN, withdrawn_at=None)
+    plain_offers = AnyOffer.objects.filter(terms=PLAIN)
     at = now()
     return SiteSnapshot(
         at=at,
-        prices={(offer.wine_id, offer.merchant_id): offer.price_usd for offer in plain_offers},
+        prices={
+            (offer.wine_id, offer.merchant_id): None if offer.withdrawn_at else offer.price_usd
+            for offer in plain_offers
+        },
         alerts=[
             AlertModel(
                 id=alert.pk,
                 wine_id=alert.wine.pk,
                 merchant_id=alert.merchant_id,
                 target=alert.target or Decimal(0),
-                is_armed=alert.state == Alert.State.ARMED,
-                last_email=last_emails.get(alert.pk),
-                owner=alert.user.email,
+                memory=_read_memory(alert, at),
             )
             for alert in alerts
             if alert.wine
@@ -81,6 +86,16 @@ def take_snapshot() -> SiteSnapshot:
             if alert.wine
         },
     )
+
+
+def _read_memory(alert: Alert, at: datetime) -> ModelMemory:
+    highest = alert.last_notified_price
+    if alert.highest_price:
+        highest = latest_converter().convert(
+            CurrencyAmount(alert.highest_price, alert.highest_currency), PRICE_CURRENCY
+        )
+    is_recent = alert.last_notified_at is not None and at - alert.last_notified_at < WEEK
+    return ModelMemory(alert.state == Alert.State.ARMED, highest, alert.last_notified_price if is_recent else None)
 
 
 def unchanged_alerts(before: SiteSnapshot) -> list[AlertModel]:
@@ -132,7 +147,7 @@ def _price_event(message: LoggedMessage) -> PriceEvent:
     )
 
 
-def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[ExpectedEmail]:
+def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[ExpectedNotification]:
     """Returns the (alert, event) pairs that matching skipped because a newer price had come."""
     decisions = Decision.objects.filter(
         alert_id__in=alert_ids,
@@ -140,27 +155,29 @@ def superseded_since(since: datetime, alert_ids: Collection[int]) -> set[Expecte
         outcome=Decision.Outcome.NOT_EMAILED,
         reason=SUPERSEDED,
     )
-    return {ExpectedEmail(*ids) for ids in decisions.values_list("alert_id", "event_id")}
+    return {ExpectedNotification(*ids) for ids in decisions.values_list("alert_id", "event_id")}
 
 
-def notifications_since(since: datetime, alert_ids: Collection[int]) -> dict[ExpectedEmail, RecordedNotification]:
+def notifications_since(since: datetime) -> dict[ExpectedNotification, RecordedNotification]:
     """Returns the notifications whose email commands were published since, withdrawn ones included."""
-    commands = LoggedMessage.objects.filter(published_at__gte=since, type=SEND_ALERT_EMAIL)
+    commands = LoggedMessage.objects.filter(published_at__gte=since, type__in=(SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL))
     ledger = ProcessedMessage.objects.filter(event_id__in=commands.values("event_id"))
-    acks = dict(ledger.values_list("event_id", "processed_at"))
     # Not `settled_at`: it is taken before the check reads the prices, so the check can see a later event.
-    acked_at = {
-        pk: acks.get(command.event_id, NEVER)
+    acks = dict(ledger.values_list("event_id", "processed_at"))
+    command_ids = {
+        pk: command.event_id
         for command in commands
         for pk in (command.body["notification_id"], *command.body.get("also", ()))
     }
     merchant_ids = dict(Merchant.objects.values_list("name", "pk"))
     return {
-        ExpectedEmail(row.alert_id, row.event_id): RecordedNotification(
+        ExpectedNotification(row.alert_id, row.event_id): RecordedNotification(
+            wine_id=row.wine_id,
             offer=None if row.withdrawn else (merchant_ids.get(row.merchant_name, ""), row.new_price),
-            acked_at=acked_at[row.pk],
+            command_id=command_ids[row.pk],
+            acked_at=acks.get(command_ids[row.pk], NEVER),
         )
-        for row in Notification.objects.filter(pk__in=acked_at, alert_id__in=alert_ids)
+        for row in Notification.objects.filter(pk__in=command_ids).select_related("alert")
     }
 
 

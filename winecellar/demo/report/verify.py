@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -12,11 +12,11 @@ from decimal import Decimal
 from pricing.money.amounts import format_money
 from winecellar.demo.report.alert_model import (
     AlertModel,
-    ExpectedEmail,
+    ExpectedNotification,
     PriceEvent,
     Prices,
     RecordedNotification,
-    expected_emails,
+    expected_notifications,
 )
 from winecellar.demo.stubs.mail_store import ReceivedEmail
 from winecellar.demo.traffic import AcceptedQuote, Totals
@@ -26,13 +26,17 @@ AcceptedEvents = Mapping[str, tuple[AcceptedQuote, datetime]]  # event id → pr
 
 @dataclass(frozen=True)
 class VerificationResult:
-    """All lists but `expected` are empty if the run succeeded. `unpublished` are acknowledged event ids."""
+    """All lists but `expected` are empty if the run succeeded.
 
-    expected: list[ExpectedEmail]
-    missing: list[ExpectedEmail]
-    unexpected: list[ExpectedEmail]
-    sent_twice: list[ExpectedEmail]
+    `unpublished` are acknowledged event ids. `emails` counts those that were verified.
+    """
+
+    expected: list[ExpectedNotification]
+    missing: list[ExpectedNotification]
+    unexpected: list[ExpectedNotification]
+    sent_twice: list[ExpectedNotification]
     unpublished: list[str]
+    emails: int
     superseded: int
     withdrawn: int
 
@@ -47,8 +51,8 @@ def verify_emails(
     prices: Prices,
     acknowledged: Collection[str],
     published: Sequence[PriceEvent],
-    superseded: Collection[ExpectedEmail],
-    recorded: Mapping[ExpectedEmail, RecordedNotification],
+    superseded: Collection[ExpectedNotification],
+    recorded: Mapping[ExpectedNotification, RecordedNotification],
     further_fall: Decimal,
     emails: Sequence[ReceivedEmail],
 ) -> VerificationResult:
@@ -57,7 +61,7 @@ def verify_emails(
     acknowledged  the event ids in the feed's responses
     published     every price event in order, those of other senders included
     """
-    expected = expected_emails(
+    expected = expected_notifications(
         alerts=alerts,
         prices=prices,
         events=published,
@@ -67,20 +71,68 @@ def verify_emails(
     )
     event_ids = {event.event_id for event in published}
     alert_ids = {alert.id for alert in alerts}
-    received = Counter(
-        ExpectedEmail(email.alert_id, email.event_id)
-        for email in emails
-        if email.alert_id in alert_ids and email.event_id in event_ids
-    )
+    contents = _read_emails(emails, recorded)
+    verified = [
+        (
+            content.recipient,
+            [each for each in content.named if each.alert_id in alert_ids and each.event_id in event_ids],
+        )
+        for content in contents
+    ]
+    received = {each for _, named in verified for each in named}
+    unexpected = (received - set(expected)) | {content.first for content in contents if content.has_extra_offer}
     return VerificationResult(
         expected=expected,
-        missing=[email for email in expected if email not in received],
-        unexpected=sorted(received.keys() - set(expected), key=lambda email: (email.alert_id, email.event_id)),
-        sent_twice=[email for email, count in received.items() if count > 1],
+        missing=[each for each in expected if each not in received],
+        unexpected=sorted(unexpected, key=lambda each: (each.alert_id, each.event_id)),
+        sent_twice=_find_repeats(verified),
         unpublished=sorted(set(acknowledged) - event_ids),
+        emails=sum(1 for _, named in verified if named),
         superseded=len(superseded),
         withdrawn=sum(1 for notification in recorded.values() if notification.offer is None),
     )
+
+
+@dataclass(frozen=True)
+class _ReadEmail:
+    """`has_extra_offer`: the text has a wine that it should not have, or an offer twice."""
+
+    recipient: str
+    first: ExpectedNotification
+    named: list[ExpectedNotification]
+    has_extra_offer: bool = False
+
+
+def _read_emails(
+    emails: Sequence[ReceivedEmail], recorded: Mapping[ExpectedNotification, RecordedNotification]
+) -> list[_ReadEmail]:
+    """The headers name only the first notification. Those of its command count if the text has their wines."""
+    by_command: dict[str, dict[ExpectedNotification, RecordedNotification]] = defaultdict(dict)
+    for key, record in recorded.items():
+        if record.offer:
+            by_command[record.command_id][key] = record
+    contents = []
+    for email in emails:
+        first = ExpectedNotification(email.alert_id or 0, email.event_id)
+        if first not in recorded:
+            contents.append(_ReadEmail(email.to, first, [first]))
+            continue
+        records = by_command[recorded[first].command_id]
+        named = [key for key, record in records.items() if record.wine_id in email.wine_ids]
+        offers = {(record.wine_id, record.offer) for record in records.values()}
+        extra = Counter(email.wine_ids) - Counter(wine_id for wine_id, _ in offers)
+        contents.append(_ReadEmail(email.to, first, named, has_extra_offer=bool(extra)))
+    return contents
+
+
+def _find_repeats(emails: Sequence[tuple[str, list[ExpectedNotification]]]) -> list[ExpectedNotification]:
+    """Takes recipients and notifications. A person gets one email about an event, however many alerts it meets."""
+    seen: set[tuple[str, str]] = set()
+    repeats = []
+    for recipient, named in emails:
+        repeats += [each for each in named if (recipient, each.event_id) in seen]
+        seen |= {(recipient, each.event_id) for each in named}
+    return repeats
 
 
 def latencies(emails: Sequence[ReceivedEmail], accepted_at: Mapping[str, datetime]) -> list[float]:
@@ -173,7 +225,7 @@ def format_verdict(
         problems.append(f"{run.pending_deliveries} messages were still waiting at the end.")
     if problems:
         return False, problems
-    count = len(result.expected)
+    count = result.emails
     verdict = f"All expected alert emails arrived ({count} of {count})." if count else "No alert emails were expected."
     if result.superseded:
         verdict += (
@@ -186,7 +238,7 @@ def format_verdict(
     return True, [verdict]
 
 
-def _describe(email: ExpectedEmail, alert_names: Mapping[int, str], accepted: AcceptedEvents) -> str:
+def _describe(email: ExpectedNotification, alert_names: Mapping[int, str], accepted: AcceptedEvents) -> str:
     text = f"{alert_names.get(email.alert_id, 'alert')} (alert {email.alert_id}), by {email.event_id}"
     if email.event_id not in accepted:
         return text

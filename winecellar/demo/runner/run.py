@@ -28,7 +28,7 @@ from winecellar.demo.stubs.mail_store import MailLog, ReceivedEmail
 from winecellar.demo.traffic import SECONDS_BETWEEN_NIGHTS, FeedClient, TrafficCounters, TrafficGenerator
 
 SUCCEEDED, FAILED, CANNOT_START, INTERRUPTED = 0, 1, 2, 130  # exit codes
-DRAIN_SECONDS = 20.0
+DRAIN_SECONDS = 60.0
 FRAME_SECONDS = 0.2
 SECONDS_BETWEEN_CHECKS = 30.0  # of the followed shop, which is otherwise checked once a day
 
@@ -140,6 +140,7 @@ class Demo:
         self._output.print(
             f"  Another shop sends us nothing. We follow it, and read its prices every {SECONDS_BETWEEN_CHECKS:.0f} s."
         )
+        self._output.print("  Prices that arrive together give each person one email, which waits for all of them.")
         self._output.print("  The time next to an alert is how long the email took after the price arrived.")
         self._output.print()
 
@@ -243,7 +244,7 @@ def verify_run(
         acknowledged=acknowledged,
         published=queries.price_events_since(before.at),
         superseded=queries.superseded_since(before.at, alert_ids),
-        recorded=queries.notifications_since(before.at, alert_ids),
+        recorded=queries.notifications_since(before.at),
         further_fall=settings.ALERT_FURTHER_FALL,
         emails=emails,
     )

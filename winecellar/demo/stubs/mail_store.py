@@ -6,8 +6,10 @@ The newest are in memory, and a JSON line for each in a file.
 from __future__ import annotations
 
 import json
+import re
 import threading
 from collections import deque
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from email import message_from_bytes, policy
@@ -15,6 +17,7 @@ from email.message import EmailMessage
 from pathlib import Path
 
 MAX_EMAILS = 500
+WINE_LINK = re.compile(r"/wines/([\w-]+)\s")
 
 
 @dataclass(frozen=True)
@@ -35,6 +38,7 @@ class StoredEmail:
     def as_line(self) -> str:
         line = {name: getattr(self, name) for name in ("message_id", "event_id", "alert_id", "subject")}
         line |= {"received_at": self.received_at.isoformat(), "to": list(self.recipients)}
+        line["wine_ids"] = WINE_LINK.findall(self.text)
         return json.dumps(line, ensure_ascii=False)
 
 
@@ -93,7 +97,11 @@ def _read_part(message: EmailMessage, kind: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class ReceivedEmail:
-    """An email in the log. `alert_id` is None and `event_id` empty if the email is not about an alert."""
+    """An email in the log.
+
+    `alert_id` and `event_id` are those of its first wine, or None and empty if the email is not about an alert.
+    `wine_ids` has each link to a wine in its text.
+    """
 
     received_at: datetime
     alert_id: int | None
@@ -101,6 +109,7 @@ class ReceivedEmail:
     message_id: str
     to: str
     subject: str
+    wine_ids: Sequence[str] = ()
 
 
 class MailLog:

@@ -2,25 +2,33 @@
 
 from decimal import Decimal
 
-from winecellar.demo.report.alert_model import AlertModel, ExpectedEmail, PriceEvent, expected_emails
+from winecellar.demo.report.alert_model import (
+    AlertModel,
+    ExpectedNotification,
+    ModelMemory,
+    PriceEvent,
+    expected_notifications,
+)
 
 QUENBY, MARROWBY = "mch_082", "mch_014"
 
 
-def alert(number=1, *, target="100", merchant=None, is_armed=True, wine="wn_1"):
-    return AlertModel(number, wine, merchant, Decimal(target), is_armed)
+def alert(number=1, *, target="100", merchant=None, wine="wn_1", **memory):
+    return AlertModel(number, wine, merchant, Decimal(target), ModelMemory(**memory))
 
 
 def expected(*prices, alerts=None, before=None, superseded=()):
     """Turns the (merchant, price) pairs into events 1, 2, 3 …, and returns the (alert, event) pairs that email."""
-    events = [PriceEvent(str(n), "wn_1", merchant, Decimal(price)) for n, (merchant, price) in enumerate(prices, 1)]
+    events = [
+        PriceEvent(str(n), "wn_1", merchant, price and Decimal(price)) for n, (merchant, price) in enumerate(prices, 1)
+    ]
     offers = {("wn_1", m): Decimal(p) for m, p in (before or {QUENBY: "120", MARROWBY: "130"}).items()}
-    mails = expected_emails(
+    mails = expected_notifications(
         alerts=alerts or [alert()],
         prices=offers,
         events=events,
         further_fall=Decimal("0.25"),
-        superseded={ExpectedEmail(a, e) for a, e in superseded},
+        superseded={ExpectedNotification(a, e) for a, e in superseded},
     )
     return [(mail.alert_id, mail.event_id) for mail in mails]
 
@@ -95,8 +103,12 @@ def test_superseded_applies_to_one_alert_only():
     assert expected(*prices, alerts=alerts, superseded=[(1, "1")]) == [(2, "1")]
 
 
-def test_a_person_gets_one_email_about_an_event_that_meets_several_of_their_alerts() -> None:
-    alerts = [AlertModel(number, "wn_1", None, Decimal(100), is_armed=True, owner="mei") for number in (1, 2)]
-    event = PriceEvent("evt_1", "wn_1", "mch_1", Decimal(90))
-    found = expected_emails(alerts=alerts, prices={}, events=[event], further_fall=Decimal("0.05"))
-    assert found == [ExpectedEmail(1, "evt_1")]
+def test_a_wine_that_sells_out_and_returns_continues():
+    prices = [(QUENBY, "95"), (QUENBY, None), (QUENBY, "94"), (QUENBY, None), (QUENBY, "70")]
+    assert expected(*prices, before={QUENBY: "120"}) == [(1, "1"), (1, "5")]
+
+
+def test_a_drop_from_the_highest_price_emails_once_the_last_email_is_a_week_old():
+    old = alert(1, is_armed=False, highest=Decimal(70))
+    recent = alert(2, is_armed=False, highest=Decimal(70), recent_price=Decimal(70))
+    assert expected((QUENBY, "100"), (QUENBY, "75"), alerts=[old, recent], before={QUENBY: "70"}) == [(1, "2")]
