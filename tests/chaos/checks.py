@@ -276,7 +276,7 @@ def wrongly_refused(story: ClientHistory, facts: FinalState) -> list[str]:
 
 
 def wrong_emails(story: ClientHistory, facts: FinalState) -> list[str]:
-    """I3: each notification has one email with its own key, and emails recorded as sent were accepted."""
+    """I3: each report is one email with its own key, and emails recorded as sent were accepted."""
     counted = Counter(mail.key for mail in facts.mails)
     found = [f"the provider took {key} {count} times" for key, count in counted.items() if count > 1]
     found += [

@@ -9,8 +9,10 @@ from pathlib import Path
 import psycopg
 
 from alerts.deliver.email.compose import message_id
+from alerts.events import SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL
 from alerts.models import Notification
 from jobs.email.transport import stable_message_id
+from jobs.models import LoggedMessage
 from tests.chaos.checks import AcceptedMail, Effect, FinalDeadLetter, FinalState, LoggedRow
 from tests.chaos.sales import FinalPurchase, Movement, SalesState, Stock
 from tests.chaos.steady import Call, SteadyState, TaskNote, Wait
@@ -129,9 +131,18 @@ def sales_key(reference: str, kind: str, nonce: str) -> str:
 
 
 def mail_keys() -> dict[str, str]:
-    """Returns the idempotency key of each notification's email, and its state."""
-    some = Notification.objects.only("alert_id", "event_id", "state")
-    return {message_id(each).strip("<>"): each.state for each in some.iterator()}
+    """Returns the idempotency key of each alert email, and its state.
+
+    A shared email has the key of its first sent notification. The keys of the others must not reach the provider.
+    """
+    rows = Notification.objects.only("alert_id", "event_id", "state").in_bulk()
+    commands = LoggedMessage.objects.filter(type__in=(SEND_ALERT_EMAIL, SEND_WINE_LIST_EMAIL), body__has_key="also")
+    sharing = set()
+    for body in commands.values_list("body", flat=True):
+        settled = [pk for pk in (body["notification_id"], *body["also"]) if pk in rows and rows[pk].state != "queued"]
+        if sent := [pk for pk in settled if rows[pk].state == "sent"]:
+            sharing |= set(settled) - {sent[0]}
+    return {message_id(row).strip("<>"): row.state for pk, row in rows.items() if pk not in sharing}
 
 
 def taken(path: Path) -> list[AcceptedMail]:
