@@ -238,24 +238,26 @@ def joined_vintages() -> None:
         publish_regrouped(["wn_2"], now=NOW)
 
 
-def a_search_and_its_wine() -> None:
+def a_search_and_its_wines() -> None:
     set_rates()
     shops.offer(shops.bottle("Barolo Brunate"), 45)
+    shops.offer(shops.bottle("Barolo Cannubi"), 48)
+    drain(["search-index", "alert-matching"])
     shops.watch("barolo", 50)
-    drain(["search-index"])
 
 
-def a_found_wine() -> None:
-    a_search_and_its_wine()
+def two_found_wines() -> None:
+    a_search_and_its_wines()
     drain(["search-alerts"])
     Delivery.objects.update(visible_at=timezone.now())
 
 
 def found_wines() -> Any:
     is_reported = [each.reported_at is not None for each in AlertMatch.objects.all()]
-    is_requested = LoggedMessage.objects.filter(type="report_found_wines").exists()
-    emails = LoggedMessage.objects.filter(type="send_found_wines_email").count()
-    return is_reported, is_requested, Notification.objects.count(), emails
+    is_requested = LoggedMessage.objects.filter(type="report_notifications").exists()
+    waiting = Notification.objects.filter(report_after__isnull=False).count()
+    emails = LoggedMessage.objects.filter(type__in=["send_alert_email", "send_wine_list_email"]).count()
+    return is_reported, is_requested, Notification.objects.count(), waiting, emails
 
 
 def a_split_family() -> None:
@@ -433,8 +435,8 @@ ROUTES = [
     route("digest-delivery", a_week, digests),
     route("alert-waking", an_unconfirmed_watcher, woken),
     route("vintage-alerts", joined_vintages, woken),
-    route("search-alerts", a_search_and_its_wine, found_wines),
-    route("found-wines", a_found_wine, found_wines),
+    route("search-alerts", a_search_and_its_wines, found_wines),
+    route("found-wines", two_found_wines, found_wines),
     # Joining describes the wines again, so the subscription gets a second batch.
     route("family-joining", a_split_family, joined_families, queue_empties_later=True),
     route("bottle-matching", a_bottle_and_its_new_wine, linked_bottles),

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
+from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +25,9 @@ from jobs.worker.worker import drain
 from pricing.events import PRICE_CHANGED
 from pricing.feeds.credentials import create_key
 from pricing.models import Offer, PriceHistory
-from tests.cast import alert, merchant, price, wine
+from pricing.offers.services import record_observations
+from pricing.price_rules import PriceObservation
+from tests.cast import NOW, alert, merchant, price, wine
 from tests.faults import mail_server
 from tests.faults.crash import Points, sweep
 from tests.mailers import use_email_backend
@@ -166,6 +169,33 @@ def test_alert_matching_dies_at_every_point() -> None:
         check_end=check_end,
         reset=mail_server.forget,
     )
+
+
+@pytest.mark.parametrize("dying", ["alert-matching", "found-wines", "notification-delivery"])
+def test_a_list_gives_one_email_wherever_a_worker_dies(dying: str) -> None:
+    steps = ["search-index", "search-alerts", "alert-matching", "found-wines", "notification-delivery"]
+    Subscription.objects.filter(name=dying).update(partitions=1)
+    wines = [wine("1"), wine("2")]
+    for each in wines:
+        alert("160.00", wine=each)
+    observations = [PriceObservation(each.pk, Decimal(154), NOW) for each in wines]
+    record_observations(merchant=merchant(), observations=observations, attributes={}, now=NOW)
+    for step in steps[: steps.index(dying)]:
+        drain([step])
+    commands = LoggedMessage.objects.filter(type__in=["send_alert_email", "send_wine_list_email"])
+
+    def whole() -> None:
+        held = Notification.objects.filter(report_after__isnull=False).count()
+        assert Notification.objects.count() == len(ledger("alert-matching")) == held + 2 * commands.count()
+        assert not held or waiting("found-wines"), "nothing would report them"
+
+    def check_end(where: str) -> None:
+        whole()
+        assert Notification.objects.filter(state="sent").count() == 2, where
+        assert len(set(mail_server.accepted())) == 1, where
+        assert len(mail_server.accepted()) <= (2 if dying == "notification-delivery" else 1), where
+
+    sweep(act=drained(dying), check_after_crash=whole, recover=drain_all, check_end=check_end, reset=mail_server.forget)
 
 
 def test_notification_delivery_dies_at_every_point(
