@@ -74,7 +74,7 @@ def test_alert_ignores_other_wines():
 
 
 def test_each_alert_has_its_own_target_and_state():
-    alerts = [alert(1, target="100"), alert(2, target="90"), alert(3, target="100", is_armed=False)]
+    alerts = [alert(1, target="100"), alert(2, target="90"), alert(3, target="125", is_armed=False)]
     assert expected((QUENBY, "95"), (QUENBY, "85"), alerts=alerts) == [(1, "1"), (2, "2")]
 
 
