@@ -8,7 +8,8 @@ from django.core import mail
 from django.test import Client
 from django.utils import timezone
 
-from alerts.models import Notification
+from alerts.models import Alert, Notification
+from jobs.event_history.selectors import load_event_history
 from jobs.models import DeadLetter, Delivery, LoggedMessage, ProcessedMessage
 from jobs.testing import run_pending
 from pricing.feeds.credentials import create_key
@@ -60,6 +61,40 @@ def test_a_price_becomes_history_an_alert_and_a_mail() -> None:
     assert set(consumers) == {"price-history", "alert-matching", "search-alerts", "search-index", "analytics-rollup"}
     assert Notification.objects.get(event_id=event_id).state == "sent"
     assert not Delivery.objects.exists()
+
+
+def match_a_list() -> list[str]:
+    """Posts two wines at Alice's price in one request, and has them matched. Returns the event IDs."""
+    wines = [wine(), wine("2", name="Other")]
+    for each in wines:
+        alert("160.00", wine=each)
+    price = {"price": "154.00", "currency": "USD", "occurred_at": "2026-03-14T09:12:04Z"}
+    answer = Shop().post(*({"wine_id": each.pk, **price} for each in wines))
+    run_pending("search-index", "search-alerts", "alert-matching")
+    return answer.json()["event_ids"]
+
+
+@pytest.mark.slow
+def test_the_prices_of_one_request_share_an_email_that_is_in_the_history_of_each() -> None:
+    event_ids = match_a_list()
+    run_pending()
+    (sent,) = mail.outbox
+    assert sent.body.count("$154.00 at Merchant X") == 2
+    assert not Delivery.objects.exists()
+    for event_id in event_ids:
+        assert LoggedMessage.objects.get(event_id=event_id).attributes["one_of_several"] == "yes"
+        (emails,) = [section for section in load_event_history(event_id).sections if section.title == "Emails"]
+        assert "sent" in emails.notes[-1].description.lower()
+
+
+@pytest.mark.slow
+def test_a_wine_that_is_left_out_of_a_shared_email_is_not_recorded_as_sent() -> None:
+    match_a_list()
+    Alert.objects.filter(wine="wn_2").update(state="paused")
+    run_pending()
+    (sent,) = mail.outbox
+    assert "wn_2" not in sent.body
+    assert Notification.objects.get(alert__wine="wn_2").withdrawn
 
 
 def test_the_event_on_the_wire_has_the_released_form_with_its_digits_and_its_trace_in_the_attributes() -> None:
