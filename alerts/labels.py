@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import date, datetime, timedelta
-from decimal import ROUND_HALF_UP, Decimal
+from decimal import Decimal
 from enum import StrEnum
 from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
@@ -12,15 +12,15 @@ from django.conf import settings
 from django.urls import reverse
 from django.utils import timezone
 
-from alerts.decide.rules import format_days, format_percent
-from alerts.deliver.digest.content import Week
 from alerts.models import Alert, ChannelDelivery, Digest, EmailPreference, Notification
 from alerts.offer_facts import LowRank, OfferFacts, marked
 from alerts.saved_search import SavedSearch
+from alerts.wording import format_days, format_percent
 from pricing.countries import country_name
 from pricing.models import Wine
 from pricing.money.amounts import format_money, format_price, localize_amounts
 from pricing.money.conversion import original_of
+from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.names.display_names import with_producer
 from pricing.offers.labels import describe_tax
 from pricing.regions.dates import format_clock, format_date, format_day
@@ -28,15 +28,16 @@ from pricing.regions.formats import current_format
 from pricing.visibility import SHOP_LINKS
 
 KINDS = [
-    (Alert.Kind.THRESHOLD.value, "it drops to my price"),
+    ("", "it arrives or its price drops"),  # within the price, if there is one
     (Alert.Kind.PERCENT.value, "it drops by a percentage"),
     (Alert.Kind.LOW.value, "it reaches a new low"),
     (Alert.Kind.BACK.value, "it is back in stock"),
 ]
-DELETED, EXPIRED, PAUSED = "Deleted", "Expired", "Paused"
+DELETED, EXPIRED, PAUSED, SNOOZED = "Deleted", "Expired", "Paused", "Snoozed"
 NOT_LISTED, UNCONFIRMED, CHECKING = "No longer listed", "Confirm your email", "Checking…"
-INACTIVE = (DELETED, EXPIRED, PAUSED, NOT_LISTED)  # how their statuses begin
+INACTIVE = (DELETED, EXPIRED, PAUSED, SNOOZED, NOT_LISTED)  # how their statuses begin
 ACTIVE, AT_YOUR_PRICE, NEW_LOW, IN_STOCK = "Active", "At your price", "New low", "In stock"
+MET = (AT_YOUR_PRICE, NEW_LOW, IN_STOCK)
 
 
 class CheckInterval(StrEnum):
@@ -65,8 +66,8 @@ PROMISES = {
     CheckInterval.MIXED: f"Alert active. {CHECKS[CheckInterval.MIXED]}",
 }
 PROMISES_OF_SUMMARIES: dict[str, str] = {
-    EmailPreference.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if the price was right the day before.",
-    EmailPreference.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if the price was right the week before.",
+    EmailPreference.Frequency.DAILY: "Alert active. We’ll email you at 8 AM if there was news the day before.",
+    EmailPreference.Frequency.WEEKLY: "Alert active. We’ll email you on Monday if there was news the week before.",
 }
 NO_EMAILS = "Alert active. You’ve turned off alert emails, so look in your inbox here."
 NO_EMAIL_SERVER = "This site can’t send emails yet, so your alerts arrive in your inbox here."
@@ -185,7 +186,7 @@ def condition(alert: Alert) -> str:
         case Alert.Kind.BACK:
             return "Back in stock"
         case Alert.Kind.ANY:
-            return "New wines and price drops"
+            return "New wines and price drops" if alert.is_search else "Arrivals and price drops"
     assert alert.target is not None, "the schema ensures it"
     target = f"{format_money(alert.target, alert.currency)} or less"
     return target if alert.percent is None else f"{format_percent(alert.percent)} drop, to {target}"
@@ -203,8 +204,10 @@ def scope(alert: Alert) -> str:
 
 def why_emailed(alert: Alert) -> str:
     """Returns the sentence that reminds the recipient of the alert's condition."""
-    wine = "any vintage of this wine" if alert.any_vintage else "this wine"
+    wine = _watched_wines(alert)
     match alert.kind:
+        case Alert.Kind.ANY:
+            return f"You asked us to email you when {wine} arrives or drops in price."
         case Alert.Kind.LOW:
             if alert.low_days is None:
                 return f"You asked us to email you when {wine} reaches a new low."
@@ -218,16 +221,33 @@ def why_emailed(alert: Alert) -> str:
     return f"You asked us to email you when {wine} costs {format_money(alert.target, alert.currency)} or less."
 
 
+def _watched_wines(alert: Alert) -> str:
+    """Returns the subject of `why_emailed`. The email may be about a ticked wine, so that “this wine” would mislead."""
+    if alert.is_search:
+        return f"a wine in your search ({title(alert)})"
+    wine = f"{title(alert)} or a similar wine that you ticked" if alert.similar_wine_ids else "this wine"
+    return f"any vintage of {wine}" if alert.any_vintage else wine
+
+
 def notify_again(alert: Alert) -> str:
     """Returns the sentence that explains when the owner gets the next email."""
+    percent = f"{settings.ALERT_FURTHER_FALL * 100:.0f}%"
     if alert.kind == Alert.Kind.BACK:
         return "We’ll email you again when it sells out and comes back."
-    percent = settings.ALERT_FURTHER_FALL * 100
+    if alert.kind == Alert.Kind.LOW:
+        return f"We’ll email you again if the price drops another {percent}, or goes up and then reaches a new low."
+    wine = "this wine"
+    if alert.is_search or alert.similar_wine_ids:
+        wine = "a wine"
+    elif alert.any_vintage:
+        wine = "a vintage"
     if alert.kind == Alert.Kind.ANY:
-        return f"We’ll email you when a wine arrives, or its price drops by {percent:.0f}% or more."
-    if alert.is_search:
-        return f"We’ll email you when a wine reaches your price, and again if it drops another {percent:.0f}%."
-    return f"We’ll email you again if the price drops another {percent:.0f}%, or goes up and comes back down."
+        return f"We’ll email you whenever {wine} arrives, drops by {percent}, or is back after a month out of stock."
+    target = "your price" if alert.percent is None else "the target"
+    return (
+        f"We’ll email you whenever {wine} reaches {target}. "
+        f"At or below it, we’ll also email you about a drop of {percent}, or a return after a month out of stock."
+    )
 
 
 def last_day(alert: Alert) -> date | None:
@@ -248,9 +268,9 @@ def status(alert: Alert, *, confirmed: bool, now: datetime) -> str:
     if not confirmed:
         return UNCONFIRMED
     if alert.snoozed_until_rise:
-        return f"{PAUSED} until the price rises"
+        return f"{SNOOZED} until the price rises"
     if alert.snoozed_until is not None and alert.snoozed_until > now:
-        return f"{PAUSED} until {_format_time(alert.snoozed_until, now)}"
+        return f"{SNOOZED} until {_format_time(alert.snoozed_until, now)}"
     if alert.state == Alert.State.PENDING:
         return CHECKING
     if alert.state == Alert.State.ARMED:
@@ -311,8 +331,8 @@ def undo_days() -> str:
 ACTIONS_DONE = {
     "pause": ("Alert paused.", "{count} alerts paused."),
     "resume": ("Alert resumed.", "{count} alerts resumed."),
-    "snooze-day": ("Alert paused for a day.", "{count} alerts paused for a day."),
-    "snooze-week": ("Alert paused for a week.", "{count} alerts paused for a week."),
+    "snooze-day": ("Alert snoozed for a day.", "{count} alerts snoozed for a day."),
+    "snooze-week": ("Alert snoozed for a week.", "{count} alerts snoozed for a week."),
     "delete": ("Alert deleted.", "{count} alerts deleted."),
     "restore": ("Alert restored.", "{count} alerts restored."),
 }
@@ -332,7 +352,6 @@ RECORD_LOW: dict[str, str] = {
     LowRank.HIGHER: "No, we’ve seen a lower price",
 }
 MIN_RECORDED_DAYS = 7  # in a shorter history nearly every drop is a record
-LONGEST_NAME = 60  # characters of a wine's name in the subject, which is what phones show
 
 
 def price_with_terms(notification: Notification) -> str:
@@ -341,9 +360,29 @@ def price_with_terms(notification: Notification) -> str:
     return f"{price} {terms}," if terms else price
 
 
-def headline(notification: Notification, *, wine: str | None = None) -> str:
-    """Returns the notification in one line. `wine` replaces the wine's name."""
-    return one_line(f"{wine or notification.wine} is {offer(notification)}")
+def name_with_size(wine: Wine) -> str:
+    """Returns “Ch. Montrose 2016”, or for any size but 75 cl “Ch. Montrose 2016 (Magnum, 1.5 l)”."""
+    return one_line(f"{wine} {size_note(wine)}")
+
+
+def size_note(wine: Wine) -> str:
+    return "" if wine.size_ml == BOTTLE_ML else f"({format_size(wine.size_ml)})"
+
+
+def headline(notification: Notification) -> str:
+    """Returns the notification in one line."""
+    return one_line(f"{name_with_size(notification.wine)} {_state_offer(notification)}")
+
+
+def _state_offer(notification: Notification) -> str:
+    price = _state_price(notification, price_with_terms(notification))
+    return f"{price} at {notification.merchant_name}, {reason(notification)}"
+
+
+def _state_price(notification: Notification, price: str) -> str:
+    """Returns “is $66.00”, or “was $66.00 on 18 Sep” if we have not seen the price for days."""
+    day = notification.facts.last_seen_on
+    return f"was {price} on {format_day(day)}" if day else f"is {price}"
 
 
 def push_text(notification: Notification, *, more_wines: int = 0) -> str:
@@ -366,9 +405,11 @@ def _more_wines(count: int) -> str:
 def alert_subject(notification: Notification, *, more_wines: int = 0) -> str:
     """Returns the headline within MAIL_SUBJECT_LONGEST. Shortens the wine's name first, so that the rest stays."""
     wine = one_line(str(notification.wine))
-    rest = one_line(f"is {offer(notification)}")
+    rest = _state_offer(notification)
     if more_wines:
-        rest = f"is {format_money(notification.price, notification.currency)}, and {_more_wines(more_wines)}"
+        price = _state_price(notification, format_money(notification.price, notification.currency))
+        rest = f"{price}, and {_more_wines(more_wines)}"
+    rest = one_line(f"{size_note(notification.wine)} {rest}")
     excess = len(f"{wine} {rest}") - settings.MAIL_SUBJECT_LONGEST
     if excess > 0:
         name = wine.removesuffix(f" {notification.wine.vintage_label}")
@@ -392,7 +433,7 @@ def reason(notification: Notification) -> str:
     if alert.percent is not None:
         is_first = not notification.was_fired and notification.target == alert.target
         return f"down {format_percent(alert.percent)} or more" if is_first else stored
-    if notification.is_found_wine and notification.was_fired:
+    if notification.was_fired and (alert.is_search or notification.facts.highest):
         return stored
     target = format_money(notification.target, notification.currency)
     return f"at your {target}" if notification.new_price == notification.target else f"below your {target}"
@@ -400,6 +441,10 @@ def reason(notification: Notification) -> str:
 
 def reason_of_other(notification: Notification) -> str:
     """Returns the reason of a further alert in an email, without an earlier price: the email has one already."""
+    if notification.alert.is_search:
+        return f"your search ({title(notification.alert)})"
+    if notification.alert.kind == Alert.Kind.ANY:
+        return "arrivals and price drops"
     is_further = notification.was_fired and chosen_price(notification) is None
     return "a further drop" if is_further else reason(notification)
 
@@ -494,32 +539,6 @@ def price_change(old: Decimal | None, new: Decimal) -> str | None:
     return f"{percent}% less" if new < old else f"{percent}% more"
 
 
-def daily_subject(week: Week) -> str:
-    """Returns a subject such as “Ch. Montrose 2016 and 2 more are at your price”."""
-    first, more = one_line(week.fired[0].name)[:LONGEST_NAME], week.fired_count - 1
-    if any(line.target is None for line in week.fired):
-        return f"{first} and {more} more match your alerts" if more else f"{first} matches your alert"
-    return f"{first} and {more} more are at your price" if more else f"{first} is at your price"
-
-
-def weekly_subject(week: Week) -> str:
-    """Returns a subject such as “Your week: Ch. Montrose 2016 fell 18%, 2 alerts”."""
-    news = []
-    if week.drops:
-        wine, more = one_line(week.drops[0].name)[:LONGEST_NAME], week.drop_count - 1
-        percent = week.drops[0].percent.quantize(Decimal(1), ROUND_HALF_UP)  # as the email rounds it
-        news.append(f"{wine} fell {percent}% and {more} more fell" if more else f"{wine} fell {percent}%")
-    if week.fired_count:
-        news.append("1 alert" if week.fired_count == 1 else f"{week.fired_count} alerts")
-    if news:
-        return f"Your week: {', '.join(news)}"
-    if week.of_my_producers:
-        first, *others = week.of_my_producers
-        wine = f"{first.name[:LONGEST_NAME]} is {'reduced' if first.before else 'new'}"
-        return f"Your week: {wine}, and more from your producers" if others else f"Your week: {wine}"
-    return "Your week: what to drink next" if week.has_reminder else "Your week: your cellar’s value changed"
-
-
 def describe_shop(name: str, last_seen: str) -> str:
     """Returns the name, or “La Cave (last seen 24 Nov 2026)” if the offer has not been confirmed for days."""
     return f"{one_line(name)} ({last_seen})" if last_seen else one_line(name)
@@ -540,7 +559,7 @@ LOW_DAYS_HELP = "Leave this empty for the lowest price ever."
 COUNTRY_HELP = "Shops that don’t deliver there are listed separately and don’t trigger your alerts."
 INVALID_DATE = "Enter a date, such as 2027-05-17."
 SEARCH_HELP = "A wine, a producer, a grape or a region, such as “sassicaia 2013” or “barolo”."
-SEARCH_TARGET_HELP = "Leave this empty to get an email about new wines and price drops at any price."
+TARGET_HELP = "Optional. Without a price, we email you about arrivals and price drops."
 YOUR_SEARCH = "the wines that you searched for"
 ENTER_EMAIL = "Enter your email address."
 ENTER_TARGET = "Enter the price you want to pay, such as 150."
@@ -549,7 +568,6 @@ DATE_IN_PAST = "Enter today or a later date."
 ENTER_CHANNEL = "Enter the address of the channel."
 NO_ADDRESS_SHARED = "What you shared has no web address. Open the bottle’s page at the shop and share that."
 ENTER_PAGE = "Paste the address of the bottle’s page."
-PAGE_TARGET_HELP = "Leave this empty to get an email when it reaches a new low."
 INVALID_VINTAGE = "Enter a year such as 2019, or NV."
 MAYBE_NOT_WINE = "We’re not sure that this is a wine. If it is, go ahead."
 SIZE_IN_DOUBT = "The page doesn’t make the bottle size clear. Please check it."

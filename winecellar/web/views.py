@@ -18,9 +18,10 @@ from django.shortcuts import render
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
-from alerts.cover.countries import vintages_of_alerts
+from alerts.cover.found import list_found_ids
+from alerts.cover.wines import select_wines_of
 from alerts.models import Alert
-from alerts.views.selectors import AlertView, list_met_alerts
+from alerts.views.selectors import AlertCard, list_met_alerts
 from pricing.currencies.display_currency import current_reader
 from pricing.family_lists import list_families
 from pricing.feeds.credentials import has_merchant_with_credentials
@@ -64,12 +65,16 @@ class HomeDrop(NamedTuple):
 class Home:
     """What a signed-in user sees. `price_change` is what prices have added to the cellar in a week."""
 
-    alert_count: int
-    met_alerts: list[AlertView]
+    alert_kinds: set[str]
+    met_alerts: list[AlertCard]
     cellar: Cellar | None
     worth: Worth | None = None
     price_change: Decimal | None = None
     ready: Sequence[tuple[HeldBottles, str, Decimal | None]] = ()  # with the window in words, and a bottle's value
+
+    @property
+    def has_only_alerts_without_price(self) -> bool:
+        return self.alert_kinds == {Alert.Kind.ANY}
 
     @property
     def sources(self) -> list[tuple[str, int, str]]:
@@ -93,7 +98,7 @@ def home(request: HttpRequest) -> HttpResponse:
     has_bottles = bool(own and own.worth and own.worth.bottles)
     is_full = has_bottles or len(shown) >= DROPS_SHOWN
     wines = [] if is_full else _list_first_wines(besides=shown, now=now)
-    met_ids = [view.wine.pk for view in own.met_alerts if view.wine] if own else []
+    met_ids = [card.wine.pk for card in own.met_alerts if card.wine] if own else []
     context = {
         "home": own,
         "drops": drops,
@@ -126,14 +131,12 @@ def _start_of_long_absence(last_visit_at: datetime | None, now: datetime) -> dat
 
 
 def _list_my_wine_ids(user_id: int) -> list[str]:
-    """Returns the wines in the user's alerts and cellar: 2 queries, and 2 more with alerts for any vintage."""
-    alerts = Alert.live.filter(user_id=user_id).exclude(wine=None).order_by()
+    """Returns the wines in the user's alerts and cellar, and then those that their searches have found: 2 queries."""
+    watched = select_wines_of(Alert.live.filter(user_id=user_id))
     in_cellar = Bottle.objects.filter(cellar=cellar_id_of(user_id), quantity__gt=0, wine__isnull=False).order_by()
-    rows = alerts.values_list("wine_id").union(in_cellar.values_list("wine_id")).order_by()[:MAX_WINES]
-    wine_ids = [wine_id for (wine_id,) in rows if wine_id]
-    for other_vintages in vintages_of_alerts(alerts.exclude(vintage_name="")).values():
-        wine_ids += [wine.pk for wine in other_vintages]
-    return wine_ids[:MAX_WINES]
+    wine_ids = [wine_id for (wine_id,) in watched.union(in_cellar.values_list("wine_id"))[:MAX_WINES]]
+    found_ids = list_found_ids(user_id=user_id, limit=MAX_WINES - len(wine_ids))
+    return list(dict.fromkeys([*wine_ids, *found_ids]))
 
 
 def list_drops(
@@ -191,7 +194,7 @@ def _list_first_wines(*, besides: Sequence[Wine], now: datetime) -> list[ListedW
 def read_home(user_id: int, *, now: datetime) -> Home:
     """Loads a person's alerts and cellar."""
     home = Home(
-        alert_count=Alert.live.filter(user_id=user_id).count(),
+        alert_kinds=set(Alert.live.filter(user_id=user_id).order_by().values_list("kind", flat=True).distinct()),
         met_alerts=list_met_alerts(user_id=user_id, limit=LIST_LENGTH, now=now),
         cellar=find_cellar(user_id),
     )
