@@ -3,15 +3,17 @@
 The emails must be those of the independent model in reference.py. A redriven event must change nothing.
 """
 
+from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
 from functools import partial
 
 import pytest
-from django.db import connection, transaction
+from django.db import connection
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from alerts.saved_search import SavedSearch
 from alerts.services import apply_snooze, apply_to_alerts
 from jobs.models import LoggedMessage, ProcessedMessage
 from jobs.queue import maintenance
@@ -21,7 +23,7 @@ from pricing.price_rules import PriceObservation
 from tests import soak
 from tests.alerts.reference import COOLDOWN, MONTH, WEEK, ExpectedAlert, OfferChange, Reference
 from tests.alerts.simulation import SiteClock, create_real_alert, read_offers, take_emails
-from tests.cast import merchant, wine
+from tests.cast import described, merchant, wine
 
 pytestmark = pytest.mark.django_db
 MINUTE = timedelta(minutes=1)
@@ -30,6 +32,8 @@ ALERTS = {
     "target": {"target": 10_000},
     "shop": {"target": 10_000, "shop": "083"},
     "any": {},
+    "search": {"target": 10_000},
+    "any-search": {},
     "low": {"kind": "low"},
     "back": {"kind": "back"},
 }
@@ -47,7 +51,7 @@ STEPS = st.one_of(
     st.tuples(st.just("lapse"), SHOPS),
     st.tuples(st.just("send_late_price"), SHOPS, CENTS),
     st.tuples(st.just("redrive"), st.integers(0, 30)),
-    st.tuples(st.just("snooze"), st.sampled_from(["target", "shop", "any", "back"]), PERIODS),
+    st.tuples(st.just("snooze"), st.sampled_from(["target", "any", "search", "any-search", "back"]), PERIODS),
 )
 
 
@@ -57,12 +61,14 @@ class History:
     def __init__(self, clock):
         self.clock, self.began_at = clock, clock.now
         self.wine, self.reference = wine(), Reference()
+        described(self.wine)
         self.shops = {number: merchant(number, f"Shop {number}") for number in SHOP_NUMBERS}
         self.prices = {}
         self.alerts = {}
         for owner, options in ALERTS.items():
             expected = ExpectedAlert(owner, [self.wine.pk], **options)
-            real = create_real_alert(expected, wine=self.wine, merchant=self.shops.get(expected.shop))
+            subject = {"search": SavedSearch("montrose")} if "search" in owner else {"wine": self.wine}
+            real = create_real_alert(expected, merchant=self.shops.get(expected.shop), **subject)
             self.alerts[owner] = (real, expected)
             self.reference.add(expected, clock.now)
         self._compare([])
@@ -132,9 +138,20 @@ class History:
             record_observations(observations=[seen], attributes={}, newly_listed=[seen.wine_terms], **sender)
 
     def _compare(self, reports):
-        run_pending("price-history")
-        offers = [offer for email in take_emails("alert-matching") for offer in read_offers(email)]
+        run_pending("price-history", "search-index")
+        offers = [offer for email in take_emails("alert-matching", "search-alerts") for offer in read_offers(email)]
         assert sorted(offers) == sorted((each.owner, each.wine, each.cents) for each in reports), reports
+
+
+@contextmanager
+def new_history():
+    """Undoes the history afterwards. Uses a savepoint, since a job refuses to run inside `atomic`."""
+    savepoint = connection.savepoint()
+    try:
+        with pytest.MonkeyPatch.context() as monkeypatch:
+            yield History(SiteClock(monkeypatch))
+    finally:
+        connection.savepoint_rollback(savepoint)
 
 
 @pytest.fixture(autouse=True)
@@ -147,9 +164,7 @@ def _with_cooldown(_no_cooldown, settings):
 @settings(max_examples=soak.number(6, 200))
 @given(steps=st.lists(STEPS, min_size=12, max_size=24))
 def test_alerts_match_the_reference_for_random_histories(steps):
-    with pytest.MonkeyPatch.context() as monkeypatch, transaction.atomic():
-        history = History(SiteClock(monkeypatch))
+    with new_history() as history:
         for step in steps:
             history.take(*step)
         history.wait(MONTH)
-        transaction.set_rollback(True)
