@@ -46,6 +46,11 @@ MAX_SLOW_CLIENTS = 200  # per process; one more ends the slowest
 CHUNK_BYTES = 65_536
 
 
+def count_turns(threads: int) -> int:
+    """Returns how many requests of slow clients may run beside a pool of this size, each with a database connection."""
+    return max(threads // 2, 2)
+
+
 class ThreadPool:
     """Runs requests in a fixed number of threads, each with a database connection.
 
@@ -54,7 +59,7 @@ class ThreadPool:
     """
 
     def __init__(self, size: int) -> None:
-        self.turns = threading.Semaphore(max(size // 2, 2))
+        self.turns = threading.Semaphore(count_turns(size))
         self._requests: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._slow: set[Exchange] = set()
         self._lock = threading.Lock()
@@ -350,10 +355,10 @@ def has_body(request: Any) -> bool:
 
 bind = os.environ.get("BIND", "127.0.0.1:8000")
 worker_class = WebWorker
-# Each thread keeps a database connection, and slow clients briefly use half as many again: these must fit into
-# max_connections. One process for every two cores leaves the others to Postgres and the queue's workers
-# (docs/internals/decisions.md).
-workers = read_number("WEB_CONCURRENCY", max((os.cpu_count() or 1) // 2, 1))
+# Each thread keeps a database connection, and a larger machine's database allows no more of them. Two processes fit
+# into the usual 100 beside the other programs (deployment/connection_budget.py). A small machine's cores are needed for
+# Postgres and the queue's workers.
+workers = read_number("WEB_CONCURRENCY", 2 if (os.cpu_count() or 1) >= 4 else 1)
 threads = read_number("WEB_THREADS", 8)
 worker_connections = 600  # with the temporary files of slow clients, below the usual limit of 1,024 open files
 sendfile = False  # it would wait for the client outside of Exchange

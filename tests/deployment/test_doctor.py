@@ -204,8 +204,8 @@ def test_a_clock_that_is_off_is_named(well: None, settings: Any) -> None:
 
 
 def test_connections_that_run_out_are_named(well: None, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(database, "CONNECTIONS_WARN", 0.0)
-    assert_names(database.check_connections, FindingLevel.WARN, "connections are in use")
+    monkeypatch.setattr(doctor.connections, "CONNECTIONS_WARN", 0.0)
+    assert_names(doctor.connections.check_connections, FindingLevel.WARN, "connections are in use")
 
 
 @pytest.mark.slow

@@ -218,6 +218,7 @@ def test_the_doctor_finds_the_pooler_and_nothing_wrong_with_the_database(pooled:
     found = json.loads(done.stdout)
     notes = [finding["do"] for finding in found if finding["level"] == "note"]
     assert [word for word in ("WORKER_LISTEN=false", "PREPARED_STATEMENTS=false") if word in " ".join(notes)]
+    assert "max_client_conn" in " ".join(notes)
     # No processes run here, and the tests' subscriptions are others.
     unrelated = {"processes", "schedule", "subscriptions", "packages"}
     assert [

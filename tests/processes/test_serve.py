@@ -19,9 +19,10 @@ from typing import Any
 import pytest
 from django.core.management import CommandError
 
+from jobs.lib.database import execute, fetch_value
 from jobs.models import Process
 from jobs.processes.supervisor import Heartbeat
-from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, children, is_running, wait_until
+from tests.processes.conftest import ROOT, WAIT_TIMEOUT, Processes, children, database_url, is_running, wait_until
 from winecellar import embedded_postgres, gunicorn_conf
 from winecellar.config.published_key import PUBLISHED_KEY
 from winecellar.deployment import serve as serving
@@ -94,6 +95,27 @@ def test_a_small_site_runs_in_little_memory_restarts_what_dies_and_stops(process
     assert not any(map(is_running, last))
     ended = re.findall(r"monitor\.stopped|scheduler\.stopped|worker\.stopped", processes.log(site))
     assert ended == ["monitor.stopped", "scheduler.stopped", "worker.stopped"]
+
+
+@pytest.fixture
+def limited_role() -> Iterator[str]:
+    """A role that may have 21 connections. Its password is its name."""
+    role = f"limited_{os.getpid()}"
+    execute(f"CREATE ROLE {role} LOGIN PASSWORD '{role}' CONNECTION LIMIT 21 IN ROLE CURRENT_USER")
+    yield role
+    execute(f"DROP ROLE {role}")
+
+
+@pytest.mark.promise
+def test_web_requests_leave_the_other_programs_their_connections(
+    limited_role: str, processes: Processes, address: str
+) -> None:
+    url = re.sub("//[^@/]*@", f"//{limited_role}:{limited_role}@", database_url())
+    site = processes.start("manage.py", "serve", "web", new=True, BIND=address, WEB_CONCURRENCY="12", DATABASE_URL=url)
+    wait_until(lambda: answers(address), what="the website answers")
+    assert all(answers(address) for _ in range(200))
+    assert 0 < fetch_value("SELECT count(*) FROM pg_stat_activity WHERE usename = %s", [limited_role]) <= 7
+    assert "web.reduced" in processes.log(site)
 
 
 @pytest.fixture

@@ -17,6 +17,13 @@ from gunicorn.sock import create_sockets  # type: ignore[import-untyped]
 from jobs.processes.start_method import system_can_fork
 from jobs.processes.supervisor import Heartbeat
 from winecellar import gunicorn_conf
+from winecellar.deployment.connection_budget import (
+    WebServerSize,
+    count_needs,
+    fit_web_server,
+    read_limits,
+    shares_sessions,
+)
 from winecellar.operators.greeting import greet
 
 log = structlog.get_logger(__name__)
@@ -24,19 +31,26 @@ log = structlog.get_logger(__name__)
 
 def run_web_server(heartbeat: Heartbeat) -> None:
     """Serves until a signal stops it, or the supervisor is gone."""
+    application = WebApplication(_choose_size())
     if system_can_fork():
-        SupervisedArbiter(WebApplication(), heartbeat).run()
+        SupervisedArbiter(application, heartbeat).run()
     else:
-        SupervisedWebWorker(WebApplication(), heartbeat).serve()
+        SupervisedWebWorker(application, heartbeat).serve()
 
 
 class WebApplication(BaseApplication):
     """Configures gunicorn by winecellar/gunicorn_conf.py. Does not read the command line, which is that of `serve`."""
 
+    def __init__(self, size: WebServerSize | None = None) -> None:
+        self._size = size or WebServerSize.from_settings()
+        super().__init__()
+
     def load_config(self) -> None:
         for name, value in vars(gunicorn_conf).items():
             if name in self.cfg.settings:
                 self.cfg.set(name, value)
+        self.cfg.set("workers", self._size.processes)
+        self.cfg.set("threads", self._size.threads)
         if settings.SERVE_IS_QUIET:
             self.cfg.set("loglevel", "warning")
 
@@ -84,6 +98,23 @@ class SupervisedWebWorker(gunicorn_conf.WebWorker):
     def notify(self) -> None:
         """Sends a heartbeat. gunicorn calls this once a second, and looks itself whether its parent is gone."""
         self._heartbeat.beat()
+
+
+def _choose_size() -> WebServerSize:
+    """Returns the size that the settings ask for, or a smaller one if it would starve the other programs."""
+    size = WebServerSize.from_settings()
+    try:
+        for limit in read_limits():
+            fitted = fit_web_server(size, limit, count_needs())
+            if fitted != size and not shares_sessions():
+                size = fitted
+                reason = f"{limit.name} leaves the site only {limit.connections} connections"
+                log.warning("web.reduced", processes=size.processes, threads=size.threads, reason=reason)
+    except DatabaseError as error:  # the web server has to start during an outage too
+        log.warning("web.connections_not_checked", error=type(error).__name__)
+    finally:
+        connection.close()  # requests have their own
+    return size
 
 
 def _greet() -> None:

@@ -12,6 +12,7 @@ from django.db import Error, connection
 
 from jobs.lib.database import describe_error, sqlstate
 from winecellar.deployment.doctor import (
+    connections,
     database,
     environment,
     proxy,
@@ -41,11 +42,12 @@ BEFORE_MIGRATE: tuple[Check, ...] = (
     database.check_standby,
     database.check_clock,
     database.check_durability,
-    database.check_connections,
-    database.check_pooler,
+    connections.check_connections,
+    connections.check_pooler,
     schema.check_migrations,
 )
 AFTER_MIGRATE: tuple[Check, ...] = (
+    connections.check_connection_budget,
     database.check_autovacuum,
     schema.check_columns,
     schema.check_indexes_and_constraints,

@@ -4,17 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
-from typing import Any
 
 from django.conf import settings
-from django.db import connection
-from psycopg.pq import ExecStatus
 
 from jobs.lib.database import fetch_tuples, fetch_value
 from winecellar.deployment.doctor.finding import Finding, fail, note, ok, warn
 
 OLDEST_MAJOR = 15
-CONNECTIONS_WARN = 0.8  # of max_connections in use, after which a deployment may find none
 
 QUEUE = "jobs_delivery"
 # Without the staging tables of catalogue files, which are filled once, read once and dropped.
@@ -98,52 +94,6 @@ def check_durability() -> Iterator[Finding]:
         )
     else:
         yield ok("durability", "committed data is on disk, here and on a standby")
-
-
-def check_connections() -> Iterator[Finding]:
-    limit = int(get_setting("max_connections"))
-    # Every role may read these numbers, but not what others' sessions do.
-    taken = fetch_value("SELECT sum(numbackends)::int FROM pg_stat_database")
-    if taken >= CONNECTIONS_WARN * limit:
-        message = f"{taken} of {limit} connections are in use. Pages and workers fail when none are left."
-        yield warn(
-            "connections",
-            message,
-            "Reduce WEB_THREADS, use a pooler, or raise max_connections (docs/hosting/scaling.md).",
-        )
-    else:
-        yield ok("connections", f"{taken} of {limit} in use")
-
-
-def check_pooler() -> Iterator[Finding]:
-    """Finds a pooler in transaction mode: two of our connections share a session of the server."""
-    other = connection.copy()
-    try:
-        with connection.cursor() as ours, other.cursor() as others:
-            pids = []
-            for cursor in (ours, others, ours, others):
-                cursor.execute("SELECT pg_backend_pid()")
-                pids.append(cursor.fetchone()[0])
-            if pids[0] == pids[2] and pids[1] == pids[3] and pids[0] != pids[1]:
-                yield ok("pooler", "no pooler in transaction mode")
-                return
-        if settings.WORKER_LISTEN:
-            message = "Notifications do not pass this pooler, so workers look for messages every second."
-            yield note("pooler", message, "Set WORKER_LISTEN=false, which saves a connection for each worker.")
-        if settings.PREPARED_STATEMENTS and not _keeps_prepared_statements(connection, other):
-            message = "This pooler keeps no prepared statements, so one of the first requests to each process fails."
-            yield note("pooler", message, "Set PREPARED_STATEMENTS=false, or max_prepared_statements in PgBouncer.")
-    finally:
-        other.close()
-
-
-def _keeps_prepared_statements(*connections: Any) -> bool:
-    """Returns whether each connection may give a statement the same name, though they share a session."""
-    name = b"winecellar_doctor"
-    results = [each.connection.pgconn.prepare(name, b"SELECT 1") for each in connections]
-    for each in connections:
-        each.connection.pgconn.exec_(b"DEALLOCATE " + name)
-    return all(result.status == ExecStatus.COMMAND_OK for result in results)
 
 
 AUTOVACUUM_ON = "Run ALTER SYSTEM SET autovacuum = on; ALTER SYSTEM SET track_counts = on; SELECT pg_reload_conf();"
