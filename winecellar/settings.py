@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 
 from jobs.default_settings import *  # noqa: F403  (lets django-stubs infer the types of these settings)
 from jobs.default_settings import MAIL_TIMEOUT
+from jobs.lib import connection_timeouts
 from winecellar import embedded_postgres
 from winecellar.config import (
     database_url,
@@ -547,15 +548,8 @@ DATABASES["default"].update(
         "DISABLE_SERVER_SIDE_CURSORS": True,  # so that PgBouncer in transaction mode works
     }
 )
-# Detects an unreachable database host within 25 seconds, before leases expire. With the kernel's defaults, a thread
-# would wait for a response for 15 minutes, or forever. Unix sockets do not need these options.
-DATABASE_CONNECTION = {
-    "connect_timeout": 5,  # seconds per server in the URL
-    "keepalives_idle": 10,
-    "keepalives_interval": 5,
-    "keepalives_count": 3,
-    "tcp_user_timeout": 25_000,  # milliseconds
-}
+# libpq's timeouts, for the web server too. They detect an unreachable database host within 25 seconds.
+DATABASE_CONNECTION = dict(connection_timeouts.CONNECTION_TIMEOUTS)
 # Statements of jobs.lib.database.run are prepared from their fifth use, which halves the server's work per price. Set
 # this to false behind a pooler that does not keep prepared statements (PgBouncer with max_prepared_statements 0).
 PREPARED_STATEMENTS = env.flag("PREPARED_STATEMENTS", default=True)

@@ -7,7 +7,7 @@ from django.core.management import call_command
 from django.core.management.base import BaseCommand, CommandError
 
 from jobs.lib.database import require_postgres
-from jobs.lib.database.pools import without_pools
+from jobs.lib.database.process_connections import as_queue_process
 from jobs.processes.supervisor import Heartbeat
 
 
@@ -29,7 +29,7 @@ class ProcessCommand(QueueCommand):
     """
 
     def execute(self, *args: Any, **options: Any) -> Any:
-        with without_pools():
+        with as_queue_process():
             return super().execute(*args, **options)
 
     def get_check_kwargs(self, options: dict[str, Any]) -> dict[Any, Any]:

@@ -27,7 +27,7 @@ from django.apps import apps
 from django.core.management import CommandError
 from django.db import connections
 
-from jobs.lib.database.pools import without_pools
+from jobs.lib.database.process_connections import as_queue_process
 from jobs.processes import forking, fresh, own_files, start_method
 
 log = structlog.get_logger(__name__)
@@ -148,7 +148,7 @@ def _work_in_fresh_process(packed_work: bytes, set_ups: list[bytes], needs_proje
     django.setup()
     for set_up in set_ups:
         pickle.loads(set_up)()  # noqa: S301  (from the process that started us)
-    with without_pools():
+    with as_queue_process():
         return run_packed(packed_work, *files)
 
 
