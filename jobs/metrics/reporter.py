@@ -99,11 +99,14 @@ class MetricsReporter(threading.Thread):
         self._number = number
         self._closed = threading.Event()
         self._idle_report_at = float("-inf")
+        self.busy_since: float | None = None  # during a report, by time.monotonic()
 
     def run(self) -> None:
         self._recovery = Recovery("reporter")
         while not self._closed.is_set():
+            self.busy_since = time.monotonic()
             self._try(self._report)
+            self.busy_since = None
             self._closed.wait(settings.METRICS_FLUSH_INTERVAL.total_seconds())
         self._try(report_counts)
         self._try(lambda: registry.unregister_process(KIND, process_name()))
@@ -113,6 +116,10 @@ class MetricsReporter(threading.Thread):
         """Reports the remaining counts and that the worker ended in an orderly way."""
         self._closed.set()
         self.join(timeout=settings.MONITOR_TIMEOUT.total_seconds())
+
+    def send_heartbeat(self) -> None:
+        """Uses the connection of the calling thread."""
+        registry.record_heartbeat(KIND, process_name(), self._get_current_work(), self._number)
 
     def _report(self) -> None:
         """Reports, unless the worker is idle and has said so a moment ago."""

@@ -2,7 +2,7 @@
 
 After SIGTERM or SIGINT it takes no more messages, finishes what it can within settings.WORKER_GRACE, and gives the rest
 back uncharged. A second Ctrl-C ends that grace. The main thread sends heartbeats to the supervisor, and stops the
-worker if a handler hangs.
+worker if a handler or its connections hang.
 """
 
 from __future__ import annotations
@@ -39,6 +39,7 @@ from jobs.worker.consumers import Consumer, Host, Mode
 from jobs.worker.groups import ConsumerGroup, groups
 from jobs.worker.isolation import Isolation
 from jobs.worker.poller import PollThread
+from jobs.worker.reporter_watchdog import ReporterWatchdog
 
 log = structlog.get_logger(__name__)
 REPORT_SECONDS = 30
@@ -48,7 +49,7 @@ GIVE_BACK_SECONDS = 4.0  # after that
 # The grace of a worker that has to be replaced. It is short, because no new worker starts meanwhile.
 FAULT_GRACE_SECONDS = 3.0
 ISOLATED_IDLE_POLLS = 3  # an isolated process ends after so many poll intervals without a suspect
-# Exit codes: not all could be given back, a handler passed its deadline, a consumer or the launcher ended by itself.
+# Exit codes: not all could be given back, a handler or connection hangs, a consumer or the launcher ended by itself.
 NOT_GIVEN_BACK, HUNG, CONSUMER_ENDED = 1, 70, 71
 
 
@@ -97,7 +98,7 @@ class Worker:
         self._heartbeat.beat()  # the supervisor expects one each second from now on
         names = sorted(route.name for group in self._groups for route in group.subscriptions.values())
         log.info("worker.started" if is_worker else "isolated.started", subscriptions=names)
-        fault = self._supervise()
+        fault = self._supervise(ReporterWatchdog(reporter))
         unsettled = self._stop(after_fault=bool(fault))
         for group in self._groups:
             group.close()
@@ -109,18 +110,15 @@ class Worker:
         log.info("worker.stopped" if is_worker else "isolated.stopped", applied=self._applied(), unsettled=unsettled)
         return fault or (NOT_GIVEN_BACK if unsettled else 0)
 
-    def _supervise(self) -> int:
+    def _supervise(self, watchdog: ReporterWatchdog) -> int:
         """Runs until the process should stop. Returns 0, or the exit code if a fault is the reason."""
         reported, report_at = 0, time.monotonic() + REPORT_SECONDS
         while not select.select([self._wake_reader], [], [], BEAT_SECONDS)[0]:
             if not self._heartbeat.beat():
                 log.error("worker.orphaned")
                 break
-            for consumer in self._threads():
-                if hung := consumer.find_hung():
-                    log.error("handler.hung", event_id=hung)
-                    return HUNG
-                consumer.activity.cut_if_stuck()
+            if self._hangs(watchdog):
+                return HUNG
             self._isolation.check()
             if self._launcher.has_died() or any(group.has_lost_consumer() for group in self._groups):
                 log.error("consumer.ended")
@@ -135,6 +133,18 @@ class Worker:
                     reported = self._applied()
                     log.info("worker.progress", applied=reported)
         return 0
+
+    def _hangs(self, watchdog: ReporterWatchdog) -> bool:
+        """Frees the consumers that are stuck. Returns whether only a new process can help."""
+        for consumer in self._threads():
+            if hung := consumer.find_hung():
+                log.error("handler.hung", event_id=hung)
+                return True
+            consumer.activity.cut_if_stuck()
+        if watchdog.connections_hang():
+            log.error("connections.hung")
+            return True
+        return False
 
     def _stop(self, *, after_fault: bool) -> list[str]:
         """Waits for the consumers, then gives back what they still have. Returns the threads that could not."""
