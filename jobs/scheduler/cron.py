@@ -80,7 +80,7 @@ def validate(expression: str) -> None:
 
 @lru_cache(maxsize=1_000)
 def in_numbers(expression: str) -> str:
-    """Returns the form that is stored, and that every release reads: `0 8-12/2 * * sat` is `0 8,10,12 * * 6`."""
+    """Returns the form that is stored, and that croniter reads: `0 8-12/2 * * sat` is `0 8,10,12 * * 6`."""
     return " ".join(_field_in_numbers(text, field) for text, field in zip(_split(expression), FIELDS, strict=True))
 
 
