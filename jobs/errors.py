@@ -60,7 +60,7 @@ class OlderCodeError(TransientError):
 
 
 class NoConnectionError(TransientError):
-    """Stands for the error of a child process that got no database connection. It is charged like OlderCodeError."""
+    """A database refused a connection before a task or side effect began. It is charged like OlderCodeError."""
 
 
 class NotAttemptedError(Exception):

@@ -117,9 +117,9 @@ class WorkerCounters:
             for type_ in types:
                 self._counts.occurrences[UNKNOWN, partition.subscription, type_[:200]] += 1
 
-    def count_refused_connection(self, partition: Partition, reason: str) -> None:
+    def count_refused_connection(self, subscription: int, reason: str) -> None:
         with self._lock:
-            self._counts.occurrences[REFUSED, partition.subscription, reason] += 1
+            self._counts.occurrences[REFUSED, subscription, reason[:300]] += 1
 
     def has_counts(self) -> bool:
         return bool(self._counts)

@@ -18,6 +18,7 @@ from jobs.conf import settings
 from jobs.errors import LockLostError, StoppedError, TimeLimitError
 from jobs.lib import database, healthchecks_ping, tracing
 from jobs.lib.database import connection_is_lost
+from jobs.lib.database.waiting import ConnectionWait
 from jobs.scheduler import cron, rules, store, task_runs
 from jobs.scheduler.job import Job, Run
 from jobs.scheduler.lock_renewal import LockRenewal
@@ -55,7 +56,7 @@ def execute_run(job: Job, run: Run, *, may_exit: bool = False, last: bool = Fals
             tracing.scheduled(run.job, slot, run.attempt),
             structlog.contextvars.bound_contextvars(job=run.job),
         ):
-            waits_for_task = call_handler(job, run)
+            waits_for_task = ConnectionWait(lambda _: run.go_on()).call(call_handler, job, run)
     except LockLostError as error:
         result, detail = RunResult.LOST, str(error)
     except HANDLER_ERRORS as error:

@@ -9,6 +9,7 @@ periodic_tasks  lets a task declare its schedule; discovery finds the modules of
 cancelling      cancels tasks that wait or run
 routes          declares two subscriptions for each queue name
 ordinary_tasks  is the handler of one, whose tasks run in child processes; atomic_tasks is that of the other
+atomic_refusals lets an atomic task wait for another database that has refused its connection
 attempts        calls a task and sends its signals, for both; bookkeeping notes attempts in the results
 messages        turns a call of a task into a message, and back
 results         builds the API's results from the rows of store.py
@@ -16,10 +17,11 @@ api             finds the API: django.tasks, or its backport for Django 5.2
 backport        raises the errors and sends the signals of that backport on Django 6 too
 """
 
+from jobs.lib.database.waiting import no_connection_wait
 from jobs.tasks.atomicity import atomic
 from jobs.tasks.bulk import enqueue_many
 from jobs.tasks.cancelling import CancelOutcome, cancel
 from jobs.tasks.options import task_options
 from jobs.tasks.periodic_tasks import periodic
 
-__all__ = ["CancelOutcome", "atomic", "cancel", "enqueue_many", "periodic", "task_options"]
+__all__ = ["CancelOutcome", "atomic", "cancel", "enqueue_many", "no_connection_wait", "periodic", "task_options"]

@@ -14,6 +14,7 @@ from django.utils import timezone
 from django.utils.module_loading import import_string
 
 from jobs.conf import settings
+from jobs.lib.database.waiting import running_time
 from jobs.messages import Message
 from jobs.tasks.api import TaskContext, TaskResult, normalize_json, task_backends, task_finished
 from jobs.tasks.handlers import ReturnValueError, UnknownTaskError
@@ -62,7 +63,18 @@ def run(result: TaskResult[Any], time_limit: timedelta | None = None) -> Succeed
 
 
 async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: list[Any]) -> Any:
-    timeout = asyncio.timeout(time_limit.total_seconds())
+    loop, timeout = asyncio.get_running_loop(), asyncio.timeout(None)
+    deadline = running_time() + time_limit.total_seconds()
+    timer: asyncio.TimerHandle
+
+    def expire_if_late() -> None:
+        nonlocal timer
+        if (left := deadline - running_time()) > 0:  # it has waited for a connection
+            timer = loop.call_later(left, expire_if_late)
+        else:
+            timeout.reschedule(loop.time())
+
+    timer = loop.call_later(time_limit.total_seconds(), expire_if_late)
     try:
         async with timeout:
             return await result.task.acall(*args, **result.kwargs)
@@ -71,6 +83,8 @@ async def _await_within(time_limit: timedelta, result: TaskResult[Any], args: li
             # The cancellation shows where the task was. Before Python 3.11.3, it is not the `__cause__`.
             raise past_time_limit(time_limit) from error.__context__
         raise
+    finally:
+        timer.cancel()
 
 
 def log_failure(message: Message, error: BaseException) -> None:

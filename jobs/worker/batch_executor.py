@@ -15,7 +15,7 @@ from django.db import connection, transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib import tracing
-from jobs.messages import Message
+from jobs.messages import Message, is_task
 from jobs.metrics.counters import worker_counters
 from jobs.queue import batches, settle
 from jobs.queue.batches import NOTHING_SCANNED, Batch, BatchAttempt, Scan, ScanResult
@@ -23,6 +23,7 @@ from jobs.subscriptions import Apply, Route
 from jobs.worker.batch_sizes import BatchSize, SlowBatchError, TimedBatch
 from jobs.worker.failures import WorkerCrashError, postpone_unknown_types, settle_failure
 from jobs.worker.handler_calls import HANDLER_ERRORS, call_in_transaction, current_session, raise_if_disconnected
+from jobs.worker.retries import excuse_refused_connection
 from jobs.worker.watchdog import Activity
 
 log = structlog.get_logger(__name__)
@@ -145,7 +146,8 @@ class BatchExecutor:
             self._settle(batch, lambda: postpone_unknown_types(batch, self.route, messages))
             return [len(messages)]
         elif len(messages) == 1:
-            self._settle(batch, lambda: settle_failure(batch, self.route, messages[0], error))
+            failure = error if is_task(messages[0].type) else excuse_refused_connection(error)
+            self._settle(batch, lambda: settle_failure(batch, self.route, messages[0], failure))
         elif isinstance(error, SlowBatchError):
             log.warning("batch.too_slow", subscription=name, size=len(messages))
             self.size.limit = 1

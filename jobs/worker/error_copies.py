@@ -10,15 +10,7 @@ import traceback
 from typing import NamedTuple
 
 from jobs import errors
-from jobs.worker.retries import (
-    CRASHES,
-    FailureKind,
-    classify,
-    got_no_connection,
-    positive_number,
-    reason_of,
-    shortest_wait,
-)
+from jobs.worker.retries import CRASHES, FailureKind, classify, positive_number, reason_of, shortest_wait
 
 # The classes that decide what follows an error, the most specific first.
 DECISIVE_CLASSES = (
@@ -77,8 +69,6 @@ def traceback_of(error: BaseException) -> str:
 
 
 def _base_of(error: BaseException) -> type[Exception]:
-    if got_no_connection(error):
-        return errors.NoConnectionError
     for base in DECISIVE_CLASSES:
         if isinstance(error, base):
             return base

@@ -10,15 +10,20 @@ import math
 import time
 from typing import Any, cast
 
+from django.db import DEFAULT_DB_ALIAS
+
 from jobs.conf import settings
 from jobs.lib import deprecation
-from jobs.lib.database import close_connection
+from jobs.lib.database import close_connection, outage
+from jobs.lib.database.waiting import RefusedConnection
+from jobs.metrics.counters import worker_counters
 from jobs.models import Subscription
 from jobs.queue import Partition, leases
 from jobs.subscriptions import External, Route
 from jobs.worker.children.handler import InChildren
 from jobs.worker.children.runner import ProcessRunner
 from jobs.worker.circuit_breaker import CircuitState
+from jobs.worker.connection_shortage import ShortageLimit
 from jobs.worker.consumers import Host, Mode
 from jobs.worker.external_executor import ExternalExecutor, renewal_seconds
 from jobs.worker.poller import Poller, count_received, limit_to_rate
@@ -67,6 +72,7 @@ class ExternalConsumer:
         self.claimed = self.applied = 0
         self.activity = Activity()
         handler = cast(External, route.handler)
+        self._shortage = ShortageLimit(handler.at_once)
         runner = self._make_runner(handler)
         self.executor = ExternalExecutor(route, handler, runner, self.activity, pauses=host.mode is not Mode.DRAIN)
         # A worker may have started just after an outage. The one that asks for an isolated process has waited already.
@@ -76,12 +82,21 @@ class ExternalConsumer:
         self._busy_at = time.monotonic()  # when it last had effects, or looked for some
 
     def _make_runner(self, handler: External) -> Runner:
-        name, host, wake = self.route.name, self.host, self.partitions.wake
+        name, host, wake, on_refusal = self.route.name, self.host, self.partitions.wake, self._note_refusal
         if not isinstance(handler, InChildren):
-            return ThreadRunner(name, handler, wake, pool=host.pool)
+            return ThreadRunner(name, handler, wake, on_refusal, pool=host.pool)
         if host.start_child is None:
-            return ThreadRunner(name, handler, wake, pool=host.pool, on_settled=handler.conclude_without_child)
-        return ProcessRunner(self.route, handler, wake, host.start_child)
+            on_settled = handler.conclude_without_child
+            return ThreadRunner(name, handler, wake, on_refusal, pool=host.pool, on_settled=on_settled)
+        return ProcessRunner(self.route, handler, wake, on_refusal, host.start_child)
+
+    def _note_refusal(self, refusal: RefusedConnection) -> None:
+        """Is called in the thread of an effect that waits for a connection. What is counted here opens an alarm."""
+        worker_counters.count_refused_connection(self.subscription, refusal.reason)
+        if refusal.is_shortage and refusal.is_first:
+            self._shortage.note_refusal(time.monotonic(), running=self.executor.count)
+        if refusal.is_shortage and refusal.alias == DEFAULT_DB_ALIAS:
+            outage.out_of_connections_at = time.monotonic()
 
     def run_once(self) -> float:
         self._contact.note()
@@ -136,11 +151,19 @@ class ExternalConsumer:
     def _free_slots(self, controls: Subscription) -> int:
         if self.host.mode is Mode.ISOLATED:
             return 0 if self.executor.count else 1
-        return self.executor.free_slots(controls.concurrency)
+        if isinstance(self.route.handler, InChildren):  # tasks make room for every part of the worker that is refused
+            self._shortage.note_refusal(outage.out_of_connections_at, running=self.executor.count)
+        return self.executor.free_slots(self._concurrency(controls))
+
+    def _concurrency(self, controls: Subscription) -> int | None:
+        """Returns the lower of the operator's limit and that of a shortage of connections, if there is any."""
+        limits = (controls.concurrency, self._shortage.concurrency(time.monotonic()))
+        return min((limit for limit in limits if limit is not None), default=None)
 
     def _claim(self, partition: Partition, free: int, controls: Subscription, *, is_probe: bool) -> bool:
         """Claims new messages, or one suspect. Returns whether to look at the partition again at once."""
-        allowed = limit_to_rate(partition, free + self.executor.room_ahead(free, controls.concurrency), controls)
+        ahead = self.executor.room_ahead(free, self._concurrency(controls))
+        allowed = limit_to_rate(partition, free + ahead, controls)
         count = min(allowed, free)
         is_isolated = self.host.mode is Mode.ISOLATED
         takes_suspect = (is_isolated or partition in self._with_suspects) and self._contact.is_steady()

@@ -34,7 +34,7 @@ from jobs.worker.handler_calls import (
     is_disconnected,
     raise_if_disconnected,
 )
-from jobs.worker.retries import Retry, reason_of
+from jobs.worker.retries import Retry, excuse_refused_connection, reason_of
 from jobs.worker.runners import Runner
 from jobs.worker.watchdog import Activity
 
@@ -240,6 +240,8 @@ class ExternalExecutor:
     def _settle_failed(self, effect: Effect) -> None:
         claim, message, error = effect.claim, effect.message, effect.error
         assert error is not None
+        if effect.future is None:
+            error = excuse_refused_connection(error)
         try:
             if self._runner.was_interrupted(effect):
                 failures.give_back(claim, self.route, message, error)
@@ -329,7 +331,7 @@ class ExternalExecutor:
         self._runner.stop_cancelled(event_id)
 
     def free_slots(self, concurrency: int | None) -> int:
-        """Returns how many effects may start now. The operator can lower the route's limit, not raise it."""
+        """Returns how many effects may start now. `concurrency` can lower the route's limit, not raise it."""
         at_once = min(concurrency or self.handler.at_once, self.handler.at_once)
         if self.handler.per_second:  # claim at most a second's worth, so that others who share the rate get a turn
             at_once = min(at_once, max(int(self.handler.per_second), 1))
@@ -337,7 +339,7 @@ class ExternalExecutor:
         return self._runner.free_slots(max(at_once + min(waiting, MAX_WAITING) - len(self._effects), 0))
 
     def room_ahead(self, free: int, concurrency: int | None) -> int:
-        """Returns how many messages a claim may take beyond the `free` slots. With an operator's limit, none."""
+        """Returns how many messages a claim may take beyond the `free` slots. With a lowered limit, none."""
         return self._runner.room_ahead(free, self.count) if concurrency is None else 0
 
     def find_hung(self) -> str | None:

@@ -18,6 +18,7 @@ from jobs.dead_letters.filters import fingerprint
 from jobs.errors import (
     AwayError,
     LeaseLostError,
+    NoConnectionError,
     NotAttemptedError,
     OlderCodeError,
     PostponedError,
@@ -39,7 +40,7 @@ from jobs.subscriptions import Route
 from jobs.worker import retries
 from jobs.worker.error_copies import traceback_of
 from jobs.worker.handler_calls import HANDLER_ERRORS, current_session, handler_failed, raise_if_disconnected
-from jobs.worker.retries import FailureKind, Retry, classify, got_no_connection, reason_of, shortest_wait
+from jobs.worker.retries import FailureKind, Retry, classify, reason_of, shortest_wait
 
 log = structlog.get_logger(__name__)
 LOGGED_FOR = "_jobs_logged_for"  # an attribute of errors
@@ -72,7 +73,7 @@ def _wait_uncharged(
     held: HeldDeliveries, route: Route, message: Message, error: BaseException, until_probe: float
 ) -> Retry | None:
     """Returns how a message waits if the other side has failed, not the message, unless we have tried long enough."""
-    if not (isinstance(error, AwayError | ThrottledError) or _is_fault_of_deployment(error)):
+    if not isinstance(error, AwayError | ThrottledError | OlderCodeError | NoConnectionError):
         return None
     now, patience = database.now(), settings.OUTAGE_RETRY_PERIOD
     age = now - message.published_at
@@ -89,10 +90,6 @@ def _wait_uncharged(
         longest=settings.OUTAGE_LONGEST_WAIT.total_seconds(),
         uniform=random.uniform,
     )
-
-
-def _is_fault_of_deployment(error: BaseException) -> bool:
-    return isinstance(error, OlderCodeError) or got_no_connection(error)
 
 
 def _time_tried(held: HeldDeliveries, route: Route, message: Message, now: datetime) -> timedelta:
@@ -113,7 +110,7 @@ def settle_failure(
         give_back(held, route, message, error, delay=POSTPONED_SECONDS)
         return False
     uncharged_retry = _wait_uncharged(held, route, message, error, until_probe)
-    if uncharged_retry and _is_fault_of_deployment(error):
+    if uncharged_retry and isinstance(error, OlderCodeError | NoConnectionError):
         _take_attempt_back(held, route, message, error, delay=uncharged_retry.delay)
         return False
     decision = uncharged_retry or decide(route, message, error, tries=message.receive_count)
@@ -156,7 +153,7 @@ def _take_attempt_back(
     if isinstance(error, OlderCodeError):
         worker_counters.count_unknown_types(held.partition, [task_name(message.type, message.body)])
     else:
-        worker_counters.count_refused_connection(held.partition, reason)
+        worker_counters.count_refused_connection(held.partition.subscription, reason)
     handler_failed.send(None, error=error, event_id=message.event_id)
 
 

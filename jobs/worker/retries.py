@@ -51,10 +51,20 @@ def classify(error: BaseException) -> FailureKind:
 
 def got_no_connection(error: BaseException) -> bool:
     """Returns whether a database has refused a connection, also if the handler has raised its own error from that."""
-    if isinstance(error, PermanentError):
-        return False
     causes = [error.__cause__] if error.__cause__ else []
-    return isinstance(error, NoConnectionError) or any(map(failed_to_connect, [error, *causes]))
+    return any(map(failed_to_connect, [error, *causes]))
+
+
+def excuse_refused_connection(error: BaseException) -> BaseException:
+    """Returns a NoConnectionError for a refused connection, and any other error as it is.
+
+    Use it only for code that may be repeated for free, never for a task or a side effect that has begun.
+    """
+    if isinstance(error, PermanentError) or not got_no_connection(error):
+        return error
+    excused = NoConnectionError(reason_of(error))
+    excused.__cause__ = error
+    return excused
 
 
 def shortest_wait(error: BaseException) -> float:

@@ -10,6 +10,7 @@ from typing import Any
 
 from jobs.conf import settings
 from jobs.lib import contexts, tracing
+from jobs.lib.database.waiting import ConnectionWait, RefusedConnection
 from jobs.lib.effect_slots import current_effect
 from jobs.subscriptions import External
 from jobs.worker.effect_threads import EffectThreads
@@ -21,6 +22,7 @@ class ThreadRunner:
     """The Runner of `External` handlers, and of tasks where there are no children, as in tests.
 
     `on_change` is called when an effect ends or releases its slot, and `on_settled` when the executor has done with it.
+    `on_refusal` is called while an effect waits for a connection.
     """
 
     def __init__(
@@ -28,6 +30,7 @@ class ThreadRunner:
         subscription: str,
         handler: External,
         on_change: Callable[[], None],
+        on_refusal: Callable[[RefusedConnection], None],
         *,
         pool: Executor | None = None,
         on_settled: Callable[[Effect], None] = lambda effect: None,
@@ -35,6 +38,7 @@ class ThreadRunner:
         self._subscription = subscription
         self._handler = handler
         self._on_change = on_change
+        self._on_refusal = on_refusal
         self._on_settled = on_settled
         self._pool = pool or EffectThreads(subscription)
 
@@ -57,13 +61,17 @@ class ThreadRunner:
             effect.has_slot = False
             self._on_change()
 
+        def note_refusal(refusal: RefusedConnection) -> None:
+            effect.began_at += refusal.seconds  # the wait is no part of its time limit
+            self._on_refusal(refusal)
+
         if (early := effect.began_at - time.monotonic()) > 0:
             time.sleep(early)
         perform = tracing.wrap_perform(self._subscription, effect.message, partial(call, self._handler.perform))
         effect.context = contexts.new_context()
         current_effect.on_release = release_slot
         try:
-            return effect.context.run(perform, task)
+            return effect.context.run(ConnectionWait(note_refusal).call, perform, task)
         finally:
             current_effect.on_release = None
 

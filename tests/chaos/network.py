@@ -32,6 +32,7 @@ class Network:
         self._listener = socket.create_server(("127.0.0.1", 0), backlog=128)
         self.port = int(self._listener.getsockname()[1])
         self._open: set[socket.socket] = set()
+        self._hung: set[socket.socket] = set()
         self._lock = threading.Lock()
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -42,6 +43,11 @@ class Network:
                 connected = list(self._open)
             for sock in connected:
                 _reset(sock)
+
+    def hang_open_connections(self) -> None:
+        """Lets them take requests and never answer, as behind a pooler that has lost them. New connections work."""
+        with self._lock:
+            self._hung |= self._open
 
     def heal(self) -> None:
         self.mode = WELL
@@ -72,6 +78,8 @@ class Network:
     def _forward(self, source: socket.socket, sink: socket.socket, back: bool) -> None:
         try:
             while data := source.recv(65_536):
+                if source in self._hung:
+                    continue
                 mode = self.mode
                 if mode == "black hole":
                     self._swallow(source)

@@ -21,9 +21,11 @@ from django.db import connection, transaction
 from jobs.errors import TransientError
 from jobs.tasks import atomic, task_options
 from jobs.tasks.api import task_finished
+from jobs.worker.children import child
 from tests.jobs.tasks.examples import customer, task
 
 leaked: list[bytes] = []
+child.IDLE_SECONDS = float(os.environ.get("TEST_IDLE", child.IDLE_SECONDS))
 
 
 class PickyError(TransientError):

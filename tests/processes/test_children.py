@@ -158,7 +158,7 @@ def test_a_task_finishes_although_systemd_sends_sigterm_to_every_process(start: 
 
 
 def test_a_child_keeps_its_connection_but_no_state_and_is_replaced_at_its_limits(start: Start) -> None:
-    start("single", "--max-tasks=8", "--max-memory=100")
+    start("single", "--max-tasks=8", "--max-memory=100", TEST_IDLE="600")
 
     def run(task: Any, *args: Any) -> Any:
         result = task.using(backend="single").enqueue(*args)

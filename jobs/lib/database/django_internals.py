@@ -1,4 +1,4 @@
-"""Holds the queue's only uses of Django's private interfaces. pyproject.toml bounds Django's version for them.
+"""Holds the queue's uses of Django's private interfaces, apart from waiting.py. pyproject.toml bounds the version.
 
 Each prevents a fault that users would see, and Django has no public way to do it.
 """

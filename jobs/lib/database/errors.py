@@ -21,6 +21,8 @@ TIME_LIMIT_CODES = {"55P03", "57014"}  # lock_not_available, query_canceled
 BUSY_CODES = TIME_LIMIT_CODES | {"40001", "40P01"}
 MISSING_CODES = {"42P01", "42703", "42883"}  # undefined table, column and function
 SETUP_CODES = MISSING_CODES | {"42501"}  # insufficient_privilege
+# The limit of a role or database, of the server, of its unreserved connections, and of PgBouncer.
+NO_FREE_CONNECTION = ("too many connections", "too many clients", "connection slots", "no more connections")
 
 
 class StaleSessionError(OperationalError):
@@ -84,6 +86,11 @@ def failed_to_connect(error: BaseException) -> bool:
     """
     functions = (frame.f_code.co_name for frame, _ in traceback.walk_tb(error.__traceback__))
     return isinstance(error, OperationalError) and "get_new_connection" in functions
+
+
+def is_out_of_connections(error: BaseException) -> bool:
+    """Returns whether a limit of connections is the reason. A failed connection has only its text to show that."""
+    return any(words in str(error).lower() for words in NO_FREE_CONNECTION)
 
 
 def tables_are_missing(error: BaseException) -> bool:

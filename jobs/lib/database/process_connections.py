@@ -1,4 +1,4 @@
-"""Changes how the queue's own processes connect: with timeouts, and without Django's pools. Web servers keep theirs.
+"""Changes how the queue's own processes connect: with timeouts, with waits (waiting.py), and without Django's pools.
 
 A pool suits requests, which soon give their connection back. Our threads keep theirs, so they would drain it. And a
 forked process would share its open sessions with the parent, but lack the threads that open new ones.
@@ -13,12 +13,13 @@ from django.db import connections
 from psycopg.pq import Conninfo
 
 from jobs.lib.connection_timeouts import CONNECTION_TIMEOUTS
+from jobs.lib.database.waiting import retrying_refused_connections
 
 
 @contextmanager
 def as_queue_process() -> Iterator[None]:
     """Applies to every thread and fork. A database in which a test has a transaction open stays as it is."""
-    with ExitStack() as changes:
+    with retrying_refused_connections(), ExitStack() as changes:
         for database in connections.all():
             if not database.in_atomic_block:
                 changes.enter_context(_with_our_options(database))

@@ -22,6 +22,7 @@ from jobs.lib.database.errors import (
     database_is_unavailable,
     describe_error,
     disk_is_full,
+    is_out_of_connections,
     is_unavailable,
     sqlstate,
 )
@@ -43,6 +44,7 @@ class Outage:
         self._needs_new_connection = False
         self._logged_codes: set[str | None] = set()  # of this outage
         self.disk_full_at = float("-inf")  # by time.monotonic(): the last error that said so
+        self.out_of_connections_at = float("-inf")  # likewise
 
     def failed(self, thread: str, error: BaseException, *, worked_at: float = float("inf")) -> None:
         """Records a thread's database error.
@@ -51,6 +53,8 @@ class Outage:
         """
         if disk_is_full(error):
             self.disk_full_at = time.monotonic()
+        if is_out_of_connections(error):
+            self.out_of_connections_at = time.monotonic()
         if sqlstate(error) in BUSY_CODES:
             log.warning("database.busy", reason=describe_error(error), sqlstate=sqlstate(error))
             return

@@ -24,6 +24,7 @@ from django.db import connections
 from jobs.conf import settings
 from jobs.lib import contexts, tracing
 from jobs.lib.database import close_connection, leftovers
+from jobs.lib.database.waiting import ConnectionWait
 from jobs.messages import Message
 from jobs.processes.launcher import kill_others_of_our_group
 from jobs.processes.own_files import open_socket
@@ -41,7 +42,7 @@ from jobs.worker.children.protocol import (
     PerformRequest,
     encode,
 )
-from jobs.worker.effect_threads import is_in_atomic_block, with_usable_connections
+from jobs.worker.effect_threads import IDLE_SECONDS, is_in_atomic_block, with_usable_connections
 from jobs.worker.error_copies import describe
 
 with suppress(ImportError):  # Windows lacks it, and loads this module without ever starting a child
@@ -104,7 +105,7 @@ def _leave_stopping_to_the_worker() -> None:
 
 
 def _keep_connections() -> None:
-    """Replaces Django's default of a connection for each request. A child ends when it is idle, and closes its own."""
+    """Replaces Django's default of a connection for each request. A child closes its own when it is idle."""
     for database in connections.settings.values():
         if database["CONN_MAX_AGE"] == 0:
             database["CONN_MAX_AGE"] = None
@@ -144,6 +145,8 @@ class _ChannelServer:
         with suppress(EOFError, ConnectionError):
             self.send(ChildReady(threading.get_ident()))
             while True:
+                if self._channel.stays_silent_for(IDLE_SECONDS):
+                    close_connection()
                 self._serve(self._channel.receive())
         self._channel.close()
         close_connection()
@@ -188,13 +191,15 @@ class _ChannelServer:
 
     def _call(self, function: Callable[..., Any], *arguments: object) -> Any:
         """Calls the project's code, keeps its error, and cleans up after it."""
-        result = None
+        result, wait = None, ConnectionWait(self.send)
         try:
-            result = with_usable_connections(partial(self._context.run, function, *arguments))
+            result = with_usable_connections(partial(self._context.run, wait.call, function, *arguments))
         except BaseException as error:
             self._error = error
         if os.getpid() != self._pid:  # the code has forked, and this is the copy
             os._exit(0 if self._error is None else 1)
+        if wait.seconds:  # other tasks are probably waiting too
+            close_connection()
         if self._is_alone:
             signal.alarm(0)
             if kill_others_of_our_group():

@@ -19,6 +19,7 @@ from typing import Any
 
 from jobs.conf import settings
 from jobs.errors import StoppedError
+from jobs.lib.database.waiting import RefusedConnection
 from jobs.messages import Message
 from jobs.worker.children.handler import InChildren
 from jobs.worker.children.pace import TaskTimes
@@ -27,7 +28,7 @@ from jobs.worker.children.protocol import ChildAnswer, ConcludeRequest, PerformR
 from jobs.worker.children.slot import ChildSlot
 from jobs.worker.failures import note_logged
 
-IDLE_SECONDS = 30.0  # a new child has to connect, and perhaps to load the project
+IDLE_SECONDS = 30.0  # a new child may have to load the project
 INTERRUPT_SECONDS = 2.0  # for killed children to end, in Postgres too
 RECENT_TASKS = 64
 
@@ -54,10 +55,17 @@ class Assignment:
 class ChildPool:
     """The slots of one consumer. `on_change` is called when the consumer has something to settle, or room for more."""
 
-    def __init__(self, start_child: StartChild, handler: InChildren, on_change: Callable[[], None]) -> None:
+    def __init__(
+        self,
+        start_child: StartChild,
+        handler: InChildren,
+        on_change: Callable[[], None],
+        on_refusal: Callable[[RefusedConnection], None],
+    ) -> None:
         self._start_child = start_child
         self._handler = handler
         self._on_change = on_change
+        self._on_refusal = on_refusal
         self._changed = threading.Condition()
         self._waiting: deque[Assignment] = deque()  # rarely any, since claims follow the free slots
         self._threads: dict[ChildSlot, threading.Thread] = {}
@@ -137,7 +145,7 @@ class ChildPool:
             thread.join(max(deadline - time.monotonic(), 0.0))
 
     def _start_slot(self, first: Assignment) -> None:
-        slot = ChildSlot(self._enter_child, self._handler.time_limit or settings.EXTERNAL_TIME_LIMIT)
+        slot = ChildSlot(self._enter_child, self._handler.time_limit or settings.EXTERNAL_TIME_LIMIT, self._on_refusal)
         thread = threading.Thread(target=self._serve, args=(slot, first), name="slot", daemon=True)
         thread.start()
         self._threads[slot] = thread

@@ -7,6 +7,8 @@
     ConcludeRequest    ──▶
                        ◀──  EndOfRequest
 
+While a task waits for a database, the child sends a RefusedConnection for each try, which also counts as MoreTime.
+
 Switching between processes costs more than a quick task. So a request can have several tasks, and the worker sleeps
 until the child rings a bell. Each answer is written at once all the same, so that a crash loses none. If the worker
 rings, the child begins no further task of the request.
@@ -15,6 +17,7 @@ rings, the child begins no further task of the request.
 from __future__ import annotations
 
 import pickle
+import select
 import socket
 from typing import Any, NamedTuple
 
@@ -95,6 +98,11 @@ class ChildChannel:
     def has_buffered(self) -> bool:
         """Returns whether an object has begun to arrive, even if `data` is not readable."""
         return bool(self._buffer)
+
+    def stays_silent_for(self, seconds: float) -> bool:
+        poller = select.poll()
+        poller.register(self.data, select.POLLIN)
+        return not (self._buffer or poller.poll(1000 * seconds))
 
     def receive(self) -> Any:
         size = int.from_bytes(self._read(HEADER_BYTES))

@@ -20,6 +20,7 @@ from typing import Any
 from django.db import transaction
 
 from jobs.errors import StoppedError
+from jobs.lib.database.waiting import RefusedConnection
 from jobs.messages import OWN_MAX_ATTEMPTS, Message
 from jobs.queue import settle
 from jobs.queue.notifications import notify_workers
@@ -40,12 +41,17 @@ class ProcessRunner:
     """The Runner of ordinary tasks. `on_change` is called when there is something to settle, or room for more."""
 
     def __init__(
-        self, route: Route, handler: InChildren, on_change: Callable[[], None], start_child: StartChild
+        self,
+        route: Route,
+        handler: InChildren,
+        on_change: Callable[[], None],
+        on_refusal: Callable[[RefusedConnection], None],
+        start_child: StartChild,
     ) -> None:
         self._route = route
         self._handler = handler
         self._on_change = on_change
-        self._children = ChildPool(start_child, handler, self._note_change)
+        self._children = ChildPool(start_child, handler, self._note_change, on_refusal)
         self._has_changed = threading.Event()
         self._last_assignments: list[Assignment] = []
 

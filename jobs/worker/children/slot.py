@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from datetime import timedelta
 
 from jobs.errors import ChildDiedError, StoppedError, ThrottledError, TimeLimitError
+from jobs.lib.database.waiting import RefusedConnection
 from jobs.worker.children.line import ChildLine
 from jobs.worker.children.process import ChildProcess
 from jobs.worker.children.protocol import (
@@ -28,12 +29,18 @@ class ChildSlot:
     """A channel to a child, from the first request until `close`. `enter_child(alone)` gives it a place in a child.
 
     A request raises TimeLimitError or ChildDiedError, StoppedError if the worker has killed the child for another
-    reason, and ThrottledError if no child could be started.
+    reason, and ThrottledError if no child could be started. `on_refusal` is called while a task waits for a connection.
     """
 
-    def __init__(self, enter_child: Callable[[bool], ChildProcess], time_limit: timedelta) -> None:
+    def __init__(
+        self,
+        enter_child: Callable[[bool], ChildProcess],
+        time_limit: timedelta,
+        on_refusal: Callable[[RefusedConnection], None],
+    ) -> None:
         self._enter_child = enter_child
         self._time_limit = time_limit
+        self._on_refusal = on_refusal
         self._line: ChildLine | None = None
         self.is_interrupted = False  # by the worker's stop: no further request begins
 
@@ -108,7 +115,9 @@ class ChildSlot:
                 if not line.has_news_by(late_at):
                     on_late()
                 received = line.receive(deadline)
-                if not isinstance(received, MoreTime):
+                if isinstance(received, RefusedConnection):
+                    self._on_refusal(received)
+                elif not isinstance(received, MoreTime):
                     break
                 deadline += received.seconds
         except TimeoutError:

@@ -1,31 +1,35 @@
 """A task that is in order loses no attempt to the deployment, and opens no alarm by waiting as it was asked to."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from django.core.exceptions import ImproperlyConfigured
-from django.db import OperationalError, connection
+from django.db import OperationalError
 
 from jobs.conf import settings as queue_settings
 from jobs.incidents.rules.queue import check_queue
 from jobs.lib import database
+from jobs.lib.database.waiting import retrying_refused_connections
 from jobs.metrics import reporter
 from jobs.models import DeadLetter, Delivery
 from jobs.queue import Partition, leases, settle
 from jobs.tasks import enqueue_many, handlers
 from jobs.tasks.backend import QueueBackend
-from jobs.worker.error_copies import describe
-from jobs.worker.retries import got_no_connection
+from jobs.worker import connection_shortage
 from jobs.worker.worker import drain
 from tests.jobs.conftest import effects, make_visible
+from tests.jobs.connections.conftest import allow, role
 from tests.jobs.metrics.conftest import counting, pass_time
 from tests.jobs.tasks import examples
 from tests.jobs.tasks.examples import write
 from tests.jobs.tasks.test_failures import both_kinds, state
+from tests.processes.conftest import wait_until
 
-__all__ = ["counting"]
+__all__ = ["counting", "role"]
 Alarms = Callable[[], dict[str, str]]
 HALF_AN_HOUR = timedelta(minutes=30)
 
@@ -38,16 +42,6 @@ def alarms(counting: Any) -> Alarms:
         return {condition.alarm: condition.summary for condition in found}
 
     return check
-
-
-@pytest.fixture
-def full_role() -> Iterator[str]:
-    role = f"full_{connection.settings_dict['NAME']}"[:63]
-    database.execute(f'DROP ROLE IF EXISTS "{role}"')
-    password = connection.settings_dict["PASSWORD"] or None
-    database.execute(f'CREATE ROLE "{role}" LOGIN CONNECTION LIMIT 0 PASSWORD %s', [password])
-    yield role
-    database.execute(f'DROP ROLE "{role}"')
 
 
 @pytest.mark.slow
@@ -79,27 +73,37 @@ def test_a_task_that_no_code_has_becomes_a_dead_letter_after_a_day(monkeypatch: 
 
 
 @pytest.mark.slow
-def test_a_task_that_gets_no_connection_waits_for_one(full_role: str, alarms: Alarms) -> None:
-    result = examples.query_as.enqueue(full_role)
-    drain()
-    assert state(result) == ("READY", 0, [])
-    assert "too many connections" in alarms()["connection-refused"]
-    database.execute(f'ALTER ROLE "{full_role}" CONNECTION LIMIT -1')
-    make_visible()
-    drain()
+def test_a_task_that_gets_no_connection_waits_for_one(
+    role: str, alarms: Alarms, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(database.outage, "out_of_connections_at", float("-inf"))  # restores it for later tests
+    result = examples.query_as.enqueue(role)
+    with retrying_refused_connections(), ThreadPoolExecutor(1) as worker:
+        worker.submit(drain)
+        worker.submit(database.close_connection)
+        try:
+            assert "too many connections" in wait_until(lambda: alarms().get("connection-refused"))
+            assert state(result) == ("RUNNING", 1, [])
+        finally:
+            allow(role)
     assert (state(result), alarms()) == (("SUCCESSFUL", 1, []), {})
 
 
-def test_only_a_failure_to_connect_is_the_deployments_fault_also_in_a_child(full_role: str) -> None:
+def test_tasks_make_room_when_another_part_of_their_worker_is_refused(
+    role: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(database.outage, "out_of_connections_at", float("-inf"))
+    monkeypatch.setattr(connection_shortage, "GROWTH_SECONDS", 3600)
     with pytest.raises(OperationalError) as refused:
-        examples.query_as.call(full_role)
-    with pytest.raises(OperationalError) as timed_out, database.time_limited(timedelta(milliseconds=50)):
-        database.execute("SELECT pg_sleep(60)")
-    wrapped = RuntimeError("no report")
-    wrapped.__cause__ = refused.value
-    errors = [refused.value, wrapped, timed_out.value, ConnectionRefusedError()]
-    copies = [describe(error).make_copy() for error in errors]
-    assert [*map(got_no_connection, errors)] == [*map(got_no_connection, copies)] == [True, True, False, False]
+        examples.query_as.call(role)
+    listener = database.Recovery("listener")
+    listener.failed(refused.value)
+    listener.succeeded()
+    claim = Mock(wraps=leases.claim)
+    monkeypatch.setattr(leases, "claim", claim)
+    enqueue_many(write, [(["a"], {})] * 3)
+    assert drain() == 3
+    assert {call.kwargs["batch"] for call in claim.call_args_list} == {1}
 
 
 @pytest.mark.slow
