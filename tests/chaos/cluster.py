@@ -15,6 +15,7 @@ from pathlib import Path
 
 import psycopg
 
+from tests.chaos.steady import LIMITED
 from winecellar.embedded_postgres import SETTINGS, Cluster, _server_user
 
 DATABASE = "chaos"
@@ -54,6 +55,8 @@ class ChaosCluster(Cluster):
         self.start()
         has_disk = small_disk and self._move_log()
         self.ensure_database(DATABASE)
+        with self.connect() as session:
+            session.execute(f"CREATE ROLE {LIMITED} LOGIN")
         return has_disk
 
     def _move_log(self) -> bool:

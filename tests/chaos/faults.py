@@ -64,6 +64,7 @@ class FaultContext:
     lock: threading.Lock = field(default_factory=threading.Lock)
     rude: threading.Lock = field(default_factory=threading.Lock)  # requests of one merchant must keep their order
     recording: threading.Lock = field(default_factory=threading.Lock)  # held while `record` is blocked, or must work
+    limiting: threading.Lock = field(default_factory=threading.Lock)  # held while tasks get no connection
     always: threading.Event = field(default_factory=threading.Event)  # never set: these clients wait for their response
 
     def pause(self, seconds: float) -> None:

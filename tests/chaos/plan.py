@@ -44,6 +44,7 @@ FAULT_INTERVALS: dict[str, tuple[float, float]] = {
     "restart_steady": (120.0, 0.0),
     "kill_steady": (240.0, 0.0),
     "block_record": (200.0, 0.0),
+    "limit_connections": (60.0, 6.0),
 }
 
 MODES: dict[str, tuple[str, ...]] = {
@@ -111,6 +112,7 @@ QUICK_FAULTS = (
     "payments",
     "long_outage",
     "restart_steady",
+    "limit_connections",
 )
 QUICK_POISON = ("permanent", "transient", "unknown", "malformed", "mendable", "caught error", "no task")
 

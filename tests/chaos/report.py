@@ -41,6 +41,7 @@ NAMES = {
     "restart_steady": "steady worker restarted during long effects",
     "kill_steady": "steady worker killed",
     "block_record": "`record` blocked by a lock",
+    "limit_connections": "connections of tasks limited",
 }
 
 

@@ -16,13 +16,17 @@ from tests.chaos.load import Client, Target, insert
 from tests.chaos.plan import Strike
 from tests.chaos.routes import PERFORM, RECORD_LOCK, SLOWED, prompt_type
 from tests.chaos.site import SupervisedProcess, descendants, send_signal
-from tests.chaos.steady import STEADY_WORKERS
+from tests.chaos.steady import LIMITED, STEADY_WORKERS
 from tests.chaos.tasks import behave
 
 TWO_CRASHES = "UPDATE jobs_delivery SET receive_count = 2, lease_token = 0 WHERE event_id = %s AND key = 'steady'"
 ADD_RESULTS = "INSERT INTO jobs_task_result (event_id, enqueued_at) SELECT unnest(%s::text[]), now()"
 HARMFUL_TASKS = ("hang", "leak", "out of memory", "keep the GIL", "leak", "segfault", "leak")
 QUICK_TASKS = 40  # enough to be claimed ahead
+CONNECTING_TASKS = 6
+REFUSALS = """
+SELECT coalesce(sum(count), 0) FROM jobs_occurrence WHERE kind = 'refused_connection' AND strpos(name, 'for role') > 0
+"""
 
 
 class SteadyPublisher(Client):
@@ -60,10 +64,38 @@ class TaskEnqueuer(Client):
         if self.count % 4 == 0:
             kinds += ["quick"] * QUICK_TASKS
         self.source.shuffle(kinds)
-        messages = [write_call(TaskCall(behave, [kind], {}), "default") for kind in kinds]
-        with suppress(psycopg.Error), self.target.server.connect() as session, session.transaction():
-            insert(session, messages)
-            session.execute(ADD_RESULTS, [[message.event_id for message in messages]])
+        with suppress(psycopg.Error), self.target.server.connect() as session:
+            _enqueue(session, kinds)
+
+
+def _enqueue(session: psycopg.Connection, kinds: list[str]) -> None:
+    messages = [write_call(TaskCall(behave, [kind], {}), "default") for kind in kinds]
+    with session.transaction():
+        insert(session, messages)
+        session.execute(ADD_RESULTS, [[message.event_id for message in messages]])
+
+
+def limit_connections(context: FaultContext, strike: Strike) -> None:
+    """Enqueues tasks whose role gets no connection. When one has been refused, all of them have to share two."""
+
+    def query(sql: str) -> list[tuple[object, ...]] | None:
+        with suppress(psycopg.Error):
+            return context.site.execute(sql)
+        return None
+
+    if not context.limiting.acquire(blocking=False):
+        raise NoTargetError("the connections are limited already")
+    try:
+        with context.superuser() as session:
+            before = session.execute(REFUSALS).fetchall()
+            session.execute(f"ALTER ROLE {LIMITED} CONNECTION LIMIT 0")
+            _enqueue(session, ["connect"] * CONNECTING_TASKS)
+        context.site.wait(lambda: query(REFUSALS) not in (None, before), 90, "a task is refused")
+        context.pause(strike.seconds)
+    finally:
+        allow_two = f"ALTER ROLE {LIMITED} CONNECTION LIMIT 2"
+        context.site.wait(lambda: query(allow_two) is not None, 90, "the role gets connections again")
+        context.limiting.release()
 
 
 def long_outage(context: FaultContext, strike: Strike) -> None:
@@ -107,5 +139,5 @@ def _processes(kept: SupervisedProcess) -> list[int]:
 
 
 FAULTS: dict[str, Callable[[FaultContext, Strike], None]] = {
-    fault.__name__: fault for fault in (long_outage, restart_steady, kill_steady, block_record)
+    fault.__name__: fault for fault in (long_outage, restart_steady, kill_steady, block_record, limit_connections)
 }

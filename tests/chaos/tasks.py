@@ -11,8 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from django.conf import settings
+from django.db import Error, connections
 
-from tests.chaos.steady import TASK_ERRORS
+from jobs.lib.database import failed_to_connect
+from tests.chaos.steady import LIMITED, TASK_ERRORS
 from tests.jobs.tasks.examples import task
 
 LEAK_MEGABYTES = 30
@@ -38,7 +40,17 @@ def behave(context: Any, kind: str) -> None:
         _leaked.append(b"x" * LEAK_MEGABYTES * 2**20)
     elif kind == "slow":
         time.sleep(0.3 * lease)
+    elif kind == "connect":
+        _hold_connection()
     _note("finished", context, kind)
+
+
+def _hold_connection() -> None:
+    try:
+        connections[LIMITED].cursor().execute("SELECT pg_sleep(0.1)")
+    except Error as error:
+        if failed_to_connect(error):  # other faults break open connections, which rightly costs an attempt
+            raise
 
 
 def _note(what: str, context: Any, kind: str) -> None:
