@@ -49,7 +49,7 @@ HAS_MATCHES = """(
 # The columns are the fields of LockedAlert.
 LOCK = f"""
 SELECT alert.id, kind, currency, target, (search ->> 'low')::numeric, low_days, snoozed_until, snoozed_until_rise,
-       CASE WHEN created_at >= %(created_since)s THEN created_at END,
+       CASE WHEN created_at >= %(created_since)s OR state = 'pending' THEN created_at END,
        alert.wine_id, merchant_id, includes_untaxed, includes_cases, search ->> 'shop',
        state, last_notified_price, last_notified_at, highest_price, highest_currency, recheck_at, known_offer_id,
        {HAS_MATCHES}, {HAS_MATCHES} AND wine_id IS NOT NULL AND last_notified_at IS NOT NULL
@@ -124,8 +124,8 @@ def lock_alerts(ids: Sequence[int], *, now: datetime, created_since: datetime | 
     """Yields chunks of locked alerts in id order. In a pipeline, the server locks the next chunk meanwhile.
 
     Skips alerts that are paused, deleted or expired, and those of people who have not confirmed their email address:
-    they are checked once it is confirmed. Only those `created_since` a time get their `created_at`, so that the others
-    can be decided together.
+    they are checked once it is confirmed. Only pending ones and those `created_since` a time get their `created_at`, so
+    that the others can be decided together.
     """
     previous = None
     for start in range(0, len(ids), CHUNK):

@@ -19,10 +19,11 @@ from alerts.decide.context import MatchingContext
 from alerts.decide.first_matches import create_first_matches
 from alerts.decide.inputs import AlertKind, RepeatRules, WineCause
 from alerts.decide.memories import MemoryWriter, delete_other_matches
-from alerts.decide.replay import EventContext, Look
+from alerts.decide.replay import EventContext
 from alerts.decide.rules import DecisionOutcome, decide
 from alerts.decide.store import DecisionWriter, NewNotification
 from alerts.decide.watches import Watch, make_watches
+from alerts.models import Alert
 from jobs.lib.database import pipelined
 
 
@@ -115,9 +116,11 @@ def _applies(event: EventContext, watch: Watch) -> bool:
         return False
     if event.cause is WineCause.CHECK:  # one that is queued under the alert's earlier wine is followed by another
         return alert.wine_id is None or (watch.is_pending and event.event.wine_id == alert.wine_id)
-    if isinstance(event.event, Look):
-        return alert.has_matches  # matching/corrections.py adjusts the others
+    if event.after is None:  # matching/corrections.py adjusts the other alerts
+        return alert.has_matches or (alert.target is not None and alert.state == Alert.State.FIRED)
     if not watch.is_pending:
         return True
+    if watch.terms.kind is AlertKind.ANY and watch.memory.is_new:
+        return watch.terms.is_older_than(event.after.occurred_at)
     # The check sees this price. But it may have passed this wine already, if the alert has several.
-    return alert.has_matches and not (watch.terms.kind is AlertKind.ANY and watch.memory.is_new)
+    return alert.has_matches

@@ -58,9 +58,10 @@ def _begin_to_watch(alert: AlertTerms, wine: WineSituation) -> WineMemory:
         return WineMemory()
     if wine.earlier_price is not None:
         return _note(WineMemory(), wine.earlier_price)
-    is_check = wine.cause is WineCause.CHECK  # what happened before it is no news
+    is_check = wine.cause is WineCause.CHECK  # it skips the queued events from before the alert
     if wine.offer is not None:
-        return _note(WineMemory(), wine.offer.price, offer_id=wine.offer.event_id if is_check else "")
+        is_old = is_check and not alert.is_older_than(wine.offer.occurred_at)
+        return _note(WineMemory(), wine.offer.price, offer_id=wine.offer.event_id if is_old else "")
     return WineMemory(offer_id=NO_STOCK) if is_check and wine.has_ended_offers else WineMemory(is_new=True)
 
 
@@ -68,8 +69,10 @@ def _follow_correction(alert: AlertTerms, memory: WineMemory, wine: WineSituatio
     """A correction is no drop, and a wrong price that it removes must not keep back the email about a right one."""
     has_lost_price = memory.highest is not None and (wine.best_price is None or wine.best_price > memory.highest)
     is_unreported_arrival = not memory.is_met and alert.is_older_than(wine.arrived_at)
-    if memory.is_met and has_lost_price:
+    if memory.is_met and memory.offer_id and has_lost_price:
         memory = WineMemory()
+    if memory.recheck_at:
+        return memory  # a drop is waiting
     is_no_news = memory.is_met or (alert.kind is AlertKind.ANY and not is_unreported_arrival)
     return _note(memory, wine.best_price) if is_no_news and wine.best_price is not None else memory
 

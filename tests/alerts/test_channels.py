@@ -18,11 +18,12 @@ from alerts.deliver.channels import handler as channels_handler
 from alerts.deliver.channels import services
 from alerts.deliver.channels.retry import AttemptResult, ChannelResult
 from alerts.models import Channel, ChannelDelivery, Notification
-from alerts.report import deliveries
+from alerts.report.commands import PersonsReport, publish_reports
 from jobs.lib import webhook_signatures
 from jobs.messages import Message, NewMessage
 from jobs.models import DeadLetter, Delivery, LoggedMessage
 from jobs.outbox import publish
+from jobs.testing import published
 from jobs.worker.worker import drain
 from tests.alerts.receiver import Receiver, answers, receiving, refuse_to_connect, resolve_to
 from tests.alerts.test_apprise_services import answer_with
@@ -46,11 +47,9 @@ def let_waits_pass() -> None:
     Delivery.objects.update(visible_at="2026-01-01T00:00:00Z")
 
 
-def enqueue_deliveries(notifications: list[Notification]) -> int:
+def enqueue_deliveries(notifications: list[Notification]) -> None:
     """Does what matching does after it has created notifications."""
-    events = {row.pk: row.event_id for row in notifications}
-    inserted = deliveries.insert_deliveries({each.pk: each.alert.user_id for each in notifications})
-    return deliveries.publish_deliveries(inserted, events=events, attributes={id_: {} for id_ in events.values()})
+    publish_reports([PersonsReport(row.alert.user_id, [row], is_list=False) for row in notifications], {})
 
 
 def get_delivery() -> ChannelDelivery:
@@ -91,7 +90,8 @@ def test_the_schema_allows_one_delivery_per_alert_event_and_channel(receiver: Re
     drain(["alert-matching"])
     notification = Notification.objects.get()
     with transaction.atomic():
-        assert enqueue_deliveries([notification]) == 0
+        enqueue_deliveries([notification])
+    assert len(published("deliver_to_channel")) == 1
     with pytest.raises(IntegrityError, match="alerts_channeldelivery_identity"), transaction.atomic():
         ChannelDelivery.objects.create(channel=channel, notification=notification)
     drain()
@@ -143,7 +143,7 @@ def test_enqueueing_makes_the_same_statements_for_few_and_many_notifications(rec
         return len(caught)
 
     few = create_notifications(2)
-    assert queries(few) == 1
+    assert queries(few) == 2, "the emails, and the look for channels"
     for number in range(2):
         services.add_webhook(user_id=few[0].alert.user_id, url=f"{receiver.url}{number}", now=NOW)
     some = queries(create_notifications(2))

@@ -10,6 +10,7 @@ from django.utils import timezone
 from alerts import services
 from alerts.models import Alert, AlertMatch, SeenPrice
 from jobs.testing import run_job
+from pricing.corrections.services import merge
 from tests.alerts.market import ask, set_rates
 from tests.searches.shops import bottle, emails, end_offer, offer, reported, send_list, watch
 
@@ -104,6 +105,33 @@ def test_a_lapse_does_not_swallow_a_drop_that_was_held_back(wine, alerts):
     assert everybody_hears() is None
     let_pass(7)
     assert everybody_hears() == "£30.00"
+
+
+def test_a_merge_is_no_drop_and_swallows_none(wine, alerts):
+    def merge_in(name, amount, at):
+        duplicate = offer(bottle(name, 2016), amount, at=at)
+        emails()
+        merge(wine_id=duplicate.pk, into_id=wine.pk, now=timezone.now())
+        assert everybody_hears() is None
+
+    for amount, expected in [(30, "£30.00"), (40, None), (30, None)]:
+        offer(wine, amount)
+        assert everybody_hears() == expected
+    merge_in("Migoua", 70, "US")
+    let_pass(7)
+    assert everybody_hears() == "£30.00"
+    merge_in("Tourtine", 30, "FR")
+    offer(wine, "29.90", at="FR")
+    assert everybody_hears() is None
+
+
+@pytest.mark.parametrize("first", ["search-alerts", "alert-matching"])
+def test_a_drop_before_the_first_check_of_a_search_is_reported(wine, first):
+    emails()
+    watch("tempier")
+    offer(wine, 30)
+    emails(first)
+    assert reported() == ["Tempier Bandol 2016 £30.00 at Shop GB, down 25% from £40.00"]
 
 
 def test_a_return_is_reported_after_a_month(wine, alerts):
