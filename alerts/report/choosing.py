@@ -38,7 +38,7 @@ def choose_wines(notifications: Sequence[Notification]) -> list[PersonsReport]:
 def _rank(row: Notification) -> tuple[Decimal, bool, Decimal, str, int]:
     """Puts the biggest drop first, and then the cheapest bottle of 75 cl."""
     share_of_old = min(row.new_price / (row.old_price or row.new_price), Decimal(1))
-    return share_of_old, row.wine.size_ml != BOTTLE_ML, row.new_price, row.wine_id, row.pk
+    return share_of_old, row.wine.size_ml != BOTTLE_ML, row.new_price, str(row.wine), row.pk
 
 
 def _choose_best(rows: Iterable[Notification]) -> list[Notification]:

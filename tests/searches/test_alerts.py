@@ -1,16 +1,19 @@
 """An alert for a search reports each wine once, and again by the rules of an alert for that wine."""
 
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from functools import partial
 
 import pytest
-from django.db import transaction
+from django.db import connection, transaction
 from django.utils import timezone
 
 from alerts import services
 from alerts.matching import searches
+from alerts.matching.handler import match
 from alerts.models import Alert, AlertMatch, SearchKey
-from jobs.testing import run_job, run_pending
+from jobs.lib.database import execute
+from jobs.testing import published, run_job, run_pending
 from pricing.corrections.services import merge
 from pricing.listings.wines import describe
 from pricing.models import Wine, WineDocument
@@ -287,3 +290,27 @@ def test_a_wine_above_the_price_leaves_no_trace():
     offer(bottle("Barolo Brunate"), 90)
     run_pending(*SUBSCRIPTIONS)
     assert not AlertMatch.objects.exists()
+
+
+@pytest.mark.slow
+@pytest.mark.django_db(transaction=True)
+def test_two_workers_match_the_searches_of_different_wines_at_the_same_time():
+    def match_in_other_session(message):
+        try:
+            with transaction.atomic():
+                execute("SET LOCAL lock_timeout = '10s'")
+                match([message])
+        finally:
+            connection.close()
+
+    wines = [offer(bottle(name), 60) for name in ("Barolo Brunate", "Chianti Rufina")]
+    for wine in wines:
+        watch(wine.name, 50)
+    emails()
+    for wine in wines:
+        offer(wine, 40)
+    first, second = published("wine.price_changed")[-2:]
+    with transaction.atomic(), ThreadPoolExecutor() as other_worker:
+        match([first])
+        other_worker.submit(match_in_other_session, second).result()
+    assert len(emails("notification-delivery")) == 2
