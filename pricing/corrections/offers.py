@@ -352,9 +352,14 @@ def _ends_out_of_stock(history: Sequence[WinePriceEvent]) -> bool:
 
 
 def _better(own: AnyOffer | None, other: AnyOffer | None) -> AnyOffer | None:
-    """Returns the other offer only if it is in stock, and the wine's own one is not or costs more."""
+    """Returns the other offer if it is in stock, and the wine's own one is not or costs more.
+
+    Of two that have ended, returns the one with the later price, since their joined history ends with that price.
+    """
     if own is None or other is None:
         return own or other
+    if own.withdrawn_at and other.withdrawn_at:
+        return other if other.occurred_at > own.occurred_at else own
     return other if not other.withdrawn_at and (own.withdrawn_at or other.price_usd < own.price_usd) else own
 
 

@@ -64,6 +64,16 @@ def test_an_offer_that_is_back_counts_before_the_history_has_its_return() -> Non
     assert_both_give(100, Source.OFFER)
 
 
+@pytest.mark.slow
+def test_a_merge_of_two_ended_offers_keeps_the_price_with_which_their_history_ends() -> None:
+    for days, of, price in ((4, wine(), "100"), (3, wine("2"), "200")):
+        send(merchant(), of, price, SLOT - days * DAY)
+        sell_out(merchant(), of, SLOT - days * DAY + HOUR)
+    run_pending("price-history")
+    merge(wine_id="wn_2", into_id=wine().pk, now=SLOT - DAY)
+    assert_both_give(200, Source.LAST_OFFER)
+
+
 class RandomMarket:
     """Shops that change their offers through the services that feeds use, and cellars with their wines."""
 
