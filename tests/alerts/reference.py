@@ -110,18 +110,22 @@ class PriceModel(WineModel):
     highest_without_lapses = 0
     sold_out_at: datetime | None = None
 
+    @property
+    def best_without_lapses(self) -> int:
+        return min((offer.cents for offer in (self.offers | self.lapsed).values()), default=0)
+
     def begin(self) -> None:
-        super().begin()
+        if self.alert.target:  # without one, the end of an earlier lapse is no news
+            super().begin()
+        self.news = "already within" if self.best and self.alert.target else ""
         self.last_best, self.sold_out_at = self.best, None
-        self.highest = self.highest_without_lapses = self.best or 0
-        if self.best and self.alert.target:
-            self.news = "already within"
+        self.highest, self.highest_without_lapses = self.best or 0, self.best_without_lapses
 
     def end_lapse(self, shop: str) -> None:
         super().end_lapse(shop)
-        if self.best < self.last_best:
+        if self.last_best and self.best < self.last_best:
             self._measure_drops_from(max(self.best, self.highest_without_lapses))
-        self.last_best = self.best
+        self.last_best, self.highest = self.best, max(self.highest, self.best)
 
     def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
         if self.best is None:
@@ -133,8 +137,7 @@ class PriceModel(WineModel):
             self._measure_drops_from(self.best)
         self.last_best, self.sold_out_at = self.best, None
         self.highest = max(self.highest, self.best)
-        best_without_lapses = min(offer.cents for offer in (self.offers | self.lapsed).values())
-        self.highest_without_lapses = max(self.highest_without_lapses, best_without_lapses)
+        self.highest_without_lapses = max(self.highest_without_lapses, self.best_without_lapses)
 
     def _find_news(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> str:
         is_newly_listed = all(each.shop != change.shop for each in self.earlier)
@@ -142,7 +145,9 @@ class PriceModel(WineModel):
             return "arrival"
         if self.sold_out_at and now - self.sold_out_at >= MONTH:
             return "return after a month"
-        if self._is_within(self.best) and not self._is_within(self.last_best):
+        # A crossing that the cooldown held back is still news when the wine returns.
+        before = self.last_best if shops_before else self.highest
+        if self._is_within(self.best) and not self._is_within(before):
             is_return = change.shop not in shops_before and not is_newly_listed
             return "same price again" if is_return and self.best == self.emailed_cents else "crossing"
         return ""
@@ -159,8 +164,7 @@ class PriceModel(WineModel):
 
     def note_email(self, now: datetime) -> None:
         super().note_email(now)
-        self.highest = self.best
-        self.highest_without_lapses = min(offer.cents for offer in (self.offers | self.lapsed).values())
+        self.highest, self.highest_without_lapses = self.best, self.best_without_lapses
 
     def _measure_drops_from(self, cents: int) -> None:
         self.highest = self.highest_without_lapses = min(self.highest, cents)

@@ -10,7 +10,7 @@ from functools import partial
 
 import pytest
 from django.db import connection
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from alerts.saved_search import SavedSearch
@@ -27,10 +27,10 @@ from tests.cast import described, merchant, wine
 
 pytestmark = pytest.mark.django_db
 MINUTE = timedelta(minutes=1)
-SHOP_NUMBERS = ("082", "083")
+A, B = SHOP_NUMBERS = ("082", "083")
 ALERTS = {
     "target": {"target": 10_000},
-    "shop": {"target": 10_000, "shop": "083"},
+    "shop": {"target": 10_000, "shop": B},
     "any": {},
     "search": {"target": 10_000},
     "any-search": {},
@@ -161,8 +161,12 @@ def _with_cooldown(_no_cooldown, settings):
 
 @pytest.mark.slow
 @pytest.mark.sampled
-@settings(max_examples=soak.number(6, 200))
+@settings(max_examples=soak.number(6, 200), derandomize=True)
 @given(steps=st.lists(STEPS, min_size=12, max_size=24))
+# The end of a snooze is no news, a lapse loses no drop that waits, and the shop that stands in is no rise.
+@example(steps=[("change", A, 9_000), ("snooze", "target", WEEK)])
+@example(steps=[("change", A, 9_000), ("change", A, 10_000), ("change", A, 9_000), ("lapse", A), ("change", A, 9_000)])
+@example(steps=[("change", A, 9_501), ("change", B, 10_000), ("wait", WEEK), ("lapse", A), ("change", A, 9_500)])
 def test_alerts_match_the_reference_for_random_histories(steps):
     with new_history() as history:
         for step in steps:
