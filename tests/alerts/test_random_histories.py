@@ -10,7 +10,7 @@ from functools import partial
 
 import pytest
 from django.db import connection
-from hypothesis import example, given, settings
+from hypothesis import Phase, example, given, note, settings
 from hypothesis import strategies as st
 
 from alerts.saved_search import SavedSearch
@@ -74,6 +74,7 @@ class History:
         self._compare([])
 
     def take(self, step, *arguments):
+        note(f"{step} {arguments}")
         self.wait(MINUTE)
         getattr(self, step)(*arguments)
 
@@ -161,7 +162,8 @@ def _with_cooldown(_no_cooldown, settings):
 
 @pytest.mark.slow
 @pytest.mark.sampled
-@settings(max_examples=soak.number(6, 200), derandomize=True)
+# Shrinking a failed history would take many minutes.
+@settings(max_examples=soak.number(6, 200), derandomize=True, phases=[Phase.explicit, Phase.generate])
 @given(steps=st.lists(STEPS, min_size=12, max_size=24))
 # The end of a snooze is no news, a lapse loses no drop that waits, and the shop that stands in is no rise.
 @example(steps=[("change", A, 9_000), ("snooze", "target", WEEK)])
