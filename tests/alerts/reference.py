@@ -202,6 +202,8 @@ class StockModel(WineModel):
     def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
         if change.cents and not shops_before:
             self.news = "back in stock"
+        elif not self.offers and not change.is_lapse:
+            self.news = ""
 
     def decide(self, now: datetime) -> str:
         return self.news if self.has_waited(COOLDOWN, now) else ""
