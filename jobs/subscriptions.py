@@ -89,6 +89,8 @@ class Route:
     `after_failure`: is called with the message, the error and whether it is now a dead letter, in the transaction that
     puts it back or dead-letters it.
     `has_priorities`: is for the routes of tasks, the only messages that have one.
+    `drains_last`: `run_worker --until-empty` and `run_pending` take it only when the others have nothing left. It is
+    for a handler that would otherwise postpone its work until they have caught up.
     """
 
     name: str
@@ -105,6 +107,7 @@ class Route:
     long_running: bool = False
     after_failure: Callable[[Message, BaseException, bool], None] | None = None
     has_priorities: bool = False
+    drains_last: bool = False
 
     def __post_init__(self) -> None:
         types = self.message_types

@@ -129,6 +129,7 @@ ROUTES = [
         partitions=1,
         batch=500,
         check=ReportRequest.parse,
+        drains_last=True,
     ),
     # Indexes wines and their prices for search. Ordered, so that a wine's last message sees its latest price.
     Route(

@@ -14,6 +14,8 @@ from alerts.decide.inputs import NO_STOCK, AlertKind, AlertTerms, RepeatRules, W
 def remember(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: RepeatRules) -> WineMemory:
     if memory.highest is None and alert.target is not None:
         return memory  # its owner has not heard of the wine yet
+    if alert.follows_best_price and wine.absence is not None:
+        memory = _raise_highest(memory, wine.lapsed_price)  # it would have been the best price
     if wine.lapsed_price is not None and _knew_lapsed_offer(alert, memory, wine, wine.lapsed_price):
         memory = _continue_after_lapse(alert, memory, wine, wine.lapsed_price)
     elif not alert.follows_best_price:

@@ -146,7 +146,7 @@ def _hold_back(
     if emailed_price is None or emailed_at is None or price <= rules.drop_level(emailed_price):
         return None
     next_repeat_at = emailed_at + max(rules.between_repeats, rules.cooldown)
-    is_repeat = memory.is_met or (wine.is_same_return and price == emailed_price)
+    is_repeat = memory.is_met or (wine.cause is WineCause.RETURN and price == emailed_price)
     if now >= (next_repeat_at if is_repeat else emailed_at + rules.cooldown):
         return None
     is_drop = alert.follows_best_price and price <= rules.drop_level(memory.highest or emailed_price)

@@ -47,7 +47,7 @@ FROM jsonb_to_recordset(%(decisions)s::jsonb) AS decision (
 RETURNING id, alert_id, event_id)
 SELECT notification.id, notification.alert_id, notification.event_id,
        (SELECT user_id FROM alerts_alert WHERE id = notification.alert_id)
-FROM notification ORDER BY notification.id
+FROM notification ORDER BY notification.alert_id, notification.id
 """
 
 

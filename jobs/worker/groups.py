@@ -86,9 +86,24 @@ def _are_slow(some: list[Consumer]) -> bool:
 
 def groups(names: Iterable[str] | None, count: int, host: Host) -> list[ConsumerGroup]:
     """Returns the consumers for these subscriptions, by default for all. Raises KeyError for an unknown name."""
+    return _group(_choose_routes(names), count, host)
+
+
+def groups_for_drain(names: Iterable[str] | None, host: Host) -> tuple[list[ConsumerGroup], list[ConsumerGroup]]:
+    """Like `groups`, with one consumer each. The second list has the routes that are drained last."""
+    chosen = _choose_routes(names)
+    first = {pk: route for pk, route in chosen.items() if not route.drains_last}
+    last = {pk: route for pk, route in chosen.items() if route.drains_last}
+    return _group(first, 1, host), _group(last, 1, host)
+
+
+def _choose_routes(names: Iterable[str] | None) -> dict[int, Route]:
     routes = load_routes()
     ids = ensure_subscriptions()
-    chosen = [routes[name] for name in (names or routes)]
-    effects = {ids[r.name]: r for r in chosen if not isinstance(r.handler, External)}
-    externals = [{ids[r.name]: r} for r in chosen if isinstance(r.handler, External)]
+    return {ids[name]: routes[name] for name in (names or routes)}
+
+
+def _group(routes: dict[int, Route], count: int, host: Host) -> list[ConsumerGroup]:
+    effects = {pk: route for pk, route in routes.items() if not isinstance(route.handler, External)}
+    externals = [{pk: route} for pk, route in routes.items() if isinstance(route.handler, External)]
     return [ConsumerGroup(subscriptions, count, host) for subscriptions in [effects, *externals] if subscriptions]

@@ -36,7 +36,7 @@ from jobs.queue.ready import ready_partitions
 from jobs.worker.children.handler import ChildLimits
 from jobs.worker.children.process import ChildProcess
 from jobs.worker.consumers import Consumer, Host, Mode
-from jobs.worker.groups import ConsumerGroup, groups
+from jobs.worker.groups import ConsumerGroup, groups, groups_for_drain
 from jobs.worker.isolation import Isolation
 from jobs.worker.poller import PollThread
 from jobs.worker.reporter_watchdog import ReporterWatchdog
@@ -272,19 +272,25 @@ def drain(names: Iterable[str] | None = None, *, seconds: float = 60.0, pool: Ex
     For jobs.testing and `run_worker --until-empty`. It does not wait for retries. Raises TimeoutError after `seconds`.
     """
     deadline = time.monotonic() + seconds
-    all_groups = groups(names, 1, Host(Mode.DRAIN, pool=pool))
-    subscriptions = [subscription for group in all_groups for subscription in group.subscriptions]
-    while True:
-        ready = {subscription for subscription, _ in ready_partitions(subscriptions, {})}
-        busy = [group for group in all_groups if ready & group.subscriptions.keys()]
-        for group in busy:
-            group.poller.poll(now=True)
-        claimed = [_run_until_idle(group, deadline) for group in busy]
-        if not any(claimed):
-            break
-    for group in all_groups:
+    first, last = groups_for_drain(names, Host(Mode.DRAIN, pool=pool))
+    while _drain_once(first, deadline) or _drain_once(last, deadline):
+        pass
+    for group in (*first, *last):
         group.close()
-    return sum(group.applied for group in all_groups)
+    return sum(group.applied for group in (*first, *last))
+
+
+def _drain_once(all_groups: list[ConsumerGroup], deadline: float) -> bool:
+    """Runs each group that has work until it is idle. Returns whether any claimed something."""
+    if not all_groups:
+        return False
+    subscriptions = [subscription for group in all_groups for subscription in group.subscriptions]
+    ready = {subscription for subscription, _ in ready_partitions(subscriptions, {})}
+    busy = [group for group in all_groups if ready & group.subscriptions.keys()]
+    for group in busy:
+        group.poller.poll(now=True)
+    claimed = [_run_until_idle(group, deadline) for group in busy]
+    return any(claimed)
 
 
 def _run_until_idle(group: ConsumerGroup, deadline: float) -> bool:

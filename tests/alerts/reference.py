@@ -126,10 +126,11 @@ class PriceModel(WineModel):
         if self.last_best and self.best < self.last_best:
             self._measure_drops_from(max(self.best, self.highest_without_lapses))
         self.last_best, self.highest = self.best, max(self.highest, self.best)
+        self.sold_out_at = None
 
     def notice(self, change: OfferChange, shops_before: Collection[str], now: datetime) -> None:
         if self.best is None:
-            self.sold_out_at = None if self.lapsed else self.sold_out_at or now
+            self.sold_out_at = self.sold_out_at or now
             return
         if not change.is_first_import or self.alert.target:
             self.news = self._find_news(change, shops_before, now) or self.news

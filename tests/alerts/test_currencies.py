@@ -76,7 +76,8 @@ def test_a_converted_price_is_the_same_everywhere_with_the_shops_own_beside_it()
     set_rates(USD="1.07")
     alert = ask("140")
     [email] = emails()
-    assert plain(email.subject) == "Ch. Montrose 2016 is ≈ €135.29 (£115.00) at Shop GB, below your €140.00"
+    assert plain(email.subject).startswith("Ch. Montrose 2016 was ≈ €135.29 (£115.00) on ")
+    assert plain(email.subject).endswith(" at Shop GB, below your €140.00")
     assert "Shop’s price: £115.00 Shop’s country: United Kingdom" in plain(email.body)
     assert "Prices marked ≈ are converted at the exchange rate of" in email.body
     for path in ("/", "/wines", "/wines/wn_4417", "/alerts", f"/alerts/{alert.pk}", "/notifications"):

@@ -81,7 +81,7 @@ def outage(provider: Provider) -> Callable[[], None]:
 
 
 def subjects() -> list[str]:
-    return [sent.subject.removeprefix("Ch. Montrose 2016 is ") for sent in mail.outbox]
+    return [sent.subject.removeprefix("Ch. Montrose 2016 was ").replace(" on 14 Mar", "") for sent in mail.outbox]
 
 
 def log_of(price_alert: Alert) -> str:

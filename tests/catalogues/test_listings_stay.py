@@ -84,7 +84,7 @@ def test_an_alert_is_sent_although_the_other_grape_has_left_the_list():
     create_alert(wines[90], "80.00")
     send("a", f"1;{CABERNET};70", day=1)
     [subject] = subjects()
-    assert "Cabernet Sauvignon 2019 is $70.00" in subject
+    assert "Cabernet Sauvignon 2019 was $70.00 on 15 Mar" in subject
 
 
 def test_the_price_of_another_grape_in_another_shop_sends_no_alert():

@@ -95,7 +95,7 @@ def test_an_upgrade_joins_stored_families_and_sends_one_email():
     ask(580, "Margaux 2008", any_vintage=True)
     assert subjects() == []
     upgrade()
-    assert subjects() == ["Margaux 1997 is $500.00 at Shop a, below your $580.00"]
+    assert subjects() == ["Margaux 1997 is $500.00, and 1 more wine"]
     assert len(families()) == 1
     upgrade()
     assert (subjects(), Correction.objects.count()) == ([], 3)

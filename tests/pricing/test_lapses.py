@@ -1,5 +1,6 @@
 """Offers that we can no longer confirm end, without selling out and without moving the market."""
 
+import re
 from datetime import timedelta
 from decimal import Decimal
 
@@ -50,7 +51,7 @@ def older_alert(target, **fields):
 
 def emails():
     sent, mail.outbox = mail.outbox, []
-    return [each.subject.removeprefix("Ch. Montrose 2016 is ").partition(",")[0] for each in sent]
+    return [re.sub(r"Ch. Montrose 2016 (is|was) | on \d+ \w+", "", each.subject).partition(",")[0] for each in sent]
 
 
 def current_prices():

@@ -16,6 +16,7 @@ from alerts.deliver.channels import services as channels
 from alerts.deliver.digest.generate import create_summaries
 from alerts.models import Alert, EmailPreference, Notification
 from alerts.report import waiting
+from jobs.queue import maintenance
 from jobs.testing import run_pending
 from pricing.catalogues import importer, leases
 from pricing.catalogues.prefetcher import Prefetcher
@@ -209,3 +210,14 @@ def test_a_wine_whose_alert_is_paused_before_the_email_of_its_list_is_reported_a
     assert reported() == ["Barolo Brunate 2011 £45.00 at Shop GB, below your £50.00"]
     services.resume(alert=paused, now=timezone.now())
     assert reported() == ["Barolo Brunate 2010 £45.00 at Shop GB, below your £50.00"]
+
+
+@pytest.mark.slow
+def test_a_worker_that_runs_until_the_queue_is_empty_sends_the_email_of_a_list():
+    watch("barolo", 50)
+    wines = [offer(bottle("Barolo Brunate", vintage), 60) for vintage in range(2010, 2018)]
+    emails()
+    maintenance.limit(name="alert-matching", batch=1)
+    send_list(dict.fromkeys(wines, 45))
+    run_pending()
+    assert [len(lines(email)) for email in mail.outbox] == [8]

@@ -134,6 +134,15 @@ def test_a_drop_before_the_first_check_of_a_search_is_reported(wine, first):
     assert reported() == ["Tempier Bandol 2016 £30.00 at Shop GB, down 25% from £40.00"]
 
 
+def test_a_lapse_that_ends_as_sold_out_counts_as_time_without_stock(wine, alerts):
+    end_offer(wine, is_lapse=True)
+    assert everybody_hears() is None
+    let_pass(30)
+    end_offer(wine)
+    offer(wine, 40)
+    assert everybody_hears() == "£40.00"
+
+
 def test_a_return_is_reported_after_a_month(wine, alerts):
     for days, expected in [(29, None), (30, "£40.00")]:
         end_offer(wine)
