@@ -27,20 +27,14 @@ from alerts.report.gathering import report_checked
 from jobs.lib.database import fetch_tuples
 from jobs.messages import Message
 from jobs.outbox import publish
+from jobs.queue.message_log import find_messages
 from pricing.events import CORRECTION_ATTRIBUTE, WINE_INDEXED
 
 WINES_PER_CHECK = 500  # a broad search is checked in several commands
-# The columns are the fields of Message. Of an event that was adapted for a redrive, it takes the last form.
 TAKE_UNSEARCHED = """
-WITH taken AS (
-    DELETE FROM alerts_unsearchedevent WHERE id = ANY(ARRAY(
-        SELECT id FROM alerts_unsearchedevent ORDER BY id LIMIT 500 FOR UPDATE SKIP LOCKED
-    )) RETURNING event_id
-)
-SELECT DISTINCT message.* FROM taken, LATERAL (
-    SELECT id, id, event_id, type, key, body::text, attributes::text, published_at::text, 0
-    FROM jobs_message WHERE event_id = taken.event_id ORDER BY jobs_message.id + 0 DESC LIMIT 1
-) message ORDER BY 1
+DELETE FROM alerts_unsearchedevent WHERE id = ANY(ARRAY(
+    SELECT id FROM alerts_unsearchedevent ORDER BY id LIMIT 500 FOR UPDATE SKIP LOCKED
+)) RETURNING event_id
 """
 
 
@@ -68,7 +62,7 @@ def match_unsearched_events() -> int:
 def _take_unsearched() -> list[Message]:
     if not fetch_tuples("SELECT FROM alerts_unsearchedevent LIMIT 1"):
         return []
-    messages = [Message(*row) for row in fetch_tuples(TAKE_UNSEARCHED)]
+    messages = find_messages({event_id for (event_id,) in fetch_tuples(TAKE_UNSEARCHED)})
     return [message for message in messages if CORRECTION_ATTRIBUTE not in message.attributes]
 
 

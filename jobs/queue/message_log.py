@@ -1,12 +1,13 @@
-"""Reads the message log: what a subscription has applied, and what no subscription receives."""
+"""Reads the message log: single events, what a subscription has applied, and what no subscription receives."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import datetime
 
 from jobs.lib.database import execute, fetch_tuples
+from jobs.messages import Message
 
 # Messages that wait or are dead-lettered are left out, as they have not been applied. A dead letter that was redriven
 # unchanged has been applied. With a corrected body it was a new message, which is in the log too.
@@ -49,3 +50,17 @@ GROUP BY m.type ORDER BY m.type
 def unsubscribed(since: datetime) -> dict[str, int]:
     """Counts the messages since then whose type no subscription receives, by type."""
     return dict(fetch_tuples(UNSUBSCRIBED, [since]))
+
+
+# The columns are the fields of Message.
+OF_EVENTS = """
+SELECT message.* FROM unnest(%s::text[]) wanted (event_id), LATERAL (
+    SELECT id, id, event_id, type, key, body::text, attributes::text, published_at::text, 0
+    FROM jobs_message WHERE event_id = wanted.event_id ORDER BY jobs_message.id + 0 DESC LIMIT 1
+) message ORDER BY 1
+"""
+
+
+def find_messages(event_ids: Collection[str]) -> list[Message]:
+    """Returns them in the order of the log. Of an event that was adapted for a redrive, it takes the last form."""
+    return [Message(*row) for row in fetch_tuples(OF_EVENTS, [list(event_ids)])]

@@ -25,7 +25,8 @@ def test_a_suggestion_is_chosen_with_the_keyboard(visit):
 
     page.get_by_text("More options").click()
     page.get_by_label("Currency").select_option("GBP")
-    expect(page.get_by_label("Your price", exact=True)).to_have_accessible_description("£")
+    description = "£ Optional. Without a price, we email you about arrivals and price drops."
+    expect(page.get_by_label("Your price", exact=True)).to_have_accessible_description(description)
 
 
 def test_enter_without_a_chosen_suggestion_searches(visit):

@@ -33,6 +33,7 @@ from shop import routes  # noqa: E402
 
 from jobs.incidents import monitor, notifications  # noqa: E402
 from jobs.lib.database import execute, fetch_value, now  # noqa: E402
+from jobs.lib.database.process_connections import as_queue_process  # noqa: E402
 from jobs.messages import NewMessage  # noqa: E402
 from jobs.models import DeadLetter  # noqa: E402
 from jobs.outbox import publish  # noqa: E402
@@ -68,6 +69,13 @@ def alarm_email():
     (email,) = [each for each in mail.outbox if "3 dead letters" in each.body]
     assert email.to == ["ops@example.com"]
     return email.body
+
+
+def prepares_statements():
+    """Asks the worker's own connection, which is closed when the command ends."""
+    with as_queue_process():
+        command("run_worker", "--until-empty")
+        return fetch_value("SELECT count(*) FROM pg_prepared_statements") > 0
 
 
 def use_the_admin():
@@ -108,7 +116,7 @@ def do_without_the_admin():
     assert 'subscription="receipts"' in Client().get("/metrics", headers=TOKEN).text
     assert Client().get("/metrics").status_code == 401
 
-    assert fetch_value("SELECT count(*) FROM pg_prepared_statements")
+    assert prepares_statements()
     execute("UPDATE processed_messages SET processed_at = now() - interval '8 days'")
     execute("UPDATE jobs_deadletter SET dead_lettered_at = now() - interval '15 days'")
     for job in load_schedule():
