@@ -31,6 +31,8 @@ def remember(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: 
 
 
 def _follow_shops(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: RepeatRules) -> WineMemory:
+    if _has_moved_with_offer(memory, wine):
+        return memory
     memory = _raise_highest(memory, wine.earlier_price)
     if wine.absence is None:
         was_outside = memory.is_met and wine.earlier_price is not None and not alert.accepts(wine.earlier_price)
@@ -39,6 +41,12 @@ def _follow_shops(alert: AlertTerms, memory: WineMemory, wine: WineSituation, ru
         return memory._replace(is_met=False, highest=None, emailed_price=None, emailed_at=None)
     was_known = memory.highest is not None and alert.accepts(memory.highest)
     return memory._replace(is_met=was_known and wine.cause is WineCause.RETURN)
+
+
+def _has_moved_with_offer(memory: WineMemory, wine: WineSituation) -> bool:
+    """A pasted page that becomes public brings its alerts along. Its price is new to the wine, but not to them."""
+    joins_other_offers = wine.cause is WineCause.FIRST_IMPORT and wine.absence is None
+    return joins_other_offers and memory.is_met and wine.best_price == memory.highest == memory.emailed_price
 
 
 def _follow_without_price(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: RepeatRules) -> WineMemory:

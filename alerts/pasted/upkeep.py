@@ -110,6 +110,7 @@ def give_alerts(followed: FollowedBottle, alerts: Sequence[Alert], *, keeps_orig
             is_moved = alert.merchant_id == merchant.pk or not keeps_originals
             copy.pk, copy.wine, copy.merchant = alert.pk if is_moved else None, followed.private_wine, merchant
             copy.matched_email_at = None  # its matches are of the public wine
+            copy.known_offer_id = ""  # and so is that offer, whose removal must not count as that of a wrong price
             copy.save()
             given.append(copy)
     services.check_again([alert for alert in given if alert.state == Alert.State.PENDING])

@@ -110,6 +110,7 @@ def test_a_personal_link_that_was_published_is_taken_back_and_its_owner_keeps_he
     publish_as_in_0_2(monkeypatch, url)
     link = f"/wines/wn_4417/shop?at={site.host}"
     assert (public_prices(), Client().get(link)["Location"]) == ([120, 189], url)
+    assert not Alert.live.exclude(recheck_at=None).exists(), "no drop from $189 waits for her next email"
 
     convert()
     assert_nothing_is_public()
