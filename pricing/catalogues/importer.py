@@ -300,6 +300,7 @@ def _record(
         remaining=[each.source_id for each in rejected],
         in_file=partial(staging.find_listed, file.stage),
         is_correction=file.is_correction,
+        lapses_unpriced=file.lapses_unpriced,
         has_arrivals=not (file.is_first_import or file.is_correction),
         now=now,
     )

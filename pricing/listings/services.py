@@ -100,6 +100,7 @@ def record_prices(
     in_file: identify.FindInFile | None = None,
     is_correction: bool = False,
     has_arrivals: bool = False,
+    lapses_unpriced: bool = False,
 ) -> list[ListingResult]:
     """Updates a merchant's listings and records their prices. Returns the results in the same order.
 
@@ -111,6 +112,7 @@ def record_prices(
     `in_file` tells which other listings the same catalogue file has.
     `is_correction`: a person says that the earlier data was misread, so neither its wines nor its prices count.
     `has_arrivals`: a listing that is new to us is also new at the shop.
+    `lapses_unpriced`: a listing in stock without a price has not sold out; we could not read its price.
     """
     with transaction.atomic():
         listings = _lock_listings(merchant, prices, removed, remaining)
@@ -142,9 +144,8 @@ def record_prices(
         row_numbers = [all_row_numbers.get(new.source_id) for new in to_record]
         # An offer with a price in the file stays, whichever other listings end.
         priced = {observed.wine_terms for observed, n in zip(observations, row_numbers, strict=True) if n is not None}
-        ended = [
-            each for each in _find_ended(changed, before, kept, all_row_numbers, now) if each.wine_terms not in priced
-        ]
+        left = _find_ended(changed, before, kept, all_row_numbers, now, lapses_unpriced=lapses_unpriced)
+        ended = [each for each in left if each.wine_terms not in priced]
         wine_offers.end_offers(merchant, ended, wines, attributes, now)
         newly_listed = [
             observed.wine_terms
@@ -409,6 +410,8 @@ def _find_ended(
     kept: Mapping[str, KeptReason],
     row_numbers: Mapping[str, int],
     now: datetime,
+    *,
+    lapses_unpriced: bool,
 ) -> list[EndedListing]:
     """Returns the offers that changed listings have left. In a file, they end after the last of these rows."""
     last_row = max(row_numbers.values(), default=0)
@@ -425,7 +428,7 @@ def _find_ended(
                 old_terms=old["terms"],
                 reason=reason,
                 since=since,
-                is_lapse=reason is KeptReason.UNMATCHED,
+                is_lapse=reason is KeptReason.UNMATCHED or (lapses_unpriced and reason is KeptReason.NO_PRICE),
             )
     return ended
 

@@ -200,6 +200,11 @@ class CatalogueFile(models.Model):
         return bool((self.settings or {}).get("first_import"))
 
     @property
+    def lapses_unpriced(self) -> bool:
+        """Returns whether a row in stock without a price is a product whose price we could not read."""
+        return bool((self.settings or {}).get("lapses_unpriced"))
+
+    @property
     def is_correction(self) -> bool:
         """Returns whether it is the first file since a person changed how the merchant's columns are read."""
         return bool((self.settings or {}).get("correction"))

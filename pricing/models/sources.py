@@ -223,6 +223,9 @@ class SitemapPage(models.Model):
     etag = models.TextField(db_default="")
     products = models.JSONField(db_default=[])
     taxes = models.JSONField(null=True, help_text="Whether prices include tax, by the names of its products.")
+    doubts = models.JSONField(
+        null=True, help_text="Why we have no price, by the names of its products. NULL if no reading has noted that."
+    )
 
     class Meta:
         constraints = (models.UniqueConstraint(name="pricing_sitemappage_identity", fields=["source", "url_hash"]),)

@@ -13,7 +13,6 @@ from pricing.following.product_pages.product import UnreadablePageError
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap.products import (
     dump_listings,
-    has_read_attributes,
     listing_id,
     load_listings,
     read_listings,
@@ -207,7 +206,6 @@ def test_renamed_listings_are_stored_as_the_previous_release_reads_them():
     columns = dump_listings(read_listings(with_facts(154, Size="1.5 l").product, URL, before))
     assert columns["products"] == dump_listings(before)["products"]
     assert "first_name" not in columns["products"][0]
-    assert [has_read_attributes(each) for each in (None, {"Geyserville": ""}, columns["taxes"])] == [False, False, True]
 
 
 @pytest.mark.slow

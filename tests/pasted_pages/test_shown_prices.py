@@ -29,7 +29,7 @@ def published(body, *offers):
         return []
     described = []
     for variant in page_product.variants:
-        if variant.in_stock and is_price_clear(variant):
+        if variant.in_stock and variant.price and is_price_clear(variant):
             details = read_details(page_product, variant)
             size = details.packing.size_ml if details.packing else 750
             facts = [f"{variant.price.normalize():f}", details.terms.key]

@@ -268,7 +268,7 @@ NOTICES = {
     ),
     "bottle_missing": AccountEmail(
         subject="We can’t find your bottle at {host}",
-        text="We haven’t found {wine} on the page that you follow at {host} for a while. {reason}",
+        text="We haven’t found a price for {wine} on the page that you follow at {host} for a while. {reason}",
         button="See my alerts",
         link="alerts",
         footer="Open the alert to choose the bottle again, or delete it if you no longer need it.",

@@ -1,7 +1,7 @@
 """Reads a page when a user pastes it and then once a day, and records the prices of the bottles followed on it.
 
-A bottle that cannot be found counts as sold out, and its page is still read. If the page cannot be read for
-PAGE_GRACE_PERIOD, its offers lapse.
+A bottle that cannot be found counts as sold out, and its page is still read. Its offer lapses instead if the page
+may still sell it at a price that we cannot read, or if the page has not answered for PAGE_GRACE_PERIOD.
 """
 
 from __future__ import annotations
@@ -20,7 +20,8 @@ from pricing.feeds.errors import FeedError
 from pricing.fetching.client import FetchError, fetch
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.pasted import hosts, prices, publishing, services, stored
-from pricing.following.pasted.pins import MissingError, Pin, Reading, find_variant, note_rivals, renew
+from pricing.following.pasted.pins import MissingError, Pin, Reading, UnreadPriceError, find_variant, note_rivals, renew
+from pricing.following.product_pages.doubts import find_doubt
 from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError, Variant
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.sources import services as sources
@@ -44,7 +45,7 @@ def read_page(source_id: int) -> timedelta | None:
     if source is None:
         return None
     if source.stopped_at:
-        _record(source, source.error or labels.PAGE_BLOCKED)
+        _record(source, MissingError(source.error or labels.PAGE_BLOCKED))
         return None
     try:
         reading, etag = _download(source)
@@ -113,10 +114,18 @@ def _end_offers_after(source: PastedPage, error: FetchError | UnreadablePageErro
     shows_something_else = isinstance(error, UnreadablePageError) and not isinstance(error, PageTooComplexError)
     is_gone = isinstance(error, FetchError) and error.status in GONE and source.failures > 0
     source.failures += 1
-    if shows_something_else or is_gone:
-        _record(source, str(error))
+    if isinstance(error, UnreadablePageError) and (doubt := find_doubt(error, _last_names(source))):
+        due_at = sources.next_check_at(source, timezone.now())
+        PastedPage.objects.filter(pk=source.pk, due_at__gt=due_at).update(due_at=due_at)
+        _record(source, UnreadPriceError(doubt))
+    elif shows_something_else or is_gone:
+        _record(source, MissingError(str(error)))
     elif has_failed_too_long(source, settings.PAGE_GRACE_PERIOD, now=timezone.now()):
         _lapse(source, str(error))
+
+
+def _last_names(source: PastedPage) -> list[str]:
+    return [stored.load_reading(source.product).product.name] if source.product else []
 
 
 def _lapse(source: PastedPage, reason: str) -> None:
@@ -130,7 +139,7 @@ def _lapse(source: PastedPage, reason: str) -> None:
         source.bottles.update(missing_reason=reason)
 
 
-def _record(source: PastedPage, found: Reading | str) -> None:
+def _record(source: PastedPage, found: Reading | MissingError) -> None:
     """Records what was read for each of the page's bottles, or the reason why all are missing."""
     with transaction.atomic(), suppress(PastedPage.DoesNotExist):  # deleted during the download
         source, now = services.lock_page(source.pk), timezone.now()
@@ -146,7 +155,7 @@ def _record(source: PastedPage, found: Reading | str) -> None:
             followed.save(update_fields=["pin", "missing_since", "missing_reason", "missing_emailed_at"])
 
 
-def _record_bottle(followed: FollowedBottle, found: Reading | str, now: datetime) -> str:
+def _record_bottle(followed: FollowedBottle, found: Reading | MissingError, now: datetime) -> str:
     """Returns why the bottle is missing, or ""."""
     if followed.private_wine and followed.private_wine.retired_at:  # by an operator
         return labels.PAGE_BLOCKED
@@ -156,24 +165,27 @@ def _record_bottle(followed: FollowedBottle, found: Reading | str, now: datetime
             with transaction.atomic():
                 prices.record_price(followed, variant, now=now, is_later_reading=True)
     except (MissingError, FeedError) as error:
-        prices.record_price(followed, None, now=now)
+        prices.end_offer(followed, is_lapse=isinstance(error, UnreadPriceError | FeedError), now=now)
         return error.message if isinstance(error, FeedError) else str(error)
     return ""
 
 
-def _find_variant(followed: FollowedBottle, reading: Reading | str, now: datetime) -> Variant:
+def _find_variant(followed: FollowedBottle, reading: Reading | MissingError, now: datetime) -> Variant:
     """Returns the bottle's variant. Updates its pin, which the caller saves. Raises MissingError."""
-    if isinstance(reading, str):
-        raise MissingError(reading)
+    if isinstance(reading, MissingError):
+        raise reading
     pin = note_rivals(renew(stored.load_pin(followed.pin), reading), reading)
     followed.pin = stored.dump(pin)
     variant = find_variant(pin, reading)
+    if variant.is_price_unread:
+        raise UnreadPriceError(labels.VARIANT_PRICE_UNREAD)
+    error_class = UnreadPriceError if variant.in_stock else MissingError
     if variant.price and pin.variant.price:
         low, high = sorted((variant.price, pin.variant.price))
         if high >= low * settings.PAGE_PRICE_FACTOR:
-            raise MissingError(labels.PRICE_JUMPED)
+            raise error_class(labels.PRICE_JUMPED)
     if not prices.is_storable(variant, stored.load_bottle(followed.details), now=now):
-        raise MissingError(labels.PRICE_OUT_OF_RANGE)
+        raise error_class(labels.PRICE_OUT_OF_RANGE)
     if pin.is_provisional or (variant.price and not pin.variant.price):
         followed.pin = stored.dump(Pin(reading, variant))
     return variant

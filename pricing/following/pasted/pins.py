@@ -13,6 +13,7 @@ from typing import Literal
 from pricing import labels
 from pricing.following.pasted.bottles import describe_variant, read_bottle
 from pricing.following.product_pages.addresses import split_address
+from pricing.following.product_pages.amounts import are_near
 from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
@@ -20,13 +21,16 @@ from pricing.following.product_pages.variations import is_variation
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.matching import KnownWine, SoughtWine, is_still_same_wine
 
-MAX_DRIFT = Decimal("1.5")  # of variants that differ only in their prices. A half or a magnum is further away.
 _MARKET_FOLDER = re.compile(r"/([a-z]{2}(?:[-_][a-z]{2})?)(?:/|$)")
 _MARKET_PARAMETERS = ("country", "market", "currency", "id_currency", "___store")
 
 
 class MissingError(Exception):
     """The page does not offer the pinned variant. The message gives the user the reason."""
+
+
+class UnreadPriceError(MissingError):
+    """The page may still offer the pinned variant, but we cannot tell at which price."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,16 +56,18 @@ def find_variant(pin: Pin, reading: Reading) -> Variant:
     if _lacks_attributes(pin, reading):
         return max(_find_without_attributes(pin, reading), key=attrgetter("in_stock"))
     if not pin.is_provisional and _market(reading.url) != _market(pin.reading.url):
-        raise MissingError(labels.OTHER_MARKET)
+        raise UnreadPriceError(labels.OTHER_MARKET)
     same = [each for each in reading.product.variants if _is_same_bottle(pin, reading.product, each)]
     priced = [each for each in same if each.price is None or each.currency == pin.variant.currency]
     if same and not priced:
-        raise MissingError(labels.OTHER_CURRENCY)
+        raise UnreadPriceError(labels.OTHER_CURRENCY)
     if pin.has_met_rivals:  # one of them may be all that is left
         priced = [each for each in priced if _is_near(each, pin.variant) or _is_labelled(reading.product, each)]
     for rule in (_by_identifier, _by_label, _by_address if pin.is_provisional else _by_place, _by_price):
         if len(found := rule(pin, reading.product, priced)) == 1:
             return found[0]
+    if any(_may_be_pinned(pin, variant) for variant in reading.product.variants):
+        raise UnreadPriceError(labels.VARIANT_MISSING)
     raise MissingError(labels.VARIANT_MISSING)
 
 
@@ -177,12 +183,18 @@ def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
     return is_still_same_wine(SoughtWine(now, prices=prices[0]), SoughtWine(before, prices=prices[1]), wine)
 
 
+def _may_be_pinned(pin: Pin, variant: Variant) -> bool:
+    """A namesake at a far price is rather another size that has taken its place."""
+    is_namesake = variant.in_stock and variant.name == pin.variant.name
+    return is_namesake and (_is_near(variant, pin.variant) or not is_price_clear(variant))
+
+
 def _namesakes(product: PageProduct, variant: Variant) -> list[Variant]:
     return [each for each in product.variants if each.name == variant.name]
 
 
 def _is_near(one: Variant, other: Variant) -> bool:
-    return not (one.price and other.price) or max(one.price, other.price) < min(one.price, other.price) * MAX_DRIFT
+    return not (one.price and other.price) or are_near(one.price, other.price)
 
 
 def _is_labelled(product: PageProduct, variant: Variant) -> bool:

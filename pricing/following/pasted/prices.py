@@ -82,14 +82,14 @@ def record_price(
     If `is_later_reading`, a first price is an arrival: the bottle was sold out when its page was pasted.
     """
     pin, merchant, wine_id = stored.load_pin(followed.pin), merchant_of(followed), followed.private_wine_id
-    if wine_id is None:
-        if variant is None:
-            end_listing(merchant, followed.listing_id, now=now)
-        else:
-            _record_listing(followed, variant, now, has_arrivals=is_later_reading)
+    if variant is None or variant.is_price_unread:
+        end_offer(followed, is_lapse=variant is not None, now=now)
         return
-    if variant is None or variant.price is None or not variant.in_stock:
-        withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, why=labels.NOT_ON_PAGE, now=now, terms=None)
+    if wine_id is None:
+        _record_listing(followed, variant, now, has_arrivals=is_later_reading)
+        return
+    if variant.price is None or not variant.in_stock:
+        end_offer(followed, is_lapse=False, now=now)
         return
     bottle = stored.load_bottle(followed.details)
     terms = Terms.parse(bottle.terms)
@@ -122,14 +122,25 @@ def _record_listing(followed: FollowedBottle, variant: Variant, now: datetime, *
     listings.record_prices(merchant=merchant, prices=[price], attributes=attributes, has_arrivals=has_arrivals, now=now)
 
 
-def end_listing(merchant: Merchant, listing_id: str, *, now: datetime) -> None:
-    """Marks a listing as out of stock, unless the merchant has sent a newer price."""
-    listing = Listing.objects.filter(merchant=merchant, source_id=listing_id, price__isnull=False).first()
+def end_offer(followed: FollowedBottle, *, is_lapse: bool, now: datetime) -> None:
+    """`is_lapse`: the page may still sell the bottle."""
+    merchant, wine_id = merchant_of(followed), followed.private_wine_id
+    if wine_id is None:
+        end_listing(merchant, followed.listing_id, is_lapse=is_lapse, now=now)
+    else:
+        why = labels.PRICE_NOT_READ if is_lapse else labels.NOT_ON_PAGE
+        withdraw_offers(merchant=merchant, wine_ids=[wine_id], at=now, why=why, now=now, terms=None, is_lapse=is_lapse)
+
+
+def end_listing(merchant: Merchant, listing_id: str, *, is_lapse: bool = False, now: datetime) -> None:
+    """Marks a listing as out of stock or lets its offer lapse, unless the merchant has sent a newer price."""
+    listing = Listing.objects.filter(merchant=merchant, source_id=listing_id).first()
     if listing and listing.occurred_at:
         listings.remove_from_file(
             merchant=merchant,
             source_ids=[listing_id],
-            withdrawal_reason=labels.NOT_ON_PAGE,
+            withdrawal_reason=labels.PRICE_NOT_READ if is_lapse else labels.NOT_ON_PAGE,
+            is_lapse=is_lapse,
             at=row_time(listing.occurred_at, 1),  # just after it, so that another listing's price can take over
             attributes={},
             now=now,

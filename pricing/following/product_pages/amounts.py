@@ -10,6 +10,7 @@ from pricing.money import CENT
 from pricing.money.amount_text import NUMBER, amount_of
 
 PLAIN = re.compile(r"[0-9]{1,12}(?:\.[0-9]{1,20})?")  # as schema.org asks for
+MAX_DRIFT = Decimal("1.5")  # of variants that differ only in their prices. A half or a magnum is further away.
 
 
 def read_amounts(text: str) -> list[Decimal]:
@@ -21,3 +22,8 @@ def read_amounts(text: str) -> list[Decimal]:
     if PLAIN.fullmatch(text):
         amounts = [Decimal(text).quantize(CENT, ROUND_HALF_UP), *(amounts if len(amounts) == 1 else [])]
     return [each for each in dict.fromkeys(amounts) if 0 < each <= LARGEST_NATIVE_PRICE]
+
+
+def are_near(one: Decimal, other: Decimal) -> bool:
+    """Returns whether two prices are too close to be those of two sizes."""
+    return max(one, other) < min(one, other) * MAX_DRIFT

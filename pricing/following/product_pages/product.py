@@ -12,7 +12,14 @@ ATTRIBUTES = "\u00a0"
 
 
 class UnreadablePageError(Exception):
-    """There is no single product with a price on the page. The message gives the user the reason."""
+    """There is no single product with a price on the page. The message gives the user the reason.
+
+    `product` is what the page is about, if we know that much.
+    """
+
+    def __init__(self, reason: str, product: PageProduct | None = None) -> None:
+        super().__init__(reason)
+        self.product = product
 
 
 class PageTooComplexError(UnreadablePageError):
@@ -21,7 +28,7 @@ class PageTooComplexError(UnreadablePageError):
 
 @dataclass(frozen=True, slots=True)
 class Variant:
-    """One offer of a product. Only a sold-out variant may have no price."""
+    """One offer of a product. Without a price, it is sold out or we cannot read its price."""
 
     name: str  # with the product's name
     price: Decimal | None
@@ -37,6 +44,10 @@ class Variant:
     quantity: int = 1
     # The price as visitors see it, with what the page says about it: “Case of 6: €240 · ex VAT”.
     shown_as: str = ""
+
+    @property
+    def is_price_unread(self) -> bool:
+        return self.in_stock and self.price is None
 
     @property
     def own_name(self) -> str:

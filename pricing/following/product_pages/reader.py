@@ -6,7 +6,7 @@ import re
 from dataclasses import replace
 from urllib.parse import urlsplit
 
-from selectolax.lexbor import SelectolaxError
+from selectolax.lexbor import LexborHTMLParser, SelectolaxError
 
 from pricing import labels
 from pricing.following.product_pages import markup
@@ -18,7 +18,7 @@ from pricing.following.product_pages.markup import Node, list_of, nodes_of, term
 from pricing.following.product_pages.own_part import OwnPart
 from pricing.following.product_pages.own_product import PageSubject, name_of
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
-from pricing.following.product_pages.product_area import find_area
+from pricing.following.product_pages.product_area import ProductArea, find_area
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.following.product_pages.shown_price import check_prices
 from pricing.following.product_pages.shown_stock import check_minimum, check_stock
@@ -73,45 +73,69 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         own = [unmarked]
     nodes = [node for each in own for node in each]
     name = next(filter(None, map(name_of, nodes)), subject.heading)
-    if not (own and name):
-        raise UnreadablePageError(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
+    area, own_part = find_area(shown, name), OwnPart(page, name)
+    facts = read_facts(own_part, nodes)
+    described = read_attributes(name, facts=facts)
+    categories = [text_of(each, "name") for node in nodes for each in list_of(node.get("category"))]
+    product = PageProduct(
+        name=name,
+        variants=(),
+        producer=_producer(nodes, described.producer, name, _shop_names(formats[0], nodes, tags, url)),
+        category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
+        is_marked_up=is_marked_up and bool(own and name),
+        delivers_to=_destinations(nodes),
+        canonical_url=subject.canonical_url,
+    )
 
-    reader, readings = VariantReader(url, shown), []
-    for each in own:
-        if variants := reader.read(each, name=name):
+    def without_price(reason: str, *, in_stock: bool = True) -> UnreadablePageError:
+        unpriced = check_stock([Variant(name, None, "", in_stock)], page, shown, area)
+        return UnreadablePageError(reason, replace(product, variants=tuple(add_facts(unpriced, facts))))
+
+    if not (own and name):
+        raise without_price(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
+    reader = VariantReader(url, shown)
+    variants = _read_markup(reader, own, name, shown, image_url=absolute_url(url, tags.get("og:image", "")))
+    if not variants and reader.has_seen_damaged:
+        raise without_price(labels.ONLY_DAMAGED, in_stock=False)
+    if not variants:
+        raise without_price(labels.NO_PRICE)
+    try:
+        if variations := read_variations(own_part, subject, replace(variants[0], name=name), facts, shown, area):
+            variants = [_check_signs(variant, shown) for variant in variations]
+        else:
+            variants = _check_with_page(variants, page, shown, area, is_marked_up=is_marked_up)
+            is_group = any(own_part.select(_GROUP_FORM))
+            variants = list(map(name_group, variants)) if is_group else add_facts(variants, facts)
+    except UnreadablePageError as error:
+        raise without_price(str(error), in_stock=any(variant.in_stock for variant in variants)) from error
+    return replace(product, variants=tuple(variants), selected=_select(variants, url))
+
+
+def _read_markup(
+    reader: VariantReader, formats: list[list[Node]], name: str, shown: ShownPrices, *, image_url: str
+) -> list[Variant]:
+    """Returns the variants as the markup has them. `formats` has the product's nodes in each format."""
+    readings = []
+    for nodes in formats:
+        if variants := reader.read(nodes, name=name):
             readings.append(variants)
         if reader.has_seen_damaged:  # the next format may have the same offer without its condition
             break
     if not readings:
-        raise UnreadablePageError(labels.ONLY_DAMAGED if reader.has_seen_damaged else labels.NO_PRICE)
-    image_url = absolute_url(url, tags.get("og:image", ""))
-    variants = [_complete(variant, readings, image_url) for variant in _choose_reading(readings, shown)]
-    area = find_area(shown, name)
-    own_part = OwnPart(page, name)
-    facts = read_facts(own_part, nodes)
-    if variations := read_variations(own_part, subject, replace(variants[0], name=name), facts, shown, area):
-        variants = [_check_signs(variant, shown) for variant in variations]
-    else:
-        if is_marked_up:
-            variants = check_prices(variants, shown, area)
-        variants = add_shown_terms(variants, shown, area)
-        variants = [_check_signs(variant, shown) for variant in variants]
-        variants = check_stock(variants, page, shown, area)
-        variants = check_minimum(variants, page)
-        is_group = any(own_part.select(_GROUP_FORM))
-        variants = list(map(name_group, variants)) if is_group else add_facts(variants, facts)
-    described = read_attributes(name, facts=facts)
-    categories = [text_of(each, "name") for node in nodes for each in list_of(node.get("category"))]
-    return PageProduct(
-        name=name,
-        variants=tuple(variants),
-        selected=_select(variants, url),
-        producer=_producer(nodes, described.producer, name, _shop_names(formats[0], nodes, tags, url)),
-        category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
-        is_marked_up=is_marked_up,
-        delivers_to=_destinations(nodes),
-        canonical_url=subject.canonical_url,
-    )
+        return []
+    return [_complete(variant, readings, image_url) for variant in _choose_reading(readings, shown)]
+
+
+def _check_with_page(
+    variants: list[Variant], page: LexborHTMLParser, shown: ShownPrices, area: ProductArea, *, is_marked_up: bool
+) -> list[Variant]:
+    """Corrects the variants by what visitors see. Raises UnreadablePageError."""
+    if is_marked_up:
+        variants = check_prices(variants, shown, area)
+    variants = add_shown_terms(variants, shown, area)
+    variants = [_check_signs(variant, shown) for variant in variants]
+    variants = check_stock(variants, page, shown, area)
+    return check_minimum(variants, page)
 
 
 def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[Variant]:

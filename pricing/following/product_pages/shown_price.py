@@ -33,7 +33,7 @@ class _ContradictedError(Exception):
 def check_prices(variants: list[Variant], shown: ShownPrices, area: ProductArea) -> list[Variant]:
     """Returns the variants with what a buyer pays. Raises UnreadablePageError if no price is left.
 
-    A variant whose price is in doubt stays as a sold-out one: without it, another size could be taken for it.
+    A variant whose price is in doubt stays, without a price: otherwise another size could be taken for it.
     """
     marked_up = {variant.price for variant in variants if variant.price}
     checked = []
@@ -43,7 +43,7 @@ def check_prices(variants: list[Variant], shown: ShownPrices, area: ProductArea)
             # What the markup says about tax is for its own price.
             checked.append(variant if price == variant.price else replace(variant, price=price, shown_as=""))
         except _ContradictedError:
-            checked.append(replace(variant, price=None, in_stock=False))
+            checked.append(replace(variant, price=None))
     if marked_up and not any(variant.price for variant in checked):
         is_former = all(map(shown.is_former, marked_up))
         raise UnreadablePageError(labels.ONLY_LIST_PRICE if is_former else labels.PRICE_CONTRADICTED)

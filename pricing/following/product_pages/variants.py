@@ -47,7 +47,11 @@ class VariantReader:
                 for offer in _offers(model):
                     for variant in self._read_offer(offer, model, product, name):
                         _add(variants, variant)
-        return variants[:MAX_VARIANTS]
+        read = [variant for variant in variants if not variant.is_price_unread]
+        # An offer without a price is often a plugin's second description. One with a name of its own is a variant.
+        taken = {name, *(variant.name for variant in read)}
+        kept = [variant for variant in variants[:MAX_VARIANTS] if variant in read or variant.name not in taken]
+        return kept if read else []
 
     def _read_offer(self, offer: Node, model: Node, product: Node, name: str) -> Iterator[Variant]:
         offered = next(iter(nodes_of(offer.get("itemoffered"))), {})
@@ -78,7 +82,7 @@ class VariantReader:
             image_url=absolute_url(self._url, image),
         )
         priced = list(self._read_prices(offer, variant))
-        yield from priced or ([] if variant.in_stock else [variant])
+        yield from priced or [variant]
 
     def _read_prices(self, offer: Node, variant: Variant) -> Iterator[Variant]:
         low, high = (self._amount(offer.get(key)) for key in ("lowprice", "highprice"))

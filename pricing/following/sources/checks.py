@@ -203,6 +203,7 @@ def _file_settings(source: PriceSource, charset: str, *, is_partial: bool) -> di
         stored.delimiter, stored.chosen_columns, stored.smallest_share = ",", {}, 0
     snapshot = row_source.snapshot_settings(stored, charset=charset)
     if source.kind == Kind.SITEMAP:
+        snapshot["lapses_unpriced"] = True
         snapshot["has_unread_pages"] = SitemapPage.objects.filter(source=source, read_at=None, failures=0).exists()
     if currency := (source.stated or {}).get("currency"):
         snapshot["stated_currency"] = currency

@@ -17,6 +17,7 @@ from pricing import labels
 from pricing.catalogues import importer, report, sheet_summaries
 from pricing.currencies import exchange_rates, old_rates
 from pricing.feeds.credentials import has_merchant_with_credentials
+from pricing.following import unread_prices
 from pricing.following.sources import preview, rates, selectors, services
 from pricing.following.sources.access import log_action, operator_page, require
 from pricing.following.sources.forms import FollowForm, ShopAddressForm
@@ -91,6 +92,7 @@ def shop_page(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpResp
             return redirect(flow.followed, pk)
     file = selectors.last_file(source)
     is_importing = bool(source.followed_at) and services.is_importing(source, now)
+    page = Paginator(unread_prices.pages_of_shop(source), PAGE_SIZE).get_page(request.GET.get("page"))
     context = {
         "flow": flow,
         "shop": shop,
@@ -101,6 +103,8 @@ def shop_page(request: HttpRequest, pk: int, flow: ShopFlow = SHOPS) -> HttpResp
         "progress": report.progress(file) if file else None,
         "pages_read": selectors.count_pages_read(source) if shop.state in (ShopState.READING, ShopState.WAITING) else 0,
         "is_waiting": source.resumes_at is not None and source.resumes_at > now,
+        "page": page,
+        "unread_prices": unread_prices.on_pages(page),
         "counts": list(preview.describe(source.preview)) if source.preview else [],
         "examples": list(preview.examples(source.preview)) if source.preview else [],
         "sheets": sheet_summaries.summarize(file.sheets if file and source.kind != Kind.SITEMAP else None),

@@ -58,11 +58,13 @@ class Pacing:
 
     def due_pages(self, now: datetime) -> QuerySet[SitemapPage]:
         """Returns first the pages with alerts, then changed ones, new ones, and those that were read longest ago."""
+        # A reading that noted no doubts took a product with an unreadable price for no product.
+        may_be_product = Q(is_product=True) | Q(failures__gt=0) | Q(doubts__isnull=True)
         is_due = (
             Q(read_at=None)
             | Q(is_changed=True)
             | self._has_alert & Q(read_at__lte=now - self._alert_interval * ALMOST)
-            | (Q(is_product=True) | Q(failures__gt=0)) & Q(read_at__lt=self._source.listed_at or now)
+            | may_be_product & Q(read_at__lt=self._source.listed_at or now)
             | Q(read_at__lt=now - OTHER_PAGES_EVERY)
         )
         urgency = Case(

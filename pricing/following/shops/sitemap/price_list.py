@@ -153,33 +153,37 @@ def _describe_pass(source: PriceSource, pacing: Pacing, daily: int) -> Iterator[
 
 
 def _write_list(source: PriceSource, now: datetime) -> bytes:
-    """Raises NoPriceListError if no page has had a listing."""
-    rows = _rows(source, now)
-    if (first := next(rows, None)) is None:
-        counts = SitemapPage.objects.filter(source=source).aggregate(pages=Count("pk"), read=Count("read_at"))
+    """Raises NoPriceListError if no page has had a clear price, or has shown that its product is sold out."""
+    pages = SitemapPage.objects.filter(source=source)
+    is_clear = Q(products__regex=r'"price": "[0-9]') | Q(products__contains=[{"is_current": True}])
+    if not pages.filter(is_clear).exists():
+        counts = pages.aggregate(pages=Count("pk"), read=Count("read_at"))
         raise NoPriceListError(labels.SITEMAP_WITHOUT_PRODUCTS.format(**counts))
     packed = io.BytesIO()
     with io.TextIOWrapper(gzip.GzipFile(fileobj=packed, mode="w", mtime=0), "utf-8", newline="") as text:
-        csv.writer(text).writerows(chain([COLUMNS, first], rows))
+        csv.writer(text).writerows(chain([COLUMNS], _rows(source, now)))
     return packed.getvalue()
 
 
 def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
-    """Yields a row for each listing. One that is gone or in doubt is out of stock, so that its offer ends at once.
+    """Yields a row for each listing. One that is gone is out of stock, so that its offer ends at once.
 
-    So is one that was last read long before the shop was followed, or followed again.
+    One in doubt has no price, so that its offer lapses. So has one that was last read long before the shop was
+    followed, or followed again.
     """
     pages = SitemapPage.objects.filter(source=source).exclude(products=[]).order_by("url_hash")
     fresh_since = (source.followed_at or now) - source.every
     # The merchant's currency is only for shops whose pages never name one.
     names_currency = pages.filter(products__regex=r'"currency": "[A-Z]').exists()
     for page in pages.iterator(chunk_size=PAGES_AT_ONCE):
-        is_fresh = not page.is_gone and page.read_at is not None and page.read_at >= fresh_since
-        for each in load_listings(page.products, page.taxes):
+        is_fresh = page.read_at is not None and page.read_at >= fresh_since
+        for each in load_listings(page.products, page.taxes, page.doubts):
             if not each.url:  # it was never clear
                 continue
-            price = each.price if each.currency or not names_currency else ""
-            availability = IN_STOCK if is_fresh and each.is_current and each.in_stock else SOLD_OUT
+            has_price = is_fresh and not each.doubt and (each.currency or not names_currency)
+            is_offered = each.is_current and each.in_stock and not page.is_gone
+            price = each.price if has_price else ""
+            availability = IN_STOCK if is_offered or each.doubt else SOLD_OUT
             offer = (price, each.currency, availability, each.url, each.image_url)
             title = to_title(each.name)
             yield listing_id(page.url_hash, each), title, each.gtin, *offer, each.producer, each.category, each.tax

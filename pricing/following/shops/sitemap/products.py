@@ -9,12 +9,14 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass, replace
-from decimal import ROUND_HALF_UP
+from decimal import ROUND_HALF_UP, Decimal
 from hashlib import blake2b
 from typing import Any
 from urllib.parse import urlsplit
 
+from pricing import labels
 from pricing.constants import TAX_UNKNOWN
+from pricing.following.product_pages.amounts import are_near
 from pricing.following.product_pages.captions import name_with_options
 from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
@@ -47,31 +49,34 @@ class PageListing:
     category: str = ""
     tax: str = TAX_UNKNOWN
     first_name: str = ""  # if it was first listed without its attributes; its ID stays
+    doubt: str = ""  # why we have no price, if the page may still sell it
 
     @property
     def key(self) -> str:
         return self.first_name or self.name
 
 
-def load_listings(products: list[dict[str, Any]], taxes: dict[str, Any] | None) -> list[PageListing]:
-    listings = [PageListing(**stored, tax=(taxes or {}).get(stored["name"], TAX_UNKNOWN)) for stored in products]
+def load_listings(
+    products: list[dict[str, Any]], taxes: dict[str, Any] | None, doubts: dict[str, str] | None = None
+) -> list[PageListing]:
+    listings = []
+    for stored in products:
+        tax = (taxes or {}).get(stored["name"], TAX_UNKNOWN)
+        doubt = "" if stored["is_current"] else (doubts or {}).get(stored["name"], "")
+        listings.append(PageListing(**stored, tax=tax, doubt=doubt))
     names = (taxes or {}).get(NAMES, {})
     return [_rename(listing, names.get(listing.name, listing.name)) for listing in listings]
 
 
 def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
-    """Returns the columns of a SitemapPage. The taxes have their own, which is NULL in older rows."""
+    """Returns the columns of a SitemapPage. Taxes and doubts have their own, which are NULL in older rows."""
     products = [asdict(listing) | {"name": listing.key} for listing in listings]
     taxes = {product["name"]: product.pop("tax") for product in products}
     for product in products:
-        del product["first_name"]
+        del product["first_name"], product["doubt"]
     names = {listing.key: listing.name for listing in listings if listing.first_name}
-    return {"products": products, "taxes": taxes | {NAMES: names}}
-
-
-def has_read_attributes(taxes: dict[str, Any] | None) -> bool:
-    """Returns False if only the markup of a page was read, or not its attributes."""
-    return NAMES in (taxes or {})
+    doubts = {listing.key: listing.doubt for listing in listings if listing.doubt}
+    return {"products": products, "taxes": taxes | {NAMES: names}, "doubts": doubts}
 
 
 def listing_id(page_key: str, listing: PageListing) -> str:
@@ -84,6 +89,7 @@ def page_of_listing(source_id: str) -> str:
 
 def read_listings(product: PageProduct, url: str, before: Sequence[PageListing]) -> list[PageListing]:
     """Returns a listing for each name among the variants, and then those that the page no longer has."""
+    before = [listing for listing in before if not _is_placeholder(listing)]
     by_name = _group(product, before)
     before = _follow_names(product, by_name, before)
     known = {each.name: each for each in before}
@@ -91,16 +97,40 @@ def read_listings(product: PageProduct, url: str, before: Sequence[PageListing])
     for name, variants in by_name.items():
         old = known.get(name)
         is_clear = _has_clear_size(name, product.name, by_name, known)
-        if chosen := _choose(name, product, variants, old) if is_clear else None:
+        doubt = labels.PRICE_UNCLEAR if any(variant.in_stock for variant in variants) else ""
+        if old and all(variant.is_price_unread for variant in variants):
+            listings[name] = replace(old, is_current=False, doubt=labels.VARIANT_PRICE_UNREAD)
+        elif chosen := _choose(name, product, variants, old) if is_clear else None:
             listings[name] = _listing(name, chosen, product, url, old)
         elif old is None:
-            listings[name] = PageListing(name)
+            listings[name] = PageListing(name, doubt=doubt)
         else:  # If its codes have not settled the doubt, several sizes may share them.
             keys = [read_codes(variant, product).key for variant in variants]
             is_shared = not old.identity or old.identity in keys
-            listings[name] = replace(old, is_current=False, identity=None if is_shared else old.identity)
-    ended = [replace(each, is_current=False) for each in before if each.name not in listings]
+            listings[name] = replace(old, is_current=False, identity=None if is_shared else old.identity, doubt=doubt)
+    # A variant without a price has no caption either, which may have given it another name.
+    has_unread = any(variant.is_price_unread for variant in product.variants)
+    missing = [listing for listing in before if listing.name not in listings]
+    ended = end_listings(missing, doubt=labels.VARIANT_PRICE_UNREAD if has_unread else "")
     return [*listings.values(), *ended][:MAX_LISTINGS]
+
+
+def list_without_prices(
+    product: PageProduct, url: str, before: Sequence[PageListing], *, doubt: str
+) -> list[PageListing]:
+    """Returns the listings of a page with no price that we can read. A new product gets one, to find its wine."""
+    has_offers = any(listing.is_current or listing.doubt for listing in before)
+    return end_listings(before if has_offers else read_listings(product, url, before), doubt=doubt)
+
+
+def end_listings(listings: Iterable[PageListing], *, doubt: str) -> list[PageListing]:
+    """Without a `doubt`, they are gone. Those that were gone before stay so."""
+    return [replace(each, is_current=False, doubt=doubt if each.is_current or each.doubt else "") for each in listings]
+
+
+def _is_placeholder(listing: PageListing) -> bool:
+    """Returns whether it was listed only to find its wine, without ever having a price that we could read."""
+    return listing.in_stock and not listing.price
 
 
 def _rename(listing: PageListing, name: str) -> PageListing:
@@ -195,6 +225,8 @@ def _choose(name: str, product: PageProduct, variants: list[Variant], old: PageL
         only = max(variants, key=lambda each: each.in_stock)
         if packing or old is None or old.identity == read_codes(only, product).key or "" != old.price == _price(only):
             return only
+        if old.identity is None and old.price and only.price and are_near(Decimal(old.price), only.price):
+            return only
     return find_by_key(old.identity, product, variants) if old and old.identity else None
 
 
@@ -202,11 +234,11 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
     price, currency = (old.price, old.currency) if old and not variant.price else (_price(variant), variant.currency)
     return PageListing(
         name=name,
-        is_current=True,
+        is_current=not variant.is_price_unread,
         identity=read_codes(variant, product).key,
         price=price,
         currency=currency,
-        in_stock=variant.in_stock and bool(variant.price),
+        in_stock=variant.in_stock,
         gtin=variant.gtin,
         url=variant.url if urlsplit(variant.url).netloc == urlsplit(url).netloc else url,
         image_url=variant.image_url,
@@ -214,6 +246,7 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
         category=product.category,
         tax=read_details(product, variant).tax,
         first_name=old.first_name if old else "",
+        doubt=labels.VARIANT_PRICE_UNREAD if variant.is_price_unread else "",
     )
 
 

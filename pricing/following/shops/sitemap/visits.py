@@ -1,7 +1,8 @@
 """Reads pages of a shop and stores their products, each page in its own transaction, so that a restart loses nothing.
 
 A page that fails may have lost its product, or the whole shop may be down or refusing us. So its failure is stored only
-once another page has shown that the shop works.
+once another page has shown that the shop works. A product whose price we cannot read is no failure: it is stored with
+the reason, and read as often as any other.
 """
 
 from __future__ import annotations
@@ -14,19 +15,26 @@ from typing import Any
 from django.utils import timezone
 
 from pricing import labels
-from pricing.fetching.client import DisallowedError, FetchError, fetch, load_robots
+from pricing.fetching.client import DisallowedError, Download, FetchError, fetch, load_robots
 from pricing.fetching.hosts import HostBusyError
 from pricing.fetching.robots import LONGEST_CRAWL_DELAY
-from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError
+from pricing.following.product_pages.doubts import find_doubt
+from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError
 from pricing.following.product_pages.reader import MAX_BYTES, read_product
 from pricing.following.shops.downloader import note_progress
 from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
 from pricing.following.shops.sitemap.pages import page_key
-from pricing.following.shops.sitemap.products import dump_listings, has_read_attributes, load_listings, read_listings
+from pricing.following.shops.sitemap.products import (
+    dump_listings,
+    end_listings,
+    list_without_prices,
+    load_listings,
+    read_listings,
+)
 from pricing.following.shops.sitemap.sitemaps import is_followed
 from pricing.models import PriceSource, SitemapPage
 
-MAX_DOUBTS = 3  # failures in a row, before we test whether the shop works
+MAX_FAILED_PAGES = 3  # in a row, before we test whether the shop works
 MAX_FAILURES = 3  # server errors of a page in a row, before its offers end
 MAX_PAGE_REFUSALS = 4  # then we go on with another page, since the shop may refuse only this one
 FORBIDDEN = (401, 403, 451)
@@ -39,7 +47,7 @@ class Visits:
     def __init__(self, source: PriceSource) -> None:
         self._source = source
         self._pages = SitemapPage.objects.filter(source=source)
-        self._doubts: list[tuple[SitemapPage, PageError]] = []
+        self._failed: list[tuple[SitemapPage, PageError]] = []
         self.requests = self.answered = self.products = 0
         self.delivers_to: set[str] = set()
 
@@ -48,24 +56,24 @@ class Visits:
         try:
             self._read_until(pages, time.monotonic() + time_limit.total_seconds())
         except HostBusyError:  # With a long Crawl-delay, no second page can be read.
-            self._store_doubts()
+            self._store_failures()
             raise
 
     def _read_until(self, pages: Iterable[SitemapPage], deadline: float) -> None:
         for page in pages:
             if (error := self._visit(page)) is None:
-                self._store_doubts()
+                self._store_failures()
             elif self._is_surprising(page, error):
-                self._doubts.append((page, error))
+                self._failed.append((page, error))
             else:
                 self._store_failure(page, error)
-            if len(self._doubts) >= MAX_DOUBTS:
+            if len(self._failed) >= MAX_FAILED_PAGES:
                 self._test_shop()
             if time.monotonic() > deadline:
                 break
-        if self._doubts and not self.products:
+        if self._failed and not self.products:
             self._test_shop()
-        self._store_doubts()
+        self._store_failures()
 
     def _visit(self, page: SitemapPage) -> PageError | None:
         """Stores the page's products, or returns why it has none. Raises if the shop is busy or forbids everything."""
@@ -91,7 +99,7 @@ class Visits:
             page.url,
             accept="text/html",
             max_bytes=MAX_BYTES,
-            etag=page.etag if has_read_attributes(page.taxes) else "",
+            etag=page.etag if page.doubts == {} else "",
             obeys_robots=True,
             priority=True,
             max_crawl_delay=LONGEST_CRAWL_DELAY,
@@ -102,11 +110,17 @@ class Visits:
             raise UnreadablePageError(labels.NO_PRODUCT)
         if download.body is None:
             return {}
-        product = read_product(download.body, content_type=download.headers.get("Content-Type", ""), url=download.url)
-        if not product.is_marked_up:
-            raise UnreadablePageError(labels.NO_PRODUCT)
-        self.delivers_to |= product.delivers_to
-        listings = read_listings(product, download.url, load_listings(page.products, page.taxes))
+        before = load_listings(page.products, page.taxes, page.doubts)
+        try:
+            product = _read_marked_up(download)
+        except UnreadablePageError as error:
+            doubt = find_doubt(error, [listing.name for listing in before])
+            if error.product is None or not doubt:
+                raise
+            listings = list_without_prices(error.product, download.url, before, doubt=doubt)
+        else:
+            self.delivers_to |= product.delivers_to
+            listings = read_listings(product, download.url, before)
         return {**dump_listings(listings), "etag": download.etag}
 
     def _is_elsewhere(self, page: SitemapPage, url: str) -> bool:
@@ -125,29 +139,45 @@ class Visits:
     def _test_shop(self) -> None:
         """Reads a page that had a product last time. Raises if that fails too."""
         assert self._source.listed_at is not None  # the pages come from its sitemap
-        _, error = self._doubts[-1]
+        _, error = self._failed[-1]
         working = self._pages.filter(is_gone=False, failures=0, listed_at=self._source.listed_at).exclude(products=[])
-        witness = working.exclude(pk__in=[page.pk for page, _ in self._doubts]).order_by("?").first()
+        witness = working.exclude(pk__in=[page.pk for page, _ in self._failed]).order_by("?").first()
         if witness is None:
             if isinstance(error, FetchError) and not (error.is_missing or self.answered):
                 raise error
         elif failure := self._visit(witness):
             raise failure if isinstance(failure, FetchError) else NoPriceListError(labels.PAGES_WITHOUT_PRODUCTS)
-        self._store_doubts()
+        self._store_failures()
 
-    def _store_doubts(self) -> None:
-        while self._doubts:
-            self._store_failure(*self._doubts.pop())
+    def _store_failures(self) -> None:
+        while self._failed:
+            self._store_failure(*self._failed.pop())
 
     def _store_failure(self, page: SitemapPage, error: PageError) -> None:
+        """Ends the page's offers unless it may work next time. They lapse if we could not see what it shows."""
         if isinstance(error, FetchError):
             is_final = error.is_missing or error.status in FORBIDDEN or isinstance(error, DisallowedError)
+            is_unseen, shows_product = not error.is_missing, False
         else:
-            is_final = not isinstance(error, PageTooComplexError)
+            is_unseen = isinstance(error, PageTooComplexError)
+            is_final, shows_product = not is_unseen, bool(error.product and error.product.is_marked_up)
         failures = 0 if is_final else min(page.failures + 1, MAX_FAILURES)
         is_gone = is_final or page.is_gone or failures == MAX_FAILURES
-        is_product = bool(page.products) or str(error) in (labels.NO_PRICE, labels.ONLY_DAMAGED)
-        self._save(page, is_product=is_product, is_gone=is_gone, failures=failures, etag="")
+        changes: dict[str, Any] = {"doubts": (page.doubts or {}) if is_unseen else {}}
+        if is_unseen and is_gone and not page.is_gone:
+            before = load_listings(page.products, page.taxes, page.doubts)
+            changes = dump_listings(end_listings(before, doubt=str(error)))
+        is_product = bool(page.products) or shows_product
+        self._save(page, is_product=is_product, is_gone=is_gone, failures=failures, etag="", **changes)
 
     def _save(self, page: SitemapPage, **changes: Any) -> None:
         self._pages.filter(pk=page.pk).update(read_at=timezone.now(), is_changed=False, **changes)
+
+
+def _read_marked_up(download: Download) -> PageProduct:
+    """Nobody confirms these prices, so one from the page's text alone does not count. Raises UnreadablePageError."""
+    content_type = download.headers.get("Content-Type", "")
+    product = read_product(download.body or b"", content_type=content_type, url=download.url)
+    if not product.is_marked_up:
+        raise UnreadablePageError(labels.NO_PRODUCT, product)
+    return product
