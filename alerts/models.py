@@ -112,6 +112,9 @@ class Alert(BaseMemory):
     retirement_emailed_at = models.DateTimeField(
         null=True, blank=True, help_text="When we emailed the owner that the wine is no longer listed."
     )
+    silence_emailed_at = models.DateTimeField(
+        null=True, blank=True, help_text="When we last emailed the owner that none of its shops can be read."
+    )
     expires_at = models.DateTimeField(null=True, blank=True)
     deleted_at = models.DateTimeField(null=True, blank=True, help_text="Deleted alerts can be restored for some days.")
     created_at = models.DateTimeField(db_default=Now())

@@ -44,7 +44,7 @@ IMPORT_RESUMED = "Resumed an interrupted import of this file."
 IMPORT_REPLACED = "The import was interrupted, and file {file} was imported instead."
 FILE_SHRUNKEN = (
     "The file has far fewer rows than the last one. Its prices were imported, but no offers were marked as out of"
-    " stock. If the file is complete, contact us."
+    " stock. If the same shorter list keeps coming, we accept it as complete."
 )
 FILE_PARTIAL = "The shop has sent only a part of its list. These prices count, and no offer ends for being missing."
 FILE_LATE = "A newer file had already been imported. These prices were only added to the history."
@@ -52,6 +52,11 @@ FILE_BROKEN = "The file is damaged. The rows before the error were imported, and
 CURRENCY_MISSING = "Prices without a currency: {count:,}."
 CURRENCY_ASSUMED = "Prices without a currency: {count:,}, read as {currency}."
 ABSENT_KEPT = "Listings missing from this file: {absent:,}. Their prices stay online."
+ABSENT_LAPSING = (
+    "Listings missing from your files: {count:,} ({names}). Their offers will end, the first on {day}. If you still"
+    " sell these wines, send their rows again or ask us to keep missing rows."
+)
+ABSENT_LAPSED = "Offers that have ended because their rows were missing for a month: {count:,}."
 ABSENT_WITHDRAWN = "Listings missing from this file: {absent:,}. Offers marked as out of stock: {withdrawn:,}."
 ABSENT_UNCERTAIN = (
     "Listings missing from this file: {absent:,}. Unreadable rows ({nameless:,}) may be among them, so no offers were"
@@ -180,7 +185,7 @@ PREVIEW_COUNTS = {
 # Why a check failed, or why we stopped checking.
 LIST_SHRUNKEN = (
     "The list has far fewer products than before. Prices were updated, but no offers were marked as out of stock. If"
-    " the shop really sells fewer products, accept the new size."
+    " the list is still this short tomorrow, we accept the new size. You can also accept it now."
 )
 HOST_PAUSED = "The site is busy, or has had enough requests from us for now."
 SHOP_LIMITS = "The shop limits automated readers."

@@ -15,6 +15,7 @@ from contextlib import suppress
 from dataclasses import asdict, replace
 from datetime import datetime
 from functools import partial
+from itertools import takewhile
 
 import structlog
 from django.conf import settings
@@ -23,7 +24,7 @@ from django.db import transaction
 
 from jobs.errors import LeaseLostError
 from jobs.lib.garbage_collection import gc_disabled
-from pricing.catalogues import corrected_columns, diff, leases, report, row_source, staging
+from pricing.catalogues import completeness, corrected_columns, diff, leases, missing_rows, report, row_source, staging
 from pricing.catalogues.diff import ChangedRow, RowState
 from pricing.catalogues.prefetcher import Prefetcher
 from pricing.catalogues.problems import Problem, Problems, rejection_problem, unmatched_problem, unmatched_reason
@@ -51,6 +52,7 @@ COUNT_OF_VERDICT = {
     "no rate": "held",
 }
 MAX_WINDOWS = 20  # compared before their differences are recorded, however few these are
+MAX_REPEATS = 1_000  # earlier files that a short one is compared with: ten days of one every quarter of an hour
 ABSENT_REASON = "no longer in the catalogue"
 CORRECTED_REASON = "read from the wrong columns"
 
@@ -92,6 +94,8 @@ def step(file: CatalogueFile, prefetcher: Prefetcher, *, now: datetime, progress
         with gc_disabled():
             _stage_rows(file, prefetcher, progress)
     elif file.cursor < file.rows:
+        if file.cursor == 0 and file.is_sent and file.shrunken and not file.late:
+            missing_rows.remember_part(file)
         with gc_disabled():
             _apply_next(file, prefetcher, now)
     elif file.absent is None:
@@ -144,8 +148,8 @@ def _stage_rows(file: CatalogueFile, prefetcher: Prefetcher, progress: Progress)
     _note_reading(file, reader)
     last_rows = merchant_settings.rows
     file.settings["first_import"] = last_rows is None or _was_unfinished_first_import(reader.last_file)
-    is_small = last_rows is not None and file.rows * 100 < last_rows * file.settings["smallest_share"]
-    file.shrunken = is_small and not file.is_partial and not _is_corrected_copy(file, reader.last_file)
+    file.id_sample = staging.sample_ids(file.stage)
+    file.shrunken = last_rows is not None and _is_shrunken(file, reader.last_file, usual_rows=last_rows)
     file.absent, file.status = None, Status.APPLYING
     with transaction.atomic():
         _save_unread(file, reader)
@@ -163,6 +167,19 @@ def _note_reading(file: CatalogueFile, reader: row_source.CatalogueReader) -> No
 def _was_unfinished_first_import(last: CatalogueFile | None) -> bool:
     """We read the pages of a shop with a sitemap over many checks, so its first import takes many files."""
     return last is not None and last.is_first_import and bool((last.settings or {}).get("has_unread_pages"))
+
+
+def _is_shrunken(file: CatalogueFile, last: CatalogueFile | None, *, usual_rows: int) -> bool:
+    """Returns whether the file is too short to be the whole list, and has not repeated for long enough either."""
+    assert file.settings is not None
+    is_small = file.rows * 100 < usual_rows * file.settings["smallest_share"]
+    if not is_small or file.is_partial or _is_corrected_copy(file, last):
+        return False
+    earlier = row_source.imported_files(file.merchant_id).filter(late=False, broken=False)
+    earlier = earlier.exclude(settings__contains={"partial": True}).only("as_of", "rows", "id_sample", "shrunken")
+    short_lists = map(row_source.outline, takewhile(lambda other: other.shrunken, earlier[:MAX_REPEATS]))
+    outline = row_source.outline(file)
+    return not completeness.is_new_size(outline, short_lists, usual_rows=usual_rows, is_sent=file.is_sent)
 
 
 def _is_corrected_copy(file: CatalogueFile, last: CatalogueFile | None) -> bool:
@@ -329,11 +346,6 @@ def _count_name(result: ListingResult) -> str:
     return "unmatched" if result.kept is KeptReason.UNMATCHED else "kept"
 
 
-def _is_complete(file: CatalogueFile) -> bool:
-    """Returns whether a listing that is missing from the file is really gone."""
-    return not (file.shrunken or file.broken or file.late or file.is_partial)
-
-
 def _end_gone_lots(file: CatalogueFile, now: datetime) -> None:
     """Ends the missing lots of wines that the file still has, whatever the settings say about missing wines."""
     gone = [] if file.late or file.is_partial else staging.find_gone_lots(file.stage, file.merchant_id)
@@ -342,7 +354,7 @@ def _end_gone_lots(file: CatalogueFile, now: datetime) -> None:
 
 def _end_unconfirmed(file: CatalogueFile, now: datetime) -> None:
     """Ends the offers that were published with the wrong columns, and that their correction has not replaced."""
-    if file.is_correction and _is_complete(file):
+    if file.is_correction and file.is_complete:
         _withdraw(file, corrected_columns.find_unconfirmed(file), CORRECTED_REASON, now)
 
 
@@ -377,7 +389,7 @@ def _find_absent(file: CatalogueFile) -> None:
             file.absent_done = 0
             CatalogueRemark.objects.filter(file=file, kind=Kind.ABSENT).delete()
         found = 0
-        if _is_complete(file):
+        if file.is_complete:
             found = staging.add_absent(file.stage, file.merchant_id, after=file.absent_done)
         file.absent = file.absent_done + found
         file.save(update_fields=["absent", "absent_done"])
@@ -396,7 +408,7 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
         leases.renew(file)
         if not file.nameless:
             gone = source_ids
-            if "source" in file.settings and not file.is_correction:
+            if not file.is_sent and not file.is_correction:
                 gone = listings_services.mark_missing(
                     merchant=file.merchant,
                     source_ids=source_ids,
@@ -407,6 +419,8 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
             withdraws = policy == CatalogueSettings.Absent.WITHDRAW or file.is_correction
             reason = ABSENT_REASON if withdraws else None
             file.withdrawn += _remove(file, gone, reason, now)
+        if file.is_sent:
+            missing_rows.remember(file, source_ids)
         if policy != CatalogueSettings.Absent.KEEP:
             remarks = [RejectedRow(0, "", "", source_id) for source_id in source_ids]
             report.save_remarks(file, Kind.ABSENT, remarks, already=file.absent_done)
@@ -415,11 +429,13 @@ def _process_absent(file: CatalogueFile, now: datetime) -> None:
 
 
 def _finish(file: CatalogueFile, now: datetime) -> None:
-    if file.is_correction and _is_complete(file):
+    if file.is_correction and file.is_complete:
         corrected_columns.unlist_wrong_wines(file, now=now)
+    if file.is_sent and not file.late:
+        missing_rows.review(file, now=now)
     with transaction.atomic():
         leases.renew(file)
-        if _is_complete(file):
+        if file.is_complete:
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
         leases.finish(file, Status.DONE, now=now)
     log.info("catalogue.done", file=file.pk, **{name: getattr(file, name) for name in ("rows", *COUNTS, "absent")})

@@ -6,6 +6,7 @@ Used by the feeds' status address, the admin and `manage.py import_catalogue`.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import date
 from typing import Any
 
 from django.conf import settings
@@ -15,8 +16,10 @@ from pricing.catalogues import sheet_summaries
 from pricing.catalogues.problems import Problems
 from pricing.catalogues.readers.rows import RejectedRow
 from pricing.models import CatalogueFile, CatalogueRemark
+from pricing.regions.dates import format_date
 
 COUNTS = ("changed", "unchanged", "stale", "held", "unmatched", "kept", "rejected")
+NAMED_IN_NOTE = 5
 
 
 def as_json(file: CatalogueFile) -> dict[str, Any]:
@@ -48,6 +51,9 @@ def as_json(file: CatalogueFile) -> dict[str, Any]:
         "absent": file.absent,
         "absent_listings": [remark.source_id for remark in remarks if remark.kind == CatalogueRemark.Kind.ABSENT],
         "withdrawn": file.withdrawn,
+        "lapsing": file.lapsing,
+        "lapsing_listings": file.lapsing_listings or [],
+        "lapsed": file.lapsed,
         "notes": notes(file),
         "sheets": sheet_summaries.as_json(file.sheets),
     }
@@ -69,7 +75,6 @@ def progress(file: CatalogueFile) -> float | None:
 def notes(file: CatalogueFile) -> list[str]:
     """Returns sentences about the file as a whole."""
     found = []
-    policy = (file.settings or {}).get("absent")
     if file.shrunken:
         found.append(labels.FILE_SHRUNKEN)
     if file.is_partial:
@@ -86,13 +91,27 @@ def notes(file: CatalogueFile) -> list[str]:
         currency = (file.settings or {}).get("file", {}).get("currency")
         text = labels.CURRENCY_ASSUMED if currency else labels.CURRENCY_MISSING
         found.append(text.format(count=file.bare, currency=currency))
+    return found + _notes_on_missing(file)
+
+
+def _notes_on_missing(file: CatalogueFile) -> list[str]:
+    found = []
+    policy = (file.settings or {}).get("absent")
     if file.absent:
         if file.nameless:
             found.append(labels.ABSENT_UNCERTAIN.format(absent=file.absent, nameless=file.nameless))
         elif policy == "withdraw" or file.is_correction:
             found.append(labels.ABSENT_WITHDRAWN.format(absent=file.absent, withdrawn=file.withdrawn))
-        else:
+        elif not file.lapsing:
             found.append(labels.ABSENT_KEPT.format(absent=file.absent))
+    if file.lapsing_listings:
+        names = [each["listing"] for each in file.lapsing_listings[:NAMED_IN_NOTE]]
+        if file.lapsing > len(names):
+            names.append("…")
+        day = format_date(date.fromisoformat(file.lapsing_listings[0]["ends_on"]))
+        found.append(labels.ABSENT_LAPSING.format(count=file.lapsing, names=", ".join(names), day=day))
+    if file.lapsed:
+        found.append(labels.ABSENT_LAPSED.format(count=file.lapsed))
     return found
 
 

@@ -16,6 +16,7 @@ from django.conf import settings
 from django.db.models import QuerySet
 
 from pricing import labels
+from pricing.catalogues.completeness import ListOutline
 from pricing.catalogues.files import open_file
 from pricing.catalogues.problems import Problem, Problems
 from pricing.catalogues.readers.open_catalogue import open_catalogue
@@ -74,6 +75,10 @@ def snapshot_settings(stored: CatalogueSettings, *, charset: str = "") -> dict[s
         "smallest_share": stored.smallest_share,
         "take_broken": stored.take_broken,
     }
+
+
+def outline(file: CatalogueFile) -> ListOutline:
+    return ListOutline(file.as_of, file.rows, file.id_sample)
 
 
 def imported_files(merchant_id: str) -> QuerySet[CatalogueFile]:

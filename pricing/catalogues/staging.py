@@ -10,11 +10,13 @@ from __future__ import annotations
 import csv
 import io
 from collections.abc import Collection, Sequence
+from datetime import datetime
 
 from django.db import connection
 from psycopg import sql
 
 from jobs.lib.database import execute, fetch_tuples, fetch_value
+from pricing.catalogues.completeness import NEARLY_ALL, SAMPLE_SIZE
 from pricing.catalogues.readers.rows import RawRow
 from pricing.listings.same_rows import DERIVED_ID_PREFIX
 from pricing.models import CatalogueFile
@@ -64,6 +66,41 @@ FROM (
 ) l
 WHERE s.source_id = l.stripped AND NOT EXISTS (SELECT FROM {table} t WHERE t.source_id = l.source_id)
   AND NOT EXISTS (SELECT FROM pricing_listing o WHERE o.merchant_id = %(merchant)s AND o.source_id = l.stripped)
+"""
+SAMPLE_IDS = "SELECT hashtext(source_id) FROM {table} WHERE n > 0 ORDER BY 1 LIMIT %s"
+MARK_ROWS_OF_PART = """
+INSERT INTO pricing_missingrow (merchant_id, source_id, since, is_sent_apart)
+SELECT DISTINCT %(merchant)s, s.source_id, %(as_of)s, true FROM {table} s
+WHERE s.n > 0 AND NOT EXISTS (
+    SELECT FROM pricing_listing l WHERE l.merchant_id = %(merchant)s AND l.source_id = s.source_id AND l.in_file)
+ON CONFLICT (merchant_id, source_id) DO UPDATE SET is_sent_apart = true, lapses_at = NULL
+"""
+FORGET_MISSING_ROWS = """
+DELETE FROM pricing_missingrow m USING {table} s
+WHERE m.merchant_id = %(merchant)s AND s.source_id = m.source_id AND (s.n > 0 OR s.n IS NULL)
+  AND (%(is_complete)s OR NOT m.is_sent_apart)
+"""
+# Leaves out the offers that are `going`: a report has warned of their rows, or these have left a few at a time.
+# Otherwise the wines that a merchant has sold over the months would make its whole list look like a part.
+COUNT_HELD_OFFERS = """
+WITH held AS (
+    SELECT DISTINCT l.wine_id, l.terms FROM pricing_listing l JOIN {table} s USING (source_id)
+    WHERE l.merchant_id = %(merchant)s AND (s.n > 0 OR s.n IS NULL)
+), going AS (
+    SELECT DISTINCT l.wine_id, l.terms FROM pricing_listing l JOIN pricing_missingrow m USING (merchant_id, source_id)
+    WHERE merchant_id = %(merchant)s AND NOT m.is_sent_apart AND (m.lapses_at IS NOT NULL OR m.since IN (
+        SELECT as_of FROM pricing_cataloguefile f
+        WHERE f.merchant_id = %(merchant)s AND f.status = 'done' AND f.absent > 0
+          AND f.rows >= %(nearly_all)s * (f.rows + f.absent)))
+)
+SELECT count(*) FILTER (WHERE is_held), count(*) FILTER (WHERE is_held OR NOT is_going) FROM (
+    SELECT bool_or(kind = 'held') AS is_held, bool_or(kind = 'going') AS is_going FROM (
+        SELECT wine_id, terms, 'current' AS kind FROM pricing_anyoffer
+        WHERE merchant_id = %(merchant)s AND withdrawn_at IS NULL
+        UNION ALL SELECT *, 'held' FROM held
+        UNION ALL SELECT *, 'going' FROM going
+    ) fact GROUP BY wine_id, terms HAVING bool_or(kind = 'current')
+) offer
 """
 LIST_TABLES = "SELECT relname FROM pg_class WHERE relkind = 'r' AND starts_with(relname, %s)"
 # A row with its number in the file, from 1. None: unreadable, but its listing is in the file and therefore not absent.
@@ -133,6 +170,26 @@ def find_listed(table: str, source_ids: Collection[str]) -> list[str]:
     """Returns those of the listings that the file has."""
     statement = "SELECT source_id FROM {table} WHERE source_id = ANY(%s) AND (n > 0 OR n IS NULL)"
     return [source_id for (source_id,) in fetch_tuples(_sql(statement, table), [list(source_ids)])]
+
+
+def sample_ids(table: str) -> list[int]:
+    return [hashed for (hashed,) in fetch_tuples(_sql(SAMPLE_IDS, table), [SAMPLE_SIZE])]
+
+
+def mark_rows_of_part(table: str, merchant_id: str, *, as_of: datetime) -> None:
+    execute(_sql(MARK_ROWS_OF_PART, table), {"merchant": merchant_id, "as_of": as_of})
+
+
+def forget_missing_rows(table: str, merchant_id: str, *, is_complete: bool) -> None:
+    """Forgets those that the file has. Only a complete file shows that a row is no longer sent apart."""
+    execute(_sql(FORGET_MISSING_ROWS, table), {"merchant": merchant_id, "is_complete": is_complete})
+
+
+def count_held_offers(table: str, merchant_id: str) -> tuple[int, int]:
+    """Returns how many of the merchant's current offers have a row in the file, and how many there are."""
+    values = {"merchant": merchant_id, "nearly_all": float(NEARLY_ALL)}
+    [(held, offers)] = fetch_tuples(_sql(COUNT_HELD_OFFERS, table), values)
+    return held, offers
 
 
 def drop(table: str) -> None:

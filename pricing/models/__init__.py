@@ -7,7 +7,14 @@ from django.db.models import Q
 from django.db.models.functions import Now
 
 from pricing import labels
-from pricing.models.catalogues import CatalogueFile, CataloguePiece, CatalogueRemark, CatalogueSettings, Listing
+from pricing.models.catalogues import (
+    CatalogueFile,
+    CataloguePiece,
+    CatalogueRemark,
+    CatalogueSettings,
+    Listing,
+    MissingRow,
+)
 from pricing.models.corrections import Correction, MovedPrice, WrongWineReport
 from pricing.models.feeds import (
     FeedAnswer,
@@ -71,6 +78,7 @@ __all__ = [
     "LikelyDuplicate",
     "Listing",
     "Merchant",
+    "MissingRow",
     "MovedPrice",
     "Offer",
     "PageHost",

@@ -19,6 +19,7 @@ class CatalogueSettings(models.Model):
     class Absent(models.TextChoices):
         KEEP = "keep", "Keep the offers unchanged"
         REPORT = "report", "List them in the report, and keep the offers"
+        LAPSE = "lapse", "List them in the report, and end the offers after 30 days if files are nearly full"
         WITHDRAW = "withdraw", "List them in the report, and mark the offers as out of stock"
 
     class Unit(models.TextChoices):
@@ -59,12 +60,14 @@ class CatalogueSettings(models.Model):
         blank=True,
         help_text="What was chosen under “Choose columns” of a file, by sheet. Empty it to detect the columns again.",
     )
-    absent = models.CharField("listings missing from a new file", max_length=8, choices=Absent, default=Absent.REPORT)
+    absent = models.CharField("listings missing from a new file", max_length=8, choices=Absent, default=Absent.LAPSE)
+    # True until a backfill has found out whether a person chose “report”, which used to be the default.
+    may_have_old_default = models.BooleanField(default=False, db_default=True, editable=False)
     smallest_share = models.PositiveSmallIntegerField(
         "smallest complete file (%)",
         default=80,
         validators=[MinValueValidator(1), MaxValueValidator(100)],
-        help_text="If a file has fewer rows than this share of the last one, no listing counts as missing.",
+        help_text="If a file has fewer rows than this share of the last one, nothing is missing until it repeats.",
     )
     open_end = models.BooleanField(
         "files may end without a line break", default=False, help_text="Otherwise such a file counts as cut off."
@@ -160,6 +163,10 @@ class CatalogueFile(models.Model):
     )
     absent_done = models.PositiveIntegerField(default=0)
     withdrawn = models.PositiveIntegerField(default=0)
+    lapsed = models.IntegerField(default=0, db_default=0, help_text="Offers that ended after a month without a row.")
+    lapsing = models.IntegerField(default=0, db_default=0, help_text="Missing listings whose offers are going to end.")
+    lapsing_listings = models.JSONField(null=True, help_text="The first of them, each with its day.")
+    id_sample = models.JSONField(null=True, help_text="Hashes of some IDs, to tell whether a later file repeats it.")
 
     lease_token = models.CharField(max_length=32, blank=True)
     leased_until = models.DateTimeField(null=True)
@@ -188,6 +195,16 @@ class CatalogueFile(models.Model):
 
     def __str__(self) -> str:
         return f"file {self.pk} of {self.merchant_id}: {self.name}"
+
+    @property
+    def is_sent(self) -> bool:
+        """Returns False if we have downloaded it from a followed shop."""
+        return "source" not in (self.settings or {})
+
+    @property
+    def is_complete(self) -> bool:
+        """Returns whether a listing that it lacks counts as missing."""
+        return not (self.shrunken or self.broken or self.late or self.is_partial)
 
     @property
     def is_partial(self) -> bool:
@@ -250,6 +267,23 @@ class CatalogueRemark(models.Model):
 
     def __str__(self) -> str:
         return f"line {self.line}: {self.field}: {self.reason}" if self.line else self.source_id
+
+
+class MissingRow(models.Model):
+    """A listing that has kept its price, although the merchant's complete files lack it."""
+
+    merchant = models.ForeignKey("pricing.Merchant", on_delete=models.CASCADE, related_name="+", db_index=False)
+    source_id = models.TextField()
+    since = models.DateTimeField(help_text="The time of the first such file.")
+    lapses_at = models.DateTimeField(null=True, help_text="Empty until a report has warned the merchant.")
+    is_sent_apart = models.BooleanField(db_default=False, help_text="It comes in shorter files, so it never lapses.")
+
+    class Meta:
+        default_permissions = ()
+        constraints = (models.UniqueConstraint(name="pricing_missingrow_identity", fields=["merchant", "source_id"]),)
+
+    def __str__(self) -> str:
+        return f"{self.source_id} of {self.merchant_id}"
 
 
 class Listing(OfferDetails):

@@ -172,15 +172,24 @@ def withdraw_offers(
     return withdrawn
 
 
-def lapse_offers(*, merchant: Merchant, wine_ids: Iterable[str], seen_before: datetime, why: str, now: datetime) -> int:
+def lapse_offers(
+    *,
+    merchant: Merchant,
+    wine_ids: Iterable[str],
+    seen_before: datetime,
+    why: str,
+    now: datetime,
+    terms: str | None = None,
+) -> int:
     """Ends a merchant's offers of these wines that were last confirmed before a time. Returns their number.
 
-    Each ends just after its last confirmation, since we know nothing of the time since.
+    Each ends just after its last confirmation, since we know nothing of the time since. `terms` is the key of the
+    offers' terms, or None for any.
     """
     with transaction.atomic(savepoint=False):
         changes = _lock_for_withdrawal(merchant, wine_ids, now)
         for key, offer in sorted(changes.offers.items()):
-            if offer.seen_at < seen_before:
+            if offer.seen_at < seen_before and terms in (None, key[1]):
                 changes.lapse(key, offer.seen_at + INSTANT, why, NO_ATTRIBUTES)
         changes.write()
     return len(changes.changed)

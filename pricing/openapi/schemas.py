@@ -7,7 +7,7 @@ from typing import Any
 
 from django.conf import settings
 
-from pricing.catalogues import report
+from pricing.catalogues import missing_rows, report
 from pricing.constants import CURRENCIES, LARGEST_NATIVE_PRICE, LARGEST_PRICE, PRICE_CURRENCY, TAXES
 from pricing.feeds import cloudevents, intake
 from pricing.feeds.errors import ERROR_CODES, UNREADABLE_CODES
@@ -359,6 +359,13 @@ _ANSWERS: dict[str, Schema] = {
 # --- Catalogue files --------------------------------------------------------------------------------------------
 
 _FILE_ID: Schema = {"description": "The ID of the file.", "type": "integer", "minimum": 1}
+_LAPSING = _object(
+    "A listing that your files lack.",
+    {
+        "listing": _text("Your own ID."),
+        "ends_on": _text("From this day, the next file without the row ends its offer. For example, 2027-01-31."),
+    },
+)
 _PROBLEM = _object(
     "A problem, the number of rows that have it, and the first of them.",
     {
@@ -428,6 +435,9 @@ _CATALOGUES: dict[str, Schema] = {
             ),
             "absent_listings": _list(_text(), f"Your own IDs of the first {settings.CATALOGUE_REMARKS:,} of them."),
             "withdrawn": _count("Offers marked as out of stock because they are missing."),
+            "lapsing": _count("Listings whose offers will end unless their rows return."),
+            "lapsing_listings": _list(_LAPSING, f"The first {missing_rows.ROWS_NAMED} of them, the earliest first."),
+            "lapsed": _count("Offers that this file has ended because their rows were missing for a month."),
             "notes": _list(_text(), "Human-readable notes about the whole file."),
             "sheets": _list(_SHEET, "How each sheet was read. A CSV file has one, an XML file none."),
             "request_id": _REQUEST_ID,

@@ -26,8 +26,8 @@ def named(file):
 
 
 @pytest.mark.slow
-def test_absent_listings_are_reported_and_keep_their_offers_by_default(merchant, before):
-    file = taken(merchant, csv(*map(row, range(1, 9))), hours=24)
+def test_absent_listings_are_reported_and_keep_their_offers_with_the_policy_report(merchant, before):
+    file = taken(merchant, csv(*map(row, range(1, 9))), hours=24, absent="report")
     assert counts(file) == {"unchanged": 8, "absent": 2}
     assert named(file) == ["sku-10", "sku-9"]
     assert report.notes(file) == ["Listings missing from this file: 2. Their prices stay online."]
@@ -103,12 +103,12 @@ def test_a_shrunken_file_updates_prices_and_withdraws_nothing(merchant, before):
 
 
 @pytest.mark.slow
-def test_files_stay_shrunken_until_a_person_accepts_the_size(merchant, before):
+def test_a_person_can_accept_a_size_on_its_first_day(merchant, before):
     small = csv(*map(row, range(1, 8)))
     first = taken(merchant, small, hours=24, absent="withdraw")
-    assert taken(merchant, small, hours=48).shrunken
+    assert taken(merchant, small, hours=25).shrunken
     assert importer.accept_size(file_id=first.pk)
-    assert counts(taken(merchant, small, hours=72)) == {"unchanged": 7, "absent": 3, "withdrawn": 3}
+    assert counts(taken(merchant, small, hours=26)) == {"unchanged": 7, "absent": 3, "withdrawn": 3}
 
 
 @pytest.mark.slow

@@ -231,7 +231,7 @@ def test_a_failing_page_changes_nothing_and_is_tried_again(open_shop: OpenShop, 
 
 
 @pytest.mark.slow
-def test_a_shrunken_list_ends_no_offers_until_an_operator_accepts_it(open_shop: OpenShop) -> None:
+def test_a_shrunken_list_ends_no_offers_on_its_first_day_unless_an_operator_accepts_it(open_shop: OpenShop) -> None:
     shelf(10)
     shop = open_shop(count=10)
     source = follow(shop)

@@ -13,6 +13,7 @@ from datetime import timedelta
 from jobs.scheduler.job import Job, Run
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
 from winecellar.upgrades.from_0_2 import matches, personal_links, private_names
+from winecellar.upgrades.from_0_4 import missing_rows
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
@@ -33,4 +34,5 @@ CONVERSIONS = [
     conversion("cancelled-sales", purchases.cancel_sales),
     conversion("personal-links", personal_links.take_back_personal_links),
     conversion("private-names", private_names.blank_private_names),
+    conversion("missing-rows", missing_rows.convert),
 ]

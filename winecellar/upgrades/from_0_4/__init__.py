@@ -1,0 +1,1 @@
+"""Converts data that 0.4.0 has stored."""
