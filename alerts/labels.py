@@ -9,6 +9,7 @@ from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
 
 from django.conf import settings
+from django.template.defaultfilters import pluralize
 from django.urls import reverse
 from django.utils import timezone
 
@@ -25,6 +26,7 @@ from pricing.names.display_names import with_producer
 from pricing.offers.labels import describe_tax
 from pricing.regions.dates import format_clock, format_date, format_day
 from pricing.regions.formats import current_format
+from pricing.sellers import Seller, Trouble
 from pricing.visibility import SHOP_LINKS
 
 KINDS = [
@@ -274,6 +276,31 @@ def status(alert: Alert, *, confirmed: bool, now: datetime) -> str:
     if alert.state == Alert.State.ARMED:
         return ACTIVE
     return {Alert.Kind.BACK: IN_STOCK, Alert.Kind.LOW: NEW_LOW}.get(Alert.Kind(alert.kind), AT_YOUR_PRICE)
+
+
+def wines_at_shops(wines: int, shops: int, *, has_more: bool) -> str:
+    """Returns “12 wines at 3 shops”."""
+    if has_more and not wines:
+        return "a wide search"
+    text = f"{wines:,} wine{pluralize(wines)} at {shops:,} shop{pluralize(shops)}"
+    return f"at least {text}" if has_more else text
+
+
+def describe_trouble(seller: Seller) -> str:
+    """Returns why the prices of a shop do not reach us."""
+    what = f"the page at {seller.name}" if seller.page_id else seller.name
+    day = format_date(timezone.localdate(seller.heard_at))
+    if seller.trouble is Trouble.UNREADABLE:
+        return f"We can’t read {what}. We last read it on {day}, and keep trying."
+    if seller.trouble is Trouble.UNCHECKED:
+        return f"We have stopped checking {what}. We last read it on {day}."
+    return f"We’ve had no usable prices from {what} since {day}."
+
+
+def silence_subject(alerts: int) -> str:
+    return (
+        "One of your alerts is getting no prices" if alerts == 1 else f"{alerts} of your alerts are getting no prices"
+    )
 
 
 def _format_time(at: datetime, now: datetime) -> str:

@@ -10,6 +10,7 @@ from functools import partial
 from django.conf import settings
 
 from alerts import scheduled_jobs as alerts_scheduled_jobs
+from alerts.deliver import silence
 from alerts.deliver.digest import generate
 from alerts.pasted import scheduled_jobs as pages_scheduled_jobs
 from jobs.scheduler.job import CatchUp, Job
@@ -68,6 +69,9 @@ SCHEDULE = [
     # Sends one email to each user with an alert for a wine that is no longer listed.
     Job("retired-wines", "*/5 * * * *", alerts_scheduled_jobs.notify_of_retired_wines,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),
+    # Emails users whose alerts have no shop that we can read. Daily, so that shops that fail on one day share an email.
+    Job("silent-alerts", "45 8 * * *", silence.notify_of_silence,
+        heartbeat=NIGHTLY, time_limit=60 * MINUTE),
     # Emails users whose bottle has left its pasted page, and deletes the pages and private wines that nobody follows.
     Job("pasted-pages", "*/5 * * * *", pages_scheduled_jobs.run,
         heartbeat=30 * MINUTE, time_limit=4 * MINUTE),

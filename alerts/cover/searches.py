@@ -82,6 +82,14 @@ SELECT wine_id FROM (
     WHERE {COVERS} AND wine_id > %(after)s OFFSET 0
 ) covered ORDER BY {{order}} LIMIT %(limit)s
 """  # noqa: S608
+COVERED_BY_EACH = f"""
+SELECT ARRAY(
+    SELECT wine_id FROM (SELECT wine_id, best_usd FROM pricing_winedocument document WHERE {COVERS} OFFSET 0) covered
+    ORDER BY best_usd, wine_id LIMIT %(limit)s)
+FROM unnest(%(queries)s::tsquery[], %(vintages)s::integer[], %(colours)s::text[])
+    WITH ORDINALITY search (query, vintage, colour, place)
+ORDER BY search.place
+"""  # noqa: S608
 OWN_COVERING = f"""
 SELECT search.alert_id FROM alerts_alert own JOIN alerts_searchkey search ON search.alert_id = own.id
 WHERE own.user_id = %s AND own.wine_id IS NULL
@@ -145,6 +153,22 @@ def list_covered(search: SavedSearch, *, limit: int, after: str = "") -> list[st
 def list_cheapest_covered(search: SavedSearch, *, limit: int) -> list[str]:
     """Like `list_covered`, but by price. Wines without an offer come last."""
     return _list_covered(search, order="best_usd, wine_id", limit=limit, after="")
+
+
+def list_covered_by_each(alerts: Collection[Alert], *, limit: int | None) -> dict[int, list[str]]:
+    """Like `list_cheapest_covered`, for the searches of many alerts: 1 query, or none."""
+    searches = list({alert.saved_search for alert in alerts})
+    if not searches:
+        return {}
+    values = {
+        "queries": [search.tsquery() for search in searches],
+        "vintages": [search.vintage for search in searches],
+        "colours": [search.colour for search in searches],
+        "limit": limit,
+    }
+    rows = fetch_tuples(COVERED_BY_EACH, values, using=router.db_for_read(WineDocument))
+    covered = {search: wine_ids for search, (wine_ids,) in zip(searches, rows, strict=True)}
+    return {alert.pk: covered[alert.saved_search] for alert in alerts}
 
 
 def _list_covered(search: SavedSearch, *, order: str, limit: int, after: str) -> list[str]:

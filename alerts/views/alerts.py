@@ -12,6 +12,7 @@ from alerts.cover.found import list_found
 from alerts.models import Alert
 from alerts.views import promises
 from alerts.views.forms import AlertForm, BaseAlertForm
+from alerts.views.near_names import near_alert
 from alerts.views.person import is_confirmed, user_id
 from alerts.views.search_form import SearchAlertForm
 from alerts.views.selectors import (
@@ -22,6 +23,7 @@ from alerts.views.selectors import (
     AlertCard,
     get_alert,
     get_log,
+    get_reach,
     last_alert_price,
     list_alerts,
 )
@@ -84,6 +86,7 @@ def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
         "notify_again": labels.notify_again(card.alert),
         "last_day": labels.last_day(card.alert),
         "undo_days": labels.undo_days(),
+        **_describe_reach(card.alert),
     }
     # While the alert is being checked, a script reloads only its status.
     return render(request, "alerts/_status.html" if "standing" in request.GET else "alerts/detail.html", context)
@@ -107,16 +110,29 @@ def alert_edit(request: HttpRequest, pk: int) -> HttpResponse:
         else:
             messages.success(request, labels.changed(card.alert, confirmed=is_confirmed(request)))
             return redirect("alert", pk=pk)
-    context: dict[str, object] = {"card": card, "alert": card.alert, "form": form}
+    context: dict[str, object] = {"card": card, "alert": card.alert, "form": form, **_describe_reach(card.alert)}
     if card.alert.wine and isinstance(form, AlertForm):
         context["similar_wines"] = list_similar_wines(card.alert.wine, ticked=form.ticked_ids)
     return render(request, "alerts/edit.html", context)
 
 
+def _describe_reach(alert: Alert) -> dict[str, object]:
+    """Returns the context of _reach.html or _no_reach.html."""
+    if alert.deleted_at or (alert.wine and alert.wine.retired_at):
+        return {}
+    reach = get_reach(alert)
+    if reach.is_empty:
+        return {"reach": reach, "near": near_alert(alert)}
+    return {"reach": reach}
+
+
 def _edit_form(request: HttpRequest, alert: Alert) -> BaseAlertForm:
     data, today = request.POST or None, timezone.localdate()
     if alert.wine_id is None:
-        return SearchAlertForm(data, alert=alert, today=today)
+        form = SearchAlertForm(data, alert=alert, today=today)
+        if corrected := request.GET.get("q"):
+            form.initial["q"] = corrected
+        return form
     return AlertForm(data, merchants=merchant_names(alert.wine_id), alert=alert, today=today)
 
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from decimal import Decimal
 
+from alerts.cover.reach import Reach, make_reach
 from alerts.cover.searches import list_cheapest_covered
 from alerts.saved_search import SavedSearch
 from pricing.models import Wine
 from pricing.offers.selectors import CurrentOffer, load_offers
 from pricing.selectors import ListedWine
+from pricing.sellers import find_sellers
 from pricing.shopper import Shopper
 
 MAX_COUNTED = 300
@@ -18,19 +20,18 @@ WINES_SHOWN = 5
 
 @dataclass(frozen=True, slots=True)
 class SearchCoverage:
-    """How many bottles a search finds, and how many of these meet its alert. `cheapest` are those with an offer.
+    """The bottles and shops that a search finds, and how many meet its alert. `cheapest` are those with an offer.
 
-    With `has_more`, only the cheapest MAX_COUNTED were looked at.
+    With `reach.has_more`, only the cheapest MAX_COUNTED were looked at.
     """
 
-    covered: int
+    reach: Reach
     met: int
-    has_more: bool
     cheapest: list[ListedWine]
 
 
 def find_coverage(search: SavedSearch, *, shopper: Shopper, target: Decimal | None) -> SearchCoverage:
-    """Makes 3 queries."""
+    """Makes 4 queries."""
     found = list_cheapest_covered(search, limit=MAX_COUNTED + 1)
     wine_ids = found[:MAX_COUNTED]
     offers = load_offers(wine_ids)
@@ -39,8 +40,7 @@ def find_coverage(search: SavedSearch, *, shopper: Shopper, target: Decimal | No
     shown = sorted(counted, key=lambda offer: offer.price)[:WINES_SHOWN]
     wines = Wine.objects.in_bulk([offer.wine_id for offer in shown])
     return SearchCoverage(
-        covered=len(wine_ids),
+        reach=make_reach(wine_ids, find_sellers(wine_ids), shopper, has_more=len(found) > MAX_COUNTED),
         met=sum(target is None or offer.price <= target for offer in counted),
-        has_more=len(found) > MAX_COUNTED,
         cheapest=[ListedWine(wines[offer.wine_id], offer, week_ago=None) for offer in shown],
     )

@@ -19,6 +19,7 @@ from alerts import services
 from alerts.cover.found import list_found
 from alerts.views import promises
 from alerts.views.alerts import find_alert, read_id
+from alerts.views.near_names import near_search
 from alerts.views.person import is_confirmed, user_id
 from alerts.views.search_form import SearchAlertForm
 from alerts.views.search_preview import SearchCoverage, find_coverage
@@ -67,14 +68,23 @@ def _prefilled_form(request: HttpRequest) -> SearchAlertForm:
 
 
 def render_search_form(request: HttpRequest, form: SearchAlertForm) -> HttpResponse:
-    coverage = _find_coverage(form) if form.is_valid() else None
     context: dict[str, Any] = {
         "form": form,
         "email": form["email"] if "email" in form.fields else _empty_email_field(),
-        "coverage": coverage,
-        "pictures": find_pictures([row.wine.pk for row in coverage.cheapest]) if coverage else {},
     }
+    if form.is_valid():
+        context |= _describe_coverage(form)
     return render(request, "alerts/search.html", context)
+
+
+def _describe_coverage(form: SearchAlertForm) -> dict[str, Any]:
+    search, coverage = form.saved_search(), _find_coverage(form)
+    return {
+        "coverage": coverage,
+        "reach": coverage.reach,
+        "near": near_search(search) if coverage.reach.is_empty else None,
+        "pictures": find_pictures([row.wine.pk for row in coverage.cheapest]),
+    }
 
 
 def _empty_email_field() -> BoundField:

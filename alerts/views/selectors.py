@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
 
@@ -17,6 +17,7 @@ from django.utils.text import capfirst
 
 from alerts import labels
 from alerts.cover.offers import AlertOffers
+from alerts.cover.reach import Reach, find_reach
 from alerts.cover.twins import Twins, find_twins
 from alerts.cover.wines import own_alerts_covering
 from alerts.models import Alert, Decision, Notification
@@ -36,6 +37,7 @@ from pricing.selectors import CHART_PERIOD
 
 PAGE_SIZE = 24
 LOG_LENGTH = 100
+COUNTED_IN_LIST, COUNTED_ON_PAGE = 500, 10_000  # wines of a search
 # Sorts wines as the wine list does, where Île comes before Zell. Retired wines have no search document.
 COMPARABLE = Func("wine__name", function="pricing_comparable", output_field=TextField())
 SEARCHED = Func(KT("search__text"), function="pricing_comparable", output_field=TextField())
@@ -68,6 +70,7 @@ class AlertCard:
     other_vintages: Sequence[Wine] = ()  # that the alert covers
     similar_wines: Sequence[Wine] = ()
     found_count: int = 0  # of a search
+    reach: Reach | None = None  # only in the list of alerts
 
     @property
     def title(self) -> str:
@@ -202,7 +205,7 @@ class LogEntry:
 def list_alerts(
     *, user_id: int, confirmed: bool, filter_name: str, sort: str, after: int | None, now: datetime
 ) -> AlertPage:
-    """Returns a page of a person's alerts: 5 queries, and one more behind the first page and for other currencies.
+    """Returns a page of a person's alerts: 6 queries, and a few more for later pages, currencies and searches.
 
     Pages by the last alert instead of an offset, so that every page costs the same.
     """
@@ -218,6 +221,8 @@ def list_alerts(
     alerts = list(rows[: PAGE_SIZE + 1])
     next_after = alerts[PAGE_SIZE - 1].pk if len(alerts) > PAGE_SIZE else None
     cards = _make_cards(alerts[:PAGE_SIZE], twins, confirmed=confirmed, now=now, spark=True)
+    reaches = find_reach(alerts[:PAGE_SIZE], twins, limit=COUNTED_IN_LIST)
+    cards = [replace(card, reach=reaches[card.alert.pk]) for card in cards]
     return AlertPage(cards, next_after, _count_by_filter(own, now))
 
 
@@ -225,6 +230,12 @@ def get_alert(*, user_id: int, pk: int, confirmed: bool, now: datetime) -> Alert
     """Returns a person's alert, deleted or not: 3 queries. Raises Alert.DoesNotExist for another person's."""
     alert = Alert.objects.select_related("wine", "merchant").get(user_id=user_id, pk=pk)
     return _make_cards([alert], find_twins(user_id), confirmed=confirmed, now=now)[0]
+
+
+def get_reach(alert: Alert) -> Reach:
+    """Makes 2 queries, and more for other vintages and for countries."""
+    twins = [] if alert.is_search else find_twins(alert.user_id)
+    return find_reach([alert], twins, limit=COUNTED_ON_PAGE)[alert.pk]
 
 
 def list_met_alerts(*, user_id: int, limit: int, now: datetime) -> list[AlertCard]:

@@ -163,8 +163,9 @@ class SettingsForm(forms.ModelForm):  # type: ignore[type-arg]
     def clean(self) -> dict[str, Any]:
         cleaned = super().clean() or {}
         if not self.errors:
+            merchant = cleaned.get("merchant") or self.instance.merchant  # read-only once the settings exist
             try:
-                row_source.file_settings(CatalogueSettings(**cleaned))
+                row_source.file_settings(CatalogueSettings(**cleaned | {"merchant": merchant}))
             except (ValueError, TypeError, AttributeError) as error:
                 field, _, reason = str(error).partition(": ")
                 self.add_error(*((field, reason) if field in self.fields else ("columns", str(error))))

@@ -178,6 +178,7 @@ def test_an_upgrade_keeps_what_an_operator_has_chosen(client, merchant, before, 
     CatalogueSettings.objects.create(merchant=merchant, absent=before)
     staff(client, "change_cataloguesettings")
     form = {"unit": "currency", "absent": "report", "smallest_share": "70"}
-    client.post(reverse("admin:pricing_cataloguesettings_change", args=[merchant.pk]), form)
+    response = client.post(reverse("admin:pricing_cataloguesettings_change", args=[merchant.pk]), form)
+    assert response.status_code == 302
     upgrade()
     assert CatalogueSettings.objects.values_list("absent", "smallest_share").get() == (after, 70)

@@ -58,7 +58,7 @@ def test_the_form_reads_the_price_and_shows_what_the_search_covers_today(client)
     offer(bottle("Barolo Chinato", colour="fortified"), 30)
     emails()
     form = client.get(link(client.get("/wines?q=barolo+under+£50&colour=red"), "Create an alert for this search"))
-    assert "2 wines, counting each vintage and size. 1 of them already costs £50.00 or less." in words(form)
+    assert "2 wines at 1 shop, counting each vintage and size. 1 of them already costs £50.00 or less." in words(form)
     assert "Barolo Brunate 2019 £45.00 at Shop GB" in words(form)
     client.post("/alerts/search", form.context["form"].data)
     alert = Alert.objects.get()
@@ -105,7 +105,9 @@ def test_the_list_the_history_the_inbox_and_the_home_page_show_what_it_has_found
     emails()
     offer(bottle("Barolo Brunate"), 45)
     emails()
-    assert "“barolo” At your price Your price £50.00 Wines found 1" in words(client.get("/alerts"))
+    listed = words(client.get("/alerts"))
+    assert "“barolo” At your price 1 wine at 1 shop" in listed
+    assert "Your price £50.00 Wines found 1" in listed
     history = words(client.get(f"/alerts/{alert.pk}")).partition("History")[2]
     assert "£45.00 at Shop GB (Barolo Brunate 2019) Below your price Email" in history
     assert "No wine is at your price right now." in history

@@ -11,7 +11,8 @@ from alerts.models import Alert
 from jobs.testing import run_job
 from jobs.worker.worker import drain
 from pricing.feeds.arrivals import record_arrival
-from pricing.models import AnyOffer, PriceSource
+from pricing.models import AnyOffer, CatalogueFile, PriceSource
+from pricing.sellers import list_all_sellers
 from tests.cast import person
 from tests.sources.following import check, follow, quoted
 from winecellar.demo.stubs.scripts import EmailScript
@@ -61,6 +62,26 @@ def test_a_missing_listing_stops_counting_at_once_and_has_sold_out_the_second_ti
     assert (len(quoted()), count_lapsed()) == (4, 1)
     check(source)
     assert (len(quoted()), count_lapsed()) == (4, 0)
+
+
+@pytest.mark.parametrize("kind", ["shopify", "feed"])
+def test_a_shorter_list_is_accepted_if_it_is_unchanged_on_the_next_day(open_shop, kind):
+    shop = open_shop(kind, count=10)
+    source = follow(shop)
+    del shop.bottles[7:]
+    assert (check(source).failures, len(quoted())) == (1, 10)
+    assert [seller.trouble for seller in list_all_sellers()] == [None]
+    CatalogueFile.objects.update(as_of=F("as_of") - timedelta(days=1))
+    assert (check(source).failures, len(quoted()), count_lapsed()) == (0, 7, 3)
+
+
+def test_a_list_that_stays_empty_ends_nothing(open_shop):
+    shop = open_shop(count=3)
+    source = follow(shop)
+    shop.bottles.clear()
+    check(source)
+    CatalogueFile.objects.update(as_of=F("as_of") - timedelta(days=1))
+    assert (check(source).failures, len(quoted())) == (2, 3)
 
 
 def test_a_new_alert_sends_no_email_for_a_listing_that_was_missing_once(open_shop, client):

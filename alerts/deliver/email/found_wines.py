@@ -40,7 +40,7 @@ def _compose(notifications: Sequence[Notification]) -> EmailMultiAlternatives:
         "more": total - len({row.wine_id for row in shown}),
         "more_url": settings.SITE_URL + reverse("found-wines"),
         "rate_note": next(filter(None, map(labels.rate_note, shown)), ""),
-        "alerts": [_describe_alert(alert) for alert in alerts],
+        "alerts": [describe_alert(alert) for alert in alerts],
         "stop_all_url": stop_all_url,
     }
     is_of_one_alert = len({row.alert_id for row in notifications}) == 1
@@ -75,7 +75,7 @@ def _describe_wine(row: Notification) -> dict[str, object]:
     }
 
 
-def _describe_alert(alert: Alert) -> dict[str, str]:
+def describe_alert(alert: Alert) -> dict[str, str]:
     size = labels.size_note(alert.wine) if alert.wine else ""
     return {
         "title": labels.one_line(f"{labels.title(alert)} {size}"),

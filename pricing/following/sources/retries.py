@@ -29,8 +29,12 @@ def has_failed_too_long(source: PriceSource, period: timedelta, *, now: datetime
     So a holiday counts against no shop, and a site that runs for an hour a day still notices a dead one.
     """
     since = source.succeeded_at or source.followed_at
-    waits = [_delay_after(earlier, _all_delays()) for earlier in range(source.failures - 1)]
-    return since is not None and now - since >= period and sum(waits, timedelta(0)) >= period
+    return since is not None and now - since >= period and time_tried(source.failures) >= period
+
+
+def time_tried(failures: int) -> timedelta:
+    """Returns how long so many failures in a row take at least."""
+    return sum((_delay_after(earlier, _all_delays()) for earlier in range(failures - 1)), timedelta(0))
 
 
 def _all_delays() -> Sequence[timedelta]:

@@ -4,7 +4,6 @@ It also finds the rows that are missing already, in the reports that named them.
 with the next report.
 """
 
-
 from jobs.lib.database import execute
 from jobs.scheduler.job import Run
 from pricing.models import CatalogueFile, CatalogueSettings

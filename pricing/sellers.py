@@ -1,0 +1,163 @@
+"""Finds the shops that list some wines, when we last heard from each, and whether its prices still reach us.
+
+A shop counts even if its offer has sold out or lapsed: that is where the wine would return.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from enum import StrEnum
+from typing import Any
+
+from django.conf import settings
+from django.db import router
+from django.utils import timezone
+
+from jobs.incidents.rules import Downtimes
+from jobs.lib.database import fetch_all
+from pricing import missing_prices
+from pricing.following.pasted.documents import PREFIX as PASTED_PREFIX
+from pricing.following.sources.retries import time_tried
+from pricing.models import Merchant
+from pricing.shopper import OfferConditions
+
+SHORTEST_TRIAL = timedelta(days=2)  # of retries: workers may have stood still while the rest of the site ran
+
+# The wines of each shop and pasted page. The listing of a page that nobody follows any more is not read.
+OF_WINES = f"""
+SELECT merchant_id, page_id, array_agg(wine_id) AS wine_ids FROM (
+    SELECT listing.wine_id, listing.merchant_id, bottle.source_id AS page_id FROM pricing_listing listing
+    LEFT JOIN pricing_followedbottle bottle ON bottle.listing_id = listing.source_id
+    WHERE wine_id = ANY(%(wines)s) AND (bottle.id IS NOT NULL OR NOT starts_with(listing.source_id, '{PASTED_PREFIX}'))
+    UNION
+    SELECT private_wine_id, page.merchant_id, page.id
+    FROM pricing_followedbottle JOIN pricing_pricesource page ON page.id = source_id
+    WHERE private_wine_id = ANY(%(wines)s)
+    UNION
+    SELECT wine_id, merchant_id, NULL FROM pricing_anyoffer offer WHERE wine_id = ANY(%(wines)s)
+      AND NOT EXISTS (SELECT FROM pricing_listing WHERE wine_id = offer.wine_id AND merchant_id = offer.merchant_id)
+      AND NOT EXISTS (SELECT FROM pricing_followedbottle WHERE private_wine_id = offer.wine_id)
+) sold GROUP BY merchant_id, page_id
+"""  # noqa: S608  (constants)
+OF_SITE = """
+SELECT id AS merchant_id, NULL::bigint AS page_id, ARRAY[]::text[] AS wine_ids FROM pricing_merchant
+UNION ALL
+SELECT merchant_id, id, ARRAY[]::text[] FROM pricing_pricesource WHERE kind = 'page' AND followed_at IS NOT NULL
+"""
+SENT_FILES = "pricing_cataloguefile WHERE merchant_id = merchant.id AND (settings ? 'source') IS NOT TRUE"
+#   source     the pasted page, or the shop if we follow it. A list that is only too short counts as read
+#   sent       when the merchant itself last sent prices
+#   missed_at  when we first noticed since then that they no longer arrive
+SELLERS = f"""
+SELECT seller.*, merchant.name, merchant.delivers_to, sent.at AS sent_at, heard.at AS heard_at,
+       source.failures, source.is_only_short, source.unchecked_at,
+       least((SELECT min(received_at) FROM {SENT_FILES} AND status = 'refused' AND NOT late AND received_at > heard.at),
+             (SELECT min(since) FROM jobs_incident WHERE alarm = '{missing_prices.NAME}' AND closed_at IS NULL
+                 AND starts_with(subject, merchant.id || ' ') AND since > heard.at),
+             CASE WHEN silence_warned_at > heard.at THEN silence_warned_at END) AS missed_at
+FROM ({{sellers}}) seller JOIN pricing_merchant merchant ON merchant.id = seller.merchant_id
+LEFT JOIN LATERAL (
+    SELECT failures, least(stopped_at, paused_at) AS unchecked_at, short.received_at >= checked_at AS is_only_short,
+           greatest(coalesce(succeeded_at, followed_at), short.received_at) AS read_at
+    FROM pricing_pricesource source
+    LEFT JOIN pricing_cataloguefile short ON short.id = file_id AND short.shrunken AND short.status = 'done'
+    WHERE followed_at IS NOT NULL
+      AND (source.id = page_id OR page_id IS NULL AND source.merchant_id = merchant.id AND kind <> 'page')
+    LIMIT 1
+) source ON true
+LEFT JOIN LATERAL (
+    SELECT greatest(
+        (SELECT max(last_at) FROM pricing_shoprhythm WHERE merchant_id = merchant.id),
+        (SELECT received_at FROM {SENT_FILES} AND status = 'done' AND rows > rejected ORDER BY id DESC LIMIT 1)) AS at
+    WHERE page_id IS NULL OFFSET 0
+) sent ON true
+CROSS JOIN LATERAL (
+    SELECT coalesce(greatest(source.read_at, sent.at),
+                    (SELECT max(seen_at) FROM pricing_anyoffer WHERE merchant_id = merchant.id)) AS at OFFSET 0
+) heard
+"""  # noqa: S608
+
+
+class Trouble(StrEnum):
+    UNREADABLE = "unreadable"  # our checks fail
+    UNCHECKED = "unchecked"  # we have paused or stopped them
+    SILENT = "silent"  # its own prices are overdue, or we have to refuse them
+
+
+@dataclass(frozen=True, slots=True)
+class Seller:
+    """A shop, or one pasted page of it."""
+
+    merchant_id: str
+    name: str
+    heard_at: datetime | None
+    page_id: int | None = None
+    delivers_to: tuple[str, ...] = ()
+    trouble: Trouble | None = None
+    trouble_since: datetime | None = None
+    failures: int = 0
+
+    @property
+    def conditions(self) -> OfferConditions:
+        """Returns those of a plain offer, by which a Shopper tells whether the shop counts."""
+        return OfferConditions(merchant_id=self.merchant_id, merchant_name=self.name, delivers_to=self.delivers_to)
+
+    def is_out_for(self, period: timedelta, downtimes: Downtimes, *, now: datetime) -> bool:
+        """Returns whether its trouble has lasted this long, without the time in which the site was off.
+
+        A site that runs for an hour a day notices an unreadable shop by the number of its attempts.
+        """
+        if self.trouble_since is None or now - self.trouble_since < period:
+            return False
+        has_run_long = downtimes.running_time(self.trouble_since, now) >= period
+        if self.trouble is Trouble.UNREADABLE:
+            return time_tried(self.failures) >= (SHORTEST_TRIAL if has_run_long else period)
+        return has_run_long or self.trouble is Trouble.UNCHECKED
+
+
+def find_sellers(wine_ids: Collection[str]) -> dict[str, list[Seller]]:
+    """Returns the sellers by wine: 1 query."""
+    by_wine = defaultdict(list)
+    for row in _fetch(OF_WINES, wine_ids) if wine_ids else ():
+        seller = _make_seller(row)
+        for wine_id in row.wine_ids:
+            by_wine[wine_id].append(seller)
+    return dict(by_wine)
+
+
+def list_all_sellers() -> list[Seller]:
+    return [_make_seller(row) for row in _fetch(OF_SITE, ())]
+
+
+def _fetch(sellers: str, wine_ids: Collection[str]) -> list[Any]:
+    return fetch_all(SELLERS.format(sellers=sellers), {"wines": list(wine_ids)}, using=router.db_for_read(Merchant))
+
+
+def _make_seller(row: Any) -> Seller:
+    trouble, since = _find_trouble(row)
+    return Seller(
+        merchant_id=row.merchant_id,
+        name=row.name,
+        heard_at=row.heard_at,
+        page_id=row.page_id,
+        delivers_to=tuple(row.delivers_to or ()),
+        trouble=trouble,
+        trouble_since=since,
+        failures=row.failures or 0,
+    )
+
+
+def _find_trouble(row: Any) -> tuple[Trouble | None, datetime | None]:
+    """Returns why a seller's prices do not reach us, and since when. A shop that we follow may send them too."""
+    is_checked = row.failures is not None and row.unchecked_at is None
+    if is_checked:
+        sends_changes = row.sent_at and timezone.now() - row.sent_at < settings.SOURCE_GRACE_PERIOD
+        is_unreadable = row.failures and not (row.is_only_short or sends_changes)
+        return (Trouble.UNREADABLE, row.heard_at) if is_unreadable else (None, None)
+    has_taken_over = row.sent_at == row.heard_at
+    if row.unchecked_at and not has_taken_over:
+        return Trouble.UNCHECKED, row.heard_at if row.failures else row.unchecked_at
+    return (Trouble.SILENT, row.missed_at) if row.missed_at else (None, None)
