@@ -9,6 +9,7 @@ from django.views.decorators.http import require_http_methods, require_safe
 
 from alerts import labels, services
 from alerts.cover.found import list_found
+from alerts.cover.reach import Reach
 from alerts.models import Alert
 from alerts.views import promises
 from alerts.views.forms import AlertForm, BaseAlertForm
@@ -28,6 +29,7 @@ from alerts.views.selectors import (
     list_alerts,
 )
 from alerts.views.similar_wines import list_similar_wines
+from pricing.following import unread_prices
 from pricing.pictures.selectors import find_pictures
 from pricing.selectors import merchant_names
 
@@ -123,7 +125,14 @@ def _describe_reach(alert: Alert) -> dict[str, object]:
     reach = get_reach(alert)
     if reach.is_empty:
         return {"reach": reach, "near": near_alert(alert)}
-    return {"reach": reach}
+    return {"reach": reach, "unread_prices": _list_unread_prices(alert, reach)}
+
+
+def _list_unread_prices(alert: Alert, reach: Reach) -> list[unread_prices.UnreadWinePrice]:
+    """Leaves out the shops that do not count for the alert, and those that we cannot read at all."""
+    readable = {shop.merchant_id for shop in reach.shops if not shop.trouble}
+    unread = unread_prices.of_wines(reach.wine_ids, user_id=alert.user_id)
+    return [price for price in unread if price.merchant_id in readable]
 
 
 def _edit_form(request: HttpRequest, alert: Alert) -> BaseAlertForm:

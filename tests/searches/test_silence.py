@@ -128,7 +128,7 @@ def test_only_people_who_get_the_emails_of_an_alert_are_emailed(barolo):
     for target, (field, value) in enumerate(changes.items(), start=10):
         Alert.objects.filter(pk=ask(target, of=barolo).pk).update(**{field: value})
     EmailPreference.objects.create(user=person("bob"), alerts_off_at=now)
-    Suppression.objects.create(user=person("carol"), address=person("carol").email, since=now)
+    Suppression.objects.create(user=person("carol"), address=person("carol").email, why="bounced", since=now)
     person("dave", confirmed=False)
     for owner in ("bob", "carol", "dave", "erin"):
         ask(10, of=barolo, owner=owner)

@@ -73,6 +73,7 @@ def test_a_shorter_list_is_accepted_if_it_is_unchanged_on_the_next_day(open_shop
     assert [seller.trouble for seller in list_all_sellers()] == [None]
     CatalogueFile.objects.update(as_of=F("as_of") - timedelta(days=1))
     assert (check(source).failures, len(quoted()), count_lapsed()) == (0, 7, 3)
+    assert shop.unchanged, "it has answered with 304"
 
 
 def test_a_list_that_stays_empty_ends_nothing(open_shop):

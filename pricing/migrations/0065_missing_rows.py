@@ -15,7 +15,7 @@ UPDATE pricing_cataloguesettings SET may_have_old_default = false WHERE merchant
 class Migration(migrations.Migration):
     dependencies = [
         ("admin", "0003_logentry_add_action_flag_choices"),
-        ("pricing", "0063_arrivals"),
+        ("pricing", "0064_page_doubts"),
     ]
 
     operations = [
