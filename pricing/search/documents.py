@@ -8,10 +8,12 @@ from functools import lru_cache
 from typing import NamedTuple
 from uuid import UUID
 
+from pricing.origins.stated import OriginTexts
+from pricing.origins.traits import find_traits, list_stated_grapes
 from pricing import text
 from pricing.names import vocabulary
 from pricing.names.bottle_sizes import BOTTLE_ML
-from pricing.names.vocabulary import COLOURS, PLACES, Place, WordKind
+from pricing.names.vocabulary import COLOURS, WordKind
 from pricing.search.keywords import (
     NAME_MARK,
     TAG_MARK,
@@ -26,12 +28,15 @@ from pricing.search.keywords import (
 
 # Every document has this tag. Raise the number when documents change, and the old ones are rebuilt.
 VERSION_TAG = f"{TAG_MARK * 3}3"
+# The same for changes in pricing/origins. Saved searches keep their keys, and report nothing because of them.
+KNOWLEDGE_TAG = f"{TAG_MARK * 3}k1"
+NO_ORIGIN_TAG = f"{TAG_MARK * 3}no_origin"
+STYLE_MARK = f"{TAG_MARK * 3}style_"  # lets the filter for sparkling wines find one whose column says rosé
 MAX_ALIASES = 200  # a tsvector holds at most 1 MB
 MAX_NAME_LENGTH = 120  # in the sort key, since an index entry holds at most 2,700 bytes
 LWIN_NO_VINTAGE = 1000
 ABBREVIATIONS = {"ch": "chateau", "dom": "domaine", "st": "saint", "ste": "sainte", "mt": "mont", "vyd": "vineyard"}
 _SYNONYMS = ABBREVIATIONS | {long: short for short, long in ABBREVIATIONS.items()}
-_GRAPES = {WordKind.RED_GRAPE, WordKind.WHITE_GRAPE}
 _TAGGED_ROLES = {TermRole.DETAIL, TermRole.ESTATE}
 _DOM = re.compile(r"\bdom\b(?!\.)")  # Dom Pérignon is no domaine
 
@@ -63,47 +68,86 @@ class AliasFacts(NamedTuple):
     lwin: str
 
 
-def build(wine: WineFacts, aliases: Sequence[AliasFacts]) -> tuple[str, frozenset[str]]:
-    """Returns a tsvector as text, and its words. Of very many aliases, the first ones count.
+class BuiltDocument(NamedTuple):
+    """A tsvector as text, its words, and the wine's stated or guessed colour or style."""
+
+    vector: str
+    words: frozenset[str]
+    colour: str
+
+
+def build(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str] = ()) -> BuiltDocument:
+    """`tags` are the categories and tags of the wine's listings. Of very many aliases, the first ones count.
 
     The weights are A for name and vintage, B for the producer and C for places. Words of the name are included a second
     time with a mark, since the index has no weights.
     """
     aliases = list(dict.fromkeys(aliases))[:MAX_ALIASES]
     titles = {(wine.name, wine.producer), *((alias.title, alias.producer) for alias in aliases)}
-    described = _descriptions(wine, aliases)
-    terms = {term for description in described for term in _read(description)}
-    named_places = _find_places(wine, terms)
-    places = {name for place in named_places for name in (place.name, *place.within)}
-    grapes = _find_grapes(wine, terms, named_places)
+    texts = _gather_texts(wine, aliases, tags)
+    traits = find_traits(texts)
+    terms = {term for description in (*texts.titles, *traits.tags) for term in _read(description)}
 
     in_name = _words(wine.name) | _vintage_words(wine)
-    by_weight = {"A": in_name, "B": _words(wine.producer), "C": _all_words({wine.region, wine.country, *places})}
-    words = _all_words({*described, *grapes, *(producer for _, producer in titles)}).union(*by_weight.values())
-    by_weight["C"] |= set(map(tag, places))
+    by_weight = {"A": in_name, "B": _words(wine.producer), "C": _origin_words(wine, traits.places)}
+    words = _all_words({*texts.titles, *texts.producers, *traits.grapes})
+    words = words.union(*by_weight.values(), *map(_tag_words, traits.tags))
+    by_weight["C"] |= set(map(tag, traits.places))
     marked = in_name if _DOM.search(text.fold(wine.name)) else in_name - {"dom"}
     lexemes = {
         VERSION_TAG,
+        KNOWLEDGE_TAG,
         size_tag(wine.size_ml),
         *words,
         *by_weight["C"],
         *(NAME_MARK + word for word in marked),
-        *map(tag, (*grapes, *_find_types(wine, terms, named_places))),
+        *map(tag, traits.grapes | traits.types),
         *(each for term in terms if term.role in _TAGGED_ROLES for each in term.lexemes),
         *(title_tag(_read(title) + by) for title, producer in titles for by in {(), _read(producer)}),
         *map(code_tag, _find_codes(wine, aliases)),
     }
-    return _as_tsvector(lexemes, by_weight), words
+    if not (traits.places or wine.country or wine.region):
+        lexemes.add(NO_ORIGIN_TAG)
+    if traits.main_type in COLOURS:
+        lexemes.update(STYLE_MARK + style for style in traits.types - COLOURS)
+    return BuiltDocument(_as_tsvector(lexemes, by_weight), words, traits.main_type)
 
 
-def list_grapes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:
-    """Returns the grapes by which a wine's document is found."""
-    terms = {term for description in _descriptions(wine, aliases) for term in _read(description)}
-    return _find_grapes(wine, terms, _find_places(wine, terms))
+def list_grapes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> frozenset[str]:
+    """Returns a wine's grapes, without the guesses that only search uses."""
+    return list_stated_grapes(_gather_texts(wine, aliases, ()))
 
 
-def _descriptions(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:
-    return {wine.name, *(alias.title for alias in aliases), *(alias.category for alias in aliases)}
+def _gather_texts(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str]) -> OriginTexts:
+    return OriginTexts(
+        titles=_distinct(wine.name, *(alias.title for alias in aliases)),
+        producers=_distinct(wine.producer, *(alias.producer for alias in aliases)),
+        tags=_distinct(*tags, *(alias.category for alias in aliases))[:MAX_ALIASES],
+        colour=wine.colour,
+        country=wine.country,
+        region=wine.region,
+    )
+
+
+def _distinct(*texts: str) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(filter(None, texts)))
+
+
+def _origin_words(wine: WineFacts, places: frozenset[str]) -> frozenset[str]:
+    """Returns the words of the places, and of the wine's columns, unless those name only places that it is not from."""
+    origins = set(places)
+    for column in (wine.country, *wine.region.split(",")):
+        named = {term.value for term in vocabulary.list_terms(column) if term.kind is WordKind.PLACE}
+        if not named or named & places:
+            origins.add(column)
+    return _all_words(origins)
+
+
+@lru_cache(maxsize=5_000)
+def _tag_words(shop_tag: str) -> frozenset[str]:
+    """Leaves out years and sizes: they may be those of an award, or of the product's other variants."""
+    bottlings = [term.typed for term in _read(shop_tag) if term.role in {TermRole.VINTAGE, TermRole.SIZE}]
+    return frozenset(word for word in _words(shop_tag) - _all_words(bottlings) if not word[0].isdigit())
 
 
 def sort_key(wine: WineFacts) -> str:
@@ -135,34 +179,6 @@ def _vintage_words(wine: WineFacts) -> set[str]:
     if wine.vintage:
         return {str(wine.vintage), f"{wine.vintage % 100:02d}"}
     return set() if wine.vintage_unknown else {"nv"}
-
-
-def _meanings(terms: Iterable[SearchTerm], *kinds: WordKind) -> set[str]:
-    return {term.meaning.value for term in terms if term.meaning and term.meaning.kind in kinds}
-
-
-def _find_places(wine: WineFacts, terms: Iterable[SearchTerm]) -> list[Place]:
-    """Returns the places that the wine's texts name, except in other countries: an Australian “Hermitage Road”."""
-    stated = _meanings(_read(wine.region) + _read(wine.country), WordKind.PLACE)
-    countries = {PLACES[name].country for name in _meanings(_read(wine.country), WordKind.PLACE) or stated}
-    named = (PLACES[name] for name in stated | _meanings(terms, WordKind.PLACE))
-    return [place for place in named if not countries or place.country in countries]
-
-
-def _find_grapes(wine: WineFacts, terms: Iterable[SearchTerm], places: Sequence[Place]) -> set[str]:
-    """Returns the grapes that the texts name, or else those of the smallest places, if the colour is the usual one."""
-    larger = {name for place in places for name in place.within}
-    smallest = [place for place in places if place.name not in larger]
-    usual = [place for place in smallest if wine.colour not in COLOURS or place.colour in {"", wine.colour}]
-    return _meanings(terms, *_GRAPES) or {grape for place in usual for grape in place.grapes}
-
-
-def _find_types(wine: WineFacts, terms: Iterable[SearchTerm], places: Sequence[Place]) -> set[str]:
-    """Returns colours and styles. The column holds only one, but Champagne can be rosé and white wine sweet."""
-    styles = _meanings(terms, WordKind.STYLE) | {place.style for place in places}
-    named = set() if wine.colour in COLOURS else _meanings(terms, WordKind.COLOUR)
-    usual = set() if wine.colour or named else {place.colour for place in places}
-    return {wine.colour, *styles, *named, *usual} - {""}
 
 
 def _find_codes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> set[str]:

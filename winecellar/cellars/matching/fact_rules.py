@@ -7,6 +7,7 @@ from datetime import date
 from functools import lru_cache
 from typing import NamedTuple
 
+from pricing.origins.tags import TagTopic, write_tags
 from pricing import text
 from pricing.names.display_names import with_producer
 from pricing.names.new_wines import WineProfile, describe_wine
@@ -95,11 +96,11 @@ def read_facts(bottle: BottleTexts, wine: WineTexts, listings: tuple[AliasFacts,
         lwin="",
     )
     other_names = [
-        AliasFacts(bottle.name, bottle.producer, category=f"{bottle.grapes}, {by_name.region}", gtin="", lwin=""),
+        AliasFacts(bottle.name, bottle.producer, category=by_name.region, gtin="", lwin=""),
         AliasFacts(wine.name, wine.producer, category=wine.region, gtin="", lwin=""),
         *listings,
     ]
-    words, _ = documents.build(as_wine, other_names)
+    words = documents.build(as_wine, other_names, [write_tags([(TagTopic.GRAPES, bottle.grapes)])]).vector
     grapes = _split_grapes(bottle.grapes)
     if is_wine and not grapes:
         grapes = sorted(documents.list_grapes(as_wine, other_names))

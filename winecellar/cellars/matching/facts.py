@@ -16,12 +16,12 @@ from django.db import transaction
 from jobs.lib.database import execute, fetch_all, fetch_tuples
 from jobs.messages import dumps
 from pricing.models import WineAlias
-from pricing.search.documents import VERSION_TAG, AliasFacts
+from pricing.search.documents import KNOWLEDGE_TAG, VERSION_TAG, AliasFacts
 from winecellar.cellars.matching.fact_rules import RULES, BottleTexts, WineTexts, read_facts, read_own_words
 from winecellar.cellars.models import BottleFacts
 
 BOTTLES_PER_TRANSACTION = 500
-VERSION = f"{RULES}{VERSION_TAG}"
+VERSION = f"{RULES}{VERSION_TAG}{KNOWLEDGE_TAG}"
 
 FIND_UNDESCRIBED = """
 SELECT id FROM cellars_bottle b WHERE cellar_id = ANY(%s) AND quantity > 0

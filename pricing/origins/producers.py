@@ -1,0 +1,149 @@
+"""Finds the producers, wines and telling words of data/ in a name. The files explain their format. Pure.
+
+>>> [[guess.place.name for guess in namesakes] for namesakes in find_producers("Sandeman Reserve")]
+[['Jerez', 'Porto']]
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum, auto
+from functools import cache, lru_cache
+from itertools import chain
+from pathlib import Path
+from typing import NamedTuple
+
+from pricing.names import vocabulary
+from pricing.names.details import ABBREVIATED
+from pricing.names.vocabulary import COLOURS, PLACES, Place, WordKind
+
+DATA = Path(__file__).with_name("data")
+_NAME_KINDS = frozenset({WordKind.NAME, WordKind.GIVEN_NAME})
+_AGE_WORDS = frozenset({"year", "yr", "yrs", "yo", "ans", "ano", "nv"})
+_BEFORE_NAMES = frozenset({"the", "weingut", "bodega", "vina", "domaine", "maison", "familia"})
+
+
+class OriginGuess(NamedTuple):
+    """What holds for most wines of a name."""
+
+    place: Place
+    colour: str = ""
+    style: str = ""
+    grapes: tuple[str, ...] = ()
+
+
+class _Position(Enum):
+    ANYWHERE = auto()
+    FIRST = auto()
+    ALONE = auto()
+
+
+class _TableEntry(NamedTuple):
+    words: tuple[str, ...]
+    position: _Position
+    guess: OriginGuess | None
+
+
+Namesakes = tuple[OriginGuess, ...]
+_Table = dict[str, list[_TableEntry]]  # by their first word
+
+
+@lru_cache(maxsize=2_000)
+def find_producers(name: str) -> tuple[Namesakes, ...]:
+    """Returns the possible origins of each known producer or wine in a name, from left to right."""
+    return tuple(_find(_spell(name), _load_producers()))
+
+
+@lru_cache(maxsize=2_000)
+def find_hints(name: str) -> tuple[Namesakes, ...]:
+    """Does the same for words such as “tawny”."""
+    return tuple(_find(_spell(name), _load_hints()))
+
+
+def _find(words: tuple[str, ...], table: _Table) -> Iterator[Namesakes]:
+    done = 0
+    for start, word in enumerate(words):
+        if start < done or word not in table:
+            continue
+        if found := [entry for entry in table[word] if _is_at(entry, words, start)]:
+            length = max(len(entry.words) for entry in found)
+            yield tuple(entry.guess for entry in found if entry.guess and len(entry.words) == length)
+            done = start + length
+
+
+def _is_at(entry: _TableEntry, words: tuple[str, ...], start: int) -> bool:
+    end = start + len(entry.words)
+    if words[start:end] != entry.words:
+        return False
+    if entry.position is _Position.FIRST:
+        return all(word in _BEFORE_NAMES or word.isdigit() for word in words[:start])
+    if entry.position is _Position.ALONE:
+        return not any(_mark_names(words[:start])[-1:] + _mark_names(words[end:])[:1])
+    return True
+
+
+def _mark_names(words: Sequence[str]) -> list[bool]:
+    """Returns for each phrase whether it may be part of a name. Skips particles, which join the parts of a name."""
+    marks = []
+    for start, _, term in vocabulary.find_terms(words):
+        if term is None:
+            word = words[start]
+            marks.append(word.isalpha() and len(word) > 1 and word not in _AGE_WORDS)
+        elif term.kind is not WordKind.PARTICLE:
+            marks.append(term.kind in _NAME_KINDS)
+    return marks
+
+
+@lru_cache(maxsize=2_000)
+def _spell(name: str) -> tuple[str, ...]:
+    words = (ABBREVIATED.get(word, word) for word in vocabulary.spell_words(name))
+    return tuple(word for word in words if word != "et")
+
+
+@cache
+def _load_producers() -> _Table:
+    return _index(chain(_read_entries("producers.txt"), _read_estates()))
+
+
+@cache
+def _load_hints() -> _Table:
+    return _index(_read_entries("hints.txt"))
+
+
+def _index(entries: Iterable[_TableEntry]) -> _Table:
+    table: _Table = {}
+    for entry in dict.fromkeys(entries):
+        table.setdefault(entry.words[0], []).append(entry)
+    return table
+
+
+def _read_entries(file_name: str) -> Iterator[_TableEntry]:
+    guess = None
+    for line in (DATA / file_name).read_text(encoding="utf-8").splitlines():
+        if line.startswith("["):
+            guess = _read_heading(*(part.strip() for part in line.strip("[]").split(";")))
+        elif line and not line.startswith("#"):
+            for name in line.split(", "):
+                yield _TableEntry(_spell(name), _read_position(name), guess)
+
+
+def _read_heading(place: str, usual: str = "", grape: str = "") -> OriginGuess | None:
+    if not place:
+        return None
+    colour, style = (usual, "") if usual in COLOURS else ("", usual)
+    return OriginGuess(PLACES[place], colour, style or PLACES[place].style, (grape,) if grape else ())
+
+
+def _read_position(name: str) -> _Position:
+    if name.startswith("^"):
+        return _Position.FIRST
+    return _Position.ALONE if name.endswith("?") else _Position.ANYWHERE
+
+
+def _read_estates() -> Iterator[_TableEntry]:
+    """Single words such as Latour and Gloria are also parts of many other names."""
+    for line in vocabulary.read_lines("estates.txt"):
+        appellation, _, estates = line.partition(":")
+        for words in map(_spell, estates.split(",")):
+            position = _Position.ANYWHERE if sum(len(word) > 2 for word in words) > 1 else _Position.ALONE
+            yield _TableEntry(words, position, _read_heading(appellation))

@@ -1,0 +1,163 @@
+"""Finds what is stated about a wine, and settles contradictions between its titles, columns and tags. Pure.
+
+A wine's columns were often filled from its first title and category, with their noise. So a column counts by itself
+only if no text explains it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from pricing.names.vocabulary import COLOURS, PLACES, Place, Term, WordKind, list_terms
+from pricing.names.wine_names import GRAPES, Part, split_name
+from pricing.origins import regions
+from pricing.origins.statements import ShopStatement, read_statements
+from pricing.origins.tags import TagTopic
+
+GRAPE_KINDS = {"red": WordKind.RED_GRAPE, "white": WordKind.WHITE_GRAPE}
+
+
+class OriginTexts(NamedTuple):
+    """All that is written about a wine. Each of `tags` is a list of categories or tags. `colour` may be a style."""
+
+    titles: tuple[str, ...]
+    producers: tuple[str, ...] = ()
+    tags: tuple[str, ...] = ()
+    colour: str = ""
+    country: str = ""
+    region: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class StatedTraits:
+    """What the texts say.
+
+    vague_places       those within a name or a longer tag, such as “Concha y Toro”, and those of conflicting tags
+    column             the wine's colour or style, unless it comes from noise or a shop states another
+    has_other_grapes   a shop names grapes that we do not know
+    has_other_country  the wine has a country that we do not know
+    """
+
+    statements: Sequence[ShopStatement]
+    places: frozenset[Place]
+    vague_places: frozenset[Place]
+    column: str
+    colour: str
+    styles: frozenset[str]
+    grapes: frozenset[str]
+    tiers: frozenset[str]
+    has_other_grapes: bool
+    has_other_country: bool
+
+
+def read_stated(texts: OriginTexts) -> StatedTraits:
+    parts = [part for title in texts.titles for part in split_name(title)]
+    in_titles = {term for title in texts.titles for term in list_terms(title)}
+    in_tags = {term for tags in texts.tags for term in list_terms(tags)}
+    statements = [each for tags in texts.tags for each in read_statements(tags)]
+    tagged = {term for each in statements for _, term in each.phrases if term}
+    of_grapes = [each for each in statements if each.topic is TagTopic.GRAPES]
+
+    places = _find_places(texts, parts, statements, mentioned=_places(in_titles | in_tags))
+    vague_places = _agreeing(_places(in_titles | tagged) - places, places)
+    column = _check_column(texts.colour, in_titles, tagged, noise=in_tags - tagged, places=places | vague_places)
+    styles = _values(in_titles | tagged, WordKind.STYLE) | {column, *(place.style for place in places)}
+    styles -= {"", *COLOURS}
+    certain_grapes = _grapes(in_titles) | _grapes(term for each in of_grapes for _, term in each.phrases)
+    colour = column if column in COLOURS else _find_colour(parts, tagged)
+    if not (colour or styles):
+        colour = _colour_of_grapes(certain_grapes or _grapes(tagged))
+    grapes = certain_grapes or _check_grapes(_grapes(tagged), "" if styles else colour, places)
+    return StatedTraits(
+        statements=statements,
+        places=frozenset(places),
+        vague_places=frozenset(vague_places),
+        column=column,
+        colour=colour,
+        styles=frozenset(styles),
+        grapes=frozenset(grape.value for grape in grapes),
+        tiers=frozenset(_values(in_titles, WordKind.TIER)),
+        has_other_grapes=any(all(phrase.term is None for phrase in each.phrases) for each in of_grapes),
+        has_other_country=bool(texts.country) and not _places(list_terms(texts.country)),
+    )
+
+
+def _find_places(
+    texts: OriginTexts, parts: Sequence[Part], statements: Sequence[ShopStatement], *, mentioned: set[Place]
+) -> set[Place]:
+    """Takes the sources from the surest to the least sure. Each adds the places that agree with those before."""
+    explained = {name for place in mentioned for name in regions.lineage(place)}
+    plain = [each for each in statements if each.topic or not each.has_unknown_words]
+    tagged = {PLACES[name] for each in plain for name in each.values(WordKind.PLACE)}
+    titled = _places(parts)
+    places: set[Place] = set()
+    for column in (texts.country, texts.region):
+        places |= _agreeing((place for place in _places(list_terms(column)) if place.name not in explained), places)
+    places |= _undisputed({place for place in tagged if not place.within}, places)
+    # Barolo is a wine, but Victoria and Wellington may be names.
+    places |= _undisputed({place for place in titled if place.colour or place.style}, places)
+    places |= _undisputed(tagged & titled, places)
+    places |= _undisputed(tagged, places)
+    return places | _agreeing(titled, places)
+
+
+def _agreeing(places: Iterable[Place], known: Collection[Place]) -> set[Place]:
+    return {place for place in places if all(regions.go_together(place, other) for other in known)}
+
+
+def _undisputed(places: set[Place], known: Collection[Place]) -> set[Place]:
+    agreeing = _agreeing(places, known)
+    return _agreeing(agreeing, agreeing)
+
+
+def _check_column(column: str, in_titles: set[Term], tagged: set[Term], *, noise: set[Term], places: set[Place]) -> str:
+    """Returns a wine's colour or style, or "" if it was only inferred, and wrongly."""
+    if not (tagged or noise) or column in _values(in_titles | tagged, WordKind.COLOUR, WordKind.STYLE):
+        return column
+    if column in COLOURS and _only(_values(tagged, WordKind.COLOUR)):
+        is_inferred = column in {_colour_of_grapes(_grapes(in_titles)), *_usual_types(places)}
+        return "" if is_inferred else column
+    if column in _usual_types(places) or (column == "sparkling" and _values(in_titles, WordKind.SWEETNESS)):
+        return column
+    from_noise = _values(noise, WordKind.COLOUR, WordKind.STYLE) | _usual_types(_places(noise | tagged) - places)
+    return "" if column in from_noise else column
+
+
+def _usual_types(places: Iterable[Place]) -> set[str]:
+    return {usual for place in places for usual in (place.colour, place.style)}
+
+
+def _find_colour(parts: Sequence[Part], tagged: set[Term]) -> str:
+    """Shops file rosé Champagne with the white. Otherwise they know better than a title such as “Cordon Rouge”."""
+    titled = _values(parts, WordKind.COLOUR)
+    return "rose" if "rose" in titled else _only(_values(tagged, WordKind.COLOUR)) or _only(titled)
+
+
+def _colour_of_grapes(grapes: set[Term]) -> str:
+    kinds = {grape.kind for grape in grapes}
+    return next((colour for colour, kind in GRAPE_KINDS.items() if kind in kinds), "")
+
+
+def _check_grapes(grapes: set[Term], colour: str, places: set[Place]) -> set[Term]:
+    """Returns the grapes of tags without a label, unless the wine can be made of none of them."""
+    fits_colour = colour not in GRAPE_KINDS or any(grape.kind is GRAPE_KINDS[colour] for grape in grapes)
+    fits_places = all(regions.grows_any(place, _values(grapes, *GRAPES)) for place in places)
+    return grapes if fits_colour and fits_places else set()
+
+
+def _values(terms: Iterable[Term | Part], *kinds: WordKind) -> set[str]:
+    return {term.value for term in terms if term.kind in kinds}
+
+
+def _places(terms: Iterable[Term | Part]) -> set[Place]:
+    return {PLACES[term.value] for term in terms if term.kind is WordKind.PLACE}
+
+
+def _grapes(terms: Iterable[Term | None]) -> set[Term]:
+    return {term for term in terms if term and term.kind in GRAPES}
+
+
+def _only(values: set[str]) -> str:
+    return next(iter(values)) if len(values) == 1 else ""
