@@ -25,6 +25,7 @@ from pricing.events import (
     WINE_DESCRIBED,
     WINE_INDEXED,
     WINE_REGROUPED,
+    WINE_REINDEXED,
 )
 from pricing.terms import KEY_PATTERN
 from pricing.times import TIME_PATTERN
@@ -220,6 +221,19 @@ SCHEMAS: dict[str, Schema] = {
         "1.0",
         "Search finds a wine for the first time, or by other words than before.",
         {"wine_id": _WINE_ID},
+    ),
+    WINE_REINDEXED: event(
+        WINE_REINDEXED,
+        "1.0",
+        "Search finds a wine by other places, grapes or tags than before.",
+        {
+            "wine_id": _WINE_ID,
+            "price_event_ids": contract(
+                "The events of the wine's prices that came with this change, or after it.",
+                type="array",
+                items={"type": "string"},
+            ),
+        },
     ),
     REFRESH_CATALOGUE: event(
         REFRESH_CATALOGUE,

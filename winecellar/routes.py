@@ -40,6 +40,7 @@ from pricing.events import (
     WINE_DESCRIBED,
     WINE_INDEXED,
     WINE_REGROUPED,
+    WINE_REINDEXED,
     on_any_terms,
 )
 from pricing.following import handler as sources_handler
@@ -113,7 +114,7 @@ ROUTES = [
     # Remove after 0.5.0, once none is queued: OFFER_CHANGES and WINE_CORRECTED, which 0.4.0 matches here.
     Route(
         "search-alerts",
-        (*OFFER_CHANGES, WINE_INDEXED, WINE_CORRECTED, CHECK_SEARCH),
+        (*OFFER_CHANGES, WINE_INDEXED, WINE_REINDEXED, WINE_CORRECTED, CHECK_SEARCH),
         searches_handler.match,
         ordered=False,
         partitions=1,

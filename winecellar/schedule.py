@@ -41,7 +41,7 @@ SCHEDULE = [
     # Finds the week's price drops for the search, the home page and the weekly email.
     Job("price-drops", "*/15 * * * *", price_drops.refresh,
         heartbeat=HOUR, time_limit=5 * MINUTE),
-    # Rebuilds the search documents of another VERSION_TAG, and converts their prices by the latest rates.
+    # Rebuilds the search documents of another version, and converts their prices by the latest rates.
     Job("search-documents", "50 * * * *", search_index.update_outdated,
         heartbeat=6 * HOUR, time_limit=30 * MINUTE),
     # Values every cellar. Missed nights are caught up for up to a week, each as of its own scheduled time.

@@ -18,7 +18,7 @@ from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from pricing.constants import LARGEST_NATIVE_PRICE, PRICE_CURRENCY
 from pricing.models import WineDocument
 from pricing.search.documents import VERSION_TAG
-from pricing.search.index import DOLLARS_TODAY, dollar_values
+from pricing.search.index import DOLLARS_TODAY, dollar_values, has_colour_sql
 from pricing.search.keywords import NAME_MARK, TAG_MARK
 
 ROUNDING_MARGIN = 0.99  # the rules compare exactly, so a few alerts too many do no harm
@@ -34,9 +34,9 @@ WITH RECURSIVE used AS (
 SELECT currency FROM used WHERE currency IS NOT NULL
 """
 # Whether the `search` covers the `document`.
-COVERS = """
+COVERS = f"""
 document.words @@ search.query AND (search.vintage IS NULL OR search.vintage = document.vintage)
-AND search.colour IN ('', document.colour)
+AND (search.colour = '' OR {has_colour_sql("search.colour", table="document")})
 """
 # What a document's searches can have as their key word: its tags, and the beginnings of its words.
 KEY_WORDS = f"""

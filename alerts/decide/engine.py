@@ -93,6 +93,8 @@ class _Chunk:
             if not _applies(event, watch):
                 continue
             wine = self.context.situation(event, watch.viewpoint)
+            if wine.is_old_price and watch.is_pending:
+                continue  # the check reports all wines at the price
             decision = decide(watch.terms, watch.memory, wine, now=self.now, rules=self.rules)
             if wine.cause is WineCause.CHECK and alert.wine_id:
                 watch.is_pending = False

@@ -125,6 +125,7 @@ class WineSituation(NamedTuple):
     is_about_best      whether the event's offer is the best one, or was until now
     lapsed_at          set if the event's offer returns from a lapse, in which it had `lapsed_price`
     arrived_at         set if all offers in stock are recent arrivals
+    is_old_price       whether search has only learnt more about the wine, and the offer is older than that
     is_same_return     whether the event's offer is back at the price that it had
     has_ended_offers   whether an offer has sold out or lapsed
     has_other_offers   whether offers are in stock that do not count
@@ -141,6 +142,7 @@ class WineSituation(NamedTuple):
     lapsed_at: datetime | None = None
     lapsed_price: Decimal | None = None
     arrived_at: datetime | None = None
+    is_old_price: bool = False
     is_same_return: bool = False
     has_ended_offers: bool = False
     has_other_offers: bool = False

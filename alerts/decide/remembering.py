@@ -12,6 +12,8 @@ from alerts.decide.inputs import NO_STOCK, AlertKind, AlertTerms, RepeatRules, W
 
 
 def remember(alert: AlertTerms, memory: WineMemory, wine: WineSituation, rules: RepeatRules) -> WineMemory:
+    if wine.is_old_price and wine.best_price is not None and alert.accepts(wine.best_price):
+        return _note(memory, wine.best_price)
     if memory.highest is None and alert.target is not None:
         return memory  # its owner has not heard of the wine yet
     if alert.follows_best_price and wine.absence is not None:

@@ -13,7 +13,14 @@ from alerts.decide.inputs import WineCause
 from alerts.events import ALERT_CREATED
 from jobs.errors import PermanentError
 from jobs.messages import Message
-from pricing.events import AVAILABILITY_TYPES, WINE_CORRECTED, WINE_INDEXED, AvailabilityChanged, PriceChanged
+from pricing.events import (
+    AVAILABILITY_TYPES,
+    WINE_CORRECTED,
+    WINE_INDEXED,
+    WINE_REINDEXED,
+    AvailabilityChanged,
+    PriceChanged,
+)
 from pricing.price_rules import OfferState
 from pricing.shopper import OfferKey
 
@@ -126,12 +133,14 @@ class Look:
     """A reason to look at wines whose offers have not changed.
 
     With `alert_id` it is for all wines of that alert, and otherwise for all alerts of its wine.
+    With `new_price_ids`, only the offers of these events can be news.
     """
 
     event_id: str
     cause: WineCause
     wine_id: str = ""
     alert_id: int | None = None
+    new_price_ids: frozenset[str] | None = None
 
 
 Event = Look | OfferEvent
@@ -148,6 +157,9 @@ def parse_event(message: Message) -> Event:
         return Look(message.event_id, WineCause.CORRECTION, message.key)
     if message.type == WINE_INDEXED:
         return Look(message.event_id, WineCause.COVERED, message.key)
+    if message.type == WINE_REINDEXED:
+        new_price_ids = frozenset(message.body.get("price_event_ids", ()))
+        return Look(message.event_id, WineCause.COVERED, message.key, new_price_ids=new_price_ids)
     if message.type in AVAILABILITY_TYPES:
         return AvailabilityChanged.parse(message)
     return PriceChanged.parse(message)
@@ -183,6 +195,10 @@ class EventContext:
     def alert_id(self) -> int | None:
         """Returns the only alert that the event is for, if there is one."""
         return self.event.alert_id if isinstance(self.event, Look) else None
+
+    def is_old_price(self, offer: OfferState) -> bool:
+        new_ids = self.event.new_price_ids if isinstance(self.event, Look) else None
+        return new_ids is not None and offer.event_id not in new_ids
 
     @property
     def is_return(self) -> bool:

@@ -36,6 +36,7 @@ def describe_wine(
         best_price=best_price,
         lowered_to=best_price,  # to a look, every price is new
         arrived_at=min(arrivals, default=None) if len(arrivals) == len(in_stock) else None,
+        is_old_price=subject is not None and event.is_old_price(subject.state),
         has_ended_offers=len(counted) > len(in_stock),
         has_other_offers=any(shopper.merchant_id in (None, each.key.merchant_id) for each in only_in_stock(all_offers)),
     )

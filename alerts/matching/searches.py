@@ -28,7 +28,7 @@ from jobs.lib.database import fetch_tuples
 from jobs.messages import Message
 from jobs.outbox import publish
 from jobs.queue.message_log import find_messages
-from pricing.events import CORRECTION_ATTRIBUTE, WINE_INDEXED
+from pricing.events import CORRECTION_ATTRIBUTE, WINE_INDEXED, WINE_REINDEXED
 
 WINES_PER_CHECK = 500  # a broad search is checked in several commands
 TAKE_UNSEARCHED = """
@@ -47,7 +47,7 @@ def check(message: Message) -> None:
 def match(messages: Sequence[Message]) -> None:
     """Raises PermanentError for an invalid message."""
     checks = [message for message in messages if message.type == CHECK_SEARCH]
-    indexed = [message for message in messages if message.type == WINE_INDEXED]
+    indexed = [message for message in messages if message.type in (WINE_INDEXED, WINE_REINDEXED)]
     _match([*_take_unsearched(), *indexed], checks)
 
 

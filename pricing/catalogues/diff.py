@@ -43,7 +43,8 @@ class ChangedRow(NamedTuple):
 # `reading` identifies how texts are interpreted, so that all digests change when that does.
 ROW_DIGESTS = rf"""
 hashtextextended(concat_ws(E'\x1f', s.title, s.size, s.vintage, s.gtin, s.lwin, s.wine_id,
-                           nullif(s.producer, ''), nullif(s.category, ''), s.tax, s.terms, s.price_per),
+                           nullif(s.producer, ''), nullif(s.category, ''), s.tax, s.terms, s.price_per,
+                           nullif(s.tags, '')),
                  %(reading)s) AS details,
 hashtextextended(concat_ws(E'\x1f', s.price, s.currency, s.availability,
                            {", ".join(f"s.{name}" for name in DETAILS_IN_FILES)}), %(reading)s) AS price_digest

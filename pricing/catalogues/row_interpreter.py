@@ -86,6 +86,7 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         wine_id=raw.wine_id,
         producer=raw.producer,
         category=raw.category,
+        tags=raw.tags,
         terms=raw.terms,
         tax=raw.tax,
         is_per_bottle=raw.price_per == PER_BOTTLE,

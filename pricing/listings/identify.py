@@ -195,8 +195,6 @@ class Identifier:
             if row.is_misplaced(wine, aliases):
                 return None
             self.changes.misplaced += [(wine, alias) for alias in row.find_misplaced_others(aliases)]
-        if item.before and item.before.listed.category != item.listed.category:
-            self.changes.recategorized.add(wine)
         self.note(wine, product)
         return Identified(wine, matched_by)
 

@@ -135,7 +135,7 @@ def record_prices(
         matched = (each.wine for each in changed if each.wine_id != before[each.source_id]["wine_id"])
         if any(wine and wine.merged_into_id for wine in matched):
             raise _MergedMeanwhileError
-        wine_store.remember(found, now=now)
+        wine_store.remember(found, now=now, retagged=[wines[each] for each in _find_retagged(changed, before)])
 
         kept = {new.source_id: reason for new in prices if (reason := _kept_reason(listings[new.source_id], new))}
         to_record = [new for new in prices if new.source_id not in kept]
@@ -164,6 +164,16 @@ def record_prices(
     recorded = {new.source_id: outcome for new, outcome in zip(to_record, outcomes, strict=True)}
     results = [ListingResult(new.source_id, recorded.get(new.source_id), kept.get(new.source_id)) for new in prices]
     return results + [ListingResult(source_id, None, KeptReason.GONE) for source_id in gone]
+
+
+def _find_retagged(changed: Iterable[Listing], before: Mapping[str, ColumnValues]) -> set[str]:
+    """Returns the IDs of the wines that have gained or lost a category or tags."""
+    wine_ids = []
+    for listing in changed:
+        old, new = before[listing.source_id], column_values(listing, ("wine_id", "category", "tags"))
+        if any(old[name] != new[name] for name in new):
+            wine_ids += [each["wine_id"] for each in (old, new) if each["category"] or each["tags"]]
+    return set(filter(None, wine_ids))
 
 
 def _is_newly_listed(listing: Listing, before: ColumnValues) -> bool:
@@ -248,7 +258,8 @@ def match(*, listing_id: int, wine_id: str, by: str, now: datetime) -> ListingRe
         listing.wine, listing.matched_by, listing.set_aside_at = wine, MatchedBy.PERSON.value, None
         listing.terms = details.terms.key  # a case may be stored without them
         listing.save(update_fields=["wine", "matched_by", "set_aside_at", "terms"])
-        wine_store.remember(identify.find_new_aliases([listing], now=now), now=now)
+        retagged = list(wines.values()) if listing.category or listing.tags else []
+        wine_store.remember(identify.find_new_aliases([listing], now=now), now=now, retagged=retagged)
         if listing.occurred_at is None:
             return ListingResult(listing.source_id, None, KeptReason.NO_PRICE)
         attributes = {"matched_by": by, "listing": listing.source_id}
@@ -299,7 +310,7 @@ def find_unchanged(merchant_id: str, digests: Mapping[str, int]) -> dict[str, Li
     """Returns the stored details of the listings whose digest of details has not changed since the last file."""
     rows = Listing.objects.filter(merchant=merchant_id, source_id__any_of=digests)
     # Plain rows, since model instances for a chunk of ten thousand take a second.
-    stored = rows.values_list("source_id", "details_digest", "terms", "tax", *DETAIL_COLUMNS, named=True)
+    stored = rows.values_list("source_id", "details_digest", "terms", "tax", "tags", *DETAIL_COLUMNS, named=True)
     return {row.source_id: listing_details(row) for row in stored if row.details_digest == digests[row.source_id]}
 
 

@@ -30,7 +30,7 @@ PRICE_COLUMNS = ("wine_id", "terms", "tax", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
 COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS),
-    *("matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
+    *("tags", "matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
 )
 # The stored name of a case ends with its number of bottles. Without that, its details would count as changed.
 BEFORE_PACK, MAX_NAME_OF_CASE = " | ", 490
@@ -61,6 +61,7 @@ def listing_details(listing: Any) -> ListingDetails:
         unclear=listing.unclear,
         producer=listing.producer,
         category=listing.category,
+        tags=listing.tags,
         basis=terms.basis,
         gift_box=terms.gift_box,
         tax=listing.tax,
@@ -114,6 +115,8 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
     if has_new_details:
         set_details(listing, new.listed)
         listing.wine, listing.matched_by, listing.set_aside_at = None, "", None  # it is identified again
+    if listing.tags != new.listed.tags:
+        listing.tags, listing.details_digest = new.listed.tags, None
     price, terms = new.price if new.in_stock else None, new.listed.terms.key
     if (listing.price, listing.currency, listing.terms, listing.tax) != (price, new.currency, terms, new.listed.tax):
         listing.price_digest = None

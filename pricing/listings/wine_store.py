@@ -57,7 +57,6 @@ class WineChanges:
     near_names: list[NearName] = field(default_factory=list)
     non_vintage: set[KnownWine] = field(default_factory=set)  # whose vintage was not stated until now
     misplaced: list[tuple[KnownWine, Alias]] = field(default_factory=list)  # of listings with another grape
-    recategorized: set[KnownWine] = field(default_factory=set)  # whose listing has another category than before
 
 
 def make_id(described: Description, *more: str) -> str:
@@ -94,9 +93,13 @@ def save_wines(changes: WineChanges) -> None:
             wine.id = make_id(described, wine.id)
 
 
-def remember(changes: WineChanges, *, now: datetime) -> None:
-    """Stores the rest, after `save_wines`, and publishes `wine.described`. The caller has locked the wines."""
-    if not (changes.aliases or changes.new_wines or changes.recategorized):
+def remember(changes: WineChanges, *, now: datetime, retagged: Sequence[Wine] = ()) -> None:
+    """Stores the rest, after `save_wines`, and publishes `wine.described`. The caller has locked the wines.
+
+    The listings of the `retagged` wines have other categories or tags. That makes no alias, but matters to search, and
+    may show which other vintages of its shop a wine belongs with.
+    """
+    if not (changes.aliases or changes.new_wines or retagged):
         return
     described = [(wine, description) for wine, _, description in changes.aliases]
     for wine, description in described:
@@ -113,9 +116,8 @@ def remember(changes: WineChanges, *, now: datetime) -> None:
     for wine, alias in changes.misplaced:
         _forget(wine, alias)
     save_near_names(changes.near_names)
-    # A new category makes no alias, but may show which other vintages of its shop a wine belongs with.
-    wines = {*(wine for wine, _ in described), *changes.recategorized}
-    publish_described({wine.id: wine.full_name for wine in wines}, now=now)
+    names = {wine.pk: wine.name_in_events for wine in retagged}
+    publish_described(names | {wine.id: wine.full_name for wine, _ in described}, now=now)
 
 
 def save_aliases(changes: WineChanges) -> None:

@@ -312,6 +312,9 @@ class Listing(OfferDetails):
     category = models.CharField(
         max_length=500, blank=True, db_default="", help_text="The product's type and origin, according to the merchant."
     )
+    tags = models.CharField(
+        max_length=1000, blank=True, db_default="", help_text="Grapes and further descriptions. Only search uses them."
+    )
     wine = models.ForeignKey("pricing.Wine", on_delete=models.PROTECT, null=True, blank=True, related_name="listings")
     matched_by = models.CharField(max_length=10, blank=True, choices=[(by.value, by.value) for by in MatchedBy])
     price = models.DecimalField(max_digits=NATIVE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)

@@ -57,6 +57,7 @@ class ListingDetails:
     basis: Basis = Basis.ORDINARY
     gift_box: bool = False
     tax: str = TAX_UNKNOWN  # if the listing itself says whether its price includes tax
+    tags: str = field(default="", compare=False)  # for search, never for matching: see origins/tags.py
 
     @property
     def terms(self) -> Terms:
@@ -102,6 +103,7 @@ def read_listing(
     wine_id: str = "",
     producer: str = "",
     category: str = "",
+    tags: str = "",
     terms: str = "",
     tax: str = TAX_UNKNOWN,
     is_per_bottle: bool = False,
@@ -154,6 +156,7 @@ def read_listing(
         unclear=unclear or ("" if is_certain else DIFFERENT_SIZES),
         producer=producer,
         category=category,
+        tags=tags,
         basis=basis,
         gift_box=gift_box,
         tax=tax,

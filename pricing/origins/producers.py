@@ -1,15 +1,14 @@
 """Finds the producers, wines and telling words of data/ in a name. The files explain their format. Pure.
 
->>> [[guess.place.name for guess in namesakes] for namesakes in find_producers("Sandeman Reserve")]
+>>> [[guess.place.name for guess in namesakes] for namesakes in find_names("Sandeman", OriginTable.PRODUCERS)]
 [['Jerez', 'Porto']]
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from enum import Enum, auto
+from collections.abc import Collection, Iterator, Sequence
+from enum import Enum, StrEnum, auto
 from functools import cache, lru_cache
-from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
@@ -21,6 +20,12 @@ DATA = Path(__file__).with_name("data")
 _NAME_KINDS = frozenset({WordKind.NAME, WordKind.GIVEN_NAME})
 _AGE_WORDS = frozenset({"year", "yr", "yrs", "yo", "ans", "ano", "nv"})
 _BEFORE_NAMES = frozenset({"the", "weingut", "bodega", "vina", "domaine", "maison", "familia"})
+
+
+class OriginTable(StrEnum):
+    SMALL_PLACES = "small_places.txt"
+    PRODUCERS = "producers.txt"
+    HINTS = "hints.txt"
 
 
 class OriginGuess(NamedTuple):
@@ -48,16 +53,10 @@ Namesakes = tuple[OriginGuess, ...]
 _Table = dict[str, list[_TableEntry]]  # by their first word
 
 
-@lru_cache(maxsize=2_000)
-def find_producers(name: str) -> tuple[Namesakes, ...]:
-    """Returns the possible origins of each known producer or wine in a name, from left to right."""
-    return tuple(_find(_spell(name), _load_producers()))
-
-
-@lru_cache(maxsize=2_000)
-def find_hints(name: str) -> tuple[Namesakes, ...]:
-    """Does the same for words such as “tawny”."""
-    return tuple(_find(_spell(name), _load_hints()))
+@lru_cache(maxsize=5_000)
+def find_names(text: str, table: OriginTable) -> tuple[Namesakes, ...]:
+    """Returns the possible origins of each name that the table has, from left to right."""
+    return tuple(_find(_spell(text), _load(table)))
 
 
 def _find(words: tuple[str, ...], table: _Table) -> Iterator[Namesakes]:
@@ -78,11 +77,13 @@ def _is_at(entry: _TableEntry, words: tuple[str, ...], start: int) -> bool:
     if entry.position is _Position.FIRST:
         return all(word in _BEFORE_NAMES or word.isdigit() for word in words[:start])
     if entry.position is _Position.ALONE:
-        return not any(_mark_names(words[:start])[-1:] + _mark_names(words[end:])[:1])
+        before = _mark_names(words[:start], {*_NAME_KINDS, WordKind.COMMON})  # “Oak Knoll”, but “Dow’s Fine Ruby”
+        after = _mark_names(words[end:], _NAME_KINDS)
+        return not any(before[-1:] + after[:1])
     return True
 
 
-def _mark_names(words: Sequence[str]) -> list[bool]:
+def _mark_names(words: Sequence[str], name_kinds: Collection[WordKind]) -> list[bool]:
     """Returns for each phrase whether it may be part of a name. Skips particles, which join the parts of a name."""
     marks = []
     for start, _, term in vocabulary.find_terms(words):
@@ -90,7 +91,7 @@ def _mark_names(words: Sequence[str]) -> list[bool]:
             word = words[start]
             marks.append(word.isalpha() and len(word) > 1 and word not in _AGE_WORDS)
         elif term.kind is not WordKind.PARTICLE:
-            marks.append(term.kind in _NAME_KINDS)
+            marks.append(term.kind in name_kinds)
     return marks
 
 
@@ -101,16 +102,10 @@ def _spell(name: str) -> tuple[str, ...]:
 
 
 @cache
-def _load_producers() -> _Table:
-    return _index(chain(_read_entries("producers.txt"), _read_estates()))
-
-
-@cache
-def _load_hints() -> _Table:
-    return _index(_read_entries("hints.txt"))
-
-
-def _index(entries: Iterable[_TableEntry]) -> _Table:
+def _load(file_name: OriginTable) -> _Table:
+    entries = list(_read_entries(file_name))
+    if file_name is OriginTable.PRODUCERS:
+        entries += _read_estates()
     table: _Table = {}
     for entry in dict.fromkeys(entries):
         table.setdefault(entry.words[0], []).append(entry)

@@ -6,10 +6,12 @@ only if no text explains it.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from pricing.countries import COUNTRIES
 from pricing.names.vocabulary import COLOURS, PLACES, Place, Term, WordKind, list_terms
 from pricing.names.wine_names import GRAPES, Part, split_name
 from pricing.origins import regions
@@ -17,6 +19,8 @@ from pricing.origins.statements import ShopStatement, read_statements
 from pricing.origins.tags import TagTopic
 
 GRAPE_KINDS = {"red": WordKind.RED_GRAPE, "white": WordKind.WHITE_GRAPE}
+_COLOURED_NAME = re.compile(r"\b(?:cordon rouge|(?:red|white) (?:label|top))\b", re.IGNORECASE)
+_OTHER_COUNTRIES = {name.lower() for name in COUNTRIES.values() if not list_terms(name)}
 
 
 class OriginTexts(NamedTuple):
@@ -53,19 +57,23 @@ class StatedTraits:
 
 
 def read_stated(texts: OriginTexts) -> StatedTraits:
-    parts = [part for title in texts.titles for part in split_name(title)]
-    in_titles = {term for title in texts.titles for term in list_terms(title)}
-    in_tags = {term for tags in texts.tags for term in list_terms(tags)}
+    titles = [_COLOURED_NAME.sub("", title) for title in texts.titles]
+    parts = [part for title in titles for part in split_name(title)]
+    in_titles = {term for title in titles for term in list_terms(title)}
+    everywhere = {term for text in (*texts.titles, *texts.tags) for term in list_terms(text)}
     statements = [each for tags in texts.tags for each in read_statements(tags)]
     tagged = {term for each in statements for _, term in each.phrases if term}
     of_grapes = [each for each in statements if each.topic is TagTopic.GRAPES]
 
-    places = _find_places(texts, parts, statements, mentioned=_places(in_titles | in_tags))
+    places = _find_places(texts, parts, statements, mentioned=_places(everywhere))
     vague_places = _agreeing(_places(in_titles | tagged) - places, places)
-    column = _check_column(texts.colour, in_titles, tagged, noise=in_tags - tagged, places=places | vague_places)
+    certain_grapes = _grapes(in_titles) | _grapes(term for each in of_grapes for _, term in each.phrases)
+    column = texts.colour
+    if everywhere != in_titles and column not in _values(in_titles | tagged, WordKind.COLOUR, WordKind.STYLE):
+        stated_colour = _only(_values(tagged, WordKind.COLOUR)) or _colour_of_grapes(certain_grapes)
+        column = _check_inferred(column, stated_colour, in_titles, everywhere, places | vague_places)
     styles = _values(in_titles | tagged, WordKind.STYLE) | {column, *(place.style for place in places)}
     styles -= {"", *COLOURS}
-    certain_grapes = _grapes(in_titles) | _grapes(term for each in of_grapes for _, term in each.phrases)
     colour = column if column in COLOURS else _find_colour(parts, tagged)
     if not (colour or styles):
         colour = _colour_of_grapes(certain_grapes or _grapes(tagged))
@@ -80,7 +88,7 @@ def read_stated(texts: OriginTexts) -> StatedTraits:
         grapes=frozenset(grape.value for grape in grapes),
         tiers=frozenset(_values(in_titles, WordKind.TIER)),
         has_other_grapes=any(all(phrase.term is None for phrase in each.phrases) for each in of_grapes),
-        has_other_country=bool(texts.country) and not _places(list_terms(texts.country)),
+        has_other_country=not places and _names_other_country(texts, statements),
     )
 
 
@@ -103,6 +111,11 @@ def _find_places(
     return places | _agreeing(titled, places)
 
 
+def _names_other_country(texts: OriginTexts, statements: Iterable[ShopStatement]) -> bool:
+    is_in_column = bool(texts.country) and not _places(list_terms(texts.country))
+    return is_in_column or any(each.text.lower() in _OTHER_COUNTRIES for each in statements)
+
+
 def _agreeing(places: Iterable[Place], known: Collection[Place]) -> set[Place]:
     return {place for place in places if all(regions.go_together(place, other) for other in known)}
 
@@ -112,16 +125,16 @@ def _undisputed(places: set[Place], known: Collection[Place]) -> set[Place]:
     return _agreeing(agreeing, agreeing)
 
 
-def _check_column(column: str, in_titles: set[Term], tagged: set[Term], *, noise: set[Term], places: set[Place]) -> str:
-    """Returns a wine's colour or style, or "" if it was only inferred, and wrongly."""
-    if not (tagged or noise) or column in _values(in_titles | tagged, WordKind.COLOUR, WordKind.STYLE):
+def _check_inferred(
+    column: str, stated_colour: str, in_titles: set[Term], everywhere: set[Term], places: set[Place]
+) -> str:
+    """Returns a colour or style that nothing states, or "" if it comes from noise or the wine is an exception."""
+    if column in {_colour_of_grapes(_grapes(in_titles)), *_usual_types(places)}:
+        is_exception = column in COLOURS and stated_colour not in ("", column)  # a red Sancerre
+        return "" if is_exception else column
+    if column == "sparkling" and _values(in_titles, WordKind.SWEETNESS):  # “Brut”
         return column
-    if column in COLOURS and _only(_values(tagged, WordKind.COLOUR)):
-        is_inferred = column in {_colour_of_grapes(_grapes(in_titles)), *_usual_types(places)}
-        return "" if is_inferred else column
-    if column in _usual_types(places) or (column == "sparkling" and _values(in_titles, WordKind.SWEETNESS)):
-        return column
-    from_noise = _values(noise, WordKind.COLOUR, WordKind.STYLE) | _usual_types(_places(noise | tagged) - places)
+    from_noise = _values(everywhere, WordKind.COLOUR, WordKind.STYLE) | _usual_types(_places(everywhere))
     return "" if column in from_noise else column
 
 

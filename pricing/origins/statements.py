@@ -23,7 +23,7 @@ _OTHER_MATTERS = frozenset(
         """like love lover fan drinker alternative alternativa similar instead inspired rival vs versus than not nicht
         kein except excluding exclude related upsell liebhaber amateur pair pairing paired goes serve food passt accord
         maridaje abbinamento sauce cheese note aroma flavour flavor nose palate ship shipping shipped delivery versand
-        livraison warehouse stock cask barrel oak finish glass glasses"""
+        livraison warehouse cask finish glass glasses"""
     )
 )
 # With these, a place is only the model: “Bordeaux blend”, “Champagne method”.

@@ -18,8 +18,10 @@ SEPARATOR = re.compile(r"[,;|>\n]")
 
 
 class TagTopic(StrEnum):
+    """What a label is about. Each value is such a label itself."""
+
     GRAPES = "Grapes"
-    OTHER = "Other"
+    OTHER = "Tags"
 
 
 _GRAPE_WORDS = frozenset(

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from pricing.names.vocabulary import PLACES, Place
 from pricing.origins import regions
-from pricing.origins.producers import Namesakes, OriginGuess, find_hints, find_producers
+from pricing.origins.producers import Namesakes, OriginGuess, OriginTable, find_names
 from pricing.origins.stated import OriginTexts, StatedTraits, read_stated
 
 STYLES = ("sparkling", "fortified", "sweet")  # the first that a wine has is its main type
@@ -74,10 +74,15 @@ def _find_guesses(texts: OriginTexts, stated: StatedTraits) -> list[OriginGuess]
     """Returns guesses that agree with the stated facts and with each other. The first name in a title decides."""
     if stated.has_other_country:
         return []
-    names = [each for name in (*texts.titles, *texts.producers) for each in find_producers(name)]
-    hints = [each for title in texts.titles for each in find_hints(title)]
+    descriptions = (*texts.titles, texts.region, *(each.text for each in stated.statements))
+    sources = {
+        OriginTable.SMALL_PLACES: descriptions,
+        OriginTable.PRODUCERS: (*texts.titles, *texts.producers),
+        OriginTable.HINTS: texts.titles,
+    }
+    found = [namesakes for table in sources for text in sources[table] for namesakes in find_names(text, table)]
     guesses: list[OriginGuess] = []
-    for namesakes in (*names, *hints):
+    for namesakes in found:
         if guess := _choose(namesakes, stated, guesses):
             guesses.append(guess)
     return guesses

@@ -8,12 +8,12 @@ from functools import lru_cache
 from typing import NamedTuple
 from uuid import UUID
 
-from pricing.origins.stated import OriginTexts
-from pricing.origins.traits import find_traits, list_stated_grapes
 from pricing import text
 from pricing.names import vocabulary
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.vocabulary import COLOURS, WordKind
+from pricing.origins.stated import OriginTexts
+from pricing.origins.traits import find_traits, list_stated_grapes
 from pricing.search.keywords import (
     NAME_MARK,
     TAG_MARK,

@@ -1,28 +1,29 @@
 """Maintains the search index: a document for each wine, with its texts and its best offer.
 
 A document always has the current values of the wine and its offers, whichever message caused the update, so repeated
-and late messages do no harm. Updates and rebuilds lock the table before they read. Both publish `wine.indexed` for
-the documents whose words have changed.
+and late messages do no harm. Updates and rebuilds lock the table before they read. Both announce the documents whose
+words have changed, see announcements.py.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
 
 from django.db import transaction
 
 from jobs.lib.database import by_index, execute, fetch_tuples, pipelined, run
-from jobs.messages import Message, NewMessage, dumps
-from jobs.outbox import publish
+from jobs.messages import Message, dumps
 from jobs.scheduler.job import Run
 from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
 from pricing.currencies.exchange_rates import latest_rates
-from pricing.events import WINE_DESCRIBED, WINE_INDEXED
-from pricing.models import IN_CATALOGUE, Wine, WineAlias, WineDocument
+from pricing.models import IN_CATALOGUE, Listing, Wine, WineAlias, WineDocument
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import documents, ranks, spelling
-from pricing.search.documents import AliasFacts, WineFacts
+from pricing.search.announcements import ChangedDocument, announce, read_described
+from pricing.search.documents import KNOWLEDGE_TAG, STYLE_MARK, VERSION_TAG, AliasFacts, WineFacts
+from pricing.search.keywords import TAG_MARK
 
 WINES_PER_TRANSACTION = 1_000
 
@@ -37,7 +38,7 @@ CURRENT_OFFERS = f"""LATERAL (
     FROM {SHOP_OFFERS} offer, LATERAL (SELECT {DOLLARS_TODAY} AS usd) price
     WHERE offer.wine_id = given.wine_id AND withdrawn_at IS NULL
 ) current"""  # noqa: S608  (constants)
-# Returns the wines whose words have changed. The subquery sees the table as it was before the statement.
+# Returns a ChangedDocument for each wine whose words have changed. The subquery sees the table before the statement.
 UPSERT_DOCUMENTS = f"""
 WITH written AS (
 INSERT INTO pricing_winedocument (wine_id, words, place, vintage, size_ml, colour, family_id, offers, best_usd,
@@ -52,8 +53,13 @@ ON CONFLICT (wine_id) DO UPDATE SET words = excluded.words, place = excluded.pla
     best_usd = excluded.best_usd, price_band = excluded.price_band, rank = excluded.rank
 RETURNING wine_id, words
 )
-SELECT wine_id FROM written
-WHERE words IS DISTINCT FROM (SELECT words FROM pricing_winedocument WHERE wine_id = written.wine_id) ORDER BY wine_id
+SELECT wine_id, old.words IS NULL, EXISTS (
+    SELECT FROM unnest(tsvector_to_array(ts_delete(written.words, tsvector_to_array(old.words)))) added
+    WHERE added ~ '^{TAG_MARK * 2}[0-9a-f]'  -- see keywords.title_tag
+)
+FROM written
+LEFT JOIN LATERAL (SELECT words FROM pricing_winedocument WHERE wine_id = written.wine_id LIMIT 1) old ON true
+WHERE written.words IS DISTINCT FROM old.words ORDER BY wine_id
 """  # noqa: S608
 FIND_NEW_WORDS = """
 SELECT given FROM unnest(%s::text[]) AS given WHERE (SELECT true FROM pricing_searchword WHERE word = given) IS NULL
@@ -78,7 +84,10 @@ SELECT wine_id, d.offers <> current.offers FROM current JOIN pricing_winedocumen
 FIND_CONVERTED = """
 SELECT DISTINCT wine_id FROM pricing_anyoffer offer WHERE native_currency <> '' AND withdrawn_at IS NULL ORDER BY 1
 """
-FIND_OUTDATED = "SELECT wine_id FROM pricing_winedocument WHERE NOT words @@ quote_literal(%s)::tsquery ORDER BY 1"
+FIND_OUTDATED = """
+SELECT wine_id FROM pricing_winedocument WHERE NOT words @@ (quote_literal(%s)::tsquery && quote_literal(%s)::tsquery)
+ORDER BY 1
+"""
 DELETE_UNUSED_WORDS = """
 DELETE FROM pricing_searchword w
 WHERE NOT EXISTS (SELECT FROM pricing_winedocument d WHERE d.words @@ quote_literal(w.word)::tsquery)
@@ -88,15 +97,21 @@ WHERE NOT EXISTS (SELECT FROM pricing_winedocument d WHERE d.words @@ quote_lite
 def index(messages: Sequence[Message]) -> None:
     """Updates the documents of the wines that are the messages' keys. New wines get a document."""
     wine_ids = {message.key for message in messages}
-    described = {message.key for message in messages if message.type == WINE_DESCRIBED}
+    described = read_described(messages)
     dollars = dollar_values()
     with pipelined(), by_index():
         run(LOCK_FOR_UPDATE, [])
-        existing = run(UPDATE_OFFERS, {"wines": sorted(wine_ids - described), "dollars": dollars})
+        existing = run(UPDATE_OFFERS, {"wines": sorted(wine_ids - described.keys()), "dollars": dollars})
     has_other_shops: dict[str, bool] = dict(existing.fetchall())
     to_index = wine_ids - has_other_shops.keys()
-    _index_documents(to_index)
+    _index_documents(to_index, described)
     ranks.update([*to_index, *(wine_id for wine_id, is_changed in has_other_shops.items() if is_changed)])
+
+
+def has_colour_sql(wanted: str, *, table: str = "") -> str:
+    """Returns the condition of the colour filter. `wanted` is an SQL expression, and `table` the documents' alias."""
+    prefix = f"{table}." if table else ""
+    return f"({prefix}colour = {wanted} OR {prefix}words @@ quote_literal('{STYLE_MARK}' || {wanted})::tsquery)"
 
 
 def dollar_values() -> str:
@@ -128,8 +143,8 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
 
 
 def update_outdated(job: Run) -> None:
-    """Rebuilds the documents of another VERSION_TAG, converts prices by the latest rates, and mends ranks. A job."""
-    wine_ids = [wine_id for (wine_id,) in fetch_tuples(FIND_OUTDATED, [documents.VERSION_TAG])]
+    """Rebuilds documents of another version, converts prices by the latest rates, and mends ranks. A job."""
+    wine_ids = [wine_id for (wine_id,) in fetch_tuples(FIND_OUTDATED, [VERSION_TAG, KNOWLEDGE_TAG])]
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         batch = wine_ids[start : start + WINES_PER_TRANSACTION]
         with job.fenced():
@@ -149,7 +164,7 @@ def update_outdated(job: Run) -> None:
             ranks.update(wine_ids[start : start + WINES_PER_TRANSACTION])
 
 
-def _index_documents(wine_ids: Iterable[str]) -> int:
+def _index_documents(wine_ids: Iterable[str], described: Mapping[str, datetime] | None = None) -> int:
     """Writes the documents of these wines and deletes those of retired ones. Returns the number of documents."""
     selected = set(wine_ids)
     if not selected:
@@ -160,27 +175,37 @@ def _index_documents(wine_ids: Iterable[str]) -> int:
     of_wines = WineAlias.objects.filter(wine__in=selected).order_by("-pk")
     for wine_id, *alias in of_wines.values_list("wine_id", *AliasFacts._fields):
         aliases[wine_id].append(AliasFacts(*alias))
+    tags = _load_tags(selected)
     shops = ranks.count_shops(selected)
     built, words = [], set[str]()
     for wine in wines:
-        vector, of_wine = documents.build(wine, aliases[wine.id])
+        document = documents.build(wine, aliases[wine.id], tags[wine.id])
         built.append(
             {
                 "wine_id": wine.id,
-                "words": vector,
+                "words": document.vector,
                 "place": documents.sort_key(wine),
                 "vintage": wine.vintage,
                 "size_ml": wine.size_ml,
-                "colour": wine.colour,
+                "colour": document.colour,
                 "family_id": wine.family_id and str(wine.family_id),
                 "shops": shops.get(wine.family_id),
             }
         )
-        words |= of_wine
+        words |= document.words
     changed = fetch_tuples(UPSERT_DOCUMENTS, {"documents": dumps(built), "dollars": dollar_values()})
-    publish([NewMessage(WINE_INDEXED, wine_id, {"wine_id": wine_id}) for (wine_id,) in changed])
+    announce(list(map(ChangedDocument._make, changed)), described or {})
     new_words = fetch_tuples(FIND_NEW_WORDS, [list(filter(spelling.is_correctable, words))])
     if new_words:
         execute(INSERT_WORDS, [dumps([{"word": word, "parts": spelling.parts(word)} for (word,) in new_words])])
     WineDocument.objects.filter(pk__in=selected - {wine.id for wine in wines}).delete()
     return len(wines)
+
+
+def _load_tags(wine_ids: set[str]) -> dict[str, list[str]]:
+    """Returns the categories and tags that the wines have at their shops now: 1 query."""
+    listings = Listing.objects.filter(wine__in=wine_ids).exclude(category="", tags="").order_by("-pk")
+    tags = defaultdict(list)
+    for wine_id, *texts in listings.values_list("wine_id", "category", "tags"):
+        tags[wine_id] += texts
+    return tags

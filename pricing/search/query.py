@@ -19,6 +19,7 @@ from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import keywords, news, pages
 from pricing.search.closest import CloseWine, find_closest, one_per_family
+from pricing.search.index import has_colour_sql
 from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
@@ -242,7 +243,7 @@ def _conditions(query: Query, terms: list[SearchTerm]) -> tuple[dict[str, str], 
         "region": ("words @@ %(region)s::tsquery", keywords.query(region, weights="C") or None),
         "shop": (SOLD_BY, f"%{_escape_like(query.shop)}%" if query.shop else None),
         "vintage": ("vintage = %(vintage)s", query.vintage),
-        "colour": ("colour = %(colour)s", query.colour or None),
+        "colour": (has_colour_sql("%(colour)s::text"), query.colour or None),
         "in_stock": ("offers > 0", query.in_stock or None),
         "low": ("best_usd >= %(low)s", query.low),
         "high": ("best_usd <= %(high)s", query.high),

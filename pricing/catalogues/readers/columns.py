@@ -169,6 +169,7 @@ KINDS: tuple[Kind, ...] = (
     kinds.APPELLATION,
     kinds.REGION,
     kinds.COUNTRY,
+    Kind(ColumnKind.SEARCH_TAGS, "Tags, only for search", ("search tags",), several=True),
     kinds.GTIN,
     kinds.LWIN,
     Kind(ColumnKind.WINE_ID, "Our wine ID", split_names("wine id, winecellar id")),
@@ -194,7 +195,9 @@ KINDS: tuple[Kind, ...] = (
 )
 LABELS = {kind.key: kind.label for kind in KINDS}
 # A person may choose these for several columns.
-SEVERAL_KINDS = frozenset({ColumnKind.PUBLISHED, ColumnKind.TITLE_REST, ColumnKind.CATEGORY, *NAME_DETAILS})
+SEVERAL_KINDS = frozenset(
+    {ColumnKind.PUBLISHED, ColumnKind.TITLE_REST, ColumnKind.CATEGORY, ColumnKind.SEARCH_TAGS, *NAME_DETAILS}
+)
 
 
 def kinds_named(names: ColumnNames) -> Sequence[Kind]:

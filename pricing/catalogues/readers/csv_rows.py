@@ -35,6 +35,7 @@ from pricing.catalogues.readers.rows import (
 )
 from pricing.catalogues.readers.sales import UnclearDatesError, current_price, join_dates
 from pricing.catalogues.readers.scanned_sheet import KeepAlive, ScannedSheet, do_nothing
+from pricing.catalogues.readers.tag_columns import TagColumns
 from pricing.catalogues.readers.tax_cells import override, read_tax_cell, to_fields
 from pricing.names.details import find_years
 from pricing.tables.columns import Column, Evidence, Kind, normalize_name, recognize
@@ -47,7 +48,7 @@ from pricing.text import fold
 # Fields whose beginning looks complete, but means another product or price.
 AMBIGUOUS_IF_CUT = ("source_id", "title", "size", "pack", "lwin", "wine_id", "price", "sale_price")
 # A field of RawRow gets the cell of the ColumnKind with its name, except for these, which are derived.
-DERIVED = ("title", "producer", "price", "price_per", "category", "tax")
+DERIVED = ("title", "producer", "price", "price_per", "category", "tax", "tags")
 PER_OF_KIND: dict[str, str] = {ColumnKind.BOTTLE_PRICE: PER_BOTTLE, ColumnKind.CASE_PRICE: PER_CASE}
 UNCLEAR = "unclear"  # what a price is for, if its cell does not say
 EMPTY = -1  # the place of the cell that each row gets at its end, for the fields that the file does not have
@@ -75,6 +76,7 @@ class RowBuilder:
         self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
         self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
         self.categories = Categories(layout.columns)
+        self.tags = TagColumns(layout.columns)
         self.may_hide = bool(self.status_places) or ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
         self.size_column = self.column(ColumnKind.SIZE)
         self.has_size_unit = bool(self.size_column.unit)
@@ -140,6 +142,8 @@ class RowBuilder:
             fields["price_per"] = PER_BOTTLE
         if self.categories.places:
             fields["category"] = self.categories.read(cells, colour=fields["category"])
+        if self.tags.topics:
+            fields["tags"] = self.tags.read(cells)
         self._identify_product(fields, cells, unit)
         if cells[self.sale_place]:
             try:

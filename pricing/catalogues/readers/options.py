@@ -72,6 +72,7 @@ class ColumnKind(StrEnum):
     STYLE = "style"
     PRICE_PER = "price_per"
     CASES = "cases"
+    SEARCH_TAGS = "search_tags"
 
 
 NO_COLUMNS: Mapping[str, str] = MappingProxyType({})

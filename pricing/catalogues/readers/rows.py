@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from pricing import labels
 from pricing.listings.same_rows import DERIVED_ID_PREFIX
+from pricing.origins.tags import join_tags
 
 # As in the table of listings.
 MAX_ID_LENGTH = 200
@@ -51,6 +52,7 @@ class RawRow(NamedTuple):
     # In a table with columns for brand, appellation, grapes or style: the title without their cells, and those cells.
     short_title: str = ""
     name_details: str = ""
+    tags: str = ""  # grapes and whatever else only search uses, as origins/tags.py writes them
 
 
 class RejectedRow(NamedTuple):
@@ -81,12 +83,23 @@ def validate(raw: RawRow) -> RawRow | RejectedRow:
         return RejectedRow(raw.line, "title", labels.NAME_TOO_LONG.format(limit=MAX_TITLE_LENGTH), raw.source_id)
     if len(raw.image_url) > MAX_TEXT_LENGTH:  # such as a picture in a data: URL
         raw = raw._replace(image_url="")
-    if len(raw.producer) > MAX_PRODUCER_LENGTH or len(raw.category) > MAX_CATEGORY_LENGTH:
-        raw = raw._replace(producer=raw.producer[:MAX_PRODUCER_LENGTH], category=raw.category[:MAX_CATEGORY_LENGTH])
+    if len(raw.producer) > MAX_PRODUCER_LENGTH:
+        raw = raw._replace(producer=raw.producer[:MAX_PRODUCER_LENGTH])
+    if len(raw.category) > MAX_CATEGORY_LENGTH:
+        category, tags = limit_category(raw.category, raw.tags)
+        raw = raw._replace(category=category, tags=tags)
     if max(map(len, raw[3:])) > MAX_TEXT_LENGTH:
         field = next(name for name in raw._fields[3:] if len(getattr(raw, name)) > MAX_TEXT_LENGTH)
         return RejectedRow(raw.line, field, f"The text has more than {MAX_TEXT_LENGTH:,} characters.", raw.source_id)
     return raw
+
+
+def limit_category(category: str, tags: str) -> tuple[str, str]:
+    """Returns a category that can be stored, and the tags with those of its parts that did not fit."""
+    if len(category) <= MAX_CATEGORY_LENGTH:
+        return category, tags
+    rest = category[category.rfind(",", 0, MAX_CATEGORY_LENGTH) + 1 :]
+    return category[:MAX_CATEGORY_LENGTH], join_tags(tags, rest.strip())
 
 
 def is_no_id(source_id: str) -> bool:

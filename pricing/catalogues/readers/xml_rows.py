@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator
 from typing import NamedTuple
 from xml.parsers import expat
 
+from pricing.origins.tags import write_tags
 from pricing.tables.limits import UnreadableFileError
 from pricing.tables.text_stream import Text
 
@@ -38,12 +39,18 @@ UNBOUND_PREFIX = expat.errors.codes[expat.errors.XML_ERROR_UNBOUND_PREFIX]
 class Product(NamedTuple):
     """The texts of a product's elements by path: `price`, `extras/vintage`, or `link@href` for an attribute.
 
-    `conflicts` has the paths that occur more than once with different texts.
+    `conflicts` has the paths that occur more than once with different texts. `elements` has every path and text,
+    in the order of the file.
     """
 
     line: int
     texts: dict[str, str]
     conflicts: set[str]
+    elements: list[tuple[str, str]]
+
+    def read_tags(self, paths: Collection[str]) -> str:
+        """Returns the texts of all these elements as tags. Their names are the labels."""
+        return write_tags((path.rpartition("/")[2], text) for path, text in self.elements if path in paths)
 
 
 def read_products(
@@ -109,7 +116,7 @@ class _Collector:
         path = self.path
         if self.product is None:
             if normalized in self.elements:
-                self.product = Product(self.parser.CurrentLineNumber, {}, set())
+                self.product = Product(self.parser.CurrentLineNumber, {}, set(), [])
                 self.size = 0
                 return
             self.depth_outside += 1
@@ -129,7 +136,7 @@ class _Collector:
         if self.path:
             here = self.path.pop()
             if here == self.text_path:
-                self.set_text(here, "".join(self.text_pieces))
+                self.add_element(here, "".join(self.text_pieces).strip())
                 self.text_path = ""
         elif self.product is not None:
             self.ready.append(self.product)
@@ -143,6 +150,12 @@ class _Collector:
             self.size += len(data)
             if self.size > MAX_PRODUCT_LENGTH:
                 raise self.error(f"A product has more than {MAX_PRODUCT_LENGTH:,} characters.")
+
+    def add_element(self, path: str, text: str) -> None:
+        assert self.product is not None
+        self.set_text(path, text)
+        if text:  # so MAX_PRODUCT_LENGTH limits their number
+            self.product.elements.append((path, text))
 
     def set_text(self, path: str, text: str) -> None:
         """Keeps the first text that is not empty."""

@@ -46,6 +46,7 @@ def listed_price(followed: FollowedBottle, variant: Variant, *, now: datetime) -
         gtin=confirmed.gtin,
         producer=confirmed.producer,
         category=confirmed.category,
+        tags=pin.reading.product.tags,
     )
     if len(listed.name) > MAX_NAME_LENGTH:
         raise FeedError(422, "invalid_product", labels.NAME_TOO_LONG.format(limit=MAX_NAME_LENGTH), field="title")

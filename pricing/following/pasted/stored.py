@@ -17,12 +17,14 @@ Json = dict[str, Any]
 def dump(value: Reading | Pin | PageBottle) -> Json:
     dumped: Json = asdict(value, dict_factory=lambda items: {name: _to_json(each) for name, each in items})
     if not isinstance(value, PageBottle):
-        _move_canonical_url(dumped.get("reading", dumped))
+        _move_beside_product(dumped.get("reading", dumped))
     return dumped
 
 
-def _move_canonical_url(reading: Json) -> None:
-    """Moves it beside the product, where the stored form has it."""
+def _move_beside_product(reading: Json) -> None:
+    """Moves the canonical address and the tags to where the stored form has them."""
+    if tags := reading["product"].pop("tags"):
+        reading["tags"] = tags
     if (url := reading["product"].pop("canonical_url")) is not None:
         reading["canonical_url"] = url
 
@@ -36,7 +38,8 @@ def load_reading(stored: Json) -> Reading:
     variants = tuple(map(_load_variant, product["variants"]))
     selected = product["selected"] and _load_variant(product["selected"])
     loaded = {"variants": variants, "selected": selected, "delivers_to": frozenset(product["delivers_to"])}
-    return Reading(stored["url"], PageProduct(**product | loaded, canonical_url=stored.get("canonical_url")))
+    beside = {"canonical_url": stored.get("canonical_url"), "tags": stored.get("tags", "")}
+    return Reading(stored["url"], PageProduct(**product | loaded | beside))
 
 
 def load_pin(stored: Json) -> Pin:

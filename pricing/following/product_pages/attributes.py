@@ -29,6 +29,7 @@ from pricing.names.details import OLDEST_USUAL_VINTAGE, sort_options
 from pricing.names.listed import read_listing
 from pricing.names.spans import fold_in_place, remove
 from pricing.names.stated_terms import NO_TERMS, split_terms
+from pricing.origins.tags import join_tags, write_tags
 from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence, recognize
 from pricing.tables.headers import read_name
@@ -59,6 +60,7 @@ class DescribedProduct:
     vintage: str
     producer: str
     category: str
+    tags: str
     is_size_in_doubt: bool
 
     @property
@@ -73,6 +75,7 @@ class DescribedProduct:
             vintage=row.vintage or self.vintage,
             producer=row.producer or self.producer,
             category=", ".join(filter(None, (row.category, self.category))),
+            tags=join_tags(self.tags, row.tags),
             price="" if self.is_size_in_doubt else row.price,
         )
 
@@ -83,7 +86,8 @@ def read_attributes(
     """Reads a product or one of its variants. `price_words` are those beside the price, such as “per bottle”."""
     options = [Attribute(each.name, each.values[:1]) for each in _usable(options)]
     chosen_names = {fold(option.name) for option in options}
-    stated = _sort_facts(fact for fact in _usable(facts) if fold(fact.name) not in chosen_names)
+    facts = [fact for fact in _usable(facts) if fold(fact.name) not in chosen_names]
+    stated = _sort_facts(facts)
     values = [_read_option(option) for option in options]
     sizes, vintage, words = _sort_values(filter(None, values))
     title = without_single_bottle(_without_options(title, options, values, has_vintage=bool(vintage)))
@@ -110,6 +114,7 @@ def read_attributes(
         vintage=vintage or ("" if stated_vintage and _names_vintage(name) else stated_vintage),
         producer=_only(stated, ColumnKind.PRODUCER),
         category=", ".join(filter(None, (_only(stated, kind) for kind in SIDE_FIELDS))),
+        tags=write_tags((fact.name, value) for fact in facts for value in fact.values),
         is_size_in_doubt=is_in_doubt,
     )
 

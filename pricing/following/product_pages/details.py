@@ -24,6 +24,7 @@ def read_details(product: PageProduct, variant: Variant) -> ListingDetails:
         gtin=variant.gtin,
         producer=product.producer,
         category=product.category,
+        tags=product.tags,
     )
 
 

@@ -11,11 +11,13 @@ from pricing.following.product_pages.attributes import Attribute
 from pricing.following.product_pages.document import clean_text
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, text_of
 from pricing.following.product_pages.own_part import OwnPart
+from pricing.origins.tags import join_tags
 from pricing.tables.columns import is_known_name
 from pricing.tables.kinds import is_amount
 
 MAX_NAME_LENGTH = 40
 MAX_VALUE_LENGTH = 120  # a longer text is a description
+_TAG_PROPERTIES = ("countryoforigin", "color", "keywords")
 _CONTROLS = "select, input, button"  # these offer a choice
 
 
@@ -29,6 +31,12 @@ def read_facts(own_part: OwnPart, products: list[Node]) -> list[Attribute]:
         if is_short and not is_price:
             facts.append(Attribute(name, tuple(value.split(", "))))
     return facts
+
+
+def read_marked_up_tags(products: list[Node]) -> str:
+    """Returns schema.org's country, colour and keywords of a product as tags."""
+    values = [each for product in products for name in _TAG_PROPERTIES for each in list_of(product.get(name))]
+    return join_tags(*(clean_text(text_of(value, "name")) for value in values))
 
 
 def _read_pair(element: LexborNode) -> tuple[str, str] | None:

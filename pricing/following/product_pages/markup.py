@@ -23,7 +23,7 @@ _LINK_PROPERTIES = frozenset({"url", "image", "availability", "itemcondition", "
 _READ_PROPERTIES = _LINK_PROPERTIES | {
     *("name", "brand", "manufacturer", "category", "sku", "size", "value", "minvalue", "unitcode", "unittext"),
     *("gtin", "gtin8", "gtin12", "gtin13", "gtin14", "price", "lowprice", "highprice", "pricecurrency", "currency"),
-    *("amountofthisgood", "valueaddedtaxincluded"),
+    *("amountofthisgood", "valueaddedtaxincluded", "countryoforigin", "color", "keywords"),
 }
 # Comments and trailing commas, which JSON does not allow. Strings are matched first, to keep them.
 _NOT_JSON = re.compile(r'("(?:[^"\\]|\\.)*+")|/\*.*?(?:\*/|\Z)|//[^\n]*|,(?=\s*+[}\]])', re.DOTALL)

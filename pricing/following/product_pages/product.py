@@ -65,3 +65,4 @@ class PageProduct:
     is_marked_up: bool = True  # else the price comes from the page's text, and a person has to confirm it
     delivers_to: frozenset[str] = frozenset()  # the countries in its shipping details, unchecked
     canonical_url: str | None = ""  # as the page names it. None in a stored reading that has not looked for it
+    tags: str = ""  # see origins/tags.py

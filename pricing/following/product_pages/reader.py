@@ -13,7 +13,7 @@ from pricing.following.product_pages import markup
 from pricing.following.product_pages.addresses import names_variant, split_address
 from pricing.following.product_pages.attributes import read_attributes
 from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
-from pricing.following.product_pages.facts import read_facts
+from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
 from pricing.following.product_pages.own_part import OwnPart
 from pricing.following.product_pages.own_product import PageSubject, name_of
@@ -28,6 +28,7 @@ from pricing.following.product_pages.variant_names import add_facts, name_group
 from pricing.following.product_pages.variants import VariantReader
 from pricing.following.product_pages.variations import read_variations
 from pricing.names.shop_names import is_producer
+from pricing.origins.tags import join_tags
 from security.capped_process import CapExceededError, run_capped
 
 MAX_BYTES = 5_000_000
@@ -82,6 +83,7 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         variants=(),
         producer=_producer(nodes, described.producer, name, _shop_names(formats[0], nodes, tags, url)),
         category=clean_text(", ".join(dict.fromkeys(filter(None, [*categories, described.category])))),
+        tags=join_tags(described.tags, read_marked_up_tags(nodes)),
         is_marked_up=is_marked_up and bool(own and name),
         delivers_to=_destinations(nodes),
         canonical_url=subject.canonical_url,

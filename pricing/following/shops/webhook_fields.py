@@ -13,16 +13,19 @@ from datetime import datetime
 from decimal import ROUND_HALF_UP, Decimal
 from typing import Any, NamedTuple
 
+from pricing.catalogues.readers.rows import MAX_CATEGORY_LENGTH, limit_category
 from pricing.feeds import fields
 from pricing.feeds.errors import FeedError
 from pricing.feeds.strict_json import Number
 from pricing.following.product_pages.attributes import Attribute, read_attributes
 from pricing.money import CENT
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, strip_html
+from pricing.origins.tags import MAX_TAGS_LENGTH
 
 LONGEST_TITLE = 400
 LONGEST_OPTION = 255  # as long as Shopify allows
-LONGEST_PRODUCER, LONGEST_CATEGORY = 200, 500  # as in the table of listings
+LONGEST_PRODUCER = 200  # as in the table of listings
+LONGEST_CATEGORY = MAX_CATEGORY_LENGTH + MAX_TAGS_LENGTH  # its end becomes tags
 LONGEST_NAME = 500  # of a listing, with its options
 LONGEST_NUMBER = 20  # digits; both shops count in 64 bits
 # A net price that the shop calculated from a gross one, such as 16.528926.
@@ -73,13 +76,15 @@ class ShopUpdate:
 def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:
     """Returns a listing, and whether it is clear what its price is for."""
     described = read_attributes(texts.title, options=texts.options, facts=texts.facts)
+    category, tags = limit_category(", ".join(filter(None, (texts.category, described.category))), described.tags)
     listed = read_listing(
         (described.full_title or " ".join(described.words))[:LONGEST_NAME],
         size=described.size,
         vintage=described.vintage,
         gtin=texts.gtin,
         producer=(texts.producer or described.producer)[:LONGEST_PRODUCER],
-        category=", ".join(filter(None, (texts.category, described.category)))[:LONGEST_CATEGORY],
+        category=category,
+        tags=tags,
     )
     return listed, not described.is_size_in_doubt
 

@@ -7,13 +7,13 @@ from datetime import date
 from functools import lru_cache
 from typing import NamedTuple
 
-from pricing.origins.tags import TagTopic, write_tags
 from pricing import text
 from pricing.names.display_names import with_producer
 from pricing.names.new_wines import WineProfile, describe_wine
 from pricing.names.titles import clean_title
 from pricing.names.vocabulary import PLACES, WordKind, list_terms
 from pricing.names.wine_names import read_wine
+from pricing.origins.tags import TagTopic, write_tags
 from pricing.search import documents
 from pricing.search.documents import AliasFacts, WineFacts
 from winecellar.cellars.matching.drink_windows import suggest_window

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from datetime import datetime
 
 from pricing.catalogues.readers import xml_rows
@@ -12,6 +13,7 @@ from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, RejectedRow, Rows, derive_id, validate
 from pricing.catalogues.readers.sales import UnclearDatesError, current_price
 from pricing.catalogues.readers.xml_rows import Product
+from pricing.origins.tags import TagTopic, write_tags
 from pricing.tables.text_stream import Text
 
 GOOGLE_NAMESPACE = "http://base.google.com/ns/1.0"
@@ -21,7 +23,16 @@ _OWN = (
     *("size", "gtin", "price", "availability", "sale-price", "sale-price-effective-date"),
     *("multipack", "unit-pricing-measure", "brand", "product-type", "google-product-category", "is-bundle", "color"),
 )
-_GOOGLE_PATHS = ("link@href", *_SHARED, *(f"g:{name}" for name in (*_SHARED, *_OWN)))
+_DETAIL_NAME, _DETAIL_VALUE = "g:product-detail/g:attribute-name", "g:product-detail/g:attribute-value"
+_LABELS = tuple(f"g:custom-label-{number}" for number in range(5))
+_GOOGLE_PATHS = (
+    "link@href",
+    *_SHARED,
+    _DETAIL_NAME,
+    _DETAIL_VALUE,
+    *_LABELS,
+    *(f"g:{name}" for name in (*_SHARED, *_OWN)),
+)
 
 
 def read_google(text: Text, settings: FileSettings, now: datetime) -> Rows:
@@ -61,5 +72,19 @@ def _read_google_product(product: Product, now: datetime) -> RawRow | RejectedRo
             category=", ".join(
                 filter(None, (get("g:color"), get("g:product-type") or get("g:google-product-category")))
             ),
+            tags=write_tags(_list_descriptions(product)),
         )
     )
+
+
+def _list_descriptions(product: Product) -> Iterator[tuple[str, str]]:
+    """Yields the product's details, custom labels and further types, each with a label."""
+    detail_name = ""
+    for path, text in product.elements:
+        if path == _DETAIL_NAME:
+            detail_name = text
+        elif path == _DETAIL_VALUE:
+            yield detail_name, text
+            detail_name = ""
+        elif path in _LABELS or (path == "g:product-type" and text != product.texts[path]):
+            yield TagTopic.OTHER, text

@@ -16,7 +16,9 @@ _FIELDS = ("product-name", "price", "bottle-size", "bottle-quantity", "bottles",
 # Some programs write these outside of <extras>, or call it <extra>.
 _EXTRAS = ("product-id", "vintage", "ean", "upc", "jan", "producer", "color", "appellation", "country")
 _PLACES = ("", "extras/", "extra/")
-_VIVINO_PATHS = ("bottles@size", *_FIELDS, *(f"{place}{name}" for place in _PLACES for name in _EXTRAS))
+_TAGS = ("varietal", "varietals", "varietals/varietal", "grape", "grapes", "region", "wine-type", "type")
+_TAG_PATHS = frozenset(f"{place}{name}" for place in _PLACES for name in _TAGS)
+_VIVINO_PATHS = ("bottles@size", *_FIELDS, *_TAG_PATHS, *(f"{place}{name}" for place in _PLACES for name in _EXTRAS))
 
 
 def read_vivino(text: Text, settings: FileSettings, now: datetime) -> Rows:
@@ -41,5 +43,6 @@ def read_vivino(text: Text, settings: FileSettings, now: datetime) -> Rows:
             url=get("link", ""),
             producer=extras["producer"],
             category=", ".join(filter(None, (extras[name] for name in ("color", "appellation", "country")))),
+            tags=product.read_tags(_TAG_PATHS),
         )
         yield find_conflict(product, source_id, {"price": "price"}) or validate(raw)

@@ -14,6 +14,7 @@ from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
 from pricing.catalogues.readers.tax_cells import read_tax_cell, to_fields
 from pricing.names.stated_terms import NO_TERMS
+from pricing.tables.kinds import split_names
 from pricing.tables.text_stream import Text
 
 WINE_SEARCHER_ROOT = "wine-searcher-datafeed"
@@ -39,12 +40,16 @@ _WINE_SEARCHER_NAMES: ColumnNames = {
 _WINE_SEARCHER_PATHS = {
     field: tuple(name.replace(" ", "-") for name in names) for field, names in _WINE_SEARCHER_NAMES.items()
 }
+# The format has no such elements, but merchants add them.
+_TAG_PATHS = split_names(
+    "grape, grapes, varietal, variety, colour, color, type, category, appellation, region, country"
+)
 TABLE = TableFormat(kinds_named(_WINE_SEARCHER_NAMES), fixed=WINE_SEARCHER_ORDER.split("|"))
 
 
 def read_wine_searcher_xml(text: Text, settings: FileSettings, now: datetime) -> Rows:
     """Yields the products. A price is for the whole `unit-size`, such as `6 x 75cl`, and has no currency."""
-    wanted = [path for paths in _WINE_SEARCHER_PATHS.values() for path in paths]
+    wanted = [path for paths in _WINE_SEARCHER_PATHS.values() for path in paths] + list(_TAG_PATHS)
     for product in xml_rows.read_products(text, elements=("row", "wine", "item", "product"), wanted=wanted):
         texts = product.texts
         # The fields have the names of RawRow's.
@@ -58,4 +63,4 @@ def read_wine_searcher_xml(text: Text, settings: FileSettings, now: datetime) ->
         if not values["source_id"]:
             values["source_id"] = derive_id(values["title"], values["size"], values["vintage"], values["lwin"])
         conflict = find_conflict(product, values["source_id"], {"price": "price"})
-        yield conflict or validate(RawRow(line=product.line, **values))
+        yield conflict or validate(RawRow(line=product.line, tags=product.read_tags(_TAG_PATHS), **values))

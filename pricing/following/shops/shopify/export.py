@@ -36,7 +36,7 @@ _KINDS = (
     Kind(ColumnKind.CATEGORY, "Category", ("type",)),
     Kind("tags", "Tags", ("tags",)),
 )
-_PRODUCT_FIELDS = ("title", "published", "status", "image_url", "producer", "category", "tags")
+_PRODUCT_FIELDS = ("title", "published", "status", "image_url", "producer", "category", "tags", "metafields")
 _OVERSELLING_POLICIES = frozenset({"continue", "true"})
 
 
@@ -52,6 +52,7 @@ class _VariantBuilder(RowBuilder):
     def convert(self, cells: list[str], line: int) -> RawRow | RejectedRow | None:
         row = {name: cells[place] for name, place in self.places.items()}
         row |= {"handle": row.get("source_id", ""), "price": cells[self.price.place]}
+        row["metafields"] = self.tags.read(cells)
         if row["handle"] != self.product.get("handle") or row.get("title"):
             self.product = row
         row |= {name: self.product.get(name, "") for name in _PRODUCT_FIELDS}
@@ -71,6 +72,7 @@ class _VariantBuilder(RowBuilder):
             image_url=row.get("variant_image") or row["image_url"],
             producer=row["producer"],
             category=", ".join(filter(None, (row["category"], row["tags"]))),
+            tags=row["metafields"],
         )
         return validate(read_attributes(raw.title, options=options).fill(raw))
 

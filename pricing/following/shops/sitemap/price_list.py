@@ -44,6 +44,7 @@ COLUMNS = (
     "producer",
     "category",
     "tax",
+    "search tags",
 )
 _LANGUAGE = re.compile(r"""<html\b[^<>]{0,500}?\blang=["']?([\w-]+)""", re.IGNORECASE)
 
@@ -186,4 +187,5 @@ def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
             availability = IN_STOCK if is_offered or each.doubt else SOLD_OUT
             offer = (price, each.currency, availability, each.url, each.image_url)
             title = to_title(each.name)
-            yield listing_id(page.url_hash, each), title, each.gtin, *offer, each.producer, each.category, each.tax
+            details = (each.producer, each.category, each.tax, each.tags)
+            yield listing_id(page.url_hash, each), title, each.gtin, *offer, *details

@@ -29,6 +29,7 @@ from pricing.names.stated_terms import StatedTerms, split_title
 PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
 NAMES = ""  # the key in `SitemapPage.taxes`, which no product has, of the present names by the first ones
+TAGS = " tags"  # another such key, of the tags by the first names
 BOTTLE = Packing(1, BOTTLE_ML)
 
 
@@ -50,6 +51,7 @@ class PageListing:
     tax: str = TAX_UNKNOWN
     first_name: str = ""  # if it was first listed without its attributes; its ID stays
     doubt: str = ""  # why we have no price, if the page may still sell it
+    tags: str = ""
 
     @property
     def key(self) -> str:
@@ -63,7 +65,8 @@ def load_listings(
     for stored in products:
         tax = (taxes or {}).get(stored["name"], TAX_UNKNOWN)
         doubt = "" if stored["is_current"] else (doubts or {}).get(stored["name"], "")
-        listings.append(PageListing(**stored, tax=tax, doubt=doubt))
+        tags = (taxes or {}).get(TAGS, {}).get(stored["name"], "")
+        listings.append(PageListing(**stored, tax=tax, doubt=doubt, tags=tags))
     names = (taxes or {}).get(NAMES, {})
     return [_rename(listing, names.get(listing.name, listing.name)) for listing in listings]
 
@@ -73,10 +76,11 @@ def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
     products = [asdict(listing) | {"name": listing.key} for listing in listings]
     taxes = {product["name"]: product.pop("tax") for product in products}
     for product in products:
-        del product["first_name"], product["doubt"]
+        del product["first_name"], product["doubt"], product["tags"]
     names = {listing.key: listing.name for listing in listings if listing.first_name}
     doubts = {listing.key: listing.doubt for listing in listings if listing.doubt}
-    return {"products": products, "taxes": taxes | {NAMES: names}, "doubts": doubts}
+    tags = {listing.key: listing.tags for listing in listings if listing.tags}
+    return {"products": products, "taxes": taxes | {NAMES: names, TAGS: tags}, "doubts": doubts}
 
 
 def listing_id(page_key: str, listing: PageListing) -> str:
@@ -244,6 +248,7 @@ def _listing(name: str, variant: Variant, product: PageProduct, url: str, old: P
         image_url=variant.image_url,
         producer=product.producer,
         category=product.category,
+        tags=product.tags,
         tax=read_details(product, variant).tax,
         first_name=old.first_name if old else "",
         doubt=labels.VARIANT_PRICE_UNREAD if variant.is_price_unread else "",

@@ -178,6 +178,7 @@ def _complete(product: _Product, parent: _Product | None) -> RawRow | RejectedRo
         is_hidden = parent.row.availability == NOT_PUBLISHED
         raw = raw._replace(
             category=parent.row.category,
+            tags=parent.row.tags,
             image_url=raw.image_url or parent.row.image_url,
             availability=NOT_PUBLISHED if is_hidden else raw.availability,
         )

@@ -117,6 +117,7 @@ def _changed_variations(
         occurred_at = max(update.occurred_at, listing.occurred_at or update.occurred_at)
         stored = ListedPrice(source_id, details, price, listing.currency, occurred_at, quantity=listing.quantity)
         completed = _complete(stored, texts.get(source_id), texts.get(product.source_id))
-        has_new_details = price is not None and detail_values(completed.listed) != detail_values(details)
-        if completed.price != listing.price or has_new_details:
+        has_new_details = detail_values(completed.listed) != detail_values(details)
+        has_new_tags = completed.listed.tags != details.tags
+        if completed.price != listing.price or (price is not None and (has_new_details or has_new_tags)):
             yield completed
