@@ -12,6 +12,7 @@ from typing import NamedTuple
 from selectolax.lexbor import LexborHTMLParser, LexborNode
 
 from pricing.following.product_pages.document import attribute
+from pricing.money.amount_text import NUMBER, amount_of, currencies_around
 
 ADD_TO_CART = re.compile(r"add[-_ ]?to[-_ ]?(?:cart|basket|bag)|button-cart", re.IGNORECASE)
 _UNSEEN = frozenset({"script", "style", "template", "noscript", "svg"})
@@ -19,10 +20,13 @@ _INLINE = frozenset(
     {"a", "b", "bdi", "del", "em", "font", "i", "ins", "s", "small", "span", "strike", "strong", "sup", "td", "th"}
     | {"abbr", "data", "mark", "meta", "sub", "u"}
 )
-_FORMER = "old|was|original|compare|list|rrp|uvp|msrp|strike|crossed"
+_FORMER = "old|was|original|compare|list|rrp|uvp|msrp|strike|crossed|non-sale"
 _STRUCK = re.compile(
     rf"(?<![a-z])(?:{_FORMER})[-_]*(?:at[-_]*)?price|price[-_]*(?:old|was|original|compare)|line-through"
 )
+_FOR_MEMBERS = re.compile(r"(?:members?|club|loyalty)[-_]*price|price[-_]*(?:member|club|loyalty)")
+# A class such as `with-list-price` or `non-member-price` names another price than its element's.
+_ABOUT_OTHER_PRICE = re.compile(r"(?<![a-z])(?:with|without|has|no|non(?!-sale))[-_][\w-]*")
 _HIDDEN = re.compile(r"display:\s*none|(?<!\S)(?:hidden|hide|d-none|is-hidden)(?!\S)")
 OTHER_PRODUCTS = re.compile(r"related|up-?sell|cross-?sell|recommend|recently|mini-?cart|cart-drawer|product-card")
 _RAISED = re.compile(r"(?<![a-z])(?:cents?|decimals?|fraction)(?![a-z])")
@@ -35,6 +39,7 @@ _SIGN_AS_MARK = re.compile(r"(?<![0-9.,])([0-9]+)\n?€\n?([0-9]{2})(?![0-9.,]| 
 class Looks(Flag):
     PLAIN = 0
     STRUCK = auto()
+    FOR_MEMBERS = auto()
     RAISED = auto()  # as cents are
     HIDDEN = auto()
     MARGIN = auto()  # in the navigation, a sidebar or the footer
@@ -57,8 +62,8 @@ _LOOKS_OF_TAGS = {
     "sup": Looks.RAISED,
     "button": Looks.BUTTON,
 }
+_LOOKS_OF_PRICES = ((_STRUCK, Looks.STRUCK), (_FOR_MEMBERS, Looks.FOR_MEMBERS))
 _LOOKS_OF_CLASSES = (
-    (_STRUCK, Looks.STRUCK),
     (_HIDDEN, Looks.HIDDEN),
     (OTHER_PRODUCTS, Looks.OTHER_PRODUCTS),
     (_RAISED, Looks.RAISED),
@@ -114,7 +119,9 @@ def read_lines(page: LexborHTMLParser) -> Iterator[Line]:
 
 
 def _looks_of(element: LexborNode) -> Looks:
-    looks = _looks_of_style(element.tag or "", f"{attribute(element, 'class')} {attribute(element, 'style')}")
+    looks = _styled_looks(element)
+    if looks & Looks.STRUCK and _holds_both_prices(element):
+        looks &= ~Looks.STRUCK
     if "hidden" in element.attrs:
         looks |= Looks.HIDDEN
     if element.tag == "fieldset" and "disabled" in element.attrs:
@@ -124,11 +131,31 @@ def _looks_of(element: LexborNode) -> Looks:
     return looks
 
 
+def _styled_looks(element: LexborNode) -> Looks:
+    return _looks_of_style(element.tag or "", f"{attribute(element, 'class')} {attribute(element, 'style')}")
+
+
+def _holds_both_prices(element: LexborNode) -> bool:
+    """A wrapper may be named after the former price. Then a child is struck itself, and another has a lower price."""
+    struck, plain = [], []
+    for child in (node for node in element.iter() if node.is_element_node):
+        numbers = NUMBER.finditer(child.text())
+        amounts = [amount_of(number) for number in numbers if currencies_around(number)]
+        if _styled_looks(child) & Looks.STRUCK:
+            struck += amounts
+        else:
+            plain += amounts
+    return bool(struck and plain) and min(plain) < max(struck)
+
+
 @lru_cache(maxsize=2_000)  # a page repeats its classes
 def _looks_of_style(tag: str, style: str) -> Looks:
     looks = _LOOKS_OF_TAGS.get(tag, Looks.PLAIN)
     for pattern, more in _LOOKS_OF_CLASSES:
         if pattern.search(style.lower()):
+            looks |= more
+    for pattern, more in _LOOKS_OF_PRICES:
+        if pattern.search(_ABOUT_OTHER_PRICE.sub("", style.lower())):
             looks |= more
     return looks
 

@@ -67,6 +67,12 @@ def area_of(price_html: str) -> ProductArea:
     return ProductArea(dict(enumerate(shown.lines)), shown.all)
 
 
+def whole_page(shown: ShownPrices) -> ProductArea:
+    """Returns all of a page but the prices of other products, for a price that is far from the heading."""
+    amounts = [price for price in shown.all if not price.looks & (Looks.OTHER_PRODUCTS | Looks.LINK)]
+    return ProductArea(dict(enumerate(shown.lines)), amounts)
+
+
 def find_area(shown: ShownPrices, name: str) -> ProductArea:
     """Returns an empty area if no heading names the product."""
     start = _find_heading(shown.lines, name)

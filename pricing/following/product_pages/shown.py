@@ -23,6 +23,7 @@ _MEASURE = re.compile(r"\s*(?:%|°|[cm]?l\b|lit|vol\b)", re.IGNORECASE)
 _NEXT_PART = re.compile(r"[(|·•;]|(?<=\))|,\s|\s[-–—/]\s|\b(?:or|oder|ou|soit)\b")
 _SIGN_AT_START = re.compile(r"\s*(?:[$€£]|[A-Z]{3}\b|kr\b\.?|zł|Kč)")
 _SIGN_AT_END = re.compile(r"(?:[$€£]|\b[A-Z]{3}|\bkr\.?)\s*$")
+_SIGN_OF_NEXT = re.compile(r"\s+[$€£](?:[0-9]|\s[0-9]+[.,][0-9]{2}(?!\s*[$€£%lL]))")
 
 
 class AmountKind(Enum):
@@ -44,7 +45,9 @@ class ShownPrice:
 class ShownPrices:
     def __init__(self, page: LexborHTMLParser) -> None:
         self.lines = list(read_lines(page))
-        self.all = [price for number, line in enumerate(self.lines) for price in _read_prices(line, number)]
+        self.all: list[ShownPrice] = []
+        for number, line in enumerate(self.lines):
+            self.all += _read_prices(line, number, above=self.lines[number - 1].text if number else "")
         self._by_amount: defaultdict[Decimal | None, list[ShownPrice]] = defaultdict(list)
         for price in self.all:
             self._by_amount[price.amount].append(price)
@@ -57,7 +60,7 @@ class ShownPrices:
         return bool(self._by_amount[amount]) and not self.current(amount)
 
 
-def _read_prices(line: Line, line_number: int) -> Iterator[ShownPrice]:
+def _read_prices(line: Line, line_number: int, *, above: str) -> Iterator[ShownPrice]:
     pieces = [piece for piece in line.pieces if not piece.looks & Looks.MARGIN]
     struck = _find_amounts([piece for piece in pieces if piece.looks & Looks.STRUCK])
     struck_amounts = {amount_of(number) for number, _ in struck}
@@ -70,7 +73,12 @@ def _read_prices(line: Line, line_number: int) -> Iterator[ShownPrice]:
         start = _find_cut(numbers, at - 1) if at else 0
         end = _find_cut(numbers, at) if at + 1 < len(numbers) else len(number.string)
         caption = clean_text(number.string[start:end]).strip(" ,;|·•-–—/")
-        kind = _read_kind(number, after=numbers[at - 1].end() if at else 0, struck_amounts=struck_amounts)
+        after = numbers[at - 1].end() if at else 0
+        kind = _read_kind(number, after=after, struck_amounts=struck_amounts)
+        if amount_of(number) in struck_amounts and amount_of(numbers[-1]) < amount_of(number):
+            kind = AmountKind.FORMER  # repeated for screen readers
+        elif kind is AmountKind.PRICE and _is_lowest_of_30_days(number, after, above="" if at else above):
+            kind = AmountKind.OTHER
         if len(caption) > MAX_LINE_LENGTH:
             caption = ""
         yield ShownPrice(amount_of(number), currencies_around(number), kind, looks, caption, line_number)
@@ -83,10 +91,18 @@ def _find_amounts(pieces: list[Piece]) -> list[tuple[re.Match[str], Looks]]:
     for piece in pieces:
         end = start + len(piece.text)
         for number in NUMBER.finditer(text, start, end):
-            if (number["cents"] or currencies_around(number)) and not _MEASURE.match(text, number.end(), end):
+            if (number["cents"] or _has_own_sign(number)) and not _MEASURE.match(text, number.end(), end):
                 amounts.append((number, piece.looks))
         start = end + 1
     return amounts
+
+
+def _has_own_sign(number: re.Match[str]) -> bool:
+    """In “from 6 €40.00”, the sign is that of the next number."""
+    text, start = number.string, number.start()
+    if _SIGN_OF_NEXT.match(text, number.end()):
+        return _SIGN_AT_END.search(text, max(start - LABEL_LENGTH, 0), start) is not None
+    return bool(currencies_around(number))
 
 
 def _read_kind(number: re.Match[str], *, after: int, struck_amounts: set[Decimal]) -> AmountKind:
@@ -101,6 +117,13 @@ def _read_kind(number: re.Match[str], *, after: int, struck_amounts: set[Decimal
     if shop_words.OTHER_AMOUNT.search(before) or shop_words.OTHER_AMOUNT_AFTER.match(behind):
         return AmountKind.OTHER
     return AmountKind.PRICE
+
+
+def _is_lowest_of_30_days(number: re.Match[str], start: int, *, above: str) -> bool:
+    """Reads the words from `start` to the amount, and the line above if that is their label."""
+    label = above if above.endswith(":") else ""
+    words = f"{label} {number.string[start : number.start()]}"[-MAX_LINE_LENGTH:]
+    return shop_words.THIRTY_DAYS.search(fold(words)) is not None
 
 
 def _find_cut(numbers: list[re.Match[str]], at: int) -> int:

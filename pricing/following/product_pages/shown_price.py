@@ -2,28 +2,27 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 from decimal import Decimal
 
 from pricing import labels
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
+from pricing.following.product_pages.conditions import MAX_LINES_APART, has_condition, is_for_members, names_condition
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import UnreadablePageError, Variant
-from pricing.following.product_pages.product_area import ProductArea
+from pricing.following.product_pages.product_area import ProductArea, whole_page
+from pricing.following.product_pages.reductions import PERCENTAGE, are_adjacent, is_reduced, shows_percentage
 from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_terms import find_price_with_tax
+from pricing.following.product_pages.tiers import find_tiers
 from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.names.listed import read_listing
+from pricing.names.stated_terms import split_terms
 from pricing.text import fold
 
 MAX_CHANGE = 2  # an amount further from the markup's is more likely for something else
-MAX_LINES_APART = 5  # of two prices for one product
-MAX_LINES_TO_REDUCED = 2  # “−20%” may be between a former price and the new one
 MAX_LABEL_WORDS = 5
-# A number of bottles, in any language: not a size, a share or a part of a date.
-_COUNT = re.compile(r"(?<![0-9.,/])(?:[2-6]|12|18|24|36)(?![0-9]|[.,/][0-9]| ?(?:%|[cm]?l\b|lit))")
 
 
 class _ContradictedError(Exception):
@@ -35,6 +34,7 @@ def check_prices(variants: list[Variant], shown: ShownPrices, area: ProductArea)
 
     A variant whose price is in doubt stays, without a price: otherwise another size could be taken for it.
     """
+    variants = _join_prices_of_one_offer(variants, area)
     marked_up = {variant.price for variant in variants if variant.price}
     checked = []
     for variant in variants:
@@ -50,25 +50,58 @@ def check_prices(variants: list[Variant], shown: ShownPrices, area: ProductArea)
     return checked
 
 
+def _join_prices_of_one_offer(variants: list[Variant], area: ProductArea) -> list[Variant]:
+    """Markup may have an offer for each quantity, for members, or for the former price."""
+    kinds = {(variant.name, variant.in_stock) for variant in variants}
+    if len(kinds) > 1 or len({variant.sku for variant in variants} - {""}) > 1:
+        return variants
+    amounts, tiers = {variant.price for variant in variants}, find_tiers(area)
+    if tiers and amounts <= {tier.amount for tier in tiers}:
+        single = next((variant for variant in variants if variant.price == tiers[0].amount), variants[0])
+        return [replace(single, price=tiers[0].amount, range_end="", quantity=1)]
+    if len(amounts) == 1 or any(variant.range_end for variant in variants):
+        return variants
+    shown = [price for price in map(area.find, amounts) if price]
+    for_all = [price for price in shown if not has_condition(price, area)]
+    unpaid: set[Decimal] = set()
+    for price in for_all:
+        unpaid |= {other.amount for other in shown if other not in for_all and other.amount < price.amount}
+        unpaid |= {other.amount for other in area.amounts if _is_former_of(other, price, area)}
+    return [variant for variant in variants if variant.price not in unpaid] or variants
+
+
+def _is_former_of(other: ShownPrice, price: ShownPrice, area: ProductArea) -> bool:
+    if other.kind is AmountKind.FORMER:
+        return other.amount > price.amount and are_adjacent(other, price) and not area.find(other.amount)
+    has_own_terms = _is_other_size(other, price) or split_terms(other.caption)[0].tax
+    return not has_own_terms and is_reduced(price, other, area)
+
+
 def _find_paid_price(
     variant: Variant, marked_up: set[Decimal], shown: ShownPrices, area: ProductArea
 ) -> Decimal | None:
     if (amount := variant.price) is None:
         return None
     others = [price for price in area.prices if price.amount not in marked_up]
-    if own := area.find(amount):
+    if own := area.find(amount) or _find_beside_saving(amount, area):
         with_tax = find_price_with_tax(own, area)
         # A variant such as “In Bond” is meant to be without tax.
-        if with_tax and with_tax in others and not read_listing(variant.name, terms=own.caption).basis:
+        has_basis = read_listing(variant.name, terms=own.caption).basis
+        if with_tax and with_tax in others and not (has_basis or _is_former_of(with_tax, own, area)):
+            if has_condition(own, area) and not _is_ordinary(with_tax, area):
+                raise _ContradictedError
             return with_tax.amount
         return _check_conditions(own, others, area)
-    if shown.is_former(amount) or area.find(amount, AmountKind.FORMER):
-        return _find_reduced(amount, marked_up, shown)
+    if area.find(amount, AmountKind.FORMER):
+        return _find_reduced(amount, marked_up, area)
+    if shown.is_former(amount):
+        return _find_reduced(amount, marked_up, whole_page(shown))
 
-    near = [price for price in others if _is_near(price.amount, amount) and not _has_condition(price, area)]
-    shows_other_variant = any(price.amount in marked_up - {amount} for price in area.amounts)
-    if shows_other_variant:  # pages often show only the chosen one
-        if any(_nearest(price.amount, marked_up) == amount and _names_only_price(price, area) for price in near):
+    near = [price for price in others if _is_near(price.amount, amount) and not has_condition(price, area)]
+    if chosen := [price for price in area.amounts if price.amount in marked_up - {amount}]:
+        # Pages often show only the chosen variant.
+        rivals = [price for price in near if not any(_is_former_of(price, each, area) for each in chosen)]
+        if any(_nearest(price.amount, marked_up) == amount and _names_only_price(price, area) for price in rivals):
             raise _ContradictedError
         return amount
     stated = [price for price in others if _names_only_price(price, area)]
@@ -79,21 +112,31 @@ def _find_paid_price(
     raise _ContradictedError
 
 
+def _find_beside_saving(amount: Decimal, area: ProductArea) -> ShownPrice | None:
+    """In “Save 25%: €36”, the amount is the price."""
+    price = area.find(amount, AmountKind.OTHER)
+    if price is None or not PERCENTAGE.search(price.caption) or shop_words.THIRTY_DAYS.search(fold(price.caption)):
+        return None
+    is_sale = any(shows_percentage(price, former, area) for former in area.amounts)
+    return price if is_sale or names_condition(price, area) else None
+
+
 def _check_conditions(own: ShownPrice, others: list[ShownPrice], area: ProductArea) -> Decimal:
-    """The page shows the markup's price, but may show beside it what anybody pays for one bottle."""
+    """The page shows the markup's price. It counts unless it has a condition, or the page leads with a lower one."""
+    tiers = find_tiers(area)
+    if tiers and tiers[0].amount == own.amount and not is_for_members(own):
+        return own.amount
     beside = [price for price in others if abs(price.line_number - own.line_number) <= MAX_LINES_APART]
     near = [price for price in beside if _is_near(price.amount, own.amount) and not _is_other_size(price, own)]
-    higher = [price for price in near if price.amount > own.amount]
-    if shop_words.CONDITION.search(fold(own.caption)) or (higher and _has_condition(own, area)):
-        ordinary = {price.amount for price in higher if _is_ordinary(price, area)}
-        if len(ordinary) == 1 and _is_condition(without_amount(own.caption, own.amount)):
-            return ordinary.pop()
+    ordinary = [price for price in near if _is_ordinary(price, area)]
+    if has_condition(own, area):
+        higher = {price.amount for price in ordinary if price.amount > own.amount}
+        if len(higher) == 1 and names_condition(own, area):
+            return higher.pop()
         raise _ContradictedError
     first = area.prices[0] if area.prices else own
-    follows_ordinary = first in near and _is_ordinary(first, area) and not find_price_with_tax(first, area)
-    # A style sheet may strike out the markup's price, or words that we do not know may set a condition.
-    if follows_ordinary and (first.amount < own.amount or remove_known_words(without_amount(own.caption, own.amount))):
-        raise _ContradictedError
+    if first in ordinary and first.amount < own.amount and not find_price_with_tax(first, area):
+        raise _ContradictedError  # a style sheet may strike out the markup's price
     return own.amount
 
 
@@ -105,14 +148,19 @@ def _is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
     return packing is not None and packing.size_ml != (own_packing.size_ml if own_packing else BOTTLE_ML)
 
 
-def _find_reduced(amount: Decimal, marked_up: set[Decimal], shown: ShownPrices) -> Decimal:
-    """Returns the price next to a former one, unless it could be the saving or there are two."""
-    former = next(price for price in shown.all if price.amount == amount and price.kind is AmountKind.FORMER)
-    beside = [price for price in shown.all if abs(price.line_number - former.line_number) <= MAX_LINES_TO_REDUCED]
-    lower = {price.amount for price in beside if price.kind is AmountKind.PRICE and amount / 2 <= price.amount < amount}
-    if len(lower) != 1 or lower <= marked_up:
+def _find_reduced(amount: Decimal, marked_up: set[Decimal], area: ProductArea) -> Decimal:
+    """Returns the price next to a former one, unless it could be the saving, has a condition, or there are two."""
+    former = area.find(amount, AmountKind.FORMER)
+    if former is None:  # it is another product's
+        return amount
+    beside = [price for price in area.amounts if price.kind is AmountKind.PRICE and are_adjacent(price, former)]
+    confirmed = [price for price in beside if shows_percentage(price, former, area)]
+    lower = confirmed or [price for price in beside if amount / 2 <= price.amount < amount]
+    reduced = {price.amount for price in lower if not has_condition(price, area)}
+    if len(reduced) != 1:
         raise _ContradictedError
-    return lower.pop()
+    # Another variant may be reduced from what this one still costs.
+    return amount if reduced <= marked_up else reduced.pop()
 
 
 def _is_near(amount: Decimal, other: Decimal) -> bool:
@@ -124,7 +172,7 @@ def _nearest(amount: Decimal, amounts: set[Decimal]) -> Decimal:
 
 
 def _is_ordinary(price: ShownPrice, area: ProductArea) -> bool:
-    return _names_only_price(price, area) and not _has_condition(price, area)
+    return _names_only_price(price, area) and not has_condition(price, area)
 
 
 def _names_only_price(price: ShownPrice, area: ProductArea) -> bool:
@@ -135,16 +183,3 @@ def _names_only_price(price: ShownPrice, area: ProductArea) -> bool:
     if any(shop_words.OTHER_AMOUNT.search(fold(label)) for label in labels_above):
         return False
     return not remove_known_words(without_amount(price.caption, price.amount))
-
-
-def _has_condition(price: ShownPrice, area: ProductArea) -> bool:
-    """An amount without words of its own has them in the line above or below."""
-    words = without_amount(price.caption, price.amount)
-    if any(map(str.isalpha, words)):
-        return _is_condition(words)
-    notes = [*area.notes_above(price), *area.notes_below(price)[:1]]
-    return any(_is_condition(note) and not shop_words.ANOTHER_OFFER.search(fold(note)) for note in notes)
-
-
-def _is_condition(words: str) -> bool:
-    return bool(shop_words.CONDITION.search(fold(words)) or (_COUNT.search(words) and any(map(str.isalpha, words))))

@@ -13,6 +13,7 @@ from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.product_area import ProductArea
 from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
+from pricing.following.product_pages.tiers import find_tiers
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError
 from pricing.names.listed import read_listing
 from pricing.names.stated_terms import StatedTerms, split_terms, split_title
@@ -64,7 +65,9 @@ def add_shown_terms(variants: list[Variant], shown: ShownPrices, area: ProductAr
         place = own or next((price for price in shown.current(variant.price) if price.kind is AmountKind.PRICE), None)
         texts = [place.caption] if place else []
         quantity = variant.quantity
-        if own and has_one_price:  # among several variants, a line of its own may be about any
+        if own and own in find_tiers(area)[:1]:  # “1 to 5 bottles” is no case
+            texts = [split_terms(own.caption)[0].words]
+        elif own and has_one_price:  # among several variants, a line of its own may be about any
             count, packing_note = _find_packing(variant, own, area)
             quantity = max(quantity, count)
             texts += [packing_note, *filter(_names_basis, area.notes(own))]
