@@ -49,7 +49,7 @@ class HomePage(NamedTuple):
 class ShopFacts(TypedDict, total=False):
     """What a shop says about itself, by the names of the merchant's fields."""
 
-    currency: str  # of a list that does not name it
+    currency: str  # of lists and webhooks that do not name it
     country: str
     delivers_to: list[str]
 

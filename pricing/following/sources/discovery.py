@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 import re
 from dataclasses import replace
 
@@ -14,21 +13,18 @@ from pricing.following.shops.price_lists import (
     HomePage,
     NoPriceListError,
     PriceList,
-    host_name,
     website_of,
 )
 from pricing.following.shops.registry import PRICE_LISTS
 from pricing.following.shops.sitemap.sitemaps import is_sitemap
 from pricing.following.sources.product_feeds import find_feed, read_feed
+from pricing.following.sources.site_name import read_site_name
 from pricing.models import PriceSource
 
 Kind = PriceSource.Kind
 HEAD_LENGTH = 1 << 16  # enough to recognize a web page
 MAX_HOME_BYTES = 5_000_000
 _PAGE_TAG = re.compile(r"<(?:html|head|body)[\s>]", re.IGNORECASE)
-_SITE_NAME = re.compile(
-    r"""<meta[^<>]{1,200}property=["']og:site_name["'][^<>]{1,200}content=(["'])(.{1,100}?)\1""", re.IGNORECASE
-)
 
 
 def find_price_list(source: PriceSource) -> PriceList:
@@ -42,9 +38,8 @@ def find_price_list(source: PriceSource) -> PriceList:
     if not (home.is_sitemap or _is_shop(page, home.text[:HEAD_LENGTH])):
         return find_feed(page, source.address)
     price_list = _try_systems(source, home)
-    website, named = website_of(page.url), _SITE_NAME.search(home.text)
-    name = price_list.name or (html.unescape(named[2]) if named else host_name(website))
-    return replace(price_list, website=website, name=name)
+    name = price_list.name or read_site_name(home.text, home.url)
+    return replace(price_list, website=website_of(page.url), name=name)
 
 
 def _try_systems(source: PriceSource, home: HomePage) -> PriceList:

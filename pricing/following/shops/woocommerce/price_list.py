@@ -12,6 +12,7 @@ from typing import Any
 from urllib.parse import urljoin, urlsplit
 
 from pricing.catalogues.readers.options import Format
+from pricing.constants import CURRENCIES
 from pricing.fetching.client import Download, FetchError
 from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.price_lists import (
@@ -23,6 +24,7 @@ from pricing.following.shops.price_lists import (
     NoPriceListError,
     PageCache,
     PriceList,
+    ShopFacts,
     alert_interval,
     keep_fields,
     pack_products,
@@ -66,7 +68,11 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
 
 
 def read(source: PriceSource) -> PriceList:
-    return _read(source.url, PageCache(Downloader(source), source.cached_pages))
+    """A currency that an operator has entered stays: a shop may convert its list for us, but not its webhooks."""
+    price_list = _read(source.url, PageCache(Downloader(source), source.cached_pages))
+    stated = (price_list.facts.get("currency"), (source.stated or {}).get("currency"))
+    is_entered = source.merchant is not None and source.merchant.currency not in ("", *stated)
+    return replace(price_list, facts=ShopFacts()) if is_entered else price_list
 
 
 def _read(url: str, cache: PageCache) -> PriceList:
@@ -84,11 +90,19 @@ def _read(url: str, cache: PageCache) -> PriceList:
         url,
         Format.WOOCOMMERCE_JSON,
         pack_products(iter(products)),
+        facts=_read_facts(products),
         early_in=alert_interval(len(cache.downloads) + passwords.answers),
         cached_pages=cache.pack(),
         read_at=cache.downloader.began_at,
         interruption=interruption,
     )
+
+
+def _read_facts(products: Iterable[Mapping[str, Any]]) -> ShopFacts:
+    """Takes the currency of the products for the shop's, since its webhooks name none."""
+    prices = (product.get("prices") for product in products)
+    named = {str(each.get("currency_code")) for each in prices if isinstance(each, dict)}.intersection(CURRENCIES)
+    return ShopFacts(currency=named.pop()) if len(named) == 1 else ShopFacts()
 
 
 def _woocommerce_products(url: str, cache: PageCache, passwords: _Passwords) -> Iterator[Mapping[str, Any]]:
