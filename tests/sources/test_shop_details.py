@@ -1,10 +1,12 @@
 """A followed shop gets its name from its page, and a WooCommerce shop its currency from its list."""
 
+import json
 from datetime import timedelta
 
 import pytest
 from django.utils import timezone
 
+from pricing.feeds.strict_json import parse_json
 from pricing.following.shops.woocommerce.webhook import adapt
 from pricing.following.sources.site_name import read_site_name
 from pricing.following.webhooks.intake import record_update
@@ -37,7 +39,8 @@ def test_the_webhooks_of_a_followed_woocommerce_are_in_the_currency_of_its_list(
     follow(open_shop("woocommerce", count=1, currency="EUR"))
     merchant, now = Merchant.objects.get(), timezone.now() + timedelta(seconds=1)
     headers = {"x-wc-webhook-topic": "product.updated"}
-    record_update(merchant, adapt(headers, woo_product(), currency=merchant.currency, now=now), {}, now)
+    document = parse_json(json.dumps(woo_product()).encode())
+    record_update(merchant, adapt(headers, document, currency=merchant.currency, now=now), {}, now)
     assert "189.00 EUR" in quoted().values()
 
 
