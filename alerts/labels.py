@@ -26,7 +26,7 @@ from pricing.names.display_names import with_producer
 from pricing.offers.labels import describe_tax
 from pricing.regions.dates import format_clock, format_date, format_day
 from pricing.regions.formats import current_format
-from pricing.sellers import Seller, Trouble
+from pricing.stockists import Stockist, Trouble
 from pricing.visibility import SHOP_LINKS
 
 KINDS = [
@@ -286,13 +286,13 @@ def wines_at_shops(wines: int, shops: int, *, has_more: bool) -> str:
     return f"at least {text}" if has_more else text
 
 
-def describe_trouble(seller: Seller) -> str:
+def describe_trouble(stockist: Stockist) -> str:
     """Returns why the prices of a shop do not reach us."""
-    what = f"the page at {seller.name}" if seller.page_id else seller.name
-    day = format_date(timezone.localdate(seller.heard_at))
-    if seller.trouble is Trouble.UNREADABLE:
+    what = f"the page at {stockist.name}" if stockist.page_id else stockist.name
+    day = format_date(timezone.localdate(stockist.heard_at))
+    if stockist.trouble is Trouble.UNREADABLE:
         return f"We can’t read {what}. We last read it on {day}, and keep trying."
-    if seller.trouble is Trouble.UNCHECKED:
+    if stockist.trouble is Trouble.UNCHECKED:
         return f"We have stopped checking {what}. We last read it on {day}."
     return f"We’ve had no usable prices from {what} since {day}."
 

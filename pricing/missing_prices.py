@@ -27,6 +27,7 @@ from jobs.incidents.alarms import WARN, Alarm, Condition, HealthCheck, ReplacedA
 from jobs.incidents.rules import Downtimes
 from jobs.incidents.running_time import read_downtimes
 from jobs.lib.time_format import span
+from jobs.models import Incident
 from pricing import labels, lapses
 from pricing.feeds import arrivals
 from pricing.following.sources.retries import has_failed_too_long
@@ -205,6 +206,13 @@ def _find_failing_sources(now: datetime, downtimes: Downtimes) -> Iterator[Condi
         summary = labels.SOURCE_FAILING.format(address=source.address, duration=span(now - source.since), reason=reason)
         title = labels.PRICES_MISSING.format(shop=source.merchant.name) if source.merchant else labels.RATES_MISSING
         yield Condition(NAME, f"{SOURCE} {source.pk}", WARN, summary, title)
+
+
+def find_open_alarms() -> dict[str, datetime]:
+    """Returns when the latest open incident about the prices that a merchant sends began, by merchant: 1 query."""
+    incidents = Incident.objects.filter(alarm=NAME, closed_at=None).exclude(subject__startswith=f"{SOURCE} ")
+    rows = incidents.order_by("since").values_list("subject", "since")
+    return {subject.partition(" ")[0]: since for subject, since in rows}
 
 
 def find_remedy(subject: str) -> tuple[str, str]:

@@ -12,13 +12,13 @@ from alerts.cover.searches import list_covered_by_each
 from alerts.cover.twins import Twins
 from alerts.cover.wines import wines_of
 from alerts.models import Alert
-from pricing.sellers import Seller, find_sellers
 from pricing.shopper import Shopper
+from pricing.stockists import Stockist, find_stockists
 
 
 @dataclass(frozen=True, slots=True)
 class Reach:
-    """An alert's wines that its shops list or have listed, and these `sellers`.
+    """An alert's wines that its shops list or have listed, and these `stockists`.
 
     `known` also counts its wines without such a shop. With `has_more`, we have looked at only some wines of a search.
     """
@@ -26,18 +26,18 @@ class Reach:
     known: int
     wine_ids: Sequence[str]
     wine_count: int  # a pasted bottle and the same wine at other shops are one
-    sellers: Collection[Seller]
+    stockists: Collection[Stockist]
     has_more: bool
 
     @property
-    def shops(self) -> list[Seller]:
+    def shops(self) -> list[Stockist]:
         """Returns each shop once, by name. Of its list and its pasted pages, the one that works best stands for it."""
-        best_last = sorted(self.sellers, key=lambda seller: (not seller.trouble, _heard_at(seller)))
-        by_merchant = {seller.merchant_id: seller for seller in best_last}
-        return sorted(by_merchant.values(), key=lambda seller: seller.name.casefold())
+        best_last = sorted(self.stockists, key=lambda stockist: (not stockist.trouble, _heard_at(stockist)))
+        by_merchant = {stockist.merchant_id: stockist for stockist in best_last}
+        return sorted(by_merchant.values(), key=lambda stockist: stockist.name.casefold())
 
     @property
-    def troubled(self) -> list[Seller]:
+    def troubled(self) -> list[Stockist]:
         return [shop for shop in self.shops if shop.trouble]
 
     @property
@@ -50,20 +50,20 @@ class Reach:
 
     @property
     def heard_at(self) -> datetime | None:
-        return max((seller.heard_at for seller in self.sellers if seller.heard_at), default=None)
+        return max((stockist.heard_at for stockist in self.stockists if stockist.heard_at), default=None)
 
     @property
     def is_empty(self) -> bool:
-        return not (self.sellers or self.has_more)
+        return not (self.stockists or self.has_more)
 
     @property
     def is_cut_off(self) -> bool:
         """Returns whether it has shops, and the prices of none of them reach us."""
-        return bool(self.sellers) and not self.has_more and all(seller.trouble for seller in self.sellers)
+        return bool(self.stockists) and not self.has_more and all(stockist.trouble for stockist in self.stockists)
 
 
-def _heard_at(seller: Seller) -> float:
-    return seller.heard_at.timestamp() if seller.heard_at else 0
+def _heard_at(stockist: Stockist) -> float:
+    return stockist.heard_at.timestamp() if stockist.heard_at else 0
 
 
 def find_reach(alerts: Collection[Alert], twins: Iterable[Twins], *, limit: int | None) -> dict[int, Reach]:
@@ -80,13 +80,13 @@ def find_reach(alerts: Collection[Alert], twins: Iterable[Twins], *, limit: int 
         wines[pair.for_all_shops.pk].append(watched[pair.for_page.pk].own_id)
         wines[pair.for_page.pk] = wines[pair.for_all_shops.pk]
 
-    sellers = find_sellers({wine_id for wine_ids in wines.values() for wine_id in wine_ids})
-    all_sellers = {seller for of_wine in sellers.values() for seller in of_wine}
-    countries = find_countries([alert.pk for alert in alerts], [seller.conditions for seller in all_sellers])
+    stockists = find_stockists({wine_id for wine_ids in wines.values() for wine_id in wine_ids})
+    all_stockists = {stockist for of_wine in stockists.values() for stockist in of_wine}
+    countries = find_countries([alert.pk for alert in alerts], [stockist.conditions for stockist in all_stockists])
     return {
         alert.pk: make_reach(
             wines[alert.pk],
-            sellers,
+            stockists,
             alert.shopper(countries.get(alert.pk, "")),
             has_more=len(covered.get(alert.pk, ())) > len(wines[alert.pk]),
             same_as=same_as,
@@ -97,15 +97,15 @@ def find_reach(alerts: Collection[Alert], twins: Iterable[Twins], *, limit: int 
 
 def make_reach(
     wine_ids: Sequence[str],
-    sellers: Mapping[str, Sequence[Seller]],
+    stockists: Mapping[str, Sequence[Stockist]],
     shopper: Shopper,
     *,
     has_more: bool,
     same_as: Mapping[str, str] | None = None,
 ) -> Reach:
-    """Keeps the sellers that count for the shopper. `same_as` has the public wines of pasted bottles."""
-    of_any_wine = {seller for wine_id in wine_ids for seller in sellers.get(wine_id, ())}
-    counted = {seller for seller in of_any_wine if shopper.counts(seller.conditions)}
-    listed = [wine_id for wine_id in wine_ids if not counted.isdisjoint(sellers.get(wine_id, ()))]
+    """Keeps the stockists that count for the shopper. `same_as` has the public wines of pasted bottles."""
+    of_any_wine = {stockist for wine_id in wine_ids for stockist in stockists.get(wine_id, ())}
+    counted = {stockist for stockist in of_any_wine if shopper.counts(stockist.conditions)}
+    listed = [wine_id for wine_id in wine_ids if not counted.isdisjoint(stockists.get(wine_id, ()))]
     different = {(same_as or {}).get(wine_id, wine_id) for wine_id in listed}
-    return Reach(known=len(wine_ids), wine_ids=listed, wine_count=len(different), sellers=counted, has_more=has_more)
+    return Reach(known=len(wine_ids), wine_ids=listed, wine_count=len(different), stockists=counted, has_more=has_more)

@@ -27,7 +27,7 @@ from jobs.incidents.running_time import read_downtimes
 from jobs.scheduler.job import Run
 from pricing.models import AnyOffer, FollowedBottle, Listing, Wine
 from pricing.regions.formats import written_for
-from pricing.sellers import Seller, list_all_sellers
+from pricing.stockists import Stockist, list_all_stockists
 from pricing.times import WEEK
 from winecellar.accounts import services as accounts
 from winecellar.accounts.emails import ComposedEmail
@@ -39,7 +39,7 @@ ALERTS_SHOWN = 30
 
 def notify_of_silence(run: Run) -> None:
     now, downtimes = timezone.now(), read_downtimes()
-    out = [seller for seller in list_all_sellers() if seller.is_out_for(WEEK, downtimes, now=now)]
+    out = [stockist for stockist in list_all_stockists() if stockist.is_out_for(WEEK, downtimes, now=now)]
     if not out:
         return
     candidates = _select_active(now).filter(_may_depend_on(out)).order_by("pk")
@@ -61,9 +61,9 @@ def _select_active(now: datetime) -> QuerySet[Alert]:
     return alerts.exclude(expires_at__lte=now).exclude(snoozed_until__gt=now)
 
 
-def _may_depend_on(sellers: Collection[Seller]) -> Q:
+def _may_depend_on(stockists: Collection[Stockist]) -> Q:
     """Leaves out the alerts for one bottle that none of these shops has."""
-    merchant_ids = {seller.merchant_id for seller in sellers}
+    merchant_ids = {stockist.merchant_id for stockist in stockists}
     has_several_wines = Q(wine=None) | ~Q(vintage_name="") | HAS_SIMILAR_WINES
     is_listed = Q(wine__in=Listing.objects.filter(merchant__in=merchant_ids).values("wine"))
     is_offered = Q(wine__in=AnyOffer.objects.filter(merchant__in=merchant_ids).values("wine"))
@@ -72,7 +72,7 @@ def _may_depend_on(sellers: Collection[Seller]) -> Q:
 
 def _may_be_due(alert: Alert, reach: Reach, downtimes: Downtimes, now: datetime) -> bool:
     """Returns whether all of an alert's shops are out, and its owner does not know. Certain unless `reach.has_more`."""
-    if reach.is_empty or not all(seller.is_out_for(WEEK, downtimes, now=now) for seller in reach.sellers):
+    if reach.is_empty or not all(stockist.is_out_for(WEEK, downtimes, now=now) for stockist in reach.stockists):
         return False
     emailed_at, heard_at = alert.silence_emailed_at, reach.heard_at
     return reach.has_more or emailed_at is None or (heard_at is not None and heard_at > emailed_at)
@@ -91,7 +91,7 @@ def _find_due(user_id: int, downtimes: Downtimes, now: datetime) -> dict[Alert, 
     return {
         alert: reaches[alert.pk]
         for alert in alerts
-        if any(seller.page_id not in reported_pages for seller in reaches[alert.pk].sellers)
+        if any(stockist.page_id not in reported_pages for stockist in reaches[alert.pk].stockists)
     }
 
 
@@ -99,7 +99,7 @@ def _notify(user_id: int, due: Mapping[Alert, Reach], now: datetime) -> None:
     """The email takes the place of those about the missing bottles of its pasted pages."""
     if not get_user_model().objects.select_for_update(no_key=True).filter(pk=user_id).values_list("pk"):
         return  # erased meanwhile
-    page_ids = {seller.page_id for reach in due.values() for seller in reach.sellers if seller.page_id}
+    page_ids = {stockist.page_id for reach in due.values() for stockist in reach.stockists if stockist.page_id}
     bottles = FollowedBottle.objects.filter(user=user_id, source__in=page_ids).select_for_update(skip_locked=True)
     FollowedBottle.objects.filter(pk__in=bottles).update(missing_emailed_at=now)
     alerts = Alert.objects.filter(pk__in=with_twins(user_id, [alert.pk for alert in due]))

@@ -11,8 +11,8 @@ from alerts.saved_search import SavedSearch
 from pricing.models import Wine
 from pricing.offers.selectors import CurrentOffer, load_offers
 from pricing.selectors import ListedWine
-from pricing.sellers import find_sellers
 from pricing.shopper import Shopper
+from pricing.stockists import find_stockists
 
 MAX_COUNTED = 300
 WINES_SHOWN = 5
@@ -40,7 +40,7 @@ def find_coverage(search: SavedSearch, *, shopper: Shopper, target: Decimal | No
     shown = sorted(counted, key=lambda offer: offer.price)[:WINES_SHOWN]
     wines = Wine.objects.in_bulk([offer.wine_id for offer in shown])
     return SearchCoverage(
-        reach=make_reach(wine_ids, find_sellers(wine_ids), shopper, has_more=len(found) > MAX_COUNTED),
+        reach=make_reach(wine_ids, find_stockists(wine_ids), shopper, has_more=len(found) > MAX_COUNTED),
         met=sum(target is None or offer.price <= target for offer in counted),
         cheapest=[ListedWine(wines[offer.wine_id], offer, week_ago=None) for offer in shown],
     )

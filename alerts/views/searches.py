@@ -9,7 +9,7 @@ from django.contrib import messages
 from django.contrib.auth.decorators import login_required
 from django.contrib.auth.views import redirect_to_login
 from django.forms import BoundField
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils import timezone
@@ -25,6 +25,7 @@ from alerts.views.search_form import SearchAlertForm
 from alerts.views.search_preview import SearchCoverage, find_coverage
 from pricing.currencies.display_currency import current_reader
 from pricing.pictures.selectors import find_pictures
+from pricing.search import unknown_origins
 from pricing.shopper import Shopper
 from pricing.views import page_number
 
@@ -79,9 +80,12 @@ def render_search_form(request: HttpRequest, form: SearchAlertForm) -> HttpRespo
 
 def _describe_coverage(form: SearchAlertForm) -> dict[str, Any]:
     search, coverage = form.saved_search(), _find_coverage(form)
+    asks_for_origin = unknown_origins.asks_for_origin(search.text, search.region)
     return {
+        "without_origin": unknown_origins.count_on_sale() if asks_for_origin else 0,
         "coverage": coverage,
         "reach": coverage.reach,
+        "query": QueryDict(urlencode(form.as_query())),
         "near": near_search(search) if coverage.reach.is_empty else None,
         "pictures": find_pictures([row.wine.pk for row in coverage.cheapest]),
     }

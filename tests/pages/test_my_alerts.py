@@ -178,8 +178,8 @@ def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_
         Alert(user=user, wine=bottle, target=Decimal(number), state=Alert.State.ARMED) for number in range(1, 1_001)
     )
     # Alerts, offers, history, counts, pictures; the session, the person, their address, that it works, what is unread,
-    # and how often we check and they want emails; twins, and the wines that all alerts watch.
-    with django_assert_num_queries(5 + 7 + 2):
+    # and how often we check and they want emails; twins, and the wines that all alerts watch, and their shops.
+    with django_assert_num_queries(5 + 7 + 3):
         seen = page(as_alice)
     targets = [f"Your price ${number}.00 Now" for number in range(1_000, 970, -1)]
     assert [target in seen.words.replace("$1,000", "$1000") for target in targets] == [True] * 24 + [False] * 6
@@ -398,8 +398,8 @@ def test_the_page_takes_a_fixed_number_of_queries_and_shows_the_latest_of_a_long
         for number in range(150)
     )
     # The alert, the offers, decisions, mails; the session, who it is, their address and that it works, what is unread,
-    # how often we check and they want emails, and their pasted pages; twins.
-    with django_assert_num_queries(4 + 8 + 1):
+    # how often we check and they want emails, and their pasted pages; twins. Its reach: twins, shops, unread prices.
+    with django_assert_num_queries(4 + 8 + 1 + 3):
         seen = words(as_alice, f"/alerts/{one.pk}")
     assert seen.count("Reason ") == LOG_LENGTH
     assert "Reason 149." in seen

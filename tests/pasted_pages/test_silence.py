@@ -5,10 +5,16 @@ from django.utils import timezone
 
 from alerts.models import Alert
 from jobs.testing import run_job
-from pricing.models import FollowedBottle, PriceSource
+from pricing import labels
+from pricing.models import FollowedBottle, PriceSource, Wine
+from pricing.times import WEEK
+from tests import cast
+from tests.alerts import market
 from tests.alerts.market import page
 from tests.pasted_pages.markup import offer, show
 from tests.pasted_pages.user import follow_page, next_day, signed_in
+from tests.sources.following import follow
+from tests.sources.sitemap_shops import sell, stock
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
@@ -35,3 +41,24 @@ def test_an_unreadable_page_gives_one_email(site, settings, jobs, subject):
         run_job(job)
     [sent] = next_day()
     assert subject in sent
+
+
+def test_an_alert_names_a_product_whose_price_we_cannot_read(site):
+    address = stock(site, 2)
+    sell(site, 2, price="")
+    follow(address)
+    alert = cast.alert(wine=Wine.objects.get(pk="wn_2"))
+    shown = page(f"/alerts/{alert.pk}", user=alert.user)
+    assert "We can’t read the price of Cuvée 2" in shown
+    assert labels.NO_PRICE in shown
+
+
+def test_a_pasted_bottle_and_the_same_wine_at_other_shops_are_one_alert(site):
+    follow_page(signed_in(), show(site, offer()), target="120")
+    market.sell("US", 150)
+    FollowedBottle.objects.update(known_wine_id=cast.wine().pk)
+    alert = cast.alert("120", currency=Alert.objects.get().currency)
+    assert "1 wine at 2 shops" in page("/alerts", user=alert.user)
+    PriceSource.objects.update(succeeded_at=timezone.now() - WEEK, failures=20)
+    run_job("silent-alerts")
+    assert next_day() == []

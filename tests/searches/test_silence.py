@@ -9,7 +9,9 @@ from django.utils import timezone
 
 from alerts.deliver import silence
 from alerts.models import Alert, EmailPreference, Suppression
+from jobs.models import Incident
 from jobs.testing import run_job
+from pricing import missing_prices
 from pricing.feeds.arrivals import record_arrival
 from pricing.models import CatalogueFile, PriceSource, Wine
 from pricing.times import WEEK
@@ -59,7 +61,7 @@ def test_each_kind_of_alert_counts_its_own_wines_and_shops(barolo):
         ask(10, of=barolo): "1 wine at 1 shop",
         ask(11, of=barolo, any_vintage=True): "2 wines at 2 shops",
         ask(12, of=barolo, similar_wine_ids=[other.pk]): "2 wines at 2 shops",
-        ask(13, of=other, merchant_id="mch_fr"): "1 wine at 1 shop",
+        ask(13, of=other, merchant=shop("FR")): "1 wine at 1 shop",
         watch("barolo", filters={"shop": "gb"}): "2 wines at 1 shop",
         watch("barolo"): "3 wines at 3 shops",
     }
@@ -97,6 +99,13 @@ def test_an_alert_that_covers_nothing_says_so_above_its_button_with_near_names(b
     assert "Covers nothing yet" in shown()
     unlisted = shown(ask(10, of=bottle("Massolino Barolo", 1990)))
     assert "no shop that counts for this alert lists it. Wines with similar names: Massolino Barolo 2019" in unlisted
+
+
+def test_the_form_of_a_search_for_a_place_counts_the_wines_without_an_origin(barolo):
+    offer(bottle("Quillfeather Reserve"), 20)
+    emails()
+    assert "We don’t know the origin of 1 wine on sale" in page("/alerts/search?q=champagne")
+    assert "the origin" not in page("/alerts/search?q=massolino")
 
 
 def test_the_list_makes_no_query_for_each_alert(barolo):
@@ -160,3 +169,12 @@ def test_a_merchant_is_out_once_its_files_are_refused_and_not_between_two_files(
     assert notices() == []
     CatalogueFile.objects.filter(pk=taken(shop("GB"), b"").pk).update(received_at=timezone.now() - WEEK)
     assert "We’ve had no usable prices from Shop GB since" in notices()[0].body
+
+
+def test_a_merchant_whose_prices_are_overdue_is_out_until_the_next_arrive(barolo):
+    alert, now = ask(10, of=barolo), timezone.now()
+    record_arrival(merchant=shop("GB"), system="shopify", now=now - 10 * DAY)
+    Incident.objects.create(alarm=missing_prices.NAME, subject="mch_gb shopify", since=now - WEEK, last_true_at=now)
+    assert len(notices()) == 1
+    record_arrival(merchant=shop("GB"), system="shopify", now=now)
+    assert "gets no prices" not in shown(alert)

@@ -12,7 +12,7 @@ from jobs.testing import run_job
 from jobs.worker.worker import drain
 from pricing.feeds.arrivals import record_arrival
 from pricing.models import AnyOffer, CatalogueFile, PriceSource
-from pricing.sellers import list_all_sellers
+from pricing.stockists import list_all_stockists
 from tests.cast import person
 from tests.sources.following import check, follow, quoted
 from winecellar.demo.stubs.scripts import EmailScript
@@ -70,7 +70,7 @@ def test_a_shorter_list_is_accepted_if_it_is_unchanged_on_the_next_day(open_shop
     source = follow(shop)
     del shop.bottles[7:]
     assert (check(source).failures, len(quoted())) == (1, 10)
-    assert [seller.trouble for seller in list_all_sellers()] == [None]
+    assert [stockist.trouble for stockist in list_all_stockists()] == [None]
     CatalogueFile.objects.update(as_of=F("as_of") - timedelta(days=1))
     assert (check(source).failures, len(quoted()), count_lapsed()) == (0, 7, 3)
     assert shop.unchanged, "it has answered with 304"

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from jobs.incidents.rules import Downtimes
-from pricing.sellers import Seller, Trouble
+from pricing.stockists import Stockist, Trouble
 from pricing.times import WEEK
 from tests.cast import NOW
 
@@ -16,5 +16,5 @@ from tests.cast import NOW
 )
 def test_a_shop_is_out_after_a_week_of_attempts(days, days_off, failures, is_out):
     since = NOW - timedelta(days=days)
-    seller = Seller("mch_1", "Shop", since, trouble=Trouble.UNREADABLE, trouble_since=since, failures=failures)
-    assert seller.is_out_for(WEEK, Downtimes([(NOW - timedelta(days=days_off), NOW)]), now=NOW) is is_out
+    stockist = Stockist("mch_1", "Shop", since, trouble=Trouble.UNREADABLE, trouble_since=since, failures=failures)
+    assert stockist.is_out_for(WEEK, Downtimes([(NOW - timedelta(days=days_off), NOW)]), now=NOW) is is_out

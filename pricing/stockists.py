@@ -50,15 +50,13 @@ SELECT merchant_id, id, ARRAY[]::text[] FROM pricing_pricesource WHERE kind = 'p
 SENT_FILES = "pricing_cataloguefile WHERE merchant_id = merchant.id AND (settings ? 'source') IS NOT TRUE"
 #   source     the pasted page, or the shop if we follow it. A list that is only too short counts as read
 #   sent       when the merchant itself last sent prices
-#   missed_at  when we first noticed since then that they no longer arrive
-SELLERS = f"""
-SELECT seller.*, merchant.name, merchant.delivers_to, sent.at AS sent_at, heard.at AS heard_at,
-       source.failures, source.is_only_short, source.unchecked_at,
-       least((SELECT min(received_at) FROM {SENT_FILES} AND status = 'refused' AND NOT late AND received_at > heard.at),
-             (SELECT min(since) FROM jobs_incident WHERE alarm = '{missing_prices.NAME}' AND closed_at IS NULL
-                 AND starts_with(subject, merchant.id || ' ') AND since > heard.at),
-             CASE WHEN silence_warned_at > heard.at THEN silence_warned_at END) AS missed_at
-FROM ({{sellers}}) seller JOIN pricing_merchant merchant ON merchant.id = seller.merchant_id
+#   heard      when prices last reached us in any way
+STOCKISTS = f"""
+SELECT stockist.*, merchant.name, merchant.delivers_to, sent.at AS sent_at, heard.at AS heard_at,
+       source.failures, source.is_only_short, source.unchecked_at, merchant.silence_warned_at,
+       (SELECT min(received_at) FROM {SENT_FILES} AND status = 'refused' AND NOT late AND received_at > heard.at)
+           AS refused_at
+FROM ({{stockists}}) stockist JOIN pricing_merchant merchant ON merchant.id = stockist.merchant_id
 LEFT JOIN LATERAL (
     SELECT failures, least(stopped_at, paused_at) AS unchecked_at, short.received_at >= checked_at AS is_only_short,
            greatest(coalesce(succeeded_at, followed_at), short.received_at) AS read_at
@@ -88,7 +86,7 @@ class Trouble(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Seller:
+class Stockist:
     """A shop, or one pasted page of it."""
 
     merchant_id: str
@@ -118,27 +116,29 @@ class Seller:
         return has_run_long or self.trouble is Trouble.UNCHECKED
 
 
-def find_sellers(wine_ids: Collection[str]) -> dict[str, list[Seller]]:
-    """Returns the sellers by wine: 1 query."""
+def find_stockists(wine_ids: Collection[str]) -> dict[str, list[Stockist]]:
+    """Returns the stockists by wine: 1 query, and one more if any sends its prices itself."""
     by_wine = defaultdict(list)
-    for row in _fetch(OF_WINES, wine_ids) if wine_ids else ():
-        seller = _make_seller(row)
-        for wine_id in row.wine_ids:
-            by_wine[wine_id].append(seller)
+    for stockist, its_wines in _load(OF_WINES, wine_ids).items() if wine_ids else ():
+        for wine_id in its_wines:
+            by_wine[wine_id].append(stockist)
     return dict(by_wine)
 
 
-def list_all_sellers() -> list[Seller]:
-    return [_make_seller(row) for row in _fetch(OF_SITE, ())]
+def list_all_stockists() -> list[Stockist]:
+    return list(_load(OF_SITE, ()))
 
 
-def _fetch(sellers: str, wine_ids: Collection[str]) -> list[Any]:
-    return fetch_all(SELLERS.format(sellers=sellers), {"wines": list(wine_ids)}, using=router.db_for_read(Merchant))
+def _load(stockists: str, wine_ids: Collection[str]) -> dict[Stockist, list[str]]:
+    statement = STOCKISTS.format(stockists=stockists)
+    rows = fetch_all(statement, {"wines": list(wine_ids)}, using=router.db_for_read(Merchant))
+    alarms = missing_prices.find_open_alarms() if any(row.sent_at for row in rows) else {}
+    return {_make_stockist(row, alarms.get(row.merchant_id)): row.wine_ids for row in rows}
 
 
-def _make_seller(row: Any) -> Seller:
-    trouble, since = _find_trouble(row)
-    return Seller(
+def _make_stockist(row: Any, alarm_at: datetime | None) -> Stockist:
+    trouble, since = _find_trouble(row, alarm_at)
+    return Stockist(
         merchant_id=row.merchant_id,
         name=row.name,
         heard_at=row.heard_at,
@@ -150,8 +150,8 @@ def _make_seller(row: Any) -> Seller:
     )
 
 
-def _find_trouble(row: Any) -> tuple[Trouble | None, datetime | None]:
-    """Returns why a seller's prices do not reach us, and since when. A shop that we follow may send them too."""
+def _find_trouble(row: Any, alarm_at: datetime | None) -> tuple[Trouble | None, datetime | None]:
+    """Returns why a stockist's prices do not reach us, and since when. A shop that we follow may send them too."""
     is_checked = row.failures is not None and row.unchecked_at is None
     if is_checked:
         sends_changes = row.sent_at and timezone.now() - row.sent_at < settings.SOURCE_GRACE_PERIOD
@@ -160,4 +160,6 @@ def _find_trouble(row: Any) -> tuple[Trouble | None, datetime | None]:
     has_taken_over = row.sent_at == row.heard_at
     if row.unchecked_at and not has_taken_over:
         return Trouble.UNCHECKED, row.heard_at if row.failures else row.unchecked_at
-    return (Trouble.SILENT, row.missed_at) if row.missed_at else (None, None)
+    signs = (row.refused_at, alarm_at, row.silence_warned_at)
+    since_heard = [at for at in signs if at and row.heard_at and at > row.heard_at]
+    return (Trouble.SILENT, min(since_heard)) if since_heard else (None, None)
