@@ -85,9 +85,9 @@ class Trouble(StrEnum):
     SILENT = "silent"  # its own prices are overdue, or we have to refuse them
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Stockist:
-    """A shop, or one pasted page of it."""
+    """A shop, or one pasted page of it. The wines of one query share the object."""
 
     merchant_id: str
     name: str

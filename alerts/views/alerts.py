@@ -88,10 +88,12 @@ def alert_page(request: HttpRequest, pk: int) -> HttpResponse:
         "notify_again": labels.notify_again(card.alert),
         "last_day": labels.last_day(card.alert),
         "undo_days": labels.undo_days(),
-        **_describe_reach(card.alert),
     }
     # While the alert is being checked, a script reloads only its status.
-    return render(request, "alerts/_status.html" if "standing" in request.GET else "alerts/detail.html", context)
+    if "standing" in request.GET:
+        reach = None if card.status == labels.CHECKING else get_reach(card.alert)
+        return render(request, "alerts/_status.html", context | {"reach": reach})
+    return render(request, "alerts/detail.html", context | _describe_reach(card.alert))
 
 
 @login_required

@@ -14,7 +14,7 @@ from tests.alerts.market import page
 from tests.pasted_pages.markup import offer, show
 from tests.pasted_pages.user import follow_page, next_day, signed_in
 from tests.sources.following import follow
-from tests.sources.sitemap_shops import sell, stock
+from tests.sources.test_sitemaps import sell, stock
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.slow]
 
