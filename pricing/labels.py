@@ -47,6 +47,10 @@ FILE_SHRUNKEN = (
     " stock. If the same shorter list keeps coming, we accept it as complete."
 )
 FILE_PARTIAL = "The shop has sent only a part of its list. These prices count, and no offer ends for being missing."
+YEARS_DISAGREE = (
+    "Rows with one year in the name and another in the vintage field: {count:,}. "
+    "For example, “{title}” has the vintage {field}, and we list it as {taken}. Please correct the wrong year."
+)
 FILE_LATE = "A newer file had already been imported. These prices were only added to the history."
 FILE_BROKEN = "The file is damaged. The rows before the error were imported, and no offers were marked as out of stock."
 CURRENCY_MISSING = "Prices without a currency: {count:,}."

@@ -35,6 +35,7 @@ from pricing.listings import services as listings_services
 from pricing.listings.same_rows import RowName
 from pricing.listings.services import KeptReason, ListingResult
 from pricing.listings.wine_offers import row_time
+from pricing.listings.years import describe_disagreements
 from pricing.models import CatalogueFile, CatalogueRemark, CatalogueSettings
 from pricing.names.listed import ListedPrice, ListingDetails, strip_html
 
@@ -316,6 +317,7 @@ def _record(
         row_names=row_names,
         remaining=[each.source_id for each in rejected],
         in_file=partial(staging.find_listed, file.stage),
+        is_whole_list=file.is_complete,
         is_correction=file.is_correction,
         lapses_unpriced=file.lapses_unpriced,
         has_arrivals=not (file.is_first_import or file.is_correction),
@@ -437,5 +439,8 @@ def _finish(file: CatalogueFile, now: datetime) -> None:
         leases.renew(file)
         if file.is_complete:
             CatalogueSettings.objects.filter(merchant=file.merchant_id).update(rows=file.rows, as_of=file.as_of)
+        if remark := describe_disagreements(file.merchant_id):
+            file.settings = {**(file.settings or {}), "years_remark": remark}
+            file.save(update_fields=["settings"])
         leases.finish(file, Status.DONE, now=now)
     log.info("catalogue.done", file=file.pk, **{name: getattr(file, name) for name in ("rows", *COUNTS, "absent")})

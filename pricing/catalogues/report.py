@@ -87,6 +87,8 @@ def notes(file: CatalogueFile) -> list[str]:
         found.append(labels.FILE_CORRECTED)
     if file.has_open_questions:
         found.append(labels.FILE_READ_AS_BEFORE)
+    if remark := (file.settings or {}).get("years_remark"):
+        found.append(remark)
     if file.bare:
         currency = (file.settings or {}).get("file", {}).get("currency")
         text = labels.CURRENCY_ASSUMED if currency else labels.CURRENCY_MISSING

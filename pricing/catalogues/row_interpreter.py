@@ -28,7 +28,7 @@ from pricing.names.bottle_sizes import Packing
 from pricing.names.listed import ListedPrice, read_listing
 
 # Raise it when the readers or `interpret` give other results for the same text: then every row is recorded again.
-READER_VERSION = 7
+READER_VERSION = 8
 TEXT_SETTINGS = ("encoding", "open_end", "chosen_columns", "shop")  # do not change how a row is interpreted
 MAX_NAME_LENGTH = 500  # of a listing's normalized name
 

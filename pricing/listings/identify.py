@@ -11,16 +11,17 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import NamedTuple
 
-from jobs.lib.database import fetch_by_index, fetch_tuples
+from jobs.lib.database import fetch_tuples
 from pricing import labels
 from pricing.constants import PRICE_CURRENCY
 from pricing.currencies import exchange_rates
 from pricing.listings import state, wine_store
 from pricing.listings.known_wines import KnownWines
 from pricing.listings.same_rows import Alias, AliasSource, ListedRow, RowName
+from pricing.listings.shop_listings import FindInFile, ShopListings
 from pricing.listings.wines import follow_merges
 from pricing.models import Listing, Merchant, Wine
-from pricing.names import matching
+from pricing.names import matching, rewording
 from pricing.names.bottle_sizes import KNOWN_ML, Packing
 from pricing.names.details import NON_VINTAGE
 from pricing.names.families import Family, NewFamilies, find_family
@@ -28,16 +29,10 @@ from pricing.names.listed import ListingDetails, MatchedBy
 from pricing.names.matching import Description, KnownWine, SoughtWine
 from pricing.names.new_wines import WineProfile
 from pricing.names.products import is_mixed_case, is_wine, names_one_wine
-from pricing.names.shop_names import is_producer
+from pricing.names.vocabulary import COLOURS
 
 MAX_ALIASES = 10  # of one listing: some shops change their titles every day
-# A merchant's files and its webhooks have different IDs for the same products, so they are not compared.
-FIND_SHOP_LISTINGS = """
-SELECT wine_id, source_id, title, producer, category FROM pricing_listing
-WHERE wine_id = ANY (%(ids)s) AND merchant_id || '' = %(merchant)s AND in_file = %(in_file)s
-"""
-# Returns those of some source IDs that the file that is being imported has.
-FindInFile = Callable[[Collection[str]], Collection[str]]
+FindEarlier = Callable[[SoughtWine, Collection[KnownWine]], KnownWine | None]
 
 
 class Item(NamedTuple):
@@ -73,13 +68,19 @@ class Identifier:
     """
 
     def __init__(
-        self, merchant: Merchant, *, now: datetime, in_file: FindInFile | None = None, known: KnownWines | None = None
+        self,
+        merchant: Merchant,
+        *,
+        now: datetime,
+        in_file: FindInFile | None = None,
+        is_whole_list: bool = False,
+        known: KnownWines | None = None,
     ) -> None:
-        self.merchant, self.now, self.in_file = merchant, now, in_file
+        self.merchant, self.now, self._is_whole_list = merchant, now, is_whole_list
         self.known = known or KnownWines()
         self.changes = wine_store.WineChanges()
         self._new_families = NewFamilies(self.known.near)
-        self._has_shop_names: set[str] = set()
+        self._shop = ShopListings(merchant, self.known, in_file)
         self._merged: dict[str, str] = {}  # the wines that replace merged ones whose IDs the merchant sent
 
     def identify(self, items: Sequence[Item]) -> list[Identified]:
@@ -90,9 +91,14 @@ class Identifier:
         sent_ids = {item.listed.wine_id for item in items if item.listed.wine_id}
         self._merged = follow_merges(sent_ids) if sent_ids else {}
         self.known.load_near(sought, wine_ids={*sent_ids, *self._merged.values(), *(item.wine_id for item in items)})
-        self._load_shop_names({item.source_id for item in items})
+        self._shop.load({item.source_id for item in items})
         # Listings that keep their wine come first, so that a new product of the shop cannot take it.
         kept = [self._keep(*each) for each in zip(items, products, rows, strict=True)]
+        for find in (self._shop.find_by_title, self._find_by_replaced_row):
+            kept = [
+                old or self._inherit(find, item, product, row)
+                for old, item, product, row in zip(kept, items, products, rows, strict=True)
+            ]
         # Single bottles come first, since their prices tell whether those of cases and boxes are plausible.
         order = sorted(range(len(items)), key=lambda index: items[index].listed.terms.key)
         found = {index: kept[index] or self._find(items[index], products[index]) for index in order}
@@ -106,7 +112,7 @@ class Identifier:
         """Returns the listed wine that a product would get if there were no wine with this ID."""
         [product] = self._make_products([item])
         self.known.load_near([product.description])
-        self._load_shop_names({item.source_id})
+        self._shop.load({item.source_id})
         others = (wine for wine in self.known.near(product.description) if wine.id != wine_id and not wine.is_retired)
         return matching.find_wine(product, others).wine
 
@@ -168,22 +174,6 @@ class Identifier:
     def _make_row(self, item: Item, product: SoughtWine) -> ListedRow | None:
         return ListedRow(item.row_name, product, self.merchant.pk) if item.row_name and _is_sought(item) else None
 
-    def _load_shop_names(self, changed: Collection[str]) -> None:
-        """Loads what else the shop sells as the known wines. Without IDs, a reworded row replaces an older listing."""
-        wine_ids = sorted(self.known.by_id.keys() - self._has_shop_names)
-        self._has_shop_names.update(wine_ids)
-        if not (wine_ids and self.merchant.pk):
-            return
-        values = {"ids": wine_ids, "merchant": self.merchant.pk, "in_file": self.in_file is not None}
-        rows = [row for row in fetch_by_index(FIND_SHOP_LISTINGS, values) if row[1] not in changed]
-        current = set(self.in_file([row[1] for row in rows])) if self.in_file and rows else None
-        for wine_id, source_id, title, producer, category in rows:
-            if current is None or source_id in current:
-                wine = self.known.by_id[wine_id]
-                producer_name = producer if is_producer(producer, shop=self.merchant.name) else ""
-                described = replace(wine.descriptions[0], title=title, producer=producer_name, category=category)
-                wine.shop_names[source_id] = described.name
-
     def _keep(self, item: Item, product: SoughtWine, row: ListedRow | None) -> Identified | None:
         """Returns the wine that a changed listing, or its row under another ID, had before, if it still is that."""
         wine = (row and self._find_wine_of_row(item, product, row)) or self._find_wine_of_listing(item, product)
@@ -195,8 +185,54 @@ class Identifier:
             if row.is_misplaced(wine, aliases):
                 return None
             self.changes.misplaced += [(wine, alias) for alias in row.find_misplaced_others(aliases)]
+        self._correct_colour(wine, product.description)
         self.note(wine, product)
         return Identified(wine, matched_by)
+
+    def _inherit(self, find: FindEarlier, item: Item, product: SoughtWine, row: ListedRow | None) -> Identified | None:
+        """Returns the wine that the shop has sold this product as under another ID."""
+        if not _is_sought(item) or (item.listed.terms.is_case and is_mixed_case(item.listed)):
+            return None
+        described = product.description
+        wines = self._list_possible(item, product, self.known.near(described))
+        wine = find(product, [each for each in wines if each.id != item.wine_id])
+        if wine is None or (row and row.is_misplaced(wine, self.known.aliases[wine])):
+            return None
+        self._correct_colour(wine, described)
+        self.note(wine, product)
+        return Identified(wine, MatchedBy.NAME.value)
+
+    def _find_by_replaced_row(self, product: SoughtWine, wines: Collection[KnownWine]) -> KnownWine | None:
+        """In a list without IDs, a row gets another ID whenever it is reworded."""
+        if not self._is_whole_list:
+            return None
+        found = {
+            wine
+            for wine in wines
+            for old in self._shop.list_replaced(product, wine)
+            if not matching.has_other_name_in_shop(product, wine)
+            and rewording.is_still_same_wine(product, old, wine, fixed_colour=self._find_fixed_colour(wine))
+        }
+        by_name = matching.find_wine(product, wines).wine if found else None
+        return found.pop() if len(found) == 1 and by_name is None else None
+
+    def _find_fixed_colour(self, wine: KnownWine) -> str:
+        """Returns the colour of a wine that no listing has added."""
+        first = self.known.aliases[wine][:1]
+        is_from_listing = any(wine_store.was_added_by(wine, alias.source.merchant_id) for alias in first)
+        return wine.facts.colour if wine.facts.colour in COLOURS and not is_from_listing else ""
+
+    def _correct_colour(self, wine: KnownWine, described: Description) -> None:
+        """Replaces a colour that we have guessed by the one that the wine's listing states now."""
+        colour, guessed = described.name.stated_colour, wine.facts.colour
+        if not colour or guessed not in COLOURS - {colour} or self._find_fixed_colour(wine):
+            return
+        names = [alias.description.name for alias in self.known.aliases[wine]]
+        if any(name.colour == guessed for name in names) and not any(name.stated_colour for name in names):
+            wine.facts = replace(wine.facts, colour=colour)
+            own = wine.descriptions[0]
+            wine.descriptions[0] = matching.describe_facts(wine.facts, wine, gtin=own.gtin, lwin=own.lwin)
+            self.changes.recoloured.add(wine)
 
     def _find_wine_of_row(self, item: Item, product: SoughtWine, row: ListedRow) -> KnownWine | None:
         """Returns the wine that these cells had, whatever name and ID we made of them."""
@@ -220,13 +256,19 @@ class Identifier:
         return row.may_have_given(self.make_product(before).description)
 
     def _list_remembering(self, item: Item, product: SoughtWine, row: ListedRow, *, exactly: bool) -> list[KnownWine]:
+        near = dict.fromkeys((*self.known.near(product.description), *self.known.near(row.short)))
+        wines = self._list_possible(item, product, near)
+        return [wine for wine in wines if row.is_remembered(self.known.aliases[wine], exactly=exactly)]
+
+    def _list_possible(self, item: Item, product: SoughtWine, wines: Iterable[KnownWine]) -> list[KnownWine]:
+        """Returns the wines that the shop has listed before, and that the product may be, whatever their names."""
         described, terms = product.description, item.listed.terms
         return [
             wine
-            for wine in dict.fromkeys((*self.known.near(described), *self.known.near(row.short)))
+            for wine in wines
             if not wine.is_retired
             and matching.is_same_bottling(described, wine)
-            and row.is_remembered(self.known.aliases[wine], exactly=exactly)
+            and any(alias.source.merchant_id == self.merchant.pk for alias in self.known.aliases[wine])
             and is_wine(item.listed) is not False
             and not (terms.key and matching.doubt_price(product, terms, wine))
         ]
@@ -243,8 +285,13 @@ class Identifier:
         elif item.before.listed.packing and product.description.size_ml != wine.size_ml:
             is_kept = False  # “Magnum” has left the title
         else:
-            by_person = item.matched_by == MatchedBy.PERSON
-            is_kept = matching.is_still_same_wine(product, self.make_product(item.before), wine, by_person=by_person)
+            is_kept = rewording.is_still_same_wine(
+                product,
+                self.make_product(item.before),
+                wine,
+                by_person=item.matched_by == MatchedBy.PERSON,
+                fixed_colour=self._find_fixed_colour(wine),
+            )
         return wine if is_kept else None
 
     def _find(self, item: Item, product: SoughtWine) -> Identified:
@@ -363,4 +410,4 @@ def _is_sought(item: Item) -> bool:
 
 
 def _alias(description: Description) -> tuple[str, ...]:
-    return description.title, description.producer, description.gtin, description.lwin
+    return description.title, description.producer, description.gtin, description.lwin, description.name.stated_colour

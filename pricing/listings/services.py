@@ -24,6 +24,7 @@ from pricing import labels
 from pricing.constants import CURRENCIES
 from pricing.listings import identify, state, wine_offers, wine_store
 from pricing.listings.same_rows import RowName, may_be_other_lot
+from pricing.listings.shop_listings import FindInFile
 from pricing.listings.state import (
     DETAIL_COLUMNS,
     PRICE_COLUMNS,
@@ -33,6 +34,7 @@ from pricing.listings.state import (
     listing_details,
 )
 from pricing.listings.wine_offers import EndedListing
+from pricing.listings.years import settle_years
 from pricing.models import Listing, Merchant, Wine
 from pricing.names import matching
 from pricing.names.listed import ListedPrice, ListingDetails, MatchedBy, observe
@@ -41,6 +43,7 @@ from pricing.price_rules import PriceObservation
 
 P = ParamSpec("P")
 MISSING_REASON = "missing from the shop’s list"
+REPLACED_REASON = "listed under another ID"
 BY_MATCHER = (MatchedBy.NAME, MatchedBy.GTIN, MatchedBy.LWIN)
 
 
@@ -97,7 +100,8 @@ def record_prices(
     digests: Mapping[str, RowDigests] | None = None,
     row_names: Mapping[str, RowName] | None = None,
     remaining: Collection[str] = (),
-    in_file: identify.FindInFile | None = None,
+    in_file: FindInFile | None = None,
+    is_whole_list: bool = False,
     is_correction: bool = False,
     has_arrivals: bool = False,
     lapses_unpriced: bool = False,
@@ -109,7 +113,7 @@ def record_prices(
     since `removed_at`, except for those in `prices`. Their results follow at the end.
     `digests` and `row_names` have those of a catalogue file's rows, by source ID.
     `remaining` has the source IDs of listings that the merchant still sells, at an unknown price: they keep theirs.
-    `in_file` tells which other listings the same catalogue file has.
+    `in_file` tells which other listings the same catalogue file has. `is_whole_list`: the rest have gone.
     `is_correction`: a person says that the earlier data was misread, so neither its wines nor its prices count.
     `has_arrivals`: a listing that is new to us is also new at the shop.
     `lapses_unpriced`: a listing in stock without a price has not sold out; we could not read its price.
@@ -117,6 +121,7 @@ def record_prices(
     with transaction.atomic():
         listings = _lock_listings(merchant, prices, removed, remaining)
         before = {source_id: column_values(listing) for source_id, listing in listings.items()}
+        prices = settle_years(merchant, prices, listings)
         for new in prices:
             new_digests = digests[new.source_id] if digests else None
             state.update_listing(listings[new.source_id], new, new_digests, website=merchant.website)
@@ -127,7 +132,8 @@ def record_prices(
         matched_before = _matched_by_person(before) if is_correction else before
         known_rows = {} if is_correction else row_names or {}
         _unmatch_other_lots((listings[source_id] for source_id in known_rows), before)
-        found = _identify(merchant, listings.values(), prices, matched_before, known_rows, in_file, now)
+        identifier = identify.Identifier(merchant, now=now, in_file=in_file, is_whole_list=is_whole_list)
+        found = _identify(identifier, listings.values(), prices, matched_before, known_rows)
         wine_offers.separate_untaxed(merchant, listings.values())
         changed = [listing for source_id, listing in listings.items() if column_values(listing) != before[source_id]]
         state.save(changed)
@@ -214,7 +220,7 @@ def remove_from_file(
 ) -> list[str]:
     """Marks listings as no longer in the merchant's file. With a `withdrawal_reason` they also lose their price.
 
-    Returns the IDs of the wines whose offers were withdrawn.
+    So does a listing whose title has got a new ID. Returns the IDs of the wines whose offers were withdrawn.
     """
     with transaction.atomic():
         rows = Listing.objects.select_for_update(of=("self",)).order_by("source_id")
@@ -222,14 +228,24 @@ def remove_from_file(
         for listing in listings:
             listing.in_file, listing.details_digest, listing.price_digest = False, None, None
             listing.missing_since = None
-            if withdrawal_reason:
-                state.remove_price(listing, at)
+        gone = listings if withdrawal_reason else _find_replaced(merchant, listings)
+        for listing in gone:
+            state.remove_price(listing, at)
         state.save(listings)
-        if not withdrawal_reason:
+        if not gone:
             return []
-        wines = _lock_listed_wines(listings, {})
-        ended = _find_without_price(listings, at, withdrawal_reason, is_lapse=is_lapse)
+        wines = _lock_listed_wines(gone, {})
+        ended = _find_without_price(gone, at, withdrawal_reason or REPLACED_REASON, is_lapse=is_lapse)
         return wine_offers.end_offers(merchant, ended, wines, attributes, now)
+
+
+def _find_replaced(merchant: Merchant, missing: Sequence[Listing]) -> list[Listing]:
+    """Returns the listings whose offer the file has under the same title and a newer ID."""
+    wine_ids = {each.wine_id for each in missing if each.wine_id}
+    listed = Listing.objects.filter(merchant=merchant, wine__pk__any_of=wine_ids, in_file=True).order_by("pk")
+    missing_ids = {each.pk for each in missing}
+    newest = {(each.wine_id, each.terms, each.title): each.pk for each in listed if each.pk not in missing_ids}
+    return [each for each in missing if newest.get((each.wine_id, each.terms, each.title), 0) > each.pk]
 
 
 def _find_without_price(
@@ -302,6 +318,7 @@ def observations_of(merchant: Merchant, prices: Sequence[ListedPrice]) -> list[P
     ids = [price.source_id for price in prices]
     rows = Listing.objects.filter(merchant=merchant, source_id__in=ids).select_related("wine")
     listings = {listing.source_id: listing for listing in rows}
+    prices = settle_years(merchant, prices, listings)
     known = [(listings[price.source_id], price) for price in prices if price.source_id in listings]
     return [_observation(listing, price) for listing, price in known if _kept_reason(listing, price) is None]
 
@@ -371,20 +388,17 @@ def _unmatch_other_lots(listings: Iterable[Listing], before: Mapping[str, Column
 
 
 def _identify(
-    merchant: Merchant,
+    identifier: identify.Identifier,
     listings: Iterable[Listing],
     prices: Iterable[ListedPrice],
     before: Mapping[str, ColumnValues],
     row_names: Mapping[str, RowName],
-    in_file: identify.FindInFile | None,
-    now: datetime,
 ) -> wine_store.WineChanges:
     """Gives the listings without a wine theirs, or sets them aside, in memory. Inserts the new wines."""
     unmatched = [each for each in listings if not (each.wine_id or each.set_aside_at)]
-    identifier = identify.Identifier(merchant, now=now, in_file=in_file)
     if not unmatched:
         return identifier.changes
-    if merchant.adds_wines:
+    if identifier.merchant.adds_wines:
         identify.lock()
     sent = {new.source_id: new.price for new in prices}  # also of sold-out listings, which store none
     items = []
@@ -403,7 +417,7 @@ def _identify(
         if found.wine:
             listing.wine_id, listing.matched_by = found.wine.id, found.by
         elif found.unlisted:
-            listing.set_aside_at = now
+            listing.set_aside_at = identifier.now
     return identifier.changes
 
 

@@ -30,7 +30,7 @@ PRICE_COLUMNS = ("wine_id", "terms", "tax", "price", "currency", "occurred_at")
 STOCK_COLUMNS = ("quantity", "counted_at")
 COLUMNS = (
     *(*DETAIL_COLUMNS, *PRICE_COLUMNS, *STOCK_COLUMNS, *OFFER_DETAILS),
-    *("tags", "matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
+    *("tags", "years", "matched_by", "set_aside_at", "in_file", "missing_since", "details_digest", "price_digest"),
 )
 # The stored name of a case ends with its number of bottles. Without that, its details would count as changed.
 BEFORE_PACK, MAX_NAME_OF_CASE = " | ", 490
@@ -117,6 +117,8 @@ def update_listing(listing: Listing, new: ListedPrice, digests: RowDigests | Non
         listing.wine, listing.matched_by, listing.set_aside_at = None, "", None  # it is identified again
     if listing.tags != new.listed.tags:
         listing.tags, listing.details_digest = new.listed.tags, None
+    if years := new.listed.years:
+        listing.years = [years.title, years.field, listing.vintage] if years.field else None
     price, terms = new.price if new.in_stock else None, new.listed.terms.key
     if (listing.price, listing.currency, listing.terms, listing.tax) != (price, new.currency, terms, new.listed.tax):
         listing.price_digest = None

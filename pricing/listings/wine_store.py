@@ -57,6 +57,7 @@ class WineChanges:
     near_names: list[NearName] = field(default_factory=list)
     non_vintage: set[KnownWine] = field(default_factory=set)  # whose vintage was not stated until now
     misplaced: list[tuple[KnownWine, Alias]] = field(default_factory=list)  # of listings with another grape
+    recoloured: set[KnownWine] = field(default_factory=set)  # whose colour we had guessed wrongly
 
 
 def make_id(described: Description, *more: str) -> str:
@@ -99,12 +100,15 @@ def remember(changes: WineChanges, *, now: datetime, retagged: Sequence[Wine] = 
     The listings of the `retagged` wines have other categories or tags. That makes no alias, but matters to search, and
     may show which other vintages of its shop a wine belongs with.
     """
-    if not (changes.aliases or changes.new_wines or retagged):
+    if not (changes.aliases or changes.new_wines or changes.recoloured or retagged):
         return
     described = [(wine, description) for wine, _, description in changes.aliases]
     for wine, description in described:
         if wine not in changes.new_wines:
             _add_missing_facts(wine, description)
+    for wine in changes.recoloured:
+        Wine.objects.filter(pk=wine.id).update(colour=wine.facts.colour)
+        described.append((wine, wine.descriptions[0]))
     for wine in changes.non_vintage:
         wine.vintage_unknown = False
         Wine.objects.filter(pk=wine.id).update(vintage_unknown=False)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from django.contrib.postgres.fields import ArrayField
 from django.core.validators import MaxValueValidator, MinValueValidator
 from django.db import models
 from django.db.models import Q
@@ -300,6 +301,8 @@ class Listing(OfferDetails):
     )
     vintage = models.PositiveSmallIntegerField(null=True, blank=True)
     non_vintage = models.BooleanField(default=False, help_text="The merchant sells it as non-vintage (NV).")
+    # If the merchant sends a year in a field: the title's year, the field's, and the one that we took.
+    years = ArrayField(models.PositiveSmallIntegerField(null=True), size=3, null=True, editable=False)
     pack = models.PositiveSmallIntegerField(null=True, blank=True)
     size_ml = models.PositiveIntegerField(null=True, blank=True)
     gtin = models.CharField(max_length=14, blank=True, verbose_name="GTIN")

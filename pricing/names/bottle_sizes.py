@@ -131,7 +131,7 @@ _DEMI = r"demie?s?(?!\s+(?:sec|doux|long|lune|muids?)\b)"
 _HALF = rf"(?:(?:1/2|half|halbe|mezz[ae])\s*{_BOTTLE}|halves|{_DEMI}(?:\s+{_BOTTLE})?)"
 _HALF_ALONE = rf"(?:{_HALF}|half|mezz[ae]|1/2)"
 # In a title, some words are a size only at the end, or before the vintage or a separator: not in “Half Moon Bay”.
-_ENDS_NAME = r"(?=\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s)"
+_ENDS_NAME = r"(?=\.?(?:\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
 _HALF_IN_TITLE = rf"(?:{_HALF}|(?<=.)(?:half|mezz[ae]){_ENDS_NAME})"
 _MG_IN_TITLE = rf"(?:(?<=[0-9]{{4}}\s)mgm?|(?<=.)mgm?{_ENDS_NAME})(?!/l)"
 # Usual sizes that are clear without a unit, or after it: “0,375”, “cl. 75”.

@@ -18,6 +18,7 @@ from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, nam
 from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
 from pricing.names.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage
 from pricing.names.stated_terms import StatedTerms, split_terms, split_title
+from pricing.names.stated_years import SELECTED, StatedYears, choose_year
 from pricing.price_rules import PriceObservation
 from pricing.terms import Basis, Terms
 from pricing.text import fold
@@ -58,6 +59,7 @@ class ListingDetails:
     gift_box: bool = False
     tax: str = TAX_UNKNOWN  # if the listing itself says whether its price includes tax
     tags: str = field(default="", compare=False)  # for search, never for matching: see origins/tags.py
+    years: StatedYears | None = field(default=None, compare=False)  # None if `vintage` is that of a stored listing
 
     @property
     def terms(self) -> Terms:
@@ -110,10 +112,12 @@ def read_listing(
 ) -> ListingDetails:
     """Combines a listing's title and fields. A field beats the title, and an invalid one is left out. Never raises.
 
+    The exception is the year, see stated_years.py.
     `size` is a text about the size only, such as the name of a variant. `terms` are the merchant's words from a
     column header, section or cell. `is_per_bottle`: the price is for one bottle, whatever pack the texts name.
     """
     title, unclear, from_vintage = strip_html(title), "", None
+    is_selected, vintage = vintage.startswith(SELECTED), vintage.removeprefix(SELECTED)
     try:
         from_vintage = read_vintage(vintage) if vintage else None
     except UnclearVintageError:
@@ -145,10 +149,12 @@ def read_listing(
         packing, is_certain = None, False
     around = (split_terms(terms)[0], split_title(category.partition(",")[0])[0])
     basis, tax, gift_box = _choose_terms((in_size, in_title), around, tax)
+    from_field = from_vintage or from_lwin.vintage
+    years = StatedYears(_year(from_title.vintage), _year(from_field), is_selected or bool(wine_id))
     return ListingDetails(
         title=title,
         name=from_title.name,
-        vintage=from_vintage or from_lwin.vintage or from_title.vintage,
+        vintage=Vintage(choose_year(years)) if years.disagree else from_field or from_title.vintage,
         packing=packing,
         gtin=valid_gtin,
         lwin=from_lwin.wine,
@@ -160,6 +166,7 @@ def read_listing(
         basis=basis,
         gift_box=gift_box,
         tax=tax,
+        years=years,
     )
 
 
@@ -168,6 +175,10 @@ def with_terms_of_title(listed: ListingDetails) -> ListingDetails:
     read = read_listing(listed.title, category=listed.category)
     gift_box = listed.gift_box or read.gift_box
     return replace(listed, basis=listed.basis or read.basis, tax=listed.tax or read.tax, gift_box=gift_box)
+
+
+def _year(vintage: Vintage | None) -> int | None:
+    return vintage.year if vintage else None
 
 
 def _choose_terms(own: Sequence[StatedTerms], around: Sequence[StatedTerms], tax: str) -> tuple[Basis, str, bool]:

@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple, Protocol
 from uuid import UUID
 
 from pricing import labels
-from pricing.names.bottle_sizes import BOTTLE_ML, find_packing_words
+from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import NON_VINTAGE, Vintage
 from pricing.names.famous_wines import is_non_vintage_champagne
 from pricing.names.keys import Keys, make_keys
@@ -26,13 +26,11 @@ from pricing.names.stated_terms import NO_TERMS, split_title
 from pricing.names.titles import clean_title
 from pricing.names.wine_names import WineName, read_wine
 from pricing.terms import Terms
-from pricing.text import fold
 
 # How far apart prices may be, as a factor. Taxes alone make up to 2 between countries.
 MAX_PRICE_FACTOR = 2.0  # of a likely match
 MAX_PRICE_FACTOR_OF_UNTAXED = 4.0  # of equal names, if the price is in bond, en primeur or without VAT
 MAX_PRICE_FACTOR_OF_ONE_WORD = 4.0  # of equal names with one word: there are dozens of Château Bellevue
-MAX_PRICE_FACTOR_OF_REWORDED = 1.2  # of a listing whose title has gained or lost unknown words
 MAX_PRICE_FACTOR_OF_PACKING = 1.7  # of a bottle in a case or box, which may also be in bond
 MAX_PRICE_FACTOR_OF_RELATED = 1.3  # of wines that an operator is asked about, although one name has more words
 
@@ -237,32 +235,6 @@ def _fits_several_colours(product: SoughtWine, wines: Iterable[KnownWine]) -> bo
     return len(colours) > 1
 
 
-def is_still_same_wine(product: SoughtWine, before: SoughtWine, wine: KnownWine, *, by_person: bool = False) -> bool:
-    """Returns whether a listing keeps its wine after its shop has changed the title or other details.
-
-    The caller has compared vintage and size. Unknown new words may be a promotion or another wine: the price tells.
-    """
-    new, old = product.description, before.description
-    if contradict(new.name, old.name) or _have_other_lwins(new, old):
-        return False
-    if not by_person and contradict(new.name, wine.descriptions[0].name):
-        return False
-    if new.name.spellings <= old.name.spellings and not new.name.words | new.name.places:
-        return True
-    likeness = max(compare(new.name, each.name) for each in (old, *wine.descriptions))
-    if likeness >= (Likeness.RELATED if by_person else Likeness.LIKELY) or new.clean_title == old.clean_title:
-        return True
-    is_other_wine = (
-        new.name.tiers != old.name.tiers
-        or new.name.title_colours - {old.name.colour, wine.facts.colour}
-        or new.name.is_second_wine != old.name.is_second_wine
-        or any(not word.isalpha() for word in new.name.words - old.name.spellings)  # such as several vintages
-        or find_packing_words(fold(new.clean_title))  # a size that contradicts the field
-    )
-    factor = price_factor(product, {currency: [price] for currency, price in before.prices.items()})
-    return likeness >= Likeness.RELATED and not is_other_wine and (factor or 1) <= MAX_PRICE_FACTOR_OF_REWORDED
-
-
 def doubt_price(product: SoughtWine, terms: Terms, wine: KnownWine) -> str | None:
     """Returns why the price may not be for what the terms say, judging by the wine's other prices, or None.
 
@@ -307,7 +279,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
     likeness, code = max(found), _shared_code(described, wine)
     if (likeness < Likeness.RELATED and not code) or _is_contradicted(wine, found):
         return _Rating(Likeness.DIFFERENT)
-    if any(_have_other_lwins(described, each) for each in wine.descriptions):
+    if any(have_other_lwins(described, each) for each in wine.descriptions):
         return _Rating(Likeness.DIFFERENT)
     if code and not all(_is_other_cuvee(described.name, each.name) for each in wine.descriptions):
         likeness = max(likeness, Likeness.LIKELY)
@@ -316,7 +288,7 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
         likeness = Likeness.DOUBTFUL
     elif factor and factor > product.price_leeway * _max_price_factor(product, likeness, has_code=bool(code)):
         likeness = Likeness.DOUBTFUL if likeness >= Likeness.LIKELY else Likeness.RELATED
-    if _has_other_name_in_shop(product, wine):
+    if has_other_name_in_shop(product, wine):
         likeness = Likeness.DOUBTFUL if max(found) is Likeness.SAME else Likeness.DIFFERENT
     is_plain = split_title(own.title)[0] == NO_TERMS
     return _Rating(likeness, not wine.is_retired, code, is_plain, factor is not None and factor <= MAX_PRICE_FACTOR)
@@ -325,10 +297,13 @@ def _rate(product: SoughtWine, wine: KnownWine) -> _Rating:
 def _is_contradicted(wine: KnownWine, found: list[Likeness]) -> bool:
     """Returns whether any description of the wine speaks against the product. `found` is the likeness to each.
 
-    An operator may have merged aliases that contradict each other. Then it is enough to be the same as one of them.
+    An operator may have merged aliases that contradict each other. Then it is enough to be the same as one of them,
+    unless we had guessed its colour wrongly.
     """
     pairs = list(zip(wine.descriptions, found, strict=True))
     same = [alias.name for alias, likeness in pairs[1:] if likeness is Likeness.SAME]
+    if colour := wine.descriptions[0].name.stated_colour:
+        same = [name for name in same if name.stated_colour or name.colour in ("", colour)]
     return any(
         likeness is Likeness.CONTRADICTORY and not any(contradict(each.name, name) for name in same)
         for each, likeness in pairs
@@ -353,7 +328,7 @@ def _shared_code(described: Description, wine: KnownWine) -> MatchedBy | Literal
     return ""
 
 
-def _have_other_lwins(one: Description, other: Description) -> bool:
+def have_other_lwins(one: Description, other: Description) -> bool:
     """Barcodes say nothing against a match: a wine has another one in each market."""
     return bool(one.lwin and other.lwin) and one.lwin != other.lwin
 
@@ -367,7 +342,7 @@ def _is_other_cuvee(one: WineName, other: WineName) -> bool:
     return bool((missing or extra) and one.words and other.words and is_second_wine)
 
 
-def _has_other_name_in_shop(product: SoughtWine, wine: KnownWine) -> bool:
+def has_other_name_in_shop(product: SoughtWine, wine: KnownWine) -> bool:
     """Returns whether the shop sells the wine under other words. Packaging, punctuation and order do not count."""
     name = product.description.name
     others = (other for source_id, other in wine.shop_names.items() if source_id != product.source_id)

@@ -11,7 +11,6 @@ from pricing.names.matching import (
     describe_facts,
     describe_listing,
     find_wine,
-    is_still_same_wine,
 )
 
 GTIN, LWIN = "4006381333931", "1012361"
@@ -296,9 +295,9 @@ def test_a_listing_without_a_size_is_a_standard_bottle_only_at_a_near_price():
     assert find(product("Château Lestage Darquier 2016 | | | 45"), known).wine
 
 
-def test_a_field_beats_the_title():
+def test_a_field_beats_the_title_except_for_the_year():
     listed = read_listing("Lestage 2014 75cl", vintage="2015", size="Magnum")
-    assert (listed.vintage, listed.packing, listed.unclear) == (Vintage(2015), Packing(1, 1500), "")
+    assert (listed.vintage, listed.packing, listed.unclear) == (Vintage(2014), Packing(1, 1500), "")
     assert product("Red Hill Chardonnay | | White wine").description.facts.colour == "white"
     assert read_listing("Lestage Jeroboam 2015", size="5 l").packing == Packing(1, 5000)
 
@@ -326,28 +325,6 @@ def test_a_pack_never_loses_against_a_single_bottle():
 def test_ordinary_words_are_no_case_of_bottles(title):
     listed = read_listing(title)
     assert (listed.unclear, listed.packing) == ("", None)
-
-
-@pytest.mark.parametrize(
-    ("title", "still"),
-    [
-        ("Ch. Montrose Black Friday 2016 75cl | | | 120", True),
-        ("SALE! Montrose, Saint-Estèphe 2016 | | | 120", True),
-        ("Ch. Montrose 2ème Grand Cru Classé 2016 | | | 120", True),
-        ("Ch. Montrose 2016 | Château Montrose | Red wine | 120", True),
-        ("Ch. Montrose | | | 120", True),
-        ("2016 75cl | | | 120", True),
-        ("Montroze 2016 | | | 189", True),
-        ("Ch. Montrose 2016, our Christmas pick | | | 179", True),
-        ("Ch. Montrose Tertio 2016 | | | 40", False),
-        ("La Dame de Montrose 2016 | | | 189", False),
-        ("Ch. Montrose Blanc 2016 | | | 189", False),
-        ("Ch. Talbot 2016 | | | 189", False),
-    ],
-)
-def test_a_reworded_listing_stays_its_wine_unless_it_seems_to_be_another(title, still):
-    before = "Ch. Montrose 2016 75cl | | | 189"
-    assert is_still_same_wine(product(title), product(before), wine(before)) is still
 
 
 @pytest.mark.parametrize(

@@ -19,6 +19,7 @@ from pricing.following.product_pages.product import Variant
 from pricing.following.sources.services import host_of
 from pricing.models import FollowedBottle
 from pricing.names.listed import ListedPrice, read_listing
+from pricing.names.stated_years import SELECTED
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +42,7 @@ def listed_price(followed: FollowedBottle, variant: Variant, *, now: datetime) -
     listed = read_listing(
         confirmed.name,
         size=confirmed.size,
-        vintage=confirmed.vintage,
+        vintage=SELECTED + confirmed.vintage,
         terms=confirmed.terms,
         gtin=confirmed.gtin,
         producer=confirmed.producer,

@@ -19,7 +19,8 @@ from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Var
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
 from pricing.following.product_pages.variations import is_variation
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
-from pricing.names.matching import KnownWine, SoughtWine, is_still_same_wine
+from pricing.names.matching import KnownWine, SoughtWine
+from pricing.names.rewording import is_still_same_wine
 
 _MARKET_FOLDER = re.compile(r"/([a-z]{2}(?:[-_][a-z]{2})?)(?:/|$)")
 _MARKET_PARAMETERS = ("country", "market", "currency", "id_currency", "___store")

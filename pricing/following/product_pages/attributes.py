@@ -29,6 +29,7 @@ from pricing.names.details import OLDEST_USUAL_VINTAGE, sort_options
 from pricing.names.listed import read_listing
 from pricing.names.spans import fold_in_place, remove
 from pricing.names.stated_terms import NO_TERMS, split_terms
+from pricing.names.stated_years import SELECTED, StatedYears
 from pricing.origins.tags import join_tags, write_tags
 from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence, recognize
@@ -62,6 +63,7 @@ class DescribedProduct:
     category: str
     tags: str
     is_size_in_doubt: bool
+    second_vintage: str = ""  # of a fact, beside the one in the title
 
     @property
     def full_title(self) -> str:
@@ -72,7 +74,7 @@ class DescribedProduct:
         return row._replace(
             title=self.full_title,
             size=row.size or self.size,
-            vintage=row.vintage or self.vintage,
+            vintage=row.vintage or self.vintage or self.second_vintage,
             producer=row.producer or self.producer,
             category=", ".join(filter(None, (row.category, self.category))),
             tags=join_tags(self.tags, row.tags),
@@ -107,6 +109,8 @@ def read_attributes(
     except SizeInDoubtError as doubt:
         size, is_in_doubt = str(doubt), True
     stated_vintage = _only(stated, ColumnKind.VINTAGE)
+    if (years := _read_years(name, vintage)) and years.disagree:
+        vintage = SELECTED + vintage
     return DescribedProduct(
         title=title,
         words=tuple(words),
@@ -116,6 +120,7 @@ def read_attributes(
         category=", ".join(filter(None, (_only(stated, kind) for kind in SIDE_FIELDS))),
         tags=write_tags((fact.name, value) for fact in facts for value in fact.values),
         is_size_in_doubt=is_in_doubt,
+        second_vintage=stated_vintage if _read_years(title, stated_vintage) else "",
     )
 
 
@@ -232,6 +237,12 @@ def _check_size_options(options: Sequence[Attribute], values: Sequence[str]) -> 
         column = _recognize(option)
         if column.kind == ColumnKind.SIZE and column.evidence is Evidence.NAME and is_unknown_size(value):
             raise SizeInDoubtError(value)
+
+
+def _read_years(name: str, vintage: str) -> StatedYears | None:
+    """Returns the years of a name and of an attribute, if both have one."""
+    years = read_listing(name, vintage=vintage).years if vintage else None
+    return years if years and years.title and years.field else None
 
 
 def _names_vintage(name: str) -> bool:

@@ -80,7 +80,7 @@ def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:
     listed = read_listing(
         (described.full_title or " ".join(described.words))[:LONGEST_NAME],
         size=described.size,
-        vintage=described.vintage,
+        vintage=described.vintage or described.second_vintage,
         gtin=texts.gtin,
         producer=(texts.producer or described.producer)[:LONGEST_PRODUCER],
         category=category,
