@@ -131,7 +131,7 @@ _DEMI = r"demie?s?(?!\s+(?:sec|doux|long|lune|muids?)\b)"
 _HALF = rf"(?:(?:1/2|half|halbe|mezz[ae])\s*{_BOTTLE}|halves|{_DEMI}(?:\s+{_BOTTLE})?)"
 _HALF_ALONE = rf"(?:{_HALF}|half|mezz[ae]|1/2)"
 # In a title, some words are a size only at the end, or before the vintage or a separator: not in “Half Moon Bay”.
-_ENDS_NAME = r"(?=\.?(?:\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
+_ENDS_NAME = r"(?=(?:\.(?!\w))?(?:\s*(?:$|[0-9()\[\],|/]|nv\b)|\s\s))"
 _HALF_IN_TITLE = rf"(?:{_HALF}|(?<=.)(?:half|mezz[ae]){_ENDS_NAME})"
 _MG_IN_TITLE = rf"(?:(?<=[0-9]{{4}}\s)mgm?|(?<=.)mgm?{_ENDS_NAME})(?!/l)"
 # Usual sizes that are clear without a unit, or after it: “0,375”, “cl. 75”.
@@ -200,10 +200,10 @@ def _grammar(half: str, named: Iterable[str]) -> re.Pattern[str]:
             (?P<other>{_WINES}|{_SINGLE_BOX}|{_NAME_NUMBER})
           | (?P<aside>{_LIMIT}|{_BAG_IN_BOX})
           | (?:(?P<half_dozen>half\s+)?(?P<dozen>dozen))
-          | (?:(?P<half_times>{_COUNT})\s*x?\s*)?(?P<half>{half})
+          | (?:(?P<half_times>{_COUNT})\s*x?\s*)?(?P<half>{half})\.?
           | {_TIMES}(?:{_MEASURE}|(?P<without_unit>{_WITHOUT_UNIT})(?![.,][0-9]|\s*[%°])){_TIMES_AFTER}
           | {_TIMES.replace("times", "times_named")}(?:(?P<count>{_COUNT}(?=\s*{_BOTTLE})|[0-9]{{1,2}})\s*)?
-            (?:(?P<name>{names})|(?P<bottle>{_BOTTLE})){_TIMES_AFTER.replace("after", "after_named")}
+            (?:(?P<name>{names})\.?|(?P<bottle>{_BOTTLE})){_TIMES_AFTER.replace("after", "after_named")}
           | {_ORIGINAL}(?P<case>{_CASE}){_OF}(?:\s*(?P<case_of>{_COUNT})(?![.,]?[0-9]|\s*[x/]|\s*{_ANY_UNIT}\b))?
           | (?P<case_times>{_COUNT}(?=\s?{_CASE})|{_USUAL_PACK})\s*(?:{_CASE}|er)  # “6er”, but not “1er” or “19er”
           | x\s*(?P<only_times>{_COUNT})

@@ -38,7 +38,9 @@ def is_still_same_wine(
         if not is_expected and _is_other_colour(product, old.name, wine, fixed_colour):
             return False
     old_name, own_name, *aliases = (_in_colour_of(new.name, each.name) for each in (old, *wine.descriptions))
-    if contradict(new.name, old_name) or (not by_person and contradict(new.name, own_name)):
+    if contradict(new.name, old_name):
+        return False
+    if contradict(new.name, own_name) and not (by_person or contradict(old_name, own_name)):
         return False
     if new.name.spellings <= old.name.spellings and not new.name.words | new.name.places:
         return True
@@ -120,7 +122,7 @@ def _is_second_colour(coloured: WineName, plain: WineName, wine: WineName) -> bo
     if not coloured.stated_colour or plain.stated_colour:
         return False
     if "fortified" in (coloured.style, plain.style):
-        return bool(coloured.title_colours - {"red"}) and "Port" in plain.origins
+        return bool(coloured.title_colours - {plain.colour or "red"})
     if coloured.colour == "rose" and (plain.style == "sparkling" or plain.grapes):
         return plain.colour != "rose"
     if "Zinfandel" in plain.grapes:  # the white one is a rosé
