@@ -39,7 +39,14 @@ def test_a_bottle_stays_one_offer_before_during_and_after_a_sale(theme, by_quant
     [
         *("-20%", "Save 20%", "Sie sparen 20 %", "Sconto 20%", "20% korting", "Zniżka 20%", "Έκπτωση 20%"),
         *("Save €10.00", "Ušetříte €10.00", "Soldes", "Aktionspreis", "Discount price", "Black Friday"),
-        *("nur bis 24. Dezember", "3 days only", "-20% until 12/06"),
+        *(
+            "nur bis 24. Dezember",
+            "3 days only",
+            "-20% until 12/06",
+            "Prix après remise",
+            "Rabatt €10.00",
+            "für kurze Zeit",
+        ),
     ],
 )
 def test_a_sale_is_read_whatever_its_words_are(words):
@@ -52,7 +59,7 @@ def test_a_sale_is_read_whatever_its_words_are(words):
         *("Members", "Members save 20%", "Members save €10.00", "-20% für Clubmitglieder", "Ledenprijs -20%"),
         *("Cena dla członków", "-20% with code WINE", "Prix avec la carte", "Available to members only"),
         *("ab 6 Flaschen", "-20% dès 6 bouteilles", "Save 20% on 6 or more", "6+", "Mix six", "Buy 10, save 20%"),
-        *("przy zakupie 6 butelek", "-20% vid köp av 6", "-20% par 6", "per bottle in a case of 6"),
+        *("przy zakupie 6 butelek", "-20% vid köp av 6", "par 6", "Member discount", "per bottle in a case of 6"),
     ],
 )
 def test_a_price_with_a_condition_never_counts_for_a_bottle(words):
@@ -66,6 +73,7 @@ def test_a_price_with_a_condition_never_counts_for_a_bottle(words):
     [
         *("12 reviews", "Only 3 bottles left", "Code: 4417", "Paiement par carte", "Members save 10%"),
         *("Free delivery from 6 bottles", "Earn 40 loyalty points", "Members<p>€36.00", "Ab 6 Flaschen: €36.00"),
+        *("12+ in stock", "From 40 year old vines", "Pay with card", "Ab 6 Flaschen 5% Rabatt"),
         *("Mixed berries and cedar", "Lieferzeit 2-3 Tage", "Lowest price in the last 30 days: €35.00"),
     ],
 )
@@ -80,6 +88,18 @@ def test_other_lines_below_a_sale_are_no_condition(former, below):
         ('<p class="non-member-price">€40.00<p class="member-price">€36.00', ["40"]),
         ('<p>€50.00<p class="member-price">Törzsvásárlóknak €40.00', ["50"]),
         ("<p>€50.00<p>€40.00<p>Save 20%<p>incl. VAT<p>Members only", []),
+        ('<p class="original-price">€40.00', ["40"]),
+        ('<p class="original-price">€40.00<p>€32.00', ["32"]),
+        ("<p>-25,00 €<p><s>65,00 €</s> 40,00 €", ["40"]),
+        ("<p>€50.00<p>Save 20%: €40.00 ex VAT", ["40 net"]),
+        ("<p>44,00 €<p>ab 40 € versandkostenfrei", ["44"]),
+        ("<p><s>50,00 €</s> 40,00 €, versandkostenfrei ab 12 Flaschen", ["40"]),
+        ("<p>€40.00 - buy 6 and save 10%", ["40"]),
+        ("<p>Prix non adhérent 40,00 €<p>Prix adhérent 36,00 €", ["40"]),
+        ("<p>€50.00<p>€40.00 -20% met klantenkaart", []),
+        ("<p>Club offer<p>€50.00<p>€40.00 -20%", []),
+        ("<p><s>€50.00</s> €40.00 (€53.33/l) for members", []),
+        ("<p>€50.00<table><tr><td>10<td>€40.00<td>20%</table>", ["50"]),
         ("<p>Member price<p>€40.00", []),
         ("<p>€50.00<p>€40.00 Save 20%<p>Tax excluded", ["40 net"]),
         ("<p>€50.00<p>Laveste pris de siste 30 dagene: €40.00", ["50"]),

@@ -10,9 +10,9 @@ from pricing.following.product_pages.captions import remove_known_words, shown_p
 from pricing.following.product_pages.document import words_of
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product_area import ProductArea
-from pricing.following.product_pages.reductions import PERCENTAGE, find_savings, states_percentage
+from pricing.following.product_pages.reductions import PERCENTAGE, find_savings, is_reduced, states_percentage
 from pricing.following.product_pages.shown import AmountKind, ShownPrice
-from pricing.names.bottle_sizes import UnclearSizeError
+from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.names.stated_terms import split_terms
 from pricing.text import fold
 
@@ -24,6 +24,8 @@ _COUNT = re.compile(
     r"(?<![0-9.,/:])(?:[2-6]|12|18|24|36)"
     rf"(?![0-9]|[.,/:][0-9]| ?(?:%|[cm]?l\b|lit)|(?:\.|th|nd|rd)? ?(?:{shop_words.TIME}))"
 )
+_QUANTITY_CELL = re.compile(r"(?:[2-9]|[1-9][0-9]) (?!%)[\W\d]*$")  # begins a row without words
+_TIME = re.compile(rf"\b(?:{shop_words.TIME})")
 
 
 def has_condition(price: ShownPrice, area: ProductArea) -> bool:
@@ -31,12 +33,29 @@ def has_condition(price: ShownPrice, area: ProductArea) -> bool:
     if names_condition(price, area):
         return True
     higher = _find_higher(price, area)
-    savings = [saving for former in higher for saving in find_savings(price, former, area)]
-    if any(_is_condition(fold(saving.caption)) for saving in savings):
+    if any(_is_condition(_own_words(other)) for other in _find_companions(price, higher, area)):
+        return True
+    if any(other.kind is AmountKind.PRICE for other in higher) and _is_qualified(price):
         return True
     above = _find_note(price, area, (number for number in reversed(area.lines) if number < price.line_number))
     below = _find_note(price, area, (number for number in area.lines if number > price.line_number))
     return any(_is_condition_note(note, price, higher) for note in (above, below))
+
+
+def _find_companions(price: ShownPrice, higher: list[ShownPrice], area: ProductArea) -> list[ShownPrice]:
+    """Returns the amounts that may have got this price's words: its saving, its former price, the price of a litre."""
+    savings = [saving for former in higher for saving in find_savings(price, former, area)]
+    in_line = [other for other in area.amounts if other.line_number == price.line_number]
+    return savings + [other for other in in_line if other in higher or shop_words.PER_UNIT.search(fold(other.caption))]
+
+
+def _is_qualified(price: ShownPrice) -> bool:
+    """Beside a higher price that is not crossed out, “for …” or “with …” is a condition, whatever follows."""
+    words = _without_reduction(split_terms(without_amount(price.caption, price.amount))[1])
+    if shop_words.THIRTY_DAYS.search(words):
+        return not PERCENTAGE.search(price.caption)
+    _, *rest = shop_words.FOR_OR_WITH.split(words, maxsplit=1)
+    return any(remove_known_words(text) and not _TIME.search(text) for text in rest)
 
 
 def names_condition(price: ShownPrice, area: ProductArea) -> bool:
@@ -45,9 +64,11 @@ def names_condition(price: ShownPrice, area: ProductArea) -> bool:
     if not price.caption:  # it is in a long sentence
         return bool(higher) and _is_condition(fold(area.lines[price.line_number].text))
     words = _own_words(price)
-    if is_for_members(price) or _is_condition(words):
+    if is_for_members(price) or shop_words.CODE.search(words):
         return True
-    is_count = _COUNT.search(words) or shop_words.BOTTLES.search(words)
+    if shop_words.AT_LEAST.search(words):  # in “€40, buy 6 and save 10%”, the saving is still to come
+        return bool(higher) or not PERCENTAGE.search(words) or bool(shop_words.AT_LEAST.match(words))
+    is_count = _QUANTITY_CELL.match(words) or _COUNT.search(words) or shop_words.BOTTLES.search(words)
     return bool(is_count) and _is_count_a_condition(words, higher)
 
 
@@ -63,7 +84,16 @@ def _find_higher(price: ShownPrice, area: ProductArea) -> list[ShownPrice]:
     """Returns what may be the price without the condition, whether or not it is crossed out."""
     beside = (other for other in area.amounts if abs(other.line_number - price.line_number) <= MAX_LINES_APART)
     prices = (other for other in beside if other.currencies and other.kind is not AmountKind.OTHER)
-    return [other for other in prices if price.amount < other.amount < price.amount * MAX_REDUCTION]
+    same_size = (other for other in prices if not is_other_size(other, price))
+    return [other for other in same_size if price.amount < other.amount < price.amount * MAX_REDUCTION]
+
+
+def is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
+    try:
+        packing, own_packing = shown_packing(price.caption), shown_packing(own.caption)
+    except UnclearSizeError:
+        return False
+    return packing is not None and packing.size_ml != (own_packing.size_ml if own_packing else BOTTLE_ML)
 
 
 def _is_count_a_condition(words: str, higher: list[ShownPrice]) -> bool:
@@ -78,7 +108,7 @@ def _without_reduction(text: str) -> str:
 
 
 def _own_words(price: ShownPrice) -> str:
-    return fold(without_amount(price.caption, price.amount))
+    return shop_words.NOT_MEMBERS.sub("", fold(without_amount(price.caption, price.amount)))
 
 
 def _find_note(price: ShownPrice, area: ProductArea, line_numbers: Iterable[int]) -> str:
@@ -91,7 +121,8 @@ def _find_note(price: ShownPrice, area: ProductArea, line_numbers: Iterable[int]
         line, others = area.lines[number], [other for other in area.prices if other.line_number == number]
         if any(other.amount < price.amount and not names_condition(other, area) for other in others):
             return ""
-        if note or others or line.looks(Looks.TITLE | Looks.BUTTON | Looks.CHOICE | Looks.LINK):
+        is_other_price = not all(is_reduced(price, other, area) for other in others)
+        if note or is_other_price or line.looks(Looks.TITLE | Looks.BUTTON | Looks.CHOICE):
             break
         has_amount = any(other.line_number == number for other in area.amounts)
         if not has_amount and any(map(str.isalnum, _without_reduction(split_terms(line.text)[1]))):
@@ -102,7 +133,7 @@ def _find_note(price: ShownPrice, area: ProductArea, line_numbers: Iterable[int]
 
 def _is_condition_note(note: str, price: ShownPrice, higher: list[ShownPrice]) -> bool:
     """Lines beside a price also advertise other offers, count reviews and give the product's code."""
-    words = fold(note)
+    words = shop_words.NOT_MEMBERS.sub("", fold(note))
     if len(words.split()) > MAX_NOTE_WORDS:
         return False
     if not higher:
@@ -110,13 +141,14 @@ def _is_condition_note(note: str, price: ShownPrice, higher: list[ShownPrice]) -
     if PERCENTAGE.search(note):
         is_about_price = any(states_percentage(note, price, former) for former in higher)
         return is_about_price and bool(_is_condition(words) or _COUNT.search(words))
-    if shop_words.PERK.search(words):
+    if shop_words.ASIDE.search(words):
         return False
     if shop_words.MEMBERS.search(words) or shop_words.AT_LEAST.search(words):
         return True
     if shop_words.CODE.search(words):
-        return bool(shop_words.WITH.search(words))
-    is_count = shop_words.BOTTLES.search(words) or _names_case(words)
+        return bool(shop_words.FOR_OR_WITH.search(words))
+    is_purchase = shop_words.FOR_OR_WITH.match(words) and _COUNT.search(words)
+    is_count = is_purchase or shop_words.BOTTLES.search(words) or _names_case(words)
     return bool(is_count) and not shop_words.ANOTHER_OFFER.search(words) and _is_count_a_condition(words, higher)
 
 

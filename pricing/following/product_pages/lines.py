@@ -20,10 +20,9 @@ _INLINE = frozenset(
     {"a", "b", "bdi", "del", "em", "font", "i", "ins", "s", "small", "span", "strike", "strong", "sup", "td", "th"}
     | {"abbr", "data", "mark", "meta", "sub", "u"}
 )
-_FORMER = "old|was|original|compare|list|rrp|uvp|msrp|strike|crossed|non-sale"
-_STRUCK = re.compile(
-    rf"(?<![a-z])(?:{_FORMER})[-_]*(?:at[-_]*)?price|price[-_]*(?:old|was|original|compare)|line-through"
-)
+_FORMER = "old|was|compare|rrp|uvp|msrp|strike|crossed|non-sale"
+_STRUCK = re.compile(rf"(?<![a-z])(?:{_FORMER})[-_]*(?:at[-_]*)?price|price[-_]*(?:old|was|compare)|line-through")
+_LIST_PRICE = re.compile(r"(?<![a-z])(?:list|original)[-_]*price|price[-_]*original")
 _FOR_MEMBERS = re.compile(r"(?:members?|club|loyalty)[-_]*price|price[-_]*(?:member|club|loyalty)")
 # A class such as `with-list-price` or `non-member-price` names another price than its element's.
 _ABOUT_OTHER_PRICE = re.compile(r"(?<![a-z])(?:with|without|has|no|non(?!-sale))[-_][\w-]*")
@@ -39,6 +38,7 @@ _SIGN_AS_MARK = re.compile(r"(?<![0-9.,])([0-9]+)\n?€\n?([0-9]{2})(?![0-9.,]| 
 class Looks(Flag):
     PLAIN = 0
     STRUCK = auto()
+    LIST_PRICE = auto()  # themes strike it out only beside a lower price
     FOR_MEMBERS = auto()
     RAISED = auto()  # as cents are
     HIDDEN = auto()
@@ -51,6 +51,7 @@ class Looks(Flag):
     BUTTON = auto()
     BUYS = auto()  # its attributes say that it adds to the cart
     DISABLED = auto()
+    FORMER = STRUCK | LIST_PRICE
 
 
 _LOOKS_OF_TAGS = {
@@ -62,7 +63,7 @@ _LOOKS_OF_TAGS = {
     "sup": Looks.RAISED,
     "button": Looks.BUTTON,
 }
-_LOOKS_OF_PRICES = ((_STRUCK, Looks.STRUCK), (_FOR_MEMBERS, Looks.FOR_MEMBERS))
+_LOOKS_OF_PRICES = ((_STRUCK, Looks.STRUCK), (_LIST_PRICE, Looks.LIST_PRICE), (_FOR_MEMBERS, Looks.FOR_MEMBERS))
 _LOOKS_OF_CLASSES = (
     (_HIDDEN, Looks.HIDDEN),
     (OTHER_PRODUCTS, Looks.OTHER_PRODUCTS),
@@ -120,8 +121,8 @@ def read_lines(page: LexborHTMLParser) -> Iterator[Line]:
 
 def _looks_of(element: LexborNode) -> Looks:
     looks = _styled_looks(element)
-    if looks & Looks.STRUCK and _holds_both_prices(element):
-        looks &= ~Looks.STRUCK
+    if looks & Looks.FORMER and _holds_both_prices(element):
+        looks &= ~Looks.FORMER
     if "hidden" in element.attrs:
         looks |= Looks.HIDDEN
     if element.tag == "fieldset" and "disabled" in element.attrs:
@@ -138,10 +139,10 @@ def _styled_looks(element: LexborNode) -> Looks:
 def _holds_both_prices(element: LexborNode) -> bool:
     """A wrapper may be named after the former price. Then a child is struck itself, and another has a lower price."""
     struck, plain = [], []
-    for child in (node for node in element.iter() if node.is_element_node):
-        numbers = NUMBER.finditer(child.text())
+    for child in element.iter(include_text=True):
+        numbers = NUMBER.finditer(child.text() or "")
         amounts = [amount_of(number) for number in numbers if currencies_around(number)]
-        if _styled_looks(child) & Looks.STRUCK:
+        if child.is_element_node and _styled_looks(child) & Looks.FORMER:
             struck += amounts
         else:
             plain += amounts

@@ -14,6 +14,7 @@ from pricing.following.product_pages.addresses import names_variant, split_addre
 from pricing.following.product_pages.attributes import read_attributes
 from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
 from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
+from pricing.following.product_pages.marked_up import confirm_prices
 from pricing.following.product_pages.markup import Node, list_of, nodes_of, term_of, text_of
 from pricing.following.product_pages.own_part import OwnPart
 from pricing.following.product_pages.own_product import PageSubject, name_of
@@ -133,6 +134,7 @@ def _check_with_page(
 ) -> list[Variant]:
     """Corrects the variants by what visitors see. Raises UnreadablePageError."""
     if is_marked_up:
+        area = confirm_prices(area, [variant.price for variant in variants])
         variants = check_prices(variants, shown, area)
     variants = add_shown_terms(variants, shown, area)
     variants = [_check_signs(variant, shown) for variant in variants]

@@ -22,43 +22,53 @@ _DELIVERY = (
     r"|spedizion[ei]|consegna|envios?|portes|verzend\w*|bezorg\w+|fra[kg]t\w*|lever(?:ans|ing)|toimitus\w*"
     r"|dostaw\w+|doprav\w+"
 )
+_SAVING = r"sav(?:e|ings?)|discount|\w*spar(?:en|st|nis|a)?|rabatt|econom\w+|remise|risparmi\w*|ahorr\w+|bespaar"
+SAVING = _any_of(_SAVING)
 # Before an amount, these say that it is not the product's price.
 OTHER_AMOUNT = _any_of(
     _DELIVERY,
-    r"sav(?:e|ings?)|discount(?! price)|\w*spar(?:en|st|nis|a)?|rabatt|econom\w+|remise|risparmi\w*|ahorr\w+|bespaar",
+    _SAVING,
     r"orders?|over|above|spend|bestellwert|commande|ordin[ei]|pedidos?|deposit|pfand|consigne|statiegeld",
     r"grundpreis|literpreis|unit price|(?:per|pro|au|al|por) lit(?:re|er|ro)|jamforpris|lowest|niedrigste\w*|plus bas",
     r"payments? of|instal+ments? of|raten|[34] ?x|gift (?:wrap\w*|box|card)|geschenk\w+|cadeau|regalo|total|subtotal",
 )
-# The same, right after an amount.
+PER_UNIT = re.compile(
+    r"(?:/|(?:per|pro|par|por|je|al|le|a)\b) ?(?:1 ?|100 ?)?(?:l|lt|ltr|lit(?:er|re|ro)|ml|month|mo|monat|mois)\b"
+)
+# Right after an amount, these say so too.
 OTHER_AMOUNT_AFTER = re.compile(
     rf"[^\w+(,.|]*(?:(?:for|de|di|frais|spese|gastos) )*(?:{_DELIVERY}|off|rabatt|gespart|reduction|remise|sconto"
     r"|descuento|korting|deposit|pfand|voucher|gutschein|achats?|d'achats?|bestellwert|mtl)\b"
-    r"|[^\w(]*(?:/|(?:per|pro|par|por|je|al|le|a)\b) ?(?:1 ?|100 ?)?"
-    r"(?:l|lt|ltr|lit(?:er|re|ro)|ml|month|mo|monat|mois)\b"
+    rf"|[^\w(]*{PER_UNIT.pattern}"
 )
 _DAYS = r"day|tag|jour|giorn|dia|dien|dag|dan|dn|paiv|paev|nap|zil|ημερ|дн"
 # In the EU, a reduced price comes with the lowest price of the last 30 days.
 THIRTY_DAYS = re.compile(rf"(?<![0-9.,])30\.? ?(?:\w+ )?(?:{_DAYS})")
-TIME = rf"{_DAYS}|h\b|hour|heure|stunde|week|woche|jan|fe[bv]|ma[riy]|a[pv]r|ju[nli]|aug|sep|o[ck]t|nov|de[cz]"
+_MONTHS = r"jan|fe[bv]|ma[riy]|a[pv]r|ju[nli]|aug|sep|o[ck]t|nov|de[cz]"
+TIME = rf"{_DAYS}|time|zeit|year|jahr|ans?\b|h\b|hour|heure|stunde|week|woche|{_MONTHS}"
 # Not every buyer of one bottle gets a price with one of the next three.
 MEMBERS = _any_of(
-    r"(?<!non )(?<!nicht )(?!non|nicht|remem)\w*(?:member|membr[eo]|miembr|mitglied|medlem|jasen|czlonk|[ck]lub)\w*",
-    r"subscri\w+|loyalty|(?<!fair )trade|angels?|vip|(?:new|registered) customers?|first order|when you|if you",
-    r"(?:stamm|neu)kunde\w*|abo|adherents?|abonnes?|fidelite|nouveaux clients|soci[oe]?s?|leden\w*|clen[ysu]\w*",
+    r"(?!remem)\w*(?:member|membr[eo]|miembr|mitglied|medlem|jasen|czlonk|[ck]lub)\w*",
+    r"subscri\w+|loyalty|(?<!fair )trade|angels?|vip|(?:new|registered) customers?|first order|(?:when|if) you (?!like|love)\w+",
+    r"(?:stamm|neu)kunde\w*|abo|adherents?|abonn\w+|fidelite|nouveaux clients|soci[oe]?s?|leden\w*|clen[ysu]\w*",
 )
 CODE = _any_of(r"\w*code|codice|codigo|kod\w*|coupon|voucher|gutschein\w*|card|carte|\w*karte|tesser\w+|tarjeta|mix\w*")
 _SEVERAL = rf"(?:[2-9]|[1-9][0-9]|three|six|twelve)(?![0-9]|[.,/:][0-9]|\.? ?(?:%|[€$£]|[cm]?l\b|{TIME}))"
 AT_LEAST = _any_of(
-    rf"(?:from|buy|any|mix|ab|des|a partire? d[ea]|desde|vanaf|fran?|od) {_SEVERAL}",
-    r"(?:[2-9]|12|24) ?\+|or more|abnahme|mixed (?:case|dozen|six)",
+    rf"(?:from|buy|any|mix|ab|des|a partire? d[ea]|desde|vanaf|fran?|od|par) {_SEVERAL}",
+    r"(?:[2-9]|12|24) ?\+|or more|multi ?buy|staffel\w*|abnahme|mixed (?:case|dozen|six)",
 )
 BOTTLES = _any_of(
     rf"{_SEVERAL} ?(?:bo[tu]|btl|but|fl|garraf|lahv|pull|palack|sticl|stuc?k|stk|pcs|piece|pezz|szt|unit|unid)\w*"
 )
-WITH = _any_of(r"with|use|mit|avec|con|com|met|med|z|prix|prezzo|precio|price|preis")
-# What members or buyers of several bottles get, other than the price beside it.
-PERK = _any_of(_DELIVERY, r"also|auch|aussi|extra|points?|\w*punkte|punt\w+|newsletter|join")
+NOT_MEMBERS = re.compile(r"\b(?:non|nicht|niet|no\b|ikke|icke) ?\w+")
+# Followed by words that we do not know, these say for whom a price is, or with what.
+FOR_OR_WITH = _any_of(r"for|fur|pour|para|voor|dla|gli|with|use|mit|avec|con|com|met|med|bei|bij|vid|ved|przy|ab")
+# Numbers and members in such a text have nothing to do with the price beside it.
+ASIDE = _any_of(
+    _DELIVERY,
+    r"stock|left|lager|voorraad|dostepn\w+|max\w*|also|auch|aussi|extra|points?|\w*punkte|punt\w+|newsletter|pay\w*",
+)
 # Words that say no more than that an amount is the price.
 PRICE_LABEL = _any_of(
     r"\w*(?:price|preis|prijs|pris)e?|prix|prezzo|precio|preco|cena|hinta|our|your|unser|ihr|notre|votre|sale|regular",

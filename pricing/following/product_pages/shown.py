@@ -23,6 +23,9 @@ _MEASURE = re.compile(r"\s*(?:%|°|[cm]?l\b|lit|vol\b)", re.IGNORECASE)
 _NEXT_PART = re.compile(r"[(|·•;]|(?<=\))|,\s|\s[-–—/]\s|\b(?:or|oder|ou|soit)\b")
 _SIGN_AT_START = re.compile(r"\s*(?:[$€£]|[A-Z]{3}\b|kr\b\.?|zł|Kč)")
 _SIGN_AT_END = re.compile(r"(?:[$€£]|\b[A-Z]{3}|\bkr\.?)\s*$")
+_CLAUSE = re.compile(r"(?=[(|·•;]|,\s|\s[-–—]\s|\smax)")
+_COUNT = re.compile(r"(?<![0-9.,])[0-9]{1,2}(?![0-9.,]|\s?(?:%|[cm]?l\b))")
+_MINUS = re.compile(r"[-−]\s?[$€£]?\s?")
 _SIGN_OF_NEXT = re.compile(r"\s+[$€£](?:[0-9]|\s[0-9]+[.,][0-9]{2}(?!\s*[$€£%lL]))")
 
 
@@ -62,17 +65,17 @@ class ShownPrices:
 
 def _read_prices(line: Line, line_number: int, *, above: str) -> Iterator[ShownPrice]:
     pieces = [piece for piece in line.pieces if not piece.looks & Looks.MARGIN]
-    struck = _find_amounts([piece for piece in pieces if piece.looks & Looks.STRUCK])
+    struck = _find_amounts([piece for piece in pieces if piece.looks & Looks.FORMER])
     struck_amounts = {amount_of(number) for number, _ in struck}
     for number, looks in struck:
         yield ShownPrice(amount_of(number), currencies_around(number), AmountKind.FORMER, looks, "", line_number)
 
-    amounts = _find_amounts([piece for piece in pieces if not piece.looks & Looks.STRUCK])
+    amounts = _find_amounts([piece for piece in pieces if not piece.looks & Looks.FORMER])
     numbers = [number for number, _ in amounts]
     for at, (number, looks) in enumerate(amounts):
         start = _find_cut(numbers, at - 1) if at else 0
         end = _find_cut(numbers, at) if at + 1 < len(numbers) else len(number.string)
-        caption = clean_text(number.string[start:end]).strip(" ,;|·•-–—/")
+        caption = clean_text(_without_asides(number, start, end)).strip(" ,;|·•-–—/")
         after = numbers[at - 1].end() if at else 0
         kind = _read_kind(number, after=after, struck_amounts=struck_amounts)
         if amount_of(number) in struck_amounts and amount_of(numbers[-1]) < amount_of(number):
@@ -82,6 +85,13 @@ def _read_prices(line: Line, line_number: int, *, above: str) -> Iterator[ShownP
         if len(caption) > MAX_LINE_LENGTH:
             caption = ""
         yield ShownPrice(amount_of(number), currencies_around(number), kind, looks, caption, line_number)
+
+
+def _without_asides(number: re.Match[str], start: int, end: int) -> str:
+    """Returns an amount with its words, but not a count such as in “, free delivery from 12 bottles”."""
+    behind, *clauses = _CLAUSE.split(number.string[number.end() : end])
+    kept = [clause for clause in clauses if not (shop_words.ASIDE.search(fold(clause)) and _COUNT.search(clause))]
+    return "".join([number.string[start : number.end()], behind, *kept])
 
 
 def _find_amounts(pieces: list[Piece]) -> list[tuple[re.Match[str], Looks]]:
@@ -116,7 +126,7 @@ def _read_kind(number: re.Match[str], *, after: int, struck_amounts: set[Decimal
         return AmountKind.FORMER
     if shop_words.OTHER_AMOUNT.search(before) or shop_words.OTHER_AMOUNT_AFTER.match(behind):
         return AmountKind.OTHER
-    return AmountKind.PRICE
+    return AmountKind.OTHER if _MINUS.fullmatch(text, 0, number.start()) else AmountKind.PRICE
 
 
 def _is_lowest_of_30_days(number: re.Match[str], start: int, *, above: str) -> bool:

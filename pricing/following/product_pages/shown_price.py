@@ -7,16 +7,21 @@ from decimal import Decimal
 
 from pricing import labels
 from pricing.following.product_pages import shop_words
-from pricing.following.product_pages.captions import remove_known_words, shown_packing, without_amount
-from pricing.following.product_pages.conditions import MAX_LINES_APART, has_condition, is_for_members, names_condition
+from pricing.following.product_pages.captions import remove_known_words, without_amount
+from pricing.following.product_pages.conditions import (
+    MAX_LINES_APART,
+    has_condition,
+    is_for_members,
+    is_other_size,
+    names_condition,
+)
 from pricing.following.product_pages.lines import Looks
 from pricing.following.product_pages.product import UnreadablePageError, Variant
 from pricing.following.product_pages.product_area import ProductArea, whole_page
-from pricing.following.product_pages.reductions import PERCENTAGE, are_adjacent, is_reduced, shows_percentage
+from pricing.following.product_pages.reductions import are_adjacent, is_reduced, shows_percentage
 from pricing.following.product_pages.shown import AmountKind, ShownPrice, ShownPrices
 from pricing.following.product_pages.shown_terms import find_price_with_tax
 from pricing.following.product_pages.tiers import find_tiers
-from pricing.names.bottle_sizes import BOTTLE_ML, UnclearSizeError
 from pricing.names.listed import read_listing
 from pricing.names.stated_terms import split_terms
 from pricing.text import fold
@@ -73,7 +78,7 @@ def _join_prices_of_one_offer(variants: list[Variant], area: ProductArea) -> lis
 def _is_former_of(other: ShownPrice, price: ShownPrice, area: ProductArea) -> bool:
     if other.kind is AmountKind.FORMER:
         return other.amount > price.amount and are_adjacent(other, price) and not area.find(other.amount)
-    has_own_terms = _is_other_size(other, price) or split_terms(other.caption)[0].tax
+    has_own_terms = is_other_size(other, price) or split_terms(other.caption)[0].tax
     return not has_own_terms and is_reduced(price, other, area)
 
 
@@ -83,7 +88,7 @@ def _find_paid_price(
     if (amount := variant.price) is None:
         return None
     others = [price for price in area.prices if price.amount not in marked_up]
-    if own := area.find(amount) or _find_beside_saving(amount, area):
+    if own := area.find(amount):
         with_tax = find_price_with_tax(own, area)
         # A variant such as “In Bond” is meant to be without tax.
         has_basis = read_listing(variant.name, terms=own.caption).basis
@@ -112,22 +117,13 @@ def _find_paid_price(
     raise _ContradictedError
 
 
-def _find_beside_saving(amount: Decimal, area: ProductArea) -> ShownPrice | None:
-    """In “Save 25%: €36”, the amount is the price."""
-    price = area.find(amount, AmountKind.OTHER)
-    if price is None or not PERCENTAGE.search(price.caption) or shop_words.THIRTY_DAYS.search(fold(price.caption)):
-        return None
-    is_sale = any(shows_percentage(price, former, area) for former in area.amounts)
-    return price if is_sale or names_condition(price, area) else None
-
-
 def _check_conditions(own: ShownPrice, others: list[ShownPrice], area: ProductArea) -> Decimal:
     """The page shows the markup's price. It counts unless it has a condition, or the page leads with a lower one."""
     tiers = find_tiers(area)
     if tiers and tiers[0].amount == own.amount and not is_for_members(own):
         return own.amount
     beside = [price for price in others if abs(price.line_number - own.line_number) <= MAX_LINES_APART]
-    near = [price for price in beside if _is_near(price.amount, own.amount) and not _is_other_size(price, own)]
+    near = [price for price in beside if _is_near(price.amount, own.amount) and not is_other_size(price, own)]
     ordinary = [price for price in near if _is_ordinary(price, area)]
     if has_condition(own, area):
         higher = {price.amount for price in ordinary if price.amount > own.amount}
@@ -138,14 +134,6 @@ def _check_conditions(own: ShownPrice, others: list[ShownPrice], area: ProductAr
     if first in ordinary and first.amount < own.amount and not find_price_with_tax(first, area):
         raise _ContradictedError  # a style sheet may strike out the markup's price
     return own.amount
-
-
-def _is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
-    try:
-        packing, own_packing = shown_packing(price.caption), shown_packing(own.caption)
-    except UnclearSizeError:
-        return False
-    return packing is not None and packing.size_ml != (own_packing.size_ml if own_packing else BOTTLE_ML)
 
 
 def _find_reduced(amount: Decimal, marked_up: set[Decimal], area: ProductArea) -> Decimal:

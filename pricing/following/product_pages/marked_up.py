@@ -1,0 +1,54 @@
+"""Lets the markup settle what an amount on the page is, where its class or its words have only suggested it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+from decimal import Decimal
+
+from pricing.following.product_pages import shop_words
+from pricing.following.product_pages.conditions import names_condition
+from pricing.following.product_pages.document import clean_text
+from pricing.following.product_pages.lines import Looks
+from pricing.following.product_pages.product_area import ProductArea
+from pricing.following.product_pages.reductions import are_adjacent
+from pricing.following.product_pages.shown import AmountKind, ShownPrice
+from pricing.money.amount_text import NUMBER, amount_of
+from pricing.text import fold
+
+
+def confirm_prices(area: ProductArea, marked_up: Collection[Decimal | None]) -> ProductArea:
+    """Returns the area in which the markup's amounts are prices, unless they clearly are something else."""
+    unseen = {amount for amount in marked_up if not area.find(amount)}
+    amounts = []
+    for price in area.amounts:
+        if price.amount in unseen and (_is_only_list_price(price, area) or _is_reduced_price(price, area)):
+            caption = price.caption or clean_text(area.lines[price.line_number].text)
+            amounts.append(replace(price, kind=AmountKind.PRICE, caption=caption))
+        else:
+            amounts.append(price)
+    return replace(area, amounts=amounts)
+
+
+def _is_only_list_price(price: ShownPrice, area: ProductArea) -> bool:
+    if price.looks & Looks.FORMER != Looks.LIST_PRICE:
+        return False
+    is_called_former = shop_words.FORMER_PRICE.search(fold(area.lines[price.line_number].text))
+    return not is_called_former and not any(other.amount < price.amount for other in area.prices)
+
+
+def _is_reduced_price(price: ShownPrice, area: ProductArea) -> bool:
+    """Beside a higher price, the amounts in “Save 25%: €36” and “€36 free delivery” are no saving and no charge."""
+    has_higher = any(other.amount > price.amount and are_adjacent(other, price) for other in area.amounts)
+    if price.kind is not AmountKind.OTHER or not has_higher:
+        return False
+    words = fold(price.caption)
+    if shop_words.PER_UNIT.search(words) or shop_words.THIRTY_DAYS.search(
+        fold(" ".join([*area.notes_above(price), words]))
+    ):
+        return False
+    start = next((number.start() for number in NUMBER.finditer(words) if amount_of(number) == price.amount), None)
+    if start is None:
+        return False
+    label = words[:start]
+    return not any(map(str.isalpha, label)) or bool(shop_words.SAVING.search(label)) or names_condition(price, area)
