@@ -3,8 +3,9 @@
 Call `reader.read_product`. The types are in product.py, and details.py reads a variant as a listing.
 
 What visitors see checks the markup: lines.py and shown.py find the amounts, product_area.py those of the product, and
-shown_price.py, shown_terms.py and shown_stock.py correct the variants. conditions.py, reductions.py and tiers.py tell
-a sale from a price for members or by quantity, and doubts.py an unreadable price from a product that is gone.
+shown_price.py, shown_terms.py and shown_stock.py correct the variants. marked_up.py, conditions.py, reductions.py and
+tiers.py tell a sale from a price for members or by quantity, and doubts.py an unreadable price from a product that is
+gone.
 
 facts.py finds the product's table of facts, and variations.py WooCommerce's variations. attributes.py reads both, as
 it does for the lists, webhooks and exports of shop systems, and variant_names.py adds the result to the variants.

@@ -49,7 +49,8 @@ TIME = rf"{_DAYS}|time|zeit|year|jahr|ans?\b|h\b|hour|heure|stunde|week|woche|{_
 # Not every buyer of one bottle gets a price with one of the next three.
 MEMBERS = _any_of(
     r"(?!remem)\w*(?:member|membr[eo]|miembr|mitglied|medlem|jasen|czlonk|[ck]lub)\w*",
-    r"subscri\w+|loyalty|(?<!fair )trade|angels?|vip|(?:new|registered) customers?|first order|(?:when|if) you (?!like|love)\w+",
+    r"subscri\w+|loyalty|(?<!fair )trade|angels?|vip|(?:new|registered) customers?|first order",
+    r"(?:when|if) you (?!like|love)\w+",
     r"(?:stamm|neu)kunde\w*|abo|adherents?|abonn\w+|fidelite|nouveaux clients|soci[oe]?s?|leden\w*|clen[ysu]\w*",
 )
 CODE = _any_of(r"\w*code|codice|codigo|kod\w*|coupon|voucher|gutschein\w*|card|carte|\w*karte|tesser\w+|tarjeta|mix\w*")
