@@ -30,7 +30,7 @@ class PriceSource(models.Model):
         FEED = "feed", "Product feed"
         SHOPIFY = "shopify", "Shopify"
         WOOCOMMERCE = "woocommerce", "WooCommerce"
-        SITEMAP = "sitemap", "Sitemap"
+        SITEMAP = "sitemap", "Product pages"
         RATES = "rates", "Exchange rates"
         PAGE = "page", "Bottle’s page"
 
@@ -91,6 +91,12 @@ class PriceSource(models.Model):
     note = models.TextField("progress", blank=True, db_default="", editable=False)
     listed_at = models.DateTimeField(null=True, editable=False, help_text="When its sitemap was last read.")
     sitemap_note = models.TextField(blank=True, db_default="", editable=False, help_text="What was left out then.")
+    follows_links = models.BooleanField(
+        default=False,
+        db_default=False,
+        editable=False,
+        help_text="It has no sitemap, so its links lead us to its pages.",
+    )
     preview = models.JSONField(null=True, editable=False)
     product = models.JSONField(null=True, editable=False, help_text="What was last read on a bottle’s page.")
     is_blocked = models.BooleanField(
@@ -208,7 +214,7 @@ class SavedDownload(models.Model):
 
 
 class SitemapPage(models.Model):
-    """A page in the sitemap of a followed shop, with what we last read on it. See pricing/following/shops/sitemap/."""
+    """A page of a followed shop, with what we last read on it. See pricing/following/shops/sitemap/."""
 
     source = models.ForeignKey(PriceSource, models.CASCADE, related_name="+", db_index=False)
     url_hash = models.TextField(help_text="A hash of its address.")
@@ -226,6 +232,13 @@ class SitemapPage(models.Model):
     doubts = models.JSONField(
         null=True, help_text="Why we have no price, by the names of its products. NULL if no reading has noted that."
     )
+    requests = models.SmallIntegerField(
+        db_default=1, help_text="How many its last reading took, one for each combination."
+    )
+    # Only in a shop without a sitemap:
+    found_on = models.TextField(db_default="", help_text="The hash of the page on which we first saw a link to it.")
+    depth = models.SmallIntegerField(db_default=0, help_text="How many links it is from the home page.")
+    links_digest = models.TextField(db_default="", help_text="A hash of its links, if we follow them.")
 
     class Meta:
         constraints = (models.UniqueConstraint(name="pricing_sitemappage_identity", fields=["source", "url_hash"]),)
