@@ -6,7 +6,7 @@ from pricing.following.pasted.pins import Pin, Reading, find_variant
 from pricing.following.product_pages.reader import extract_product
 from pricing.following.shops.sitemap.products import read_listings
 from tests.pasted_pages.markup import NAME
-from tests.pasted_pages.test_shown_prices import euros, published
+from tests.pasted_pages.test_shown_prices import euros, published, read
 from tests.pasted_pages.themes import THEMES
 
 URL = "https://shop.example/figeac"
@@ -100,6 +100,8 @@ def test_other_lines_below_a_sale_are_no_condition(former, below):
         ("<p>Club offer<p>€50.00<p>€40.00 -20%", []),
         ("<p><s>€50.00</s> €40.00 (€53.33/l) for members", []),
         ("<p>€50.00<table><tr><td>10<td>€40.00<td>20%</table>", ["50"]),
+        ("<h2>Similar tastes</h2><p>€40.00 for members", []),
+        ("<p><s>€50.00</s> €40.00 per gli iscritti", []),
         ("<p>Member price<p>€40.00", []),
         ("<p>€50.00<p>€40.00 Save 20%<p>Tax excluded", ["40 net"]),
         ("<p>€50.00<p>Laveste pris de siste 30 dagene: €40.00", ["50"]),
@@ -130,3 +132,10 @@ def test_a_sale_of_one_variant_leaves_the_other_as_it_is(former, other_price):
 )
 def test_of_two_prices_in_the_markup_the_page_tells_which_everybody_pays(body, expected):
     assert published(body, euros("50"), euros()) == [expected]
+
+
+@pytest.mark.parametrize("former", FORMER_PRICES)
+def test_a_case_can_be_on_sale(former):
+    [case] = read(f"{former}<p>€40.00 Save 20%<p>Tax included<p>Conditionnement: Caisse de 6").variants
+    assert case.price == 40
+    assert "Caisse de 6" in case.shown_as

@@ -33,29 +33,11 @@ def has_condition(price: ShownPrice, area: ProductArea) -> bool:
     if names_condition(price, area):
         return True
     higher = _find_higher(price, area)
+    if higher and _is_qualified(price):
+        return True
     if any(_is_condition(_own_words(other)) for other in _find_companions(price, higher, area)):
         return True
-    if any(other.kind is AmountKind.PRICE for other in higher) and _is_qualified(price):
-        return True
-    above = _find_note(price, area, (number for number in reversed(area.lines) if number < price.line_number))
-    below = _find_note(price, area, (number for number in area.lines if number > price.line_number))
-    return any(_is_condition_note(note, price, higher) for note in (above, below))
-
-
-def _find_companions(price: ShownPrice, higher: list[ShownPrice], area: ProductArea) -> list[ShownPrice]:
-    """Returns the amounts that may have got this price's words: its saving, its former price, the price of a litre."""
-    savings = [saving for former in higher for saving in find_savings(price, former, area)]
-    in_line = [other for other in area.amounts if other.line_number == price.line_number]
-    return savings + [other for other in in_line if other in higher or shop_words.PER_UNIT.search(fold(other.caption))]
-
-
-def _is_qualified(price: ShownPrice) -> bool:
-    """Beside a higher price that is not crossed out, “for …” or “with …” is a condition, whatever follows."""
-    words = _without_reduction(split_terms(without_amount(price.caption, price.amount))[1])
-    if shop_words.THIRTY_DAYS.search(words):
-        return not PERCENTAGE.search(price.caption)
-    _, *rest = shop_words.FOR_OR_WITH.split(words, maxsplit=1)
-    return any(remove_known_words(text) and not _TIME.search(text) for text in rest)
+    return any(_is_condition_note(note, price, higher) for note in _find_notes(price, higher, area))
 
 
 def names_condition(price: ShownPrice, area: ProductArea) -> bool:
@@ -64,12 +46,16 @@ def names_condition(price: ShownPrice, area: ProductArea) -> bool:
     if not price.caption:  # it is in a long sentence
         return bool(higher) and _is_condition(fold(area.lines[price.line_number].text))
     words = _own_words(price)
-    if is_for_members(price) or shop_words.CODE.search(words):
+    if is_for_members(price) or shop_words.CODE.search(words):  # “Club €40”, “€40 with code WINE”
         return True
-    if shop_words.AT_LEAST.search(words):  # in “€40, buy 6 and save 10%”, the saving is still to come
-        return bool(higher) or not PERCENTAGE.search(words) or bool(shop_words.AT_LEAST.match(words))
+    if shop_words.AT_LEAST.match(words):  # “Buy 6 for €40 each and save 10%”
+        return True
+    if shop_words.AT_LEAST.search(words):  # “€40 from 6”, but not “€40, buy 6 and save 10%”
+        return bool(higher) or not PERCENTAGE.search(split_terms(words)[1])
+    if _names_only_case(words):  # “€50, case of 6: €40”. If €50 is crossed out, the case is on sale.
+        return any(other.kind is AmountKind.PRICE for other in higher)
     is_count = _QUANTITY_CELL.match(words) or _COUNT.search(words) or shop_words.BOTTLES.search(words)
-    return bool(is_count) and _is_count_a_condition(words, higher)
+    return bool(higher and is_count)  # “€40 przy zakupie 6 butelek”
 
 
 def is_for_members(price: ShownPrice) -> bool:
@@ -96,11 +82,22 @@ def is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
     return packing is not None and packing.size_ml != (own_packing.size_ml if own_packing else BOTTLE_ML)
 
 
-def _is_count_a_condition(words: str, higher: list[ShownPrice]) -> bool:
-    """Beside a crossed-out price, “case of 6” says what is on sale."""
-    if _names_case(words) and not remove_known_words(_without_reduction(words)):
-        return any(other.kind is AmountKind.PRICE and not _COUNT.search(_own_words(other)) for other in higher)
-    return bool(higher)
+def _is_qualified(price: ShownPrice) -> bool:
+    """Returns whether words limit a lower price, although we do not know them all."""
+    words = _without_reduction(split_terms(_own_words(price))[1])
+    if shop_words.THIRTY_DAYS.search(words):  # “€40 lowest price of 30 days”, but not “€40, -5% on that of 30 days”
+        return not PERCENTAGE.search(price.caption)
+    _, *rest = shop_words.FOR_OR_WITH.split(words, maxsplit=1)  # “met klantenkaart”, but not “for a short time”
+    return any(remove_known_words(text) and not _TIME.search(text) for text in rest)
+
+
+def _find_companions(price: ShownPrice, higher: list[ShownPrice], area: ProductArea) -> list[ShownPrice]:
+    """Returns the amounts that may have got this price's words."""
+    in_line = [other for other in area.amounts if other.line_number == price.line_number]
+    savings = [saving for former in higher for saving in find_savings(price, former, area)]  # “€40 Members save €10”
+    formers = [other for other in in_line if other in higher]  # “Members: €50 €40”
+    per_litre = [other for other in in_line if shop_words.PER_UNIT.search(fold(other.caption))]  # “€40 (€53/l) Club”
+    return [*savings, *formers, *per_litre]
 
 
 def _without_reduction(text: str) -> str:
@@ -111,6 +108,16 @@ def _own_words(price: ShownPrice) -> str:
     return shop_words.NOT_MEMBERS.sub("", fold(without_amount(price.caption, price.amount)))
 
 
+def _find_notes(price: ShownPrice, higher: list[ShownPrice], area: ProductArea) -> list[str]:
+    """Returns the lines above and below. Below a sale, “Packaging: case of 6” only says what is on sale."""
+    above = _find_note(price, area, (number for number in reversed(area.lines) if number < price.line_number))
+    below = _find_note(price, area, (number for number in area.lines if number > price.line_number))
+    if all(other.kind is AmountKind.FORMER for other in higher):
+        return [note for note in (above, below) if not _names_only_case(note.rpartition(":")[2])]
+    is_sale = any(is_reduced(price, other, area) for other in higher)
+    return [above] if is_sale and _names_only_case(below.rpartition(":")[2]) else [above, below]
+
+
 def _find_note(price: ShownPrice, area: ProductArea, line_numbers: Iterable[int]) -> str:
     """Returns the first of these lines that says more than a reduction or the tax.
 
@@ -118,7 +125,8 @@ def _find_note(price: ShownPrice, area: ProductArea, line_numbers: Iterable[int]
     """
     note = ""
     for number in line_numbers:
-        line, others = area.lines[number], [other for other in area.prices if other.line_number == number]
+        line = area.lines[number]
+        others = [other for other in area.prices if other.line_number == number]
         if any(other.amount < price.amount and not names_condition(other, area) for other in others):
             return ""
         is_other_price = not all(is_reduced(price, other, area) for other in others)
@@ -136,20 +144,34 @@ def _is_condition_note(note: str, price: ShownPrice, higher: list[ShownPrice]) -
     words = shop_words.NOT_MEMBERS.sub("", fold(note))
     if len(words.split()) > MAX_NOTE_WORDS:
         return False
-    if not higher:
-        return bool(shop_words.MEMBERS.search(words)) and not remove_known_words(shop_words.MEMBERS.sub("", words))
-    if PERCENTAGE.search(note):
+    if not higher:  # “Member price”
+        return _names_only_members(words)
+    if PERCENTAGE.search(note):  # “Members save 20%”, if that is the difference
         is_about_price = any(states_percentage(note, price, former) for former in higher)
         return is_about_price and bool(_is_condition(words) or _COUNT.search(words))
-    if shop_words.ASIDE.search(words):
+    if shop_words.ASIDE.search(words):  # “Free delivery from 6 bottles”
         return False
-    if shop_words.MEMBERS.search(words) or shop_words.AT_LEAST.search(words):
+    if shop_words.MEMBERS.search(words) or shop_words.AT_LEAST.search(words):  # “Members only”, “6 or more”
         return True
-    if shop_words.CODE.search(words):
+    if shop_words.CODE.search(words):  # “With code WINE”, but not “Code: 4417”
         return bool(shop_words.FOR_OR_WITH.search(words))
+    return _counts_bottles(words) and not shop_words.ANOTHER_OFFER.search(words)  # not “Available in a case of 6”
+
+
+def _names_only_members(words: str) -> bool:
+    rest, found = shop_words.MEMBERS.subn("", words)
+    return bool(found) and not remove_known_words(rest)
+
+
+def _counts_bottles(words: str) -> bool:
+    """“6 bottles” and “vid köp av 6” do, and “12 reviews” does not."""
     is_purchase = shop_words.FOR_OR_WITH.match(words) and _COUNT.search(words)
-    is_count = is_purchase or shop_words.BOTTLES.search(words) or _names_case(words)
-    return bool(is_count) and not shop_words.ANOTHER_OFFER.search(words) and _is_count_a_condition(words, higher)
+    return bool(is_purchase or shop_words.BOTTLES.search(words) or _names_case(words))
+
+
+def _names_only_case(text: str) -> bool:
+    is_case = _names_case(text) and not shop_words.AT_LEAST.search(fold(text))
+    return is_case and not remove_known_words(_without_reduction(text))
 
 
 def _names_case(words: str) -> bool:

@@ -57,22 +57,34 @@ def check_prices(variants: list[Variant], shown: ShownPrices, area: ProductArea)
 
 def _join_prices_of_one_offer(variants: list[Variant], area: ProductArea) -> list[Variant]:
     """Markup may have an offer for each quantity, for members, or for the former price."""
-    kinds = {(variant.name, variant.in_stock) for variant in variants}
-    if len(kinds) > 1 or len({variant.sku for variant in variants} - {""}) > 1:
+    if not _may_be_one_offer(variants):
         return variants
-    amounts, tiers = {variant.price for variant in variants}, find_tiers(area)
-    if tiers and amounts <= {tier.amount for tier in tiers}:
-        single = next((variant for variant in variants if variant.price == tiers[0].amount), variants[0])
-        return [replace(single, price=tiers[0].amount, range_end="", quantity=1)]
+    amounts = {variant.price for variant in variants}
+    by_quantity = [tier.amount for tier in find_tiers(area)]
+    if amounts.issubset(by_quantity):
+        return [replace(variants[0], price=by_quantity[0], range_end="", quantity=1)]
     if len(amounts) == 1 or any(variant.range_end for variant in variants):
         return variants
-    shown = [price for price in map(area.find, amounts) if price]
-    for_all = [price for price in shown if not has_condition(price, area)]
-    unpaid: set[Decimal] = set()
-    for price in for_all:
-        unpaid |= {other.amount for other in shown if other not in for_all and other.amount < price.amount}
-        unpaid |= {other.amount for other in area.amounts if _is_former_of(other, price, area)}
+    unpaid = _find_unpaid(amounts, area)
     return [variant for variant in variants if variant.price not in unpaid] or variants
+
+
+def _may_be_one_offer(variants: list[Variant]) -> bool:
+    kinds = {(variant.name, variant.in_stock) for variant in variants}
+    skus = {variant.sku for variant in variants if variant.sku}
+    return len(kinds) == 1 and len(skus) <= 1
+
+
+def _find_unpaid(amounts: set[Decimal | None], area: ProductArea) -> set[Decimal]:
+    """Returns the amounts that the page shows as former prices, or as lower ones with a condition."""
+    shown = [price for price in map(area.find, amounts) if price]
+    conditional = [price for price in shown if has_condition(price, area)]
+    for_everybody = [price for price in shown if price not in conditional]
+    unpaid: set[Decimal] = set()
+    for price in for_everybody:
+        unpaid |= {other.amount for other in conditional if other.amount < price.amount}
+        unpaid |= {other.amount for other in area.amounts if _is_former_of(other, price, area)}
+    return unpaid
 
 
 def _is_former_of(other: ShownPrice, price: ShownPrice, area: ProductArea) -> bool:
@@ -89,19 +101,35 @@ def _find_paid_price(
         return None
     others = [price for price in area.prices if price.amount not in marked_up]
     if own := area.find(amount):
-        with_tax = find_price_with_tax(own, area)
-        # A variant such as “In Bond” is meant to be without tax.
-        has_basis = read_listing(variant.name, terms=own.caption).basis
-        if with_tax and with_tax in others and not (has_basis or _is_former_of(with_tax, own, area)):
-            if has_condition(own, area) and not _is_ordinary(with_tax, area):
-                raise _ContradictedError
-            return with_tax.amount
-        return _check_conditions(own, others, area)
+        return _add_tax(variant, own, others, area) or _check_conditions(own, others, area)
     if area.find(amount, AmountKind.FORMER):
         return _find_reduced(amount, marked_up, area)
     if shown.is_former(amount):
         return _find_reduced(amount, marked_up, whole_page(shown))
+    if not area.prices and _is_shown_only_for_members(amount, shown):
+        raise _ContradictedError
+    return _check_unseen(amount, marked_up, others, area)
 
+
+def _add_tax(variant: Variant, own: ShownPrice, others: list[ShownPrice], area: ProductArea) -> Decimal | None:
+    """Returns the price with tax, if the page shows it beside the markup's."""
+    with_tax = find_price_with_tax(own, area)
+    if with_tax is None or with_tax not in others or _is_former_of(with_tax, own, area):
+        return None
+    if read_listing(variant.name, terms=own.caption).basis:  # “In Bond” is meant to be without tax
+        return None
+    if has_condition(own, area) and not _is_ordinary(with_tax, area):
+        raise _ContradictedError
+    return with_tax.amount
+
+
+def _is_shown_only_for_members(amount: Decimal, shown: ShownPrices) -> bool:
+    places = [price for price in shown.current(amount) if price.kind is AmountKind.PRICE]
+    return bool(places) and all(map(is_for_members, places))
+
+
+def _check_unseen(amount: Decimal, marked_up: set[Decimal], others: list[ShownPrice], area: ProductArea) -> Decimal:
+    """The area does not show the markup's price. That counts unless another price stands in its place."""
     near = [price for price in others if _is_near(price.amount, amount) and not has_condition(price, area)]
     if chosen := [price for price in area.amounts if price.amount in marked_up - {amount}]:
         # Pages often show only the chosen variant.

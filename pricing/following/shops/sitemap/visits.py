@@ -155,19 +155,18 @@ class Visits:
 
     def _store_failure(self, page: SitemapPage, error: PageError) -> None:
         """Ends the page's offers unless it may work next time. They lapse if we could not see what it shows."""
-        if isinstance(error, FetchError):
-            is_final = error.is_missing or error.status in FORBIDDEN or isinstance(error, DisallowedError)
-            is_unseen, shows_product = not error.is_missing, False
-        else:
-            is_unseen = isinstance(error, PageTooComplexError)
-            is_final, shows_product = not is_unseen, bool(error.product and error.product.is_marked_up)
+        is_final = _is_final(error)
         failures = 0 if is_final else min(page.failures + 1, MAX_FAILURES)
         is_gone = is_final or page.is_gone or failures == MAX_FAILURES
-        changes: dict[str, Any] = {"doubts": (page.doubts or {}) if is_unseen else {}}
-        if is_unseen and is_gone and not page.is_gone:
+        is_product = bool(page.products) or _shows_product(error)
+        changes: dict[str, Any]
+        if not _hides_page(error):
+            changes = {"doubts": {}}
+        elif is_gone and not page.is_gone:
             before = load_listings(page.products, page.taxes, page.doubts)
             changes = dump_listings(end_listings(before, doubt=str(error)))
-        is_product = bool(page.products) or shows_product
+        else:
+            changes = {"doubts": page.doubts or {}}
         self._save(page, is_product=is_product, is_gone=is_gone, failures=failures, etag="", **changes)
 
     def _save(self, page: SitemapPage, **changes: Any) -> None:
@@ -181,3 +180,21 @@ def _read_marked_up(download: Download) -> PageProduct:
     if not product.is_marked_up:
         raise UnreadablePageError(labels.NO_PRODUCT, product)
     return product
+
+
+def _is_final(error: PageError) -> bool:
+    """Returns False if another attempt may work."""
+    if isinstance(error, FetchError):
+        return error.is_missing or error.status in FORBIDDEN or isinstance(error, DisallowedError)
+    return not isinstance(error, PageTooComplexError)
+
+
+def _hides_page(error: PageError) -> bool:
+    """Returns whether we have learnt nothing about what the page sells."""
+    if isinstance(error, FetchError):
+        return not error.is_missing
+    return isinstance(error, PageTooComplexError)
+
+
+def _shows_product(error: PageError) -> bool:
+    return isinstance(error, UnreadablePageError) and error.product is not None and error.product.is_marked_up
