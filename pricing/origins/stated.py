@@ -58,7 +58,7 @@ class StatedTraits:
 
 def read_stated(texts: OriginTexts) -> StatedTraits:
     titles = [_COLOURED_NAME.sub("", title) for title in texts.titles]
-    parts = [part for title in titles for part in split_name(title)]
+    parts = [part for title in titles if _needs_context(title) for part in split_name(title)]
     in_titles = {term for title in titles for term in list_terms(title)}
     everywhere = {term for text in (*texts.titles, *texts.tags) for term in list_terms(text)}
     statements = [each for tags in texts.tags for each in read_statements(tags)]
@@ -92,23 +92,32 @@ def read_stated(texts: OriginTexts) -> StatedTraits:
     )
 
 
+def _needs_context(title: str) -> bool:
+    """A place or a colour may be part of a name. Finding that out takes longer than all the rest."""
+    return any(term.kind in (WordKind.PLACE, WordKind.COLOUR) for term in list_terms(title))
+
+
 def _find_places(
     texts: OriginTexts, parts: Sequence[Part], statements: Sequence[ShopStatement], *, mentioned: set[Place]
 ) -> set[Place]:
     """Takes the sources from the surest to the least sure. Each adds the places that agree with those before."""
     explained = {name for place in mentioned for name in regions.lineage(place)}
-    plain = [each for each in statements if each.topic or not each.has_unknown_words]
+    plain = [each for each in statements if each.is_plain]
     tagged = {PLACES[name] for each in plain for name in each.values(WordKind.PLACE)}
     titled = _places(parts)
     places: set[Place] = set()
     for column in (texts.country, texts.region):
         places |= _agreeing((place for place in _places(list_terms(column)) if place.name not in explained), places)
     places |= _undisputed({place for place in tagged if not place.within}, places)
-    # Barolo is a wine, but Victoria and Wellington may be names.
-    places |= _undisputed({place for place in titled if place.colour or place.style}, places)
+    places |= _undisputed({place for place in titled if _is_kind_of_wine(place, parts)}, places)
     places |= _undisputed(tagged & titled, places)
     places |= _undisputed(tagged, places)
     return places | _agreeing(titled, places)
+
+
+def _is_kind_of_wine(place: Place, parts: Sequence[Part]) -> bool:
+    """Returns True for Barolo, but not for places that may be names: “Victoria”, “Port Phillip Pinot Noir”."""
+    return bool(place.colour or place.style) and _values(parts, *GRAPES) <= set(place.grapes)
 
 
 def _names_other_country(texts: OriginTexts, statements: Iterable[ShopStatement]) -> bool:

@@ -17,6 +17,7 @@ from pricing.names.wine_names import GRAPES
 from pricing.origins.tags import SEPARATOR, TagTopic, read_label
 
 FACT_KINDS = frozenset({WordKind.PLACE, WordKind.COLOUR, WordKind.STYLE, *GRAPES})
+_CAMPAIGN_KINDS = (WordKind.PROMOTION, WordKind.ACCESSORY, WordKind.OTHER_DRINK)
 # With these, a tag is about other wines, food, flavours or delivery.
 _OTHER_MATTERS = frozenset(
     spell_words(
@@ -28,10 +29,17 @@ _OTHER_MATTERS = frozenset(
 )
 # With these, a place is only the model: “Bordeaux blend”, “Champagne method”.
 _IMITATION = frozenset(
-    spell_words("blend style stil estilo type method méthode metodo variety varieties varietal grape clone ranger non")
+    spell_words("blend style stil estilo type method méthode metodo variety varieties varietal grape clone ranger")
+)
+# With these, a tag states no fact, but its other words may be searched for: “French oak”, “Champagne gifts”.
+_NO_FACTS = frozenset(
+    spell_words("oak barrel barrique gift geschenk cadeau only dish cuisine meat fruit berry berries")
 )
 _ADJECTIVES = frozenset({"red", "white", "rose", "sweet"})
-_LABELLED = re.compile(r"([^:_=]+)[:_=]+(.+)")
+_LABELLED = re.compile(r"([^:_=-]+)[:_=-]+(.+)")
+_NO_STATEMENT = re.compile(
+    r"non?[ -](?!vintage|mill)|(?:n/?a|none|unknown|others?|various|diverse|[0-9 %]*)$", re.IGNORECASE
+)
 _CHOICE = re.compile(r"[&/+]|\b(?:and|or|und|oder|et|ou|y|e|en|och|og|ja)\b", re.IGNORECASE)
 
 
@@ -58,8 +66,10 @@ class ShopStatement(NamedTuple):
         return " ".join(phrase.text for phrase in self.phrases)
 
     @property
-    def has_unknown_words(self) -> bool:
-        return any(phrase.is_unknown for phrase in self.phrases)
+    def is_plain(self) -> bool:
+        """Returns False for “Bordeaux week” and “Champagne offers”, which may have other wines too."""
+        has_other_words = any(each.is_unknown or each.is_of(*_CAMPAIGN_KINDS) for each in self.phrases)
+        return self.topic is not None or not has_other_words
 
     def values(self, *kinds: WordKind) -> set[str]:
         return {term.value for _, term in self.phrases if term and term.kind in kinds}
@@ -79,14 +89,17 @@ def read_statements(tags: str) -> tuple[ShopStatement, ...]:
 
 @lru_cache(maxsize=10_000)
 def _read_statement(text: str) -> ShopStatement:
-    topic = None
+    topic, is_model = None, False
     if (labelled := _LABELLED.fullmatch(text)) and (topic := read_label(labelled[1])):
         text = labelled[2]
+        is_model = labelled[1].strip().lower() in ("blend", "style")  # “Style: Bordeaux”
     written, words = vocabulary.WORD.findall(text), spell_words(text)
-    if not _OTHER_MATTERS.isdisjoint(words):
+    if not _OTHER_MATTERS.isdisjoint(words) or _NO_STATEMENT.match(text):
         return ShopStatement((), topic)
     phrases = [TagPhrase(" ".join(written[start:end]), term) for start, end, term in vocabulary.find_terms(words)]
-    if not _IMITATION.isdisjoint(words):
+    if not _NO_FACTS.isdisjoint(words):
+        phrases = [phrase for phrase in phrases if not phrase.is_of(*FACT_KINDS)]
+    if not _IMITATION.isdisjoint(words) or is_model:
         phrases = [phrase for phrase in phrases if not _is_region(phrase)]
     if _CHOICE.search(text):
         phrases = _without_choices(phrases)

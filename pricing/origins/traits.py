@@ -80,11 +80,12 @@ def _find_guesses(texts: OriginTexts, stated: StatedTraits) -> list[OriginGuess]
         OriginTable.PRODUCERS: (*texts.titles, *texts.producers),
         OriginTable.HINTS: texts.titles,
     }
-    found = [namesakes for table in sources for text in sources[table] for namesakes in find_names(text, table)]
     guesses: list[OriginGuess] = []
-    for namesakes in found:
-        if guess := _choose(namesakes, stated, guesses):
-            guesses.append(guess)
+    for table, searched in sources.items():
+        for text in filter(None, searched):
+            for namesakes in find_names(text, table):
+                if guess := _choose(namesakes, stated, guesses):
+                    guesses.append(guess)
     return guesses
 
 

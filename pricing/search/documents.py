@@ -38,6 +38,7 @@ LWIN_NO_VINTAGE = 1000
 ABBREVIATIONS = {"ch": "chateau", "dom": "domaine", "st": "saint", "ste": "sainte", "mt": "mont", "vyd": "vineyard"}
 _SYNONYMS = ABBREVIATIONS | {long: short for short, long in ABBREVIATIONS.items()}
 _TAGGED_ROLES = {TermRole.DETAIL, TermRole.ESTATE}
+_YEAR = re.compile(r" ?\b(?:19|20)[0-9]{2}\b")
 _DOM = re.compile(r"\bdom\b(?!\.)")  # Dom Pérignon is no domaine
 
 
@@ -84,13 +85,13 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str] = 
     """
     aliases = list(dict.fromkeys(aliases))[:MAX_ALIASES]
     titles = {(wine.name, wine.producer), *((alias.title, alias.producer) for alias in aliases)}
-    texts = _gather_texts(wine, aliases, tags)
-    traits = find_traits(texts)
-    terms = {term for description in (*texts.titles, *traits.tags) for term in _read(description)}
+    traits = find_traits(_gather_texts(wine, aliases, tags))
+    described = {*(title for title, _ in titles), *traits.tags}
+    terms = {term for description in described for term in _read(description)}
 
     in_name = _words(wine.name) | _vintage_words(wine)
     by_weight = {"A": in_name, "B": _words(wine.producer), "C": _origin_words(wine, traits.places)}
-    words = _all_words({*texts.titles, *texts.producers, *traits.grapes})
+    words = _all_words(traits.grapes.union(*titles))
     words = words.union(*by_weight.values(), *map(_tag_words, traits.tags))
     by_weight["C"] |= set(map(tag, traits.places))
     marked = in_name if _DOM.search(text.fold(wine.name)) else in_name - {"dom"}
@@ -119,8 +120,9 @@ def list_grapes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> frozenset[str
 
 
 def _gather_texts(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str]) -> OriginTexts:
+    """Leaves out years: most titles are then the wine's name, which is read only once."""
     return OriginTexts(
-        titles=_distinct(wine.name, *(alias.title for alias in aliases)),
+        titles=_distinct(wine.name, *(_YEAR.sub("", alias.title).strip() for alias in aliases)),
         producers=_distinct(wine.producer, *(alias.producer for alias in aliases)),
         tags=_distinct(*tags, *(alias.category for alias in aliases))[:MAX_ALIASES],
         colour=wine.colour,
