@@ -53,10 +53,10 @@ Namesakes = tuple[OriginGuess, ...]
 _Table = dict[str, list[_TableEntry]]  # by their first word
 
 
-@lru_cache(maxsize=5_000)
 def find_names(text: str, table: OriginTable) -> tuple[Namesakes, ...]:
     """Returns the possible origins of each name that the table has, from left to right."""
-    return tuple(_find(_spell(text), _load(table)))
+    words, entries = _spell(text), _load(table)
+    return () if entries.keys().isdisjoint(words) else tuple(_find(words, entries))
 
 
 def _find(words: tuple[str, ...], table: _Table) -> Iterator[Namesakes]:
@@ -64,16 +64,15 @@ def _find(words: tuple[str, ...], table: _Table) -> Iterator[Namesakes]:
     for start, word in enumerate(words):
         if start < done or word not in table:
             continue
-        if found := [entry for entry in table[word] if _is_at(entry, words, start)]:
+        equal = [entry for entry in table[word] if words[start : start + len(entry.words)] == entry.words]
+        if found := [entry for entry in equal if _counts_at(entry, words, start)]:
             length = max(len(entry.words) for entry in found)
             yield tuple(entry.guess for entry in found if entry.guess and len(entry.words) == length)
             done = start + length
 
 
-def _is_at(entry: _TableEntry, words: tuple[str, ...], start: int) -> bool:
+def _counts_at(entry: _TableEntry, words: tuple[str, ...], start: int) -> bool:
     end = start + len(entry.words)
-    if words[start:end] != entry.words:
-        return False
     if entry.position is _Position.FIRST:
         return all(word in _BEFORE_NAMES or word.isdigit() for word in words[:start])
     if entry.position is _Position.ALONE:
@@ -97,7 +96,7 @@ def _mark_names(words: Sequence[str], name_kinds: Collection[WordKind]) -> list[
 
 @lru_cache(maxsize=2_000)
 def _spell(name: str) -> tuple[str, ...]:
-    words = (ABBREVIATED.get(word, word) for word in vocabulary.spell_words(name))
+    words = [ABBREVIATED.get(word, word) for word in vocabulary.spell_words(name)]
     return tuple(word for word in words if word != "et")
 
 

@@ -9,16 +9,21 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import NamedTuple
 
 from pricing.countries import COUNTRIES
 from pricing.names.vocabulary import COLOURS, PLACES, Place, Term, WordKind, list_terms
-from pricing.names.wine_names import GRAPES, Part, split_name
+from pricing.names.wine_names import GRAPES, split_name
 from pricing.origins import regions
-from pricing.origins.statements import ShopStatement, read_statements
+from pricing.origins.statements import FACT_KINDS, ShopStatement, read_statements
 from pricing.origins.tags import TagTopic
 
 GRAPE_KINDS = {"red": WordKind.RED_GRAPE, "white": WordKind.WHITE_GRAPE}
+_TELLING_KINDS = FACT_KINDS | {WordKind.TIER, WordKind.SWEETNESS}
+_MAY_BE_NAMES = frozenset({WordKind.PLACE, WordKind.COLOUR})
+_BEGIN_NAMES = frozenset({WordKind.ESTATE, WordKind.PARTICLE})
+_AND = re.compile(r" (?:[aàey]|et|and|und) ", re.IGNORECASE)
 _COLOURED_NAME = re.compile(r"\b(?:cordon rouge|(?:red|white) (?:label|top))\b", re.IGNORECASE)
 _OTHER_COUNTRIES = {name.lower() for name in COUNTRIES.values() if not list_terms(name)}
 
@@ -34,7 +39,7 @@ class OriginTexts(NamedTuple):
     region: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class StatedTraits:
     """What the texts say.
 
@@ -56,16 +61,39 @@ class StatedTraits:
     has_other_country: bool
 
 
+class _TitleTerms(NamedTuple):
+    """`meant` are not part of a name, unlike “Château Margaux”. `mentioned` also has the colour of “Red Label”."""
+
+    mentioned: frozenset[Term]
+    usable: frozenset[Term]
+    meant: frozenset[Term]
+
+
 def read_stated(texts: OriginTexts) -> StatedTraits:
-    titles = [_COLOURED_NAME.sub("", title) for title in texts.titles]
-    parts = [part for title in titles if _needs_context(title) for part in split_name(title)]
-    in_titles = {term for title in titles for term in list_terms(title)}
-    everywhere = {term for text in (*texts.titles, *texts.tags) for term in list_terms(text)}
+    return _weigh(frozenset(map(_read_title, texts.titles)), texts._replace(titles=(), producers=()))
+
+
+def _read_title(title: str) -> _TitleTerms:
+    bare = _COLOURED_NAME.sub("", title)
+    terms = list_terms(bare)
+    usable = meant = frozenset(term for term in terms if term.kind in _TELLING_KINDS)
+    kinds = {term.kind for term in terms}
+    if kinds & _MAY_BE_NAMES and (kinds & _BEGIN_NAMES or _AND.search(bare)):  # split_name is slow
+        values = {(part.kind, part.value) for part in split_name(bare)}
+        meant = usable & values
+    return _TitleTerms(usable if bare == title else frozenset(list_terms(title)), usable, meant)
+
+
+@lru_cache(maxsize=5_000)  # without their names, many wines are alike
+def _weigh(titles: frozenset[_TitleTerms], texts: OriginTexts) -> StatedTraits:
+    meant = {term for title in titles for term in title.meant}
+    in_titles = {term for title in titles for term in title.usable}
+    everywhere = {term for title in titles for term in title.mentioned}.union(*map(list_terms, texts.tags))
     statements = [each for tags in texts.tags for each in read_statements(tags)]
     tagged = {term for each in statements for _, term in each.phrases if term}
     of_grapes = [each for each in statements if each.topic is TagTopic.GRAPES]
 
-    places = _find_places(texts, parts, statements, mentioned=_places(everywhere))
+    places = _find_places(texts, meant, statements, mentioned=_places(everywhere))
     vague_places = _agreeing(_places(in_titles | tagged) - places, places)
     certain_grapes = _grapes(in_titles) | _grapes(term for each in of_grapes for _, term in each.phrases)
     column = texts.colour
@@ -74,7 +102,7 @@ def read_stated(texts: OriginTexts) -> StatedTraits:
         column = _check_inferred(column, stated_colour, in_titles, everywhere, places | vague_places)
     styles = _values(in_titles | tagged, WordKind.STYLE) | {column, *(place.style for place in places)}
     styles -= {"", *COLOURS}
-    colour = column if column in COLOURS else _find_colour(parts, tagged)
+    colour = column if column in COLOURS else _find_colour(meant, tagged)
     if not (colour or styles):
         colour = _colour_of_grapes(certain_grapes or _grapes(tagged))
     grapes = certain_grapes or _check_grapes(_grapes(tagged), "" if styles else colour, places)
@@ -92,32 +120,27 @@ def read_stated(texts: OriginTexts) -> StatedTraits:
     )
 
 
-def _needs_context(title: str) -> bool:
-    """A place or a colour may be part of a name. Finding that out takes longer than all the rest."""
-    return any(term.kind in (WordKind.PLACE, WordKind.COLOUR) for term in list_terms(title))
-
-
 def _find_places(
-    texts: OriginTexts, parts: Sequence[Part], statements: Sequence[ShopStatement], *, mentioned: set[Place]
+    texts: OriginTexts, meant: set[Term], statements: Sequence[ShopStatement], *, mentioned: set[Place]
 ) -> set[Place]:
     """Takes the sources from the surest to the least sure. Each adds the places that agree with those before."""
     explained = {name for place in mentioned for name in regions.lineage(place)}
     plain = [each for each in statements if each.is_plain]
     tagged = {PLACES[name] for each in plain for name in each.values(WordKind.PLACE)}
-    titled = _places(parts)
+    titled = _places(meant)
     places: set[Place] = set()
     for column in (texts.country, texts.region):
         places |= _agreeing((place for place in _places(list_terms(column)) if place.name not in explained), places)
     places |= _undisputed({place for place in tagged if not place.within}, places)
-    places |= _undisputed({place for place in titled if _is_kind_of_wine(place, parts)}, places)
+    places |= _undisputed({place for place in titled if _is_kind_of_wine(place, meant)}, places)
     places |= _undisputed(tagged & titled, places)
     places |= _undisputed(tagged, places)
     return places | _agreeing(titled, places)
 
 
-def _is_kind_of_wine(place: Place, parts: Sequence[Part]) -> bool:
+def _is_kind_of_wine(place: Place, meant: set[Term]) -> bool:
     """Returns True for Barolo, but not for places that may be names: “Victoria”, “Port Phillip Pinot Noir”."""
-    return bool(place.colour or place.style) and _values(parts, *GRAPES) <= set(place.grapes)
+    return bool(place.colour or place.style) and _values(meant, *GRAPES) <= set(place.grapes)
 
 
 def _names_other_country(texts: OriginTexts, statements: Iterable[ShopStatement]) -> bool:
@@ -151,9 +174,9 @@ def _usual_types(places: Iterable[Place]) -> set[str]:
     return {usual for place in places for usual in (place.colour, place.style)}
 
 
-def _find_colour(parts: Sequence[Part], tagged: set[Term]) -> str:
+def _find_colour(meant: set[Term], tagged: set[Term]) -> str:
     """Shops file rosé Champagne with the white. Otherwise they know better than a title such as “Cordon Rouge”."""
-    titled = _values(parts, WordKind.COLOUR)
+    titled = _values(meant, WordKind.COLOUR)
     return "rose" if "rose" in titled else _only(_values(tagged, WordKind.COLOUR)) or _only(titled)
 
 
@@ -169,11 +192,11 @@ def _check_grapes(grapes: set[Term], colour: str, places: set[Place]) -> set[Ter
     return grapes if fits_colour and fits_places else set()
 
 
-def _values(terms: Iterable[Term | Part], *kinds: WordKind) -> set[str]:
+def _values(terms: Iterable[Term], *kinds: WordKind) -> set[str]:
     return {term.value for term in terms if term.kind in kinds}
 
 
-def _places(terms: Iterable[Term | Part]) -> set[Place]:
+def _places(terms: Iterable[Term]) -> set[Place]:
     return {PLACES[term.value] for term in terms if term.kind is WordKind.PLACE}
 
 

@@ -35,14 +35,17 @@ class WineTraits(NamedTuple):
     tags: frozenset[str]
 
 
-@lru_cache(maxsize=2_000)  # vintages and sizes share their texts
 def find_traits(texts: OriginTexts) -> WineTraits:
     stated = read_stated(texts)
-    guesses = _find_guesses(texts, stated)
+    return _complete(stated, tuple(_find_guesses(texts, stated)))
+
+
+@lru_cache(maxsize=5_000)
+def _complete(stated: StatedTraits, guesses: tuple[OriginGuess, ...]) -> WineTraits:
     places = _add_vague_places({*stated.places, *(guess.place for guess in guesses)}, stated)
     smallest = regions.list_smallest(places)
     # A stated appellation says more than its producer's habits: Leflaive also has red wines.
-    guesses = [guess for guess in guesses if _is_usual_wine(guess, stated)]
+    guesses = tuple(guess for guess in guesses if _is_usual_wine(guess, stated))
     styles = {*stated.styles, *(place.style for place in smallest), *(guess.style for guess in guesses)} - {""}
     if "still" in styles:
         styles = {"still"}

@@ -25,31 +25,36 @@ class ChangedDocument(NamedTuple):
     has_new_title: bool
 
 
-def read_described(messages: Sequence[Message]) -> dict[str, datetime]:
-    """Returns the time of each wine's first `wine.described` among the messages."""
-    described = (message for message in reversed(messages) if message.type == WINE_DESCRIBED)
-    return {message.key: parse_time(message.body["occurred_at"]) for message in described}
-
-
-def announce(changed: Sequence[ChangedDocument], described: Mapping[str, datetime]) -> None:
-    """`described` says when the wines have changed. For the others, only our reading of them has."""
-    known_ids = [each.wine_id for each in changed if not each.is_new and each.wine_id in described]
-    new_prices = _find_prices_since({wine_id: described[wine_id] for wine_id in known_ids})
+def announce(changed: Sequence[ChangedDocument], causes: Sequence[Message]) -> None:
+    """`causes` are the messages that the index is handling. A rebuild has none."""
+    known_ids = {each.wine_id for each in changed if not each.is_new}
+    causes = [message for message in causes if message.key in known_ids]
+    described = _read_described(causes)
+    new_prices = _find_prices_since(described)
+    for message in causes:
+        if message.type != WINE_DESCRIBED:
+            new_prices[message.key].add(message.event_id)
     messages = []
     for wine_id, is_new, has_new_title in changed:
         if is_new or (has_new_title and wine_id in described):
             messages.append(NewMessage(WINE_INDEXED, wine_id, {"wine_id": wine_id}))
         else:
-            body = {"wine_id": wine_id, "price_event_ids": new_prices[wine_id]}
+            body = {"wine_id": wine_id, "price_event_ids": sorted(new_prices[wine_id])}
             messages.append(NewMessage(WINE_REINDEXED, wine_id, body))
     publish(messages)
 
 
-def _find_prices_since(times: Mapping[str, datetime]) -> dict[str, list[str]]:
+def _read_described(messages: Sequence[Message]) -> dict[str, datetime]:
+    """Returns the time of each wine's first `wine.described` among the messages."""
+    described = (message for message in reversed(messages) if message.type == WINE_DESCRIBED)
+    return {message.key: parse_time(message.body["occurred_at"]) for message in described}
+
+
+def _find_prices_since(times: Mapping[str, datetime]) -> dict[str, set[str]]:
     """Returns the events of each wine's newer offers, which alerts may have matched against its old document."""
-    offers = AnyOffer.objects.filter(wine__in=times, withdrawn_at=None).order_by("event_id")
-    event_ids = defaultdict(list)
+    offers = AnyOffer.objects.filter(wine__in=times, withdrawn_at=None)
+    event_ids = defaultdict(set)
     for wine_id, event_id, updated_at in offers.values_list("wine_id", "event_id", "updated_at"):
         if updated_at >= times[wine_id]:
-            event_ids[wine_id].append(event_id)
+            event_ids[wine_id].add(event_id)
     return event_ids

@@ -90,7 +90,7 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str] = 
     terms = {term for description in described for term in _read(description)}
 
     in_name = _words(wine.name) | _vintage_words(wine)
-    by_weight = {"A": in_name, "B": _words(wine.producer), "C": _origin_words(wine, traits.places)}
+    by_weight = {"A": in_name, "B": _words(wine.producer), "C": _origin_words(wine.country, wine.region, traits.places)}
     words = _all_words(traits.grapes.union(*titles))
     words = words.union(*by_weight.values(), *map(_tag_words, traits.tags))
     by_weight["C"] |= set(map(tag, traits.places))
@@ -135,10 +135,11 @@ def _distinct(*texts: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(filter(None, texts)))
 
 
-def _origin_words(wine: WineFacts, places: frozenset[str]) -> frozenset[str]:
+@lru_cache(maxsize=2_000)
+def _origin_words(country: str, region: str, places: frozenset[str]) -> frozenset[str]:
     """Returns the words of the places, and of the wine's columns, unless those name only places that it is not from."""
     origins = set(places)
-    for column in (wine.country, *wine.region.split(",")):
+    for column in (country, *region.split(",")):
         named = {term.value for term in vocabulary.list_terms(column) if term.kind is WordKind.PLACE}
         if not named or named & places:
             origins.add(column)

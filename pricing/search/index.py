@@ -8,8 +8,7 @@ words have changed, see announcements.py.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import datetime
+from collections.abc import Callable, Iterable, Sequence
 
 from django.db import transaction
 
@@ -18,10 +17,11 @@ from jobs.messages import Message, dumps
 from jobs.scheduler.job import Run
 from pricing.constants import LARGEST_PRICE, PRICE_CURRENCY
 from pricing.currencies.exchange_rates import latest_rates
+from pricing.events import WINE_DESCRIBED
 from pricing.models import IN_CATALOGUE, Listing, Wine, WineAlias, WineDocument
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import documents, ranks, spelling
-from pricing.search.announcements import ChangedDocument, announce, read_described
+from pricing.search.announcements import ChangedDocument, announce
 from pricing.search.documents import KNOWLEDGE_TAG, STYLE_MARK, VERSION_TAG, AliasFacts, WineFacts
 from pricing.search.keywords import TAG_MARK
 
@@ -70,7 +70,7 @@ INSERT INTO pricing_searchword (word, parts)
 SELECT word, parts FROM jsonb_to_recordset(%s::jsonb) AS w (word text, parts text[]) ORDER BY word
 ON CONFLICT (word) DO NOTHING
 """
-# Returns the wines that have a document, each with whether its number of offers has changed.
+# Returns the wines whose document has today's knowledge, each with whether its number of offers has changed.
 UPDATE_OFFERS = f"""
 WITH current AS (
     SELECT wine_id AS id, offers, best_usd FROM unnest(%(wines)s::text[]) AS given (wine_id), {CURRENT_OFFERS}
@@ -80,6 +80,7 @@ updated AS (
     WHERE d.wine_id = current.id AND (d.offers, d.best_usd) IS DISTINCT FROM (current.offers, current.best_usd)
 )
 SELECT wine_id, d.offers <> current.offers FROM current JOIN pricing_winedocument d ON d.wine_id = current.id
+WHERE d.words @@ quote_literal('{KNOWLEDGE_TAG}')::tsquery
 """  # noqa: S608
 FIND_CONVERTED = """
 SELECT DISTINCT wine_id FROM pricing_anyoffer offer WHERE native_currency <> '' AND withdrawn_at IS NULL ORDER BY 1
@@ -97,14 +98,14 @@ WHERE NOT EXISTS (SELECT FROM pricing_winedocument d WHERE d.words @@ quote_lite
 def index(messages: Sequence[Message]) -> None:
     """Updates the documents of the wines that are the messages' keys. New wines get a document."""
     wine_ids = {message.key for message in messages}
-    described = read_described(messages)
+    described = {message.key for message in messages if message.type == WINE_DESCRIBED}
     dollars = dollar_values()
     with pipelined(), by_index():
         run(LOCK_FOR_UPDATE, [])
-        existing = run(UPDATE_OFFERS, {"wines": sorted(wine_ids - described.keys()), "dollars": dollars})
+        existing = run(UPDATE_OFFERS, {"wines": sorted(wine_ids - described), "dollars": dollars})
     has_other_shops: dict[str, bool] = dict(existing.fetchall())
     to_index = wine_ids - has_other_shops.keys()
-    _index_documents(to_index, described)
+    _index_documents(to_index, messages)
     ranks.update([*to_index, *(wine_id for wine_id, is_changed in has_other_shops.items() if is_changed)])
 
 
@@ -142,8 +143,8 @@ def rebuild(wine_ids: Iterable[str] | None = None, *, progress: Callable[[int, i
     return count
 
 
-def update_outdated(job: Run) -> None:
-    """Rebuilds documents of another version, converts prices by the latest rates, and mends ranks. A job."""
+def rebuild_outdated(job: Run) -> None:
+    """Rebuilds the documents of another version."""
     wine_ids = [wine_id for (wine_id,) in fetch_tuples(FIND_OUTDATED, [VERSION_TAG, KNOWLEDGE_TAG])]
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         batch = wine_ids[start : start + WINES_PER_TRANSACTION]
@@ -152,6 +153,11 @@ def update_outdated(job: Run) -> None:
             _index_documents(batch)
             ranks.update(batch)
         job.progress(start + len(batch), len(wine_ids))
+
+
+def update_outdated(job: Run) -> None:
+    """Rebuilds documents of another version, converts prices by the latest rates, and mends ranks. A job."""
+    rebuild_outdated(job)
     wine_ids, dollars = [wine_id for (wine_id,) in fetch_tuples(FIND_CONVERTED)], dollar_values()
     for start in range(0, len(wine_ids), WINES_PER_TRANSACTION):
         with job.fenced():
@@ -164,7 +170,7 @@ def update_outdated(job: Run) -> None:
             ranks.update(wine_ids[start : start + WINES_PER_TRANSACTION])
 
 
-def _index_documents(wine_ids: Iterable[str], described: Mapping[str, datetime] | None = None) -> int:
+def _index_documents(wine_ids: Iterable[str], causes: Sequence[Message] = ()) -> int:
     """Writes the documents of these wines and deletes those of retired ones. Returns the number of documents."""
     selected = set(wine_ids)
     if not selected:
@@ -194,7 +200,7 @@ def _index_documents(wine_ids: Iterable[str], described: Mapping[str, datetime] 
         )
         words |= document.words
     changed = fetch_tuples(UPSERT_DOCUMENTS, {"documents": dumps(built), "dollars": dollar_values()})
-    announce(list(map(ChangedDocument._make, changed)), described or {})
+    announce(list(map(ChangedDocument._make, changed)), causes)
     new_words = fetch_tuples(FIND_NEW_WORDS, [list(filter(spelling.is_correctable, words))])
     if new_words:
         execute(INSERT_WORDS, [dumps([{"word": word, "parts": spelling.parts(word)} for (word,) in new_words])])

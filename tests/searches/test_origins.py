@@ -53,7 +53,7 @@ def list_before_upgrade(monkeypatch):
 
 
 @with_and_without_price
-@pytest.mark.parametrize("reindex", [partial(run_job, "search-documents"), index.rebuild])
+@pytest.mark.parametrize("reindex", [partial(run_job, "search-origins"), index.rebuild])
 def test_an_upgrade_reports_nothing_but_later_drops_are_reported(list_before_upgrade, reindex, target):
     watch("champagne", target)
     cheap, dear = list_before_upgrade()
@@ -77,6 +77,14 @@ def test_a_drop_right_after_the_upgrade_is_reported(list_before_upgrade, target)
     offer(dear, 190)
     early = reported("search-alerts")
     assert len(early + reported()) == 1
+
+
+def test_a_drop_before_the_wines_are_indexed_again_is_reported(list_before_upgrade):
+    watch("champagne", 200)
+    _, dear = list_before_upgrade()
+    offer(dear, 190)
+    assert reported("alert-matching") == []
+    assert reported() == ["Dom Perignon 2019 £190.00 at Shop GB, below your £200.00"]
 
 
 def test_a_search_that_is_saved_during_the_upgrade_gets_its_first_report(list_before_upgrade):

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from datetime import timedelta
 
 from jobs.scheduler.job import Job, Run
+from pricing.search import index as search_index
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
 from winecellar.upgrades.from_0_2 import matches, personal_links, private_names
 from winecellar.upgrades.from_0_4 import missing_rows
@@ -34,5 +35,6 @@ CONVERSIONS = [
     conversion("cancelled-sales", purchases.cancel_sales),
     conversion("personal-links", personal_links.take_back_personal_links),
     conversion("private-names", private_names.blank_private_names),
+    conversion("search-origins", search_index.rebuild_outdated),
     conversion("missing-rows", missing_rows.convert),
 ]
