@@ -79,4 +79,4 @@ def _pages_with_doubts() -> QuerySet[SitemapPage]:
 
 
 def _listings_in_doubt(page: SitemapPage) -> Iterator[PageListing]:
-    return (listing for listing in load_listings(page.products, page.taxes, page.doubts) if listing.doubt)
+    return (listing for listing in load_listings(page.products, page.taxes, page.doubts, page.tags) if listing.doubt)

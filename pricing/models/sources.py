@@ -232,6 +232,7 @@ class SitemapPage(models.Model):
     doubts = models.JSONField(
         null=True, help_text="Why we have no price, by the names of its products. NULL if no reading has noted that."
     )
+    tags = models.JSONField(null=True, help_text="What only search uses, by the names of its products.")
     requests = models.SmallIntegerField(
         db_default=1, help_text="How many its last reading took, one for each combination."
     )

@@ -91,7 +91,7 @@ def read_statements(tags: str) -> tuple[ShopStatement, ...]:
 def _read_statement(text: str) -> ShopStatement:
     topic, is_model = None, False
     if (labelled := _LABELLED.fullmatch(text)) and (topic := read_label(labelled[1])):
-        text = labelled[2]
+        text = labelled[2].strip()
         is_model = labelled[1].strip().lower() in ("blend", "style")  # “Style: Bordeaux”
     written, words = vocabulary.WORD.findall(text), spell_words(text)
     if not _OTHER_MATTERS.isdisjoint(words) or _NO_STATEMENT.match(text):

@@ -178,7 +178,7 @@ def _rows(source: PriceSource, now: datetime) -> Iterator[tuple[str, ...]]:
     names_currency = pages.filter(products__regex=r'"currency": "[A-Z]').exists()
     for page in pages.iterator(chunk_size=PAGES_AT_ONCE):
         is_fresh = page.read_at is not None and page.read_at >= fresh_since
-        for each in load_listings(page.products, page.taxes, page.doubts):
+        for each in load_listings(page.products, page.taxes, page.doubts, page.tags):
             if not each.url:  # it was never clear
                 continue
             has_price = is_fresh and not each.doubt and (each.currency or not names_currency)

@@ -29,7 +29,7 @@ from pricing.names.stated_terms import StatedTerms, split_title
 PREFIX = "sitemap/"  # of a listing's ID
 MAX_LISTINGS = 150  # of a page, with those that it no longer has
 NAMES = ""  # the key in `SitemapPage.taxes`, which no product has, of the present names by the first ones
-TAGS = " tags"  # another such key, of the tags by the first names
+
 BOTTLE = Packing(1, BOTTLE_ML)
 
 
@@ -59,20 +59,23 @@ class PageListing:
 
 
 def load_listings(
-    products: list[dict[str, Any]], taxes: dict[str, Any] | None, doubts: dict[str, str] | None = None
+    products: list[dict[str, Any]],
+    taxes: dict[str, Any] | None,
+    doubts: dict[str, str] | None = None,
+    tags: dict[str, str] | None = None,
 ) -> list[PageListing]:
     listings = []
     for stored in products:
         tax = (taxes or {}).get(stored["name"], TAX_UNKNOWN)
         doubt = "" if stored["is_current"] else (doubts or {}).get(stored["name"], "")
-        tags = (taxes or {}).get(TAGS, {}).get(stored["name"], "")
-        listings.append(PageListing(**stored, tax=tax, doubt=doubt, tags=tags))
+        own_tags = (tags or {}).get(stored["name"], "")
+        listings.append(PageListing(**stored, tax=tax, doubt=doubt, tags=own_tags))
     names = (taxes or {}).get(NAMES, {})
     return [_rename(listing, names.get(listing.name, listing.name)) for listing in listings]
 
 
 def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
-    """Returns the columns of a SitemapPage. Taxes and doubts have their own, which are NULL in older rows."""
+    """Returns the columns of a SitemapPage. Taxes, doubts and tags have their own, which are NULL in older rows."""
     products = [asdict(listing) | {"name": listing.key} for listing in listings]
     taxes = {product["name"]: product.pop("tax") for product in products}
     for product in products:
@@ -80,7 +83,7 @@ def dump_listings(listings: Sequence[PageListing]) -> dict[str, Any]:
     names = {listing.key: listing.name for listing in listings if listing.first_name}
     doubts = {listing.key: listing.doubt for listing in listings if listing.doubt}
     tags = {listing.key: listing.tags for listing in listings if listing.tags}
-    return {"products": products, "taxes": taxes | {NAMES: names, TAGS: tags}, "doubts": doubts}
+    return {"products": products, "taxes": taxes | {NAMES: names}, "doubts": doubts, "tags": tags}
 
 
 def listing_id(page_key: str, listing: PageListing) -> str:

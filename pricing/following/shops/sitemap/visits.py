@@ -110,7 +110,7 @@ class Visits:
             raise UnreadablePageError(labels.NO_PRODUCT)
         if download.body is None:
             return {}
-        before = load_listings(page.products, page.taxes, page.doubts)
+        before = load_listings(page.products, page.taxes, page.doubts, page.tags)
         try:
             product = _read_marked_up(download)
         except UnreadablePageError as error:
@@ -163,7 +163,7 @@ class Visits:
         if not _hides_page(error):
             changes = {"doubts": {}}
         elif is_gone and not page.is_gone:
-            before = load_listings(page.products, page.taxes, page.doubts)
+            before = load_listings(page.products, page.taxes, page.doubts, page.tags)
             changes = dump_listings(end_listings(before, doubt=str(error)))
         else:
             changes = {"doubts": page.doubts or {}}
