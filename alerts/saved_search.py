@@ -8,6 +8,7 @@ from typing import Any
 
 from pricing.search import keywords
 from pricing.search.keywords import TAG_MARK, SearchTerm, TermRole
+from pricing.search.syntax import parse_search
 
 EVERY_WINE = f"!'{TAG_MARK}'"  # a tsquery: no document has this lexeme
 ANY_WORD = ""  # the key word of a search without words
@@ -46,27 +47,32 @@ class SavedSearch:
 
     def tsquery(self) -> str:
         """Returns the condition on a document's words that the search page has before it looks for similar wines."""
-        text = keywords.query(keywords.read_search(self.text))
+        text = parse_search(self.text).query()
         region = keywords.query(keywords.read_search(self.region), weights="C")
         return " & ".join(filter(None, (text, region))) or EVERY_WINE
 
     def key_words(self) -> set[str]:
         """Returns words of which each covered wine has at least one, or a word that begins with it.
 
-        They are the spellings of the search's rarest term. A wine is compared only with searches that have such a word.
+        They are the spellings of each alternative's rarest term. A wine is compared only with searches that have one.
         """
-        searched = (keywords.read_search(text) for text in (self.text, self.region))
-        required = [term for terms in searched for term in keywords.required(terms)]
-        usable = [term for term in required if all(len(word) >= SHORTEST_KEY for word in _spellings(term))]
-        if not usable:
-            return {ANY_WORD}
-        rarest = min(usable, key=_commonness)
-        return {word if word.startswith(TAG_MARK) else word[:LONGEST_KEY] for word in _spellings(rarest)}
+        region = keywords.required(keywords.read_search(self.region))
+        alternatives = parse_search(self.text).alternatives or [[]]
+        return {word for terms in alternatives for word in _key_words(keywords.required(terms) + region)}
+
+
+def _key_words(required: list[SearchTerm]) -> set[str]:
+    usable = [term for term in required if all(len(word) >= SHORTEST_KEY for word in _spellings(term))]
+    if not usable:
+        return {ANY_WORD}
+    rarest = min(usable, key=_commonness)
+    return {word if word.startswith(TAG_MARK) else word[:LONGEST_KEY] for word in _spellings(rarest)}
 
 
 def _spellings(term: SearchTerm) -> list[str]:
     """A wine matches a term with all its words, or with all its lexemes. Returns the longest of each."""
-    return [max(words, key=len, default="") for words in (term.words, term.lexemes or term.words)]
+    ways = [words for choice in term.each_choice for words in (choice.words, choice.lexemes or choice.words)]
+    return [max(words, key=len, default="") for words in ways]
 
 
 def _commonness(term: SearchTerm) -> tuple[int, int]:

@@ -26,6 +26,7 @@ from pricing.search import query as search_query
 from pricing.search.news import NEW, REDUCED, find_my_news
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, MAX_COUNT
 from pricing.search.query import Query
+from pricing.search.syntax import parse_search
 from pricing.visibility import get_visible_wine
 
 WEB_ADDRESS = re.compile(r"(?:https?://|www\.)\S+", re.IGNORECASE)
@@ -103,7 +104,7 @@ def wine_list(request: HttpRequest) -> HttpResponse:
     after = request.GET.get("after", "")
     results = search_query.find(query, after=after)
     own = FoundOwnWines()
-    if request.user.pk and not (after or query.only or filters.in_use):
+    if request.user.pk and not (after or query.only or filters.in_use or parse_search(text).excluded):
         own = find_own_wines(user_id=request.user.pk, text=text, limit=OWN_WINES)
     if own.wines:
         results = results.without_guesses()
@@ -118,16 +119,18 @@ def wine_list(request: HttpRequest) -> HttpResponse:
         "wines": [row for row in rows if row.found_id in results.wine_ids],
         "similar": [row for row in rows if row.found_id in results.similar_ids],
         "pictures": find_pictures([row.wine.pk for row in rows]),
-        "alert_url": _alert_url(request),
+        "alert_url": _alert_url(request, results.corrected or text),
+        "alert_url_as_typed": _alert_url(request, text),
         "max_count": MAX_COUNT,
         "has_new_wines": bool(request.user.is_staff and not results.wine_ids) and Wine.objects.exists(),
     }
     return render(request, "wines/list.html", context)
 
 
-def _alert_url(request: HttpRequest) -> str:
+def _alert_url(request: HttpRequest, text: str) -> str:
     """Returns the address of the form that saves this search as an alert, or "" if there is nothing to save."""
-    saved = {name: value for name in SAVED_WITH_SEARCH if (value := request.GET.get(name, "").strip())}
+    given = request.GET.dict() | {"q": text}
+    saved = {name: value for name in SAVED_WITH_SEARCH if (value := given.get(name, "").strip())}
     return reverse("alert-search", query=saved) if saved else ""
 
 

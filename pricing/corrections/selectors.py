@@ -14,6 +14,7 @@ from pricing.listings.state import listing_details
 from pricing.models import IN_CATALOGUE, AnyOffer, Correction, LikelyDuplicate, Listing, Wine, WrongWineReport
 from pricing.names.matching import find_mismatch
 from pricing.search import query as search_query
+from pricing.search.syntax import without_operators
 from pricing.vintages import members_of
 
 MAX_REPORTS = 50
@@ -129,7 +130,7 @@ def suggest_wines(listing: Listing, *, limit: int = 5) -> list[Wine]:
     """Returns the wines that search finds for a listing and that it can be matched to, the likeliest first."""
     listed = listing_details(listing)
     year = listed.vintage.year if listed.vintage else None
-    results = search_query.find(search_query.Query(text=listed.name, vintage=year))
+    results = search_query.find(search_query.Query(text=without_operators(listed.name), vintage=year))
     wine_ids = [*results.wine_ids, *results.similar_ids]
     wines = Wine.objects.filter(IN_CATALOGUE).in_bulk(wine_ids)
     in_order = [wines[wine_id] for wine_id in wine_ids if wine_id in wines]

@@ -16,6 +16,7 @@ from pricing import text
 from pricing.names import vocabulary
 from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.vocabulary import WordKind
+from pricing.search.adjectives import PLACE_ADJECTIVES
 
 MAX_SEARCH_LENGTH = 500
 MAX_TERMS = 24
@@ -23,7 +24,8 @@ NAME_MARK, TAG_MARK = "=", "#"  # no word can contain them
 NICKNAMES = {"claret": ("red", "Bordeaux"), "bubbly": ("sparkling",), "fizz": ("sparkling",)}
 NARROWER_THAN_MEANING = {("orange", "wine")}  # it is matched as white, but few white wines are orange
 SHOPPING_WORDS = {"buy", "best", "good", "cheap", "price", "for"}
-_VINTAGE = re.compile(r"1[89][0-9]{2}|20[0-9]{2}|nv")
+YEAR = "1[89][0-9]{2}|20[0-9]{2}"
+_VINTAGE = re.compile(f"{YEAR}|nv")
 _MEASURE = re.compile(
     r"""(?<![\w.,])(?:
         (?:[0-9]{1,2}\ ?x\ ?)?(?P<size>[0-9]{1,5}(?:[.,][0-9]{1,3})?\ ?(?:[mcd]?l|ltr?|lit(?:re|er)s?))
@@ -56,30 +58,42 @@ ROLES = {
     ),
     WordKind.ESTATE: TermRole.ESTATE,
 }
-_BOTTLING_ROLES = {TermRole.VINTAGE, TermRole.SIZE}
+BOTTLING_ROLES = {TermRole.VINTAGE, TermRole.SIZE}
 
 
 @dataclass(frozen=True, slots=True)
 class SearchTerm:
-    """A word or phrase. A wine matches if it has all `words`, or all `lexemes`."""
+    """A word or phrase. A wine matches if it has all `words`, or all `lexemes`.
+
+    With `choices`, as for “red or white” or a range of years, it has to match any of these instead.
+    """
 
     words: tuple[str, ...]
     role: TermRole
     lexemes: tuple[str, ...] = ()
     may_be_prefix: bool = False
     meaning: vocabulary.Term | None = None
+    choices: tuple[SearchTerm, ...] = ()
 
     @property
     def typed(self) -> str:
         return " ".join(self.words)
 
+    @property
+    def each_choice(self) -> tuple[SearchTerm, ...]:
+        return self.choices or (self,)
+
     def query(self, *, whole: bool = False, weights: str = "") -> str:
         """Returns a tsquery as text."""
+        if self.choices:
+            return _any(choice.query(whole=whole, weights=weights) for choice in self.choices)
         typed = _all(self.words, f"{'*' if self.may_be_prefix and not whole else ''}{weights}")
         return f"({typed} | {_all(self.lexemes, weights)})" if self.lexemes else typed
 
     def name_query(self, *, whole: bool) -> str:
         """Returns a tsquery for the words of a name. Sizes are not part of names."""
+        if self.choices:
+            return _any(choice.name_query(whole=whole) for choice in self.choices)
         if self.role is TermRole.SIZE:
             return self.query()
         is_prefix = self.may_be_prefix and (not whole or len(self.typed) == 1)
@@ -139,6 +153,8 @@ def _read_phrase(words: tuple[str, ...], meaning: vocabulary.Term | None) -> Sea
         # “Mont” may begin Montrose, but “Port” does not begin Portugal. Whole words are also found faster.
         may_be_prefix = role in {TermRole.DETAIL, TermRole.ESTATE} and len(words) == 1 and 2 < len(word) < 6
         return SearchTerm(words, role, () if role is TermRole.FILLER else (tag(meaning.value),), may_be_prefix, meaning)
+    if word in PLACE_ADJECTIVES:
+        return SearchTerm(words, TermRole.ORIGIN, (tag(PLACE_ADJECTIVES[word]),), may_be_prefix=True)
     if spelled in SHOPPING_WORDS:
         return SearchTerm(words, TermRole.FILLER)
     if _is_vintage(word):
@@ -185,7 +201,7 @@ def code_tag(code: str) -> str:
 
 def title_tag(terms: Sequence[SearchTerm]) -> str:
     """Returns a tag that titles share if they differ only in order, spelling, vintage, size and minor words."""
-    named = [term for term in terms if term.role not in _BOTTLING_ROLES]
+    named = [term for term in terms if term.role not in BOTTLING_ROLES]
     if any(term.role is TermRole.OWN for term in named):
         named = required(named)
     meanings = sorted({" ".join(term.lexemes or term.words) for term in named})
@@ -222,3 +238,7 @@ def rank_queries(terms: Sequence[SearchTerm]) -> list[str]:
 
 def _all(lexemes: Iterable[str], flags: str) -> str:
     return " & ".join(f"'{lexeme}':{flags}" if flags else f"'{lexeme}'" for lexeme in lexemes)
+
+
+def _any(queries: Iterable[str]) -> str:
+    return f"({' | '.join(queries)})"

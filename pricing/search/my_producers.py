@@ -10,8 +10,9 @@ from pricing import callbacks, text
 from pricing.callbacks import PersonsWine
 from pricing.names.producers import Producer, find_producer, read_producer
 from pricing.names.wine_names import split_name
-from pricing.search.keywords import MAX_SEARCH_LENGTH, SHOPPING_WORDS, TermRole, read_search, tag
+from pricing.search.keywords import MAX_SEARCH_LENGTH, SHOPPING_WORDS, TermRole, tag
 from pricing.search.price_limits import find_price_limit
+from pricing.search.syntax import parse_search
 
 MAX_OWNED = 10_000  # wines of all cellars that are loaded at once; a larger cellar counts with so many
 _NOT_IN_NAMES = {TermRole.VINTAGE, TermRole.SIZE, TermRole.CODE, TermRole.TYPE}
@@ -33,8 +34,9 @@ class MyProducers:
     def add_search(self, user_id: int, search: str) -> None:
         """Adds the name in a search such as “cathiard 2019 under £200”. A place or a grape is none."""
         _, rest = find_price_limit(search[:MAX_SEARCH_LENGTH])
-        words = [term.typed for term in read_search(rest) if term.role not in _NOT_IN_NAMES]
-        self._add(user_id, read_producer(" ".join(word for word in words if word not in SHOPPING_WORDS)))
+        for terms in parse_search(rest).alternatives:
+            words = [term.typed for term in terms if term.role not in _NOT_IN_NAMES and not term.choices]
+            self._add(user_id, read_producer(" ".join(word for word in words if word not in SHOPPING_WORDS)))
 
     def _add(self, user_id: int, producer: Producer | None) -> None:
         if producer:

@@ -6,6 +6,7 @@ Uses Postgres full-text search over the documents of index.py, without extension
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
@@ -19,11 +20,14 @@ from pricing.money.conversion import CurrencyAmount
 from pricing.offers.store import SHOP_OFFERS
 from pricing.search import keywords, news, pages
 from pricing.search.closest import CloseWine, find_closest, one_per_family
+from pricing.search.explanation import explain
 from pricing.search.index import has_colour_sql
 from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
 from pricing.search.spelling import find_corrections, find_usual_spelling
+from pricing.search.syntax import ParsedSearch, parse_search
+from pricing.text import fold
 from pricing.times import WEEK
 
 SUGGESTIONS = 8
@@ -67,7 +71,7 @@ class SearchResults:
     """One page. `after` is the position of the next one, or "".
 
     `corrected` is the text after a spelling correction. `missing_vintage` was in the text, and only others were found.
-    If `is_partial`, no wine has all words. `price_limit` was in the text.
+    If `is_partial`, no wine has all words. `price_limit` was in the text. `explanation` says how we read the text.
     `similar_ids` follow a few results: another shop may sell the same wine under another name.
     `is_narrow`: the search asks for a vintage, size, price, shop or news, so other members of a family may not match.
     """
@@ -81,6 +85,7 @@ class SearchResults:
     price_limit: PriceLimit | None = None
     similar_ids: tuple[str, ...] = ()
     is_narrow: bool = False
+    explanation: str = ""
 
     @property
     def exceeds_max_count(self) -> bool:
@@ -95,12 +100,16 @@ class SearchResults:
 
 def find(query: Query, *, after: str = "") -> SearchResults:
     """Returns a page of results: 1 or 2 queries. With few, up to 6 look for similar wines, and with none, 25."""
-    limit, text = split_price_limit(query.text, display_currency.shown_currency())
-    terms = read_search(text)
+    limit, search = _read(query.text)
     if limit is None:
-        only_punctuation = query.text and not terms
-        return SearchResults([], "", 0) if only_punctuation else _find_best(query, terms, after)
-    return replace(_find_best(_apply_limit(query, limit), terms, after), price_limit=limit)
+        only_punctuation = query.text and not search.terms
+        return SearchResults([], "", 0) if only_punctuation else _find_best(query, search, after)
+    return replace(_find_best(_apply_limit(query, limit), search, after), price_limit=limit)
+
+
+def _read(text: str) -> tuple[PriceLimit | None, ParsedSearch]:
+    limit, words = split_price_limit(text, display_currency.shown_currency())
+    return limit, parse_search(words)
 
 
 def split_price_limit(text: str, currency: str) -> tuple[PriceLimit | None, str]:
@@ -117,12 +126,14 @@ def suggest(text: str) -> SearchResults:
     query = Query(one_per_family=True)
     if limit:
         query = _apply_limit(query, limit)
-    if not (terms := read_search(text)):
+    search = parse_search(text)
+    if not search.alternatives:
         return SearchResults([], "", 0)
+    terms = search.alternatives[-1]
     terms[-1] = replace(terms[-1], may_be_prefix=True)
-    results = _find(query, terms, "")
-    if not results.count and (corrected := correct_spelling(terms)):
-        results = replace(_find(query, read_search(corrected), ""), corrected=corrected)
+    results = _find(query, search, "")
+    if not results.count and (corrected := correct_spelling(text, search.terms)):
+        results = replace(_find(query, parse_search(corrected), ""), corrected=corrected)
     return replace(results, wine_ids=results.wine_ids[:SUGGESTIONS])
 
 
@@ -146,15 +157,18 @@ def to_dollars(amount: Decimal | None, currency: str = "") -> Decimal | None:
     return Decimal(display_currency.latest_converter().convert(money, PRICE_CURRENCY))
 
 
-def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResults:
+def _find_best(query: Query, search: ParsedSearch, after: str) -> SearchResults:
     """Tries the terms as typed, then corrected, then without the vintage, then only some of them."""
-    results = _find(query, terms, after)
-    if results.count or not terms:
-        return _add_similar(results, query, terms)
-    if corrected := correct_spelling(terms):
-        terms = read_search(corrected)
-        if (results := _find(query, terms, after)).count:
-            return _add_similar(replace(results, corrected=corrected), query, terms)
+    results = _find(query, search, after)
+    if not search.terms or (results.count and search.needs_all_terms):  # otherwise a typo may hide among results
+        return _add_similar(results, query, search)
+    if corrected := correct_spelling(query.text, search.terms):
+        _, search = _read(corrected)
+        if (of_corrected := _find(query, search, after)).count:
+            return _add_similar(replace(of_corrected, corrected=corrected), query, search)
+    if not search.needs_all_terms:
+        return results
+    terms = search.terms
     closest = _find_closest(query, terms)
     if not closest:
         return results
@@ -162,20 +176,24 @@ def _find_best(query: Query, terms: list[SearchTerm], after: str) -> SearchResul
     # A filter may hide the vintage, and a close wine of that vintage may be the same one under a shorter name.
     is_filtered = not replace(query, text="").is_empty
     if len(years) == 1 and not is_filtered and all(wine.vintage != int(years[0].typed) for wine in closest):
-        others = _find(query, [term for term in terms if term not in years], after)
+        others = _find(query, ParsedSearch.of([term for term in terms if term not in years]), after)
         if others.count:
             return replace(others, corrected=corrected, missing_vintage=years[0].typed)
     return replace(results, wine_ids=_sort_closest(closest, query.order), count=len(closest), is_partial=True)
 
 
-def correct_spelling(terms: list[SearchTerm]) -> str:
-    """Returns the search with its misspelled words corrected, or "" if it has none."""
+def correct_spelling(text: str, terms: Sequence[SearchTerm]) -> str:
+    """Returns a search with the misspelled ones of its terms corrected, or "" if it has none."""
     corrections = find_corrections(term.words[0] for term in terms if term.role is TermRole.OWN)
-    return " ".join(corrections.get(term.typed, term.typed) for term in terms) if corrections else ""
+    if not corrections:
+        return ""
+    composed = unicodedata.normalize("NFC", text[:MAX_SEARCH_LENGTH])
+    return re.sub(r"[^\W_]+", lambda word: corrections.get(fold(word[0]), word[0]), composed)
 
 
-def _add_similar(results: SearchResults, query: Query, terms: list[SearchTerm]) -> SearchResults:
-    if results.count >= FEW_RESULTS or not any(term.role is TermRole.OWN for term in terms):
+def _add_similar(results: SearchResults, query: Query, search: ParsedSearch) -> SearchResults:
+    terms = search.terms
+    if results.count >= FEW_RESULTS or search.has_operators or not any(term.role is TermRole.OWN for term in terms):
         return results
     missing = FEW_RESULTS - results.count
     closest = _find_closest(query, terms, besides=results.wine_ids)[:missing]
@@ -189,14 +207,14 @@ def _find_in_usual_spelling(query: Query, terms: list[SearchTerm]) -> list[str]:
     longest = max((term for term in terms if term.role is TermRole.OWN), key=lambda term: len(term.typed))
     if usual := find_usual_spelling(longest.typed):
         text = " ".join(usual if term is longest else term.typed for term in terms)
-        return _find(query, read_search(text), "").wine_ids
+        return _find(query, ParsedSearch.of(read_search(text)), "").wine_ids
     return []
 
 
 def _find_closest(query: Query, terms: list[SearchTerm], besides: Sequence[str] = ()) -> list[CloseWine]:
     if len(terms) < 2:
         return []
-    conditions, values = _conditions(query, [])
+    conditions, values = _conditions(query, ParsedSearch())
     close_wines = find_closest(terms, list(conditions.values()), values)
     if query.one_per_family:
         close_wines = one_per_family(close_wines, besides=besides)
@@ -211,17 +229,18 @@ def _sort_closest(wines: list[CloseWine], order: str) -> list[str]:
     return [wine.wine_id for wine in wines]
 
 
-def _find(query: Query, terms: list[SearchTerm], after: str) -> SearchResults:
-    conditions, values = _conditions(query, terms)
+def _find(query: Query, search: ParsedSearch, after: str) -> SearchResults:
+    conditions, values = _conditions(query, search)
     selection = pages.DocumentSelection(conditions, values, query.order, query.one_per_family)
     if query.only and query.order == BY_MATCH:
         key = f"(wine_id <> ALL (%(first_ids)s::text[]))::int * {news.LARGEST_KEY} + {news.FILTERS[query.only].key}"
         selection = replace(selection, key=key, values=values | {"first_ids": list(query.first_ids)})
-    if terms or query.region or query.shop or query.only:
-        page = pages.search(selection, keywords.rank_queries(terms) if terms else [], after=after)
+    if search.terms or query.region or query.shop or query.only:
+        page = pages.search(selection, search.rank_queries(), after=after)
     else:
         page = pages.browse(selection, after=after)
-    return SearchResults(page.wine_ids, page.after, page.total, is_narrow=_is_narrow(query, terms))
+    is_narrow = _is_narrow(query, search.terms)
+    return SearchResults(page.wine_ids, page.after, page.total, is_narrow=is_narrow, explanation=explain(search))
 
 
 def _is_narrow(query: Query, terms: list[SearchTerm]) -> bool:
@@ -235,11 +254,11 @@ def _escape_like(text: str) -> str:
     return re.sub(r"([\\%_])", r"\\\1", text)
 
 
-def _conditions(query: Query, terms: list[SearchTerm]) -> tuple[dict[str, str], dict[str, Any]]:
+def _conditions(query: Query, search: ParsedSearch) -> tuple[dict[str, str], dict[str, Any]]:
     """Returns the SQL conditions and their values by name. User input is only in the values."""
     region = read_search(query.region)
     possible: dict[str, tuple[str, Any]] = {
-        "text": ("words @@ %(text)s::tsquery", keywords.query(terms) or None),
+        "text": ("words @@ %(text)s::tsquery", search.query() or None),
         "region": ("words @@ %(region)s::tsquery", keywords.query(region, weights="C") or None),
         "shop": (SOLD_BY, f"%{_escape_like(query.shop)}%" if query.shop else None),
         "vintage": ("vintage = %(vintage)s", query.vintage),

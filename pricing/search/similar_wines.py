@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from pricing.models import Wine
 from pricing.search.query import Query, find
+from pricing.search.syntax import without_operators
 from pricing.vintages import members_of
 
 MAX_SIMILAR = 5
@@ -17,7 +18,7 @@ def find_similar_wines(wine: Wine, *, likeliest: Sequence[str] = ()) -> list[str
 
     That is the same vintage if the family has it, or else the one that search shows.
     """
-    results = find(Query(text=wine.name, one_per_family=True))
+    results = find(Query(text=without_operators(wine.name), one_per_family=True))
     found_ids = [*likeliest, *results.wine_ids, *results.similar_ids][: len(likeliest) + MAX_FAMILIES]
     families = dict(Wine.objects.filter(pk__in=found_ids).values_list("pk", "family_id"))
     members = list(members_of(set(families.values())).filter(size_ml=wine.size_ml))

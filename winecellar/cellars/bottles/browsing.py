@@ -138,7 +138,7 @@ def find_bottles(cellar: Cellar, chosen: BottleFilter, *, now: datetime) -> Foun
         terms = []  # “wine under $20”
     bottles = _apply_filters(held_in(cellar), chosen, now.year).order_by(*ORDERS.get(chosen.sort, BY_NAME))
     quantities = _search(bottles, terms)
-    corrected = correct_spelling(terms) if terms and not quantities else ""
+    corrected = correct_spelling(text, terms) if terms and not quantities else ""
     if corrected:
         quantities = _search(bottles, read_search(corrected))
     ids = list(quantities)

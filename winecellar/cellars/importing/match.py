@@ -21,6 +21,7 @@ from pricing.names.listed import MatchedBy
 from pricing.names.matching import Match
 from pricing.names.vocabulary import find_terms, spell_words
 from pricing.search.query import Query, find
+from pricing.search.syntax import without_operators
 from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.importing.parsed_rows import Lot
 from winecellar.cellars.matching.candidates import NearWines, SoughtBottle, read_label
@@ -127,7 +128,7 @@ def suggest_wines(bottles: Iterable[BottleIdentity]) -> dict[BottleIdentity, lis
     found = {}
     for bottle in islice(bottles, MAX_SEARCHES):
         if own_words := _own_words(bottle.name):
-            results = find(Query(bottle.name, vintage=bottle.vintage))
+            results = find(Query(without_operators(bottle.name), vintage=bottle.vintage))
             # Of wines that have only some of the words, those of other producers are no help.
             found[bottle] = results.wine_ids, set(own_words[:1] if results.is_partial else ())
     wine_ids = {wine_id for wine_ids, _ in found.values() for wine_id in wine_ids}
