@@ -153,8 +153,9 @@ def title(alert: Alert) -> str:
 
 def _search_title(search: SavedSearch, currency: str) -> str:
     """Returns “barolo” in quotes, followed by the filters."""
+    has_quotes = '"' in search.text
     parts = (
-        search.text and f"“{search.text}”",
+        search.text if has_quotes else search.text and f"“{search.text}”",
         search.colour and Wine.Colour(search.colour).label,
         search.region,
         search.vintage,
@@ -188,7 +189,7 @@ def condition(alert: Alert) -> str:
         case Alert.Kind.BACK:
             return "Back in stock"
         case Alert.Kind.ANY:
-            return "New wines and price drops" if alert.is_search else "Arrivals and price drops"
+            return "New wines and price drops" if alert.is_search and not alert.wish else "Arrivals and price drops"
     assert alert.target is not None, "the schema ensures it"
     target = f"{format_money(alert.target, alert.currency)} or less"
     return target if alert.percent is None else f"{format_percent(alert.percent)} drop, to {target}"
@@ -225,6 +226,8 @@ def why_emailed(alert: Alert) -> str:
 
 def _watched_wines(alert: Alert) -> str:
     """Returns the subject of `why_emailed`. The email may be about a ticked wine, so that “this wine” would mislead."""
+    if alert.wish:
+        return title(alert)
     if alert.is_search:
         return f"any wine in your search ({title(alert)})"
     wine = f"{title(alert)} or a similar wine that you ticked" if alert.similar_wine_ids else "this wine"
@@ -239,7 +242,7 @@ def notify_again(alert: Alert) -> str:
     if alert.kind == Alert.Kind.LOW:
         return f"We’ll email you again if the price drops another {percent}, or goes up and then reaches a new low."
     wine = "this wine"
-    if alert.is_search or alert.similar_wine_ids:
+    if (alert.is_search and not alert.wish) or alert.similar_wine_ids:
         wine = "a wine"
     elif alert.any_vintage:
         wine = "a vintage"
@@ -586,7 +589,8 @@ LOW_DAYS = "Lowest price in how many days?"
 LOW_DAYS_HELP = "Leave this empty for the lowest price ever."
 COUNTRY_HELP = "Shops that don’t deliver there are listed separately and don’t trigger your alerts."
 INVALID_DATE = "Enter a date, such as 2027-05-17."
-SEARCH_HELP = "A wine, a producer, a grape or a region, such as “sassicaia 2013” or “barolo”."
+SEARCH_HELP = "A wine, a producer, a grape or a region, such as “sassicaia 2013” or “champagne -rosé”."
+ONLY_THIS_WINE = "Only the wine of this name, not every wine with these words"
 TARGET_HELP = "Optional. Without a price, we email you about arrivals and price drops."
 YOUR_SEARCH = "the wines that you searched for"
 ENTER_EMAIL = "Enter your email address."

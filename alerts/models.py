@@ -6,6 +6,7 @@ that the database alone gives access to none of them.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from decimal import Decimal
 from typing import Any
 
@@ -19,9 +20,11 @@ from django.db.models.functions import Now
 
 from alerts.offer_facts import OfferFacts, marked
 from alerts.saved_search import SavedSearch
+from alerts.wishes import Wish
 from pricing.constants import PRICE_CURRENCY
 from pricing.models import Merchant, PriceSource, Wine
 from pricing.models.fields import NATIVE_DIGITS, PRICE_DECIMALS, PRICE_DIGITS, terms_field
+from pricing.search.syntax import without_operators
 from pricing.shopper import Shopper
 
 OFFER_FACTS = "The terms of the offer, and the merchant's own amount if the price is converted."
@@ -77,6 +80,10 @@ class Alert(BaseMemory):
     user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="alerts")
     wine = models.ForeignKey(Wine, on_delete=models.PROTECT, null=True, related_name="alerts", db_index=False)
     search = models.JSONField(null=True, blank=True, help_text="The words and filters of an alert without a wine.")
+    wish = models.JSONField(null=True, blank=True, help_text="The one wine that a search waits for, by its name.")
+    reads_operators = models.BooleanField(
+        default=True, db_default=False, help_text="False for a search from before “or”, minus and ranges of years."
+    )
     merchant = models.ForeignKey(
         Merchant, on_delete=models.PROTECT, null=True, blank=True, db_index=False, help_text="Empty for all merchants."
     )
@@ -200,7 +207,10 @@ class Alert(BaseMemory):
     @property
     def saved_search(self) -> SavedSearch:
         """Returns the search, which is empty for an alert for a wine."""
-        return SavedSearch.from_json(self.search or {})
+        search = SavedSearch.from_json(self.search or {})
+        if search.text and not self.reads_operators:
+            return search.with_text(without_operators(search.text))
+        return replace(search, wish=Wish(**self.wish)) if self.wish else search
 
     @property
     def any_vintage(self) -> bool:
@@ -229,6 +239,8 @@ class SearchKey(models.Model):
     currency = models.CharField(max_length=3)
     highest_price = money()
     query = SearchQueryField()
+    # Remove after 0.5.0, and store it in `query`: 0.4.0 would report all the wines that it finds.
+    wish_query = SearchQueryField(null=True, help_text="Takes the place of `query`, and finds what may meet a wish.")
     vintage = models.PositiveSmallIntegerField(null=True)
     colour = models.CharField(max_length=10, blank=True)
     version = models.TextField(help_text="The version of the search documents that it was written for.")

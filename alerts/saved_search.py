@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from decimal import Decimal
 from typing import Any
 
+from alerts.wishes import Wish
 from pricing.search import keywords
 from pricing.search.keywords import TAG_MARK, SearchTerm, TermRole
-from pricing.search.syntax import parse_search
+from pricing.search.syntax import ParsedSearch, parse_search, without_operators
 
 EVERY_WINE = f"!'{TAG_MARK}'"  # a tsquery: no document has this lexeme
 ANY_WORD = ""  # the key word of a search without words
@@ -21,6 +22,7 @@ class SavedSearch:
     """The words and filters of a search. `shop` is a part of its name.
 
     `low` is the lowest price, in the alert's currency. The highest is the alert's target, and neither is in the `text`.
+    With a `wish`, only that wine counts, and the `text` is its title.
     """
 
     text: str = ""
@@ -29,6 +31,11 @@ class SavedSearch:
     region: str = ""
     shop: str = ""
     low: Decimal | None = None
+    wish: Wish | None = None
+
+    @classmethod
+    def for_wish(cls, title: str, wish: Wish) -> SavedSearch:
+        return cls(without_operators(title), wish=wish if wish.names_wine else None)
 
     @classmethod
     def from_json(cls, stored: dict[str, Any]) -> SavedSearch:
@@ -36,9 +43,24 @@ class SavedSearch:
         return cls(**stored | {"low": low})
 
     def to_json(self) -> dict[str, Any]:
-        """Leaves out the empty fields."""
-        stored = asdict(self) | {"low": self.low and f"{self.low:f}"}
+        """Leaves out the empty fields, and the wish, which has its own column."""
+        stored = asdict(self) | {"low": self.low and f"{self.low:f}", "wish": None}
         return {name: value for name, value in stored.items() if value}
+
+    def as_columns(self) -> dict[str, Any]:
+        """Returns the values that an Alert stores."""
+        return {"search": self.to_json(), "wish": self.wish and asdict(self.wish), "reads_operators": True}
+
+    def with_text(self, text: str) -> SavedSearch:
+        """A wish is then for the wine that this text names."""
+        if self.wish is None or text == self.text:
+            return replace(self, text=text)
+        named = self.for_wish(text, Wish.read(text))
+        return replace(self, text=named.text, wish=named.wish)
+
+    @property
+    def _parsed(self) -> ParsedSearch:
+        return ParsedSearch.of(self.wish.search_terms) if self.wish else parse_search(self.text)
 
     @property
     def is_empty(self) -> bool:
@@ -47,7 +69,7 @@ class SavedSearch:
 
     def tsquery(self) -> str:
         """Returns the condition on a document's words that the search page has before it looks for similar wines."""
-        text = parse_search(self.text).query()
+        text = self._parsed.query()
         region = keywords.query(keywords.read_search(self.region), weights="C")
         return " & ".join(filter(None, (text, region))) or EVERY_WINE
 
@@ -57,7 +79,7 @@ class SavedSearch:
         They are the spellings of each alternative's rarest term. A wine is compared only with searches that have one.
         """
         region = keywords.required(keywords.read_search(self.region))
-        alternatives = parse_search(self.text).alternatives or [[]]
+        alternatives = self._parsed.alternatives or [[]]
         return {word for terms in alternatives for word in _key_words(keywords.required(terms) + region)}
 
 

@@ -39,7 +39,7 @@ from pricing.shopper import Shopper
 
 # The columns that tell two alerts of a person on a wine apart, besides the currency.
 CONDITION = ("kind", "target", "low_days", "merchant", "includes_untaxed", "includes_cases")
-COVERAGE = ("vintage_name", "similar_wine_ids", "search")  # those that say which wines count
+COVERAGE = ("vintage_name", "similar_wine_ids", "search", "wish")  # those that say which wines count
 
 
 class AlertRefusedError(Exception):
@@ -152,7 +152,7 @@ def _change(alert: Alert, alert_request: AlertRequest, now: datetime) -> None:
     columns = _columns(wine, alert_request, price, is_target=keeps_target)
     _refuse_duplicate(stored.user_id, wine, stored.currency, columns, except_id=stored.pk)
     changed = {name for name in (*CONDITION, *COVERAGE) if columns[name] != getattr(stored, name)}
-    is_changed = bool(changed.intersection((*CONDITION, "search")))
+    is_changed = bool(changed.intersection((*CONDITION, "search", "wish")))
     # A new low or a return that is met stays so with more wines.
     stays_met = stored.state == Alert.State.FIRED and stored.target is None
     has_other_wines = bool(changed) and (not stays_met or _has_fewer_wines(stored, alert_request))
@@ -410,10 +410,13 @@ def _columns(
         "includes_cases": alert_request.includes_cases,
         "vintage_name": ANY_VINTAGE if alert_request.any_vintage else "",
         "similar_wine_ids": _listed_ids(alert_request.similar_wine_ids) or None,
-        "search": None if wine else _search_column(alert_request),
+        "search": None,
+        "wish": None,
         "name": alert_request.name,
         "expires_at": alert_request.expires_at,
     }
+    if wine is None:
+        columns |= _search_columns(alert_request)
     if alert_request.kind == Alert.Kind.PERCENT:
         if price is None or alert_request.percent is None:
             raise AlertRefusedError(
@@ -431,11 +434,11 @@ def _listed_ids(wine_ids: Sequence[str]) -> list[str]:
     return sorted(listed.values_list("pk", flat=True))
 
 
-def _search_column(alert_request: AlertRequest) -> dict[str, object]:
+def _search_columns(alert_request: AlertRequest) -> dict[str, object]:
     search = alert_request.search or SavedSearch()
     if search.is_empty and alert_request.target is None:
         raise AlertRefusedError(labels.EMPTY_SEARCH, field="q")
-    return search.to_json()
+    return search.as_columns()
 
 
 def _refuse_duplicate(
@@ -443,8 +446,9 @@ def _refuse_duplicate(
 ) -> None:
     condition = {"currency": currency} | {name: columns[name] for name in CONDITION}
     subject = {"wine": wine} if wine else {"search": columns["search"]}
+    coverage = (bool(columns["vintage_name"]), columns["similar_wine_ids"], bool(columns["wish"]))
     for other in Alert.live.filter(user_id=user_id, **subject, **condition).exclude(pk=except_id):
-        if (other.any_vintage, other.similar_wine_ids) == (bool(columns["vintage_name"]), columns["similar_wine_ids"]):
+        if (other.any_vintage, other.similar_wine_ids, bool(other.wish)) == coverage:
             raise DuplicateAlertError(other)
 
 

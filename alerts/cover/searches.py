@@ -1,19 +1,22 @@
 """Finds the searches that cover a wine, and the wines that a search covers. Both read the search index.
 
 The index has no private wines. It publishes `wine.indexed` when a wine's words change, so a wine that it does not have
-yet is compared later.
+yet is compared later. For a wish, the statements find more than its wines, and wished_wines.py chooses among them.
 """
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Sequence
-from typing import NamedTuple
+from dataclasses import replace
 
 from django.db import router
 from django.db.models.expressions import RawSQL
 
+from alerts.cover.wished_wines import keep_wished
 from alerts.models import Alert, SearchKey
 from alerts.saved_search import ANY_WORD, LONGEST_KEY, SHORTEST_KEY, SavedSearch
+from alerts.wishes import Wish
 from jobs.lib.database import by_index, fetch_tuples, pipelined, run
 from pricing.constants import LARGEST_NATIVE_PRICE, PRICE_CURRENCY
 from pricing.models import WineDocument
@@ -33,6 +36,11 @@ WITH RECURSIVE used AS (
 )
 SELECT currency FROM used WHERE currency IS NOT NULL
 """
+SEARCH_KEYS = """(
+    SELECT alert_id, word, currency, highest_price, vintage, colour,
+           coalesce(wish_query, query) AS query, wish_query IS NOT NULL AS is_wish
+    FROM alerts_searchkey
+)"""
 # Whether the `search` covers the `document`.
 COVERS = f"""
 document.words @@ search.query AND (search.vintage IS NULL OR search.vintage = document.vintage)
@@ -55,7 +63,7 @@ WITH currency (code, dollars) AS MATERIALIZED (
     SELECT code, (%(dollars)s::jsonb ->> code)::numeric
     FROM (SELECT '{PRICE_CURRENCY}' UNION ALL ({CURRENCIES})) used (code)
 )
-SELECT search.alert_id, document.wine_id FROM pricing_winedocument document
+SELECT search.alert_id, search.is_wish, document.wine_id FROM pricing_winedocument document
 CROSS JOIN LATERAL (
     SELECT min({DOLLARS_TODAY}) AS usd FROM pricing_anyoffer WHERE wine_id = document.wine_id AND withdrawn_at IS NULL
 ) lowest
@@ -63,35 +71,34 @@ CROSS JOIN LATERAL ({KEY_WORDS}) possible (word)
 CROSS JOIN LATERAL (SELECT word FROM alerts_searchkey WHERE word = possible.word LIMIT 1) used
 CROSS JOIN currency
 CROSS JOIN LATERAL (
-    SELECT alert_id FROM alerts_searchkey search
+    SELECT alert_id, is_wish FROM {SEARCH_KEYS} search
     WHERE search.word = used.word AND search.currency = currency.code
       AND search.highest_price >= least(lowest.usd / currency.dollars * {ROUNDING_MARGIN}, {LARGEST_NATIVE_PRICE})
       AND {COVERS} OFFSET 0
 ) search
 WHERE document.wine_id = ANY(%(wines)s)
 UNION
-SELECT found.alert_id, found.wine_id FROM alerts_alertmatch found
+SELECT found.alert_id, search.is_wish, found.wine_id FROM alerts_alertmatch found
 JOIN pricing_winedocument document ON document.wine_id = found.wine_id
-CROSS JOIN LATERAL (SELECT FROM alerts_searchkey search WHERE alert_id = found.alert_id AND {COVERS} LIMIT 1) search
+CROSS JOIN LATERAL (
+    SELECT is_wish FROM {SEARCH_KEYS} search WHERE alert_id = found.alert_id AND {COVERS} LIMIT 1
+) search
 WHERE found.wine_id = ANY(%(wines)s)
 """  # noqa: S608
+# The wines of each of some searches.
 COVERED = f"""
-SELECT wine_id FROM (
-    SELECT wine_id, best_usd FROM pricing_winedocument document,
-        (SELECT %(query)s::tsquery AS query, %(vintage)s::integer AS vintage, %(colour)s::text AS colour) search
-    WHERE {COVERS} AND wine_id > %(after)s OFFSET 0
-) covered ORDER BY {{order}} LIMIT %(limit)s
-"""  # noqa: S608
-COVERED_BY_EACH = f"""
 SELECT ARRAY(
-    SELECT wine_id FROM (SELECT wine_id, best_usd FROM pricing_winedocument document WHERE {COVERS} OFFSET 0) covered
-    ORDER BY best_usd, wine_id LIMIT %(limit)s)
-FROM unnest(%(queries)s::tsquery[], %(vintages)s::integer[], %(colours)s::text[])
-    WITH ORDINALITY search (query, vintage, colour, place)
+    SELECT wine_id FROM (
+        SELECT wine_id, best_usd FROM pricing_winedocument document WHERE {COVERS} AND wine_id > %(after)s OFFSET 0
+    ) covered ORDER BY {{order}} LIMIT search.most
+)
+FROM unnest(%(queries)s::tsquery[], %(vintages)s::integer[], %(colours)s::text[], %(limits)s::integer[])
+    WITH ORDINALITY search (query, vintage, colour, most, place)
 ORDER BY search.place
 """  # noqa: S608
+BY_ID, BY_PRICE = "wine_id", "best_usd, wine_id"
 OWN_COVERING = f"""
-SELECT search.alert_id FROM alerts_alert own JOIN alerts_searchkey search ON search.alert_id = own.id
+SELECT search.alert_id FROM alerts_alert own JOIN {SEARCH_KEYS} search ON search.alert_id = own.id
 WHERE own.user_id = %s AND own.wine_id IS NULL
   AND EXISTS (SELECT FROM (SELECT * FROM pricing_winedocument WHERE wine_id = ANY(%s) OFFSET 0) document WHERE {COVERS})
 """  # noqa: S608
@@ -104,7 +111,8 @@ WITH listed AS MATERIALIZED (
     WHERE document.wine_id IN (SELECT wine_id FROM pricing_listing WHERE merchant_id = %(shop)s)
     GROUP BY possible.word
 ), search AS MATERIALIZED (
-    SELECT DISTINCT word, query, vintage, colour FROM alerts_searchkey JOIN alerts_alert alert ON alert.id = alert_id
+    SELECT DISTINCT word, query, vintage, colour FROM {SEARCH_KEYS} saved
+    JOIN alerts_alert alert ON alert.id = alert_id
     WHERE word = ANY(ARRAY(SELECT word FROM listed)) AND alert.state <> 'paused' AND alert.deleted_at IS NULL
       AND strpos((SELECT lower(name) FROM pricing_merchant WHERE id = %(shop)s),
                  lower(coalesce(alert.search ->> 'shop', ''))) > 0
@@ -120,21 +128,26 @@ SELECT wine_id, min(cardinality(wine_ids)) FROM covered, unnest(wine_ids) wine_i
 """  # noqa: S608
 
 
-class CoveredWine(NamedTuple):
-    alert_id: int
-    wine_id: str
+def searches_covering(wine_ids: Collection[str]) -> dict[int, tuple[str, ...]]:
+    """Returns the searches that the offers of these wines may concern, each with those of the wines that it covers.
 
-
-def find_covering(wine_ids: Collection[str]) -> list[CoveredWine]:
-    """Returns the alerts that the offers of these wines may concern: 2 queries."""
+    Makes 2 queries, and 4 more if there are wishes among them.
+    """
     values = {"wines": list(wine_ids), "dollars": dollar_values()}
     with pipelined(), by_index():
         covering = run(COVERING, values)
-    return list(map(CoveredWine._make, covering.fetchall()))
+    rows = sorted(covering.fetchall())
+    found: dict[int, list[str]] = defaultdict(list)
+    for alert_id, _, wine_id in rows:
+        found[alert_id].append(wine_id)
+    if wish_ids := {alert_id for alert_id, is_wish, _ in rows if is_wish}:
+        stored = Alert.objects.filter(pk__in=wish_ids).values_list("pk", "wish")
+        found = keep_wished(found, {alert_id: Wish(**wish) for alert_id, wish in stored if wish})
+    return {alert_id: tuple(covered) for alert_id, covered in found.items() if covered}
 
 
 def select_own_covering(user_id: int, wine_ids: Collection[str]) -> RawSQL:
-    """Returns a subquery of the IDs of a person's searches that cover any of these wines, whatever their prices."""
+    """Returns a subquery of the IDs of a person's searches that may cover any of these wines, at any price."""
     return RawSQL(OWN_COVERING, [user_id, list(wine_ids)])  # noqa: S611  (a constant)
 
 
@@ -145,41 +158,43 @@ def find_searched_wines(merchant_id: str) -> dict[str, int]:
     return dict(fetch_tuples(COVERED_AT_SHOP, {"shop": merchant_id}))
 
 
-def list_covered(search: SavedSearch, *, limit: int, after: str = "") -> list[str]:
-    """Returns the IDs of the wines that a search covers, in order, whatever their shops and prices: 1 query."""
-    return _list_covered(search, order="wine_id", limit=limit, after=after)
+def list_covered(search: SavedSearch, *, limit: int | None, after: str = "") -> list[str]:
+    """Returns the IDs of the wines that a search covers, in order, whatever their shops and prices."""
+    return _list_covered([search], order=BY_ID, limit=limit, after=after)[search]
 
 
 def list_cheapest_covered(search: SavedSearch, *, limit: int) -> list[str]:
     """Like `list_covered`, but by price. Wines without an offer come last."""
-    return _list_covered(search, order="best_usd, wine_id", limit=limit, after="")
+    return _list_covered([search], order=BY_PRICE, limit=limit)[search]
 
 
 def list_covered_by_each(alerts: Collection[Alert], *, limit: int | None) -> dict[int, list[str]]:
-    """Like `list_cheapest_covered`, for the searches of many alerts: 1 query, or none."""
-    searches = list({alert.saved_search for alert in alerts})
+    """Like `list_cheapest_covered`, for the searches of many alerts."""
+    covered = _list_covered({alert.saved_search for alert in alerts}, order=BY_PRICE, limit=limit)
+    return {alert.pk: covered[alert.saved_search] for alert in alerts}
+
+
+def _list_covered(
+    searches: Collection[SavedSearch], *, order: str, limit: int | None, after: str = ""
+) -> dict[SavedSearch, list[str]]:
+    """Makes 1 query, and 3 more for wishes."""
     if not searches:
         return {}
     values = {
         "queries": [search.tsquery() for search in searches],
         "vintages": [search.vintage for search in searches],
         "colours": [search.colour for search in searches],
-        "limit": limit,
+        "limits": [None if search.wish else limit for search in searches],
+        "after": after,
     }
-    rows = fetch_tuples(COVERED_BY_EACH, values, using=router.db_for_read(WineDocument))
-    covered = {search: wine_ids for search, (wine_ids,) in zip(searches, rows, strict=True)}
-    return {alert.pk: covered[alert.saved_search] for alert in alerts}
-
-
-def _list_covered(search: SavedSearch, *, order: str, limit: int, after: str) -> list[str]:
-    values = {"query": search.tsquery(), "vintage": search.vintage, "colour": search.colour}
-    values |= {"limit": limit, "after": after}
     rows = fetch_tuples(COVERED.format(order=order), values, using=router.db_for_read(WineDocument))
-    return [wine_id for (wine_id,) in rows]
+    found = {search: wine_ids for search, (wine_ids,) in zip(searches, rows, strict=True)}
+    covered = keep_wished(found, {search: search.wish for search in searches if search.wish})
+    return {search: wine_ids[:limit] for search, wine_ids in covered.items()}
 
 
 def save_keys(alerts: Sequence[Alert]) -> None:
-    """Lets `find_covering` find these alerts by their present searches."""
+    """Lets `searches_covering` find these alerts by their present searches."""
     SearchKey.objects.filter(alert__in=alerts).delete()
     SearchKey.objects.bulk_create(key for alert in alerts for key in make_keys(alert))
 
@@ -192,7 +207,8 @@ def make_keys(alert: Alert) -> list[SearchKey]:
             word=word,
             currency=alert.currency,
             highest_price=alert.target or LARGEST_NATIVE_PRICE,
-            query=search.tsquery(),
+            query=replace(search, wish=None).tsquery(),
+            wish_query=search.tsquery() if search.wish else None,
             vintage=search.vintage,
             colour=search.colour,
             version=VERSION_TAG,

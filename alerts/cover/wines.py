@@ -6,7 +6,6 @@ vintages of each. The bottle on a pasted page is a wine too. An alert for a sear
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any
@@ -15,6 +14,7 @@ from django.db.models import Exists, Func, OuterRef, Q, QuerySet, TextField
 from django.db.models.functions import Coalesce
 
 from alerts.cover import searches
+from alerts.cover.wished_wines import keep_wished
 from alerts.models import HAS_SIMILAR_WINES, Alert
 from jobs.lib.database import by_index, pipelined, run
 from pricing.models import IN_CATALOGUE, FollowedBottle, Wine
@@ -126,17 +126,9 @@ def alerts_covering(wine_ids: set[str]) -> Cover:
         by_alert |= dict.fromkeys(alert_ids, watched[alert.pk].ids)
     [(site_has_searches,)] = any_search.fetchall()
     if site_has_searches:
-        by_alert |= searches_covering(wine_ids)
+        by_alert |= searches.searches_covering(wine_ids)
     covered = {wine_id for (wine_id,) in with_own_alerts.fetchall()}.union(*set(by_alert.values()))
     return Cover(covered & wine_ids, by_alert, site_has_searches)
-
-
-def searches_covering(wine_ids: Collection[str]) -> AlertWines:
-    """Returns the searches that a change of these wines may concern, each with those of the wines that it finds."""
-    found: dict[int, list[str]] = defaultdict(list)
-    for alert_id, wine_id in sorted(searches.find_covering(wine_ids)):
-        found[alert_id].append(wine_id)
-    return {alert_id: tuple(of_alert) for alert_id, of_alert in found.items()}
 
 
 def own_alerts_covering(user_id: int, wines: Collection[Wine]) -> list[Alert]:
@@ -157,6 +149,9 @@ def own_alerts_covering(user_id: int, wines: Collection[Wine]) -> list[Alert]:
     )
     in_doubt = [alert for alert in candidates if alert.wine_id not in wine_ids and not alert.is_pasted]
     unrelated = {pk for pk, watched in wines_of(in_doubt).items() if wine_ids.isdisjoint(watched.ids)}
+    wishes = {alert.pk: wish for alert in candidates if (wish := alert.saved_search.wish)}
+    wished = keep_wished(dict.fromkeys(wishes, tuple(wine_ids)), wishes)
+    unrelated |= {pk for pk in wishes if not wished[pk]}
     return [alert for alert in candidates if alert.pk not in unrelated]
 
 

@@ -14,8 +14,7 @@ from django.db.models import Count, Q
 from django.utils import timezone
 
 from alerts import labels
-from alerts.cover.searches import list_covered, save_keys
-from alerts.cover.wines import searches_covering
+from alerts.cover.searches import list_covered, save_keys, searches_covering
 from alerts.decide.inputs import WineCause
 from alerts.decide.memories import MemoryWriter
 from alerts.decide.replay import Look, parse_event

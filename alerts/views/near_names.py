@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import NamedTuple
 
 from django.utils import timezone
@@ -30,7 +29,7 @@ def near_search(search: SavedSearch) -> NearNames:
         return NearNames([])
     results = find(Query(text=search.text, one_per_family=True))
     rows = list_wines([*results.wine_ids, *results.similar_ids][:WINES_SHOWN], now=timezone.now())
-    is_mended = results.corrected and list_covered(replace(search, text=results.corrected), limit=1)
+    is_mended = results.corrected and list_covered(search.with_text(results.corrected), limit=1)
     return NearNames(rows, results.corrected if is_mended else "")
 
 

@@ -14,9 +14,11 @@ from alerts.services import AlertRequest
 from alerts.views.forms import BaseAlertForm
 from pricing import labels as pricing_labels
 from pricing.currencies.price_field import PriceField, set_currency
+from pricing.search.explanation import explain
 from pricing.search.keywords import MAX_SEARCH_LENGTH
 from pricing.search.price_limits import PriceLimit
 from pricing.search.query import split_price_limit
+from pricing.search.syntax import parse_search
 from pricing.views import WineFilterForm
 
 FILTERS = ("vintage", "colour", "region", "shop")
@@ -24,6 +26,7 @@ FILTERS = ("vintage", "colour", "region", "shop")
 
 class SearchAlertForm(BaseAlertForm):
     q = forms.CharField(label="Search", help_text=labels.SEARCH_HELP, required=False, max_length=MAX_SEARCH_LENGTH)
+    is_wish = forms.BooleanField(label=labels.ONLY_THIS_WINE, required=False)
     low = PriceField(label="Price from", required=False)
     vintage = WineFilterForm.base_fields["vintage"]
     colour = WineFilterForm.base_fields["colour"]
@@ -33,18 +36,26 @@ class SearchAlertForm(BaseAlertForm):
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
         set_currency(self["low"], self.default_currency, select=self["currency"])
+        if not (self.alert and self.alert.wish):
+            del self.fields["is_wish"]
 
     @staticmethod
     def initial_of(alert: Alert) -> dict[str, Any]:
         search = alert.saved_search
         filters = {name: getattr(search, name) for name in (*FILTERS, "low")}
-        return BaseAlertForm.initial_of(alert) | filters | {"q": search.text}
+        return BaseAlertForm.initial_of(alert) | filters | {"q": search.text, "is_wish": bool(search.wish)}
 
     @property
     def shows_options(self) -> bool:
         """Returns whether a field under “More options” has a value or an error."""
         has_filter = any(self[name].value() for name in (*FILTERS, "low"))
         return has_filter or bool(self.errors.keys() - {"q", "target", "email"})
+
+    @property
+    def explanation(self) -> str:
+        """Returns how we understand the words."""
+        _, words = split_price_limit(self["q"].value() or "", self.default_currency)
+        return explain(parse_search(words))
 
     def clean(self) -> dict[str, Any]:
         data = super().clean()
@@ -73,7 +84,8 @@ class SearchAlertForm(BaseAlertForm):
     def saved_search(self) -> SavedSearch:
         data = self.cleaned_data
         filters = {name: data[name] for name in (*FILTERS, "low")}
-        return SavedSearch(text=labels.one_line(data["q"]), **filters)
+        before = self.alert.saved_search if self.alert and data.get("is_wish") else SavedSearch()
+        return replace(before.with_text(labels.one_line(data["q"])), **filters)
 
     def alert_request(self) -> AlertRequest:
         return replace(super().alert_request(), search=self.saved_search())

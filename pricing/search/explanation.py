@@ -12,7 +12,7 @@ from pricing.search.syntax import ParsedSearch
 
 
 def explain(search: ParsedSearch) -> str:
-    """Returns a sentence such as “We searched for Champagne, without rosé.”, or "" for plain words."""
+    """Returns a sentence such as “Searching for Champagne, without rosé.”, or "" for plain words."""
     if not search.has_operators and not any(term.typed in PLACE_ADJECTIVES for term in search.terms):
         return ""
     wanted = ", or for ".join(map(_describe_all, search.alternatives)) or "all wines"

@@ -25,7 +25,7 @@ from pricing.search.index import has_colour_sql
 from pricing.search.keywords import MAX_SEARCH_LENGTH, SearchTerm, TermRole, read_search
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, NO_OFFER_PRICE
 from pricing.search.price_limits import PriceLimit, find_price_limit
-from pricing.search.spelling import find_corrections, find_usual_spelling
+from pricing.search.spelling import count_matches, find_corrections, find_usual_spelling
 from pricing.search.syntax import ParsedSearch, parse_search
 from pricing.text import fold
 from pricing.times import WEEK
@@ -162,7 +162,8 @@ def _find_best(query: Query, search: ParsedSearch, after: str) -> SearchResults:
     results = _find(query, search, after)
     if not search.terms or (results.count and search.needs_all_terms):  # otherwise a typo may hide among results
         return _add_similar(results, query, search)
-    if corrected := correct_spelling(query.text, search.terms):
+    suspects = _list_unmatched(search) if results.count else search.terms
+    if corrected := correct_spelling(query.text, suspects):
         _, search = _read(corrected)
         if (of_corrected := _find(query, search, after)).count:
             return _add_similar(replace(of_corrected, corrected=corrected), query, search)
@@ -180,6 +181,12 @@ def _find_best(query: Query, search: ParsedSearch, after: str) -> SearchResults:
         if others.count:
             return replace(others, corrected=corrected, missing_vintage=years[0].typed)
     return replace(results, wine_ids=_sort_closest(closest, query.order), count=len(closest), is_partial=True)
+
+
+def _list_unmatched(search: ParsedSearch) -> list[SearchTerm]:
+    names = [term for term in search.terms if term.role is TermRole.OWN]
+    counts = count_matches([term.query() for term in names], limit=1)
+    return [term for term in names if not counts[term.query()]]
 
 
 def correct_spelling(text: str, terms: Sequence[SearchTerm]) -> str:

@@ -37,6 +37,9 @@ def searches():
         words = [*dice.sample(name, dice.randint(0, 2)), *dice.sample(WORDS, dice.randint(0, 1))]
         filters = dice.choice([{}, {}, {"vintage": 2016}, {"colour": "red"}, {"region": "bordeaux"}])
         yield SavedSearch(" ".join(words), **filters)
+    for _ in range(100):
+        words = [dice.choice(["", "or ", "or ", "-"]) + word for word in dice.sample([*WORDS, "2015-2019"], 2)]
+        yield SavedSearch(" ".join([dice.choice(WORDS), *words]))
 
 
 def exact_results(search):
@@ -52,12 +55,12 @@ def test_a_search_covers_what_the_search_page_finds_and_each_of_these_wines_lead
     owner, now = person(), timezone.now()
     saved = [Alert(user=owner, kind="any", search=each.to_json(), created_at=now) for each in searches()]
     coverage.save_keys(Alert.objects.bulk_create(saved))
-    covering = coverage.find_covering(wine_ids)
+    covering = coverage.searches_covering(wine_ids)
     for alert in saved:
         expected = exact_results(alert.saved_search)
         assert set(coverage.list_covered(alert.saved_search, limit=10)) == expected, alert.search
-        assert {each.wine_id for each in covering if each.alert_id == alert.pk} == expected, alert.search
-    assert len(covering) > len(saved) / 2
+        assert set(covering.get(alert.pk, ())) == expected, alert.search
+    assert sum(map(len, covering.values())) > len(saved) / 2
 
 
 @pytest.mark.parametrize(

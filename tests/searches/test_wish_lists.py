@@ -25,10 +25,11 @@ def import_wishes(client, *rows):
 
 
 def test_wishes_that_no_shop_has_are_reported_when_they_arrive(alice):
-    import_wishes(alice, "Clos Rougeard,2015,,£150", "Rayas,,,", "Sassicaia,2016,Magnum,")
+    import_wishes(alice, "Clos Rougeard Le Bourg,2015,,£150", "Rayas,,,", "Sassicaia,2016,Magnum,")
     assert (Alert.objects.count(), reported()) == (3, [])
     offer(bottle("Clos Rougeard Le Bourg", 2015), 140)
     offer(bottle("Clos Rougeard Le Bourg", 2016), 100)
+    offer(bottle("Clos Rougeard Les Poyeux", 2015), 100)
     offer(bottle("Rayas", 2001), 900)
     offer(bottle("Sassicaia", 2016), 300)
     offer(bottle("Tenuta San Guido Sassicaia", 2016, size_ml=1500), 700)

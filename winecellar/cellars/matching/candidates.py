@@ -42,6 +42,10 @@ class BottleLabel(NamedTuple):
     country: str
     region: str
 
+    @property
+    def category(self) -> str:
+        return f"{self.colour}, {self.region}, {self.country}"
+
 
 def read_label(bottle: object) -> BottleLabel:
     """Reads a Bottle, or the BottleDetails of a file."""
@@ -73,8 +77,7 @@ class SoughtBottle:
         label = self.label
         listed = read_listing(label.name, gtin=self.gtin)
         vintage = Vintage(label.vintage) if label.vintage or label.non_vintage else listed.vintage
-        category = f"{label.colour}, {label.region}, {label.country}"
-        return Description(listed.title, vintage, label.size_ml, label.producer, category, listed.gtin)
+        return Description(listed.title, vintage, label.size_ml, label.producer, label.category, listed.gtin)
 
     @cached_property
     def readings(self) -> list[list[Description]]:

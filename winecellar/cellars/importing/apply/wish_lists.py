@@ -1,4 +1,4 @@
-"""Creates an alert for each row of an imported wish list: for its wine if we know it, and else for a search."""
+"""Creates an alert for each row of an imported wish list: for its wine if we know it, and else for its name."""
 
 from __future__ import annotations
 
@@ -13,11 +13,13 @@ from alerts import labels
 from alerts.models import Alert
 from alerts.saved_search import SavedSearch
 from alerts.services import AlertRefusedError, AlertRequest, create_alert
+from alerts.wishes import Wish
 from pricing.models import Wine
 from pricing.names.bottle_sizes import BOTTLE_ML, format_volume
 from pricing.names.display_names import with_producer
 from winecellar.cellars.bottle_fields import BottleDetails
 from winecellar.cellars.importing.plan import Plan
+from winecellar.cellars.matching.candidates import read_label
 
 
 def create_alerts(*, user: AbstractBaseUser, plan: Plan, currency: str, now: datetime) -> dict[str, int]:
@@ -30,7 +32,7 @@ def create_alerts(*, user: AbstractBaseUser, plan: Plan, currency: str, now: dat
     wines = _find_wines(plan)
     for wish in wishes[:limit]:
         wine = wines.get(wish)
-        request = _request_for_wine(wish) if wine else _request_for_search(wish)
+        request = _request_for_wine(wish) if wine else _request_for_name(wish)
         kind = Alert.Kind.THRESHOLD if wish.paid else Alert.Kind.ANY
         request = replace(request, kind=kind, target=wish.paid, currency=wish.paid_currency or currency)
         try:
@@ -54,10 +56,14 @@ def _request_for_wine(wish: BottleDetails) -> AlertRequest:
     return AlertRequest(any_vintage=not (wish.vintage or wish.non_vintage))
 
 
-def _request_for_search(wish: BottleDetails) -> AlertRequest:
-    words = [with_producer(wish.name, wish.producer)]
-    if wish.vintage:
-        words.append(str(wish.vintage))
-    if wish.paid or wish.size_ml != BOTTLE_ML:  # a half bottle does not meet the price for a whole one
-        words.append(format_volume(wish.size_ml))
-    return AlertRequest(search=SavedSearch(labels.one_line(" ".join(words))))
+def _request_for_name(row: BottleDetails) -> AlertRequest:
+    words = [with_producer(row.name, row.producer)]
+    wish = Wish.read(row.name, producer=row.producer, category=read_label(row).category)
+    if row.vintage:
+        words.append(str(row.vintage))
+    if row.vintage or row.non_vintage:
+        wish = replace(wish, vintage=row.vintage, non_vintage=row.non_vintage)
+    if row.paid or row.size_ml != BOTTLE_ML:  # a half bottle does not meet the price for a whole one
+        words.append(format_volume(row.size_ml))
+        wish = replace(wish, size_ml=row.size_ml)
+    return AlertRequest(search=SavedSearch.for_wish(labels.one_line(" ".join(words)), wish))
