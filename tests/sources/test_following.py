@@ -70,7 +70,7 @@ def test_a_shop_is_followed_by_its_address(open_shop: OpenShop, system: str, pat
     assert prices() == {"wn_1": "20.00", "wn_3": "20.00"}
     offer = Offer.objects.get(wine="wn_1")
     assert offer.url.startswith(shop.address) == (path != "/stock.csv")
-    assert offer.merchant.name == ("Corner Cellars" if system == "shopify" else "127.0.0.1")
+    assert offer.merchant.name == ("127.0.0.1" if kind == "feed" else "Corner Cellars")
 
 
 VIVINO = """<vivino-product-list><product><product-name>Cuvée 1 2019</product-name><price>20.00</price>
