@@ -38,6 +38,7 @@ EXAMPLES: dict[str, tuple[Any, Any]] = {
     "own_value": (Decimal("20.00"), Decimal("21.00")),
     "own_currency": ("CHF", "EUR"),
     "rating": (90, 91),
+    "rated_at": (SLOT.replace(year=2020), SLOT),  # a changed rating gets the time of its import
     "imported_value": (Decimal("30.00"), Decimal("31.00")),
     "imported_currency": ("GBP", "CHF"),
     "imported_value_on": (date(2024, 1, 2), date(2025, 1, 2)),

@@ -5,7 +5,7 @@ checks.py compares this declaration with the model. docs/internals/recipes.md sh
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from datetime import date
+from datetime import date, datetime
 from decimal import Decimal
 from typing import Annotated, NamedTuple, get_type_hints
 
@@ -81,7 +81,7 @@ class BottleDetails(NamedTuple):
         BottleField(header="Drink from", label="Drink from", caption="drinking window", changes_with=("drink_until",)),
     ] = None
     drink_until: Annotated[int | None, BottleField(header="Drink until", label="Drink until")] = None
-    note: Annotated[str, BottleField(header="Note", label="Note", caption="note", max_length=MAX_NOTE_LENGTH)] = ""
+    note: Annotated[str, BottleField(header="Note", label="Remark", caption="note", max_length=MAX_NOTE_LENGTH)] = ""
     own_value: Annotated[
         Decimal | None,
         BottleField(
@@ -95,15 +95,14 @@ class BottleDetails(NamedTuple):
     gtin: Annotated[str, BottleField(is_stored=False)] = ""
     wine_id: Annotated[str, BottleField(header="Wine id", max_length=40, is_stored=False)] = ""
     source_wine: Annotated[str, BottleField(header="Source wine", max_length=40)] = ""
-    rating: Annotated[int | None, BottleField(header="Rating", label="Your rating, out of 100", caption="rating")] = (
-        None
-    )
+    rating: Annotated[int | None, BottleField(header="Rating", caption="rating")] = None
     grapes: Annotated[str, plain_text("Grapes", max_length=200)] = ""
     # A newer market value replaces the stored one without a question (importing/compare/refreshes.py).
     imported_value: Annotated[Decimal | None, BottleField(header="Market value", kind="market_value")] = None
     imported_currency: Annotated[str, BottleField(header="Market value currency", kind="market_currency")] = ""
     imported_value_on: Annotated[date | None, BottleField(header="Market value on", kind="valued_on")] = None
     is_spirit: Annotated[bool, BottleField()] = False  # files say so in the column of the colour
+    rated_at: Annotated[datetime | None, BottleField(header="Rated at")] = None
 
 
 def _list_fields() -> Iterator[BottleField]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from datetime import date
-from decimal import ROUND_HALF_UP, Decimal
+from decimal import Decimal
 from typing import NamedTuple
 
 from winecellar.cellars.bottle_fields import MAX_RATING
@@ -12,6 +12,8 @@ from winecellar.cellars.bottle_fields import MAX_RATING
 MAX_STARS = 5
 POINTS_PER_STAR = MAX_RATING // MAX_STARS  # a tenth of a star is two points, so no rating is rounded
 MAX_SOURCE_KEY_LENGTH = 200
+LIKES = {True: "Liked", False: "Didn’t like", None: ""}
+FLAWED = "Flawed bottle"
 WINE_FIELDS = ("name", "producer", "vintage", "non_vintage", "colour", "country", "region")  # of a note, as of a bottle
 
 
@@ -33,17 +35,14 @@ class NoteDetails(NamedTuple):
     in_stars: bool = False
     note: str = ""
     source_key: str = ""
+    liked: bool | None = None
+    is_flawed: bool = False
 
 
 def make_content_key(note: NoteDetails) -> str:
     """Returns the `source_key` of a note to which its file gives none."""
     content = f"{note.name}|{note.vintage}|{note.on}|{note.rating}|{note.note}"
     return f"row:{hashlib.blake2s(content.encode(), digest_size=16).hexdigest()}"
-
-
-def to_points(stars: Decimal) -> int:
-    """Returns the rating out of 100 that is stored for stars: 86 for 4.3."""
-    return int((stars * POINTS_PER_STAR).quantize(Decimal(1), ROUND_HALF_UP))
 
 
 def to_stars(rating: int) -> Decimal:
@@ -58,3 +57,9 @@ def format_rating(rating: int | None, *, in_stars: bool) -> str:
     if not in_stars:
         return f"{rating}/{MAX_RATING}"
     return "1 star" if rating == POINTS_PER_STAR else f"{to_stars(rating)} stars"
+
+
+def format_verdict(rating: int | None, *, in_stars: bool, liked: bool | None, is_flawed: bool) -> str:
+    """Returns what a note says apart from its text, such as “91/100 · Liked”, or ""."""
+    parts = (format_rating(rating, in_stars=in_stars), LIKES[liked], FLAWED if is_flawed else "")
+    return " · ".join(filter(None, parts))

@@ -26,6 +26,12 @@ def select_cellar(user_id: int) -> QuerySet[Cellar]:
     )
 
 
+def find_own_cellar(user_id: int) -> Cellar:
+    """Returns the cellar that a user owns, with their `author_id`. Raises Cellar.DoesNotExist. 1 query."""
+    author = Author.objects.filter(cellar=OuterRef("pk"), user=user_id).values("pk")
+    return Cellar.objects.annotate(author_id=Subquery(author)).get(owner=user_id)  # type: ignore[no-redef]
+
+
 def cellar_id_of(user_id: int) -> Coalesce:
     """Returns an expression for the cellar that a user uses, as in `filter(cellar=cellar_id_of(user_id))`."""
     joined = Membership.objects.filter(user=user_id).values("cellar")

@@ -1,7 +1,6 @@
 """Notes need no bottle, and a file adds each of its notes once for each author."""
 
 from datetime import date
-from decimal import Decimal
 
 import pytest
 from django.db import connection
@@ -11,9 +10,10 @@ from tests.cast import person
 from tests.cellars.cast import NIGHT, SLOT, bottle, cellar
 from tests.cellars.household.cast import member
 from winecellar.accounts.personal_data import erase_account
+from winecellar.cellars.bottles.cells import parse_rating
 from winecellar.cellars.bottles.services import CellarRefusedError, get_or_create_cellar
 from winecellar.cellars.models import Cellar, Consumption
-from winecellar.cellars.note_fields import NoteDetails, format_rating, to_points
+from winecellar.cellars.note_fields import NoteDetails, format_rating
 from winecellar.cellars.notes import services
 
 MORGON = NoteDetails("Morgon", "Foillard", 2020, rating=86, in_stars=True, note="Cherries", source_key="vivino:1")
@@ -31,7 +31,7 @@ def add(*notes: NoteDetails, by: str = "alice") -> list[Consumption]:
     ("stars", "label"), [("4.3", "4.3 stars"), ("4.0", "4 stars"), ("1", "1 star"), ("5", "5 stars")]
 )
 def test_stars_are_shown_as_they_were_given(stars: str, label: str) -> None:
-    assert format_rating(to_points(Decimal(stars)), in_stars=True) == label
+    assert format_rating(parse_rating(stars, 5), in_stars=True) == label
 
 
 def test_a_note_needs_no_bottle_and_no_date(db: None) -> None:

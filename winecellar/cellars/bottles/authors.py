@@ -5,19 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from winecellar.cellars.models import Author, Bottle, Cellar, Consumption
+from django.utils import timezone
+
+from winecellar.cellars.bottles.labels import FORMER_MEMBER
+from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.cellars.note_fields import WINE_FIELDS
 
 
-def find_other_author(cellar: Cellar, row: Bottle | Consumption) -> Author | None:
-    """Returns who wrote an entry, or the rating and note of bottles, unless that is the cellar's user: up to 1 query.
+def name_author(cellar: Cellar, name: str | None) -> str:
+    """Returns the name beside a note, or "" if the cellar was never shared. An erased account leaves no `name`."""
+    return name or (FORMER_MEMBER if cellar.author_id else "")
 
-    What an erased account has left behind is nobody's.
-    """
-    is_blank = isinstance(row, Bottle) and not _says_something(row)
-    if is_blank or row.author_id is None or row.author_id == cellar.author_id:
-        return None
-    return Author.objects.filter(pk=row.author_id).first()
+
+def find_other_author(cellar: Cellar, row: Bottle | Consumption) -> str:
+    """Returns who wrote an entry, or the rating and remark of bottles; "" for the cellar's user. Up to 1 query."""
+    is_blank = isinstance(row, Bottle) and not says_something(row)
+    if is_blank or row.author_id == cellar.author_id:
+        return ""
+    names = dict(cellar.authors.values_list("pk", "name"))
+    return name_author(cellar, names.get(row.author_id) if row.author_id else None)
 
 
 def describe_wine_of(row: Bottle | Consumption) -> dict[str, Any]:
@@ -26,7 +32,7 @@ def describe_wine_of(row: Bottle | Consumption) -> dict[str, Any]:
 
 def keep_entries_of_others(cellar: Cellar, bottle: Bottle, entries: Iterable[Consumption]) -> list[int]:
     """Turns the entries on which others wrote into notes without a bottle, and returns their IDs."""
-    kept = [entry.pk for entry in entries if _says_something(entry) and find_other_author(cellar, entry)]
+    kept = [entry.pk for entry in entries if says_something(entry) and find_other_author(cellar, entry)]
     as_note = {"bottle": None, "quantity": 1, "how": Consumption.How.DRUNK, **describe_wine_of(bottle)}
     Consumption.objects.filter(pk__in=kept).update(**as_note)
     return kept
@@ -35,11 +41,13 @@ def keep_entries_of_others(cellar: Cellar, bottle: Bottle, entries: Iterable[Con
 def keep_notes_of_others(cellar: Cellar, bottle: Bottle) -> None:
     """Call it before bottles are deleted. What others wrote on them stays, as notes without a bottle."""
     keep_entries_of_others(cellar, bottle, bottle.consumptions.all())
-    if author := find_other_author(cellar, bottle):
-        note = {"author": author, "rating": bottle.rating, "note": bottle.note, **describe_wine_of(bottle)}
+    if find_other_author(cellar, bottle):
+        note = {"author_id": bottle.author_id, "rating": bottle.rating, "note": bottle.note, **describe_wine_of(bottle)}
         if not cellar.entries.filter(**note).exists():  # each part of a split row has the note
-            cellar.entries.create(quantity=1, **note)
+            on = timezone.localdate(bottle.rated_at) if bottle.rated_at else None
+            cellar.entries.create(quantity=1, on=on, **note)
 
 
-def _says_something(row: Bottle | Consumption) -> bool:
-    return bool(row.rating or row.note)
+def says_something(row: Bottle | Consumption) -> bool:
+    verdict = row.verdict if isinstance(row, Consumption) else row.rating
+    return bool(verdict or row.note)

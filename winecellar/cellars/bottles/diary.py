@@ -70,8 +70,3 @@ def _has_words(entry: DiaryEntry, words: list[str]) -> bool:
     texts = (entry.name, entry.producer, entry.vintage_label, entry.region, entry.country, entry.note, entry.author)
     text = " ".join(map(fold, filter(None, texts)))
     return all(word in text for word in words)
-
-
-def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
-    """Raises Consumption.DoesNotExist, also for other users' entries. 1 query."""
-    return cellar.entries.select_related("bottle", "author").get(pk=entry_id)

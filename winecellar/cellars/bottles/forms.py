@@ -1,8 +1,7 @@
-"""Validates the forms for bottles, consumptions, moves and the cellar's settings."""
+"""Validates the forms for bottles, moves and the cellar's settings."""
 
 import re
 from collections.abc import Callable
-from datetime import date
 from decimal import Decimal
 from typing import Any, ClassVar
 
@@ -19,25 +18,20 @@ from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import EARLIEST_VINTAGE, LATEST_VINTAGE
 from winecellar.cellars.bottle_fields import (
-    AUTHORS_FIELDS,
     FIELDS,
     MAX_LENGTHS,
     MAX_NOTE_LENGTH,
-    MAX_RATING,
     BottleField,
 )
 from winecellar.cellars.bottles import labels
 from winecellar.cellars.bottles.cells import (
-    MAX_UNCLEAR_RATING,
     RowError,
     needs_scale,
-    parse_rating,
     parse_size,
     parse_stars_or_points,
     parse_vintage,
 )
-from winecellar.cellars.models import Bottle, Cellar, Consumption
-from winecellar.cellars.note_fields import to_stars
+from winecellar.cellars.models import Bottle, Cellar
 
 COUNT = re.compile(r"[0-9]{1,7}")
 SIZES = (187, 200, 375, 500, 750, 1000, 1500, 3000, 4500, 5000, 6000, 9000, 12_000, 15_000)
@@ -139,23 +133,11 @@ def currency_field(label: str) -> forms.ChoiceField:
     return forms.ChoiceField(label=label, choices=[(code, code) for code in sorted(CURRENCIES)], initial="USD")
 
 
-class RatingField(forms.CharField):
-    """A rating out of 100, cleaned to an int, or None if empty."""
-
-    def __init__(self, label: str) -> None:
-        super().__init__(label=label, required=False, max_length=20, widget=NUMBER_INPUT)
-
-    def clean(self, value: Any) -> Any:
-        try:
-            return parse_rating(super().clean(value))
-        except RowError as error:
-            raise forms.ValidationError(labels.INVALID_RATING.format(maximum=MAX_RATING)) from error
-
-
 class StarsOrPointsField(forms.CharField):
     """A rating, cleaned to its points out of 100 or None, and whether it was given in stars."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, asks_for_scale: bool = True) -> None:
+        self.asks_for_scale = asks_for_scale
         widget = forms.TextInput(attrs={"inputmode": "decimal", "autocomplete": "off", "size": 6})
         super().__init__(
             label="Your rating", help_text=labels.RATING_HELP, required=False, max_length=20, widget=widget
@@ -163,7 +145,7 @@ class StarsOrPointsField(forms.CharField):
 
     def clean(self, value: Any) -> Any:
         text = super().clean(value)
-        if needs_scale(text):
+        if self.asks_for_scale and needs_scale(text):
             raise forms.ValidationError(labels.RATING_NEEDS_SCALE)
         try:
             return parse_stars_or_points(text)
@@ -201,7 +183,6 @@ INPUTS: dict[str, Callable[[str], forms.Field]] = {
     "drink_until": YearField,
     "own_value": price_field,
     "own_currency": currency_field,
-    "rating": RatingField,
     "note": note_field,
 }
 
@@ -221,7 +202,7 @@ class BottleForm(forms.Form):
     field_order = (
         *("name", "producer", "vintage", "size_ml", "colour", "country", "region", "grapes", "quantity", "paid"),
         *("paid_currency", "purchased_on", "store", "location", "bin", "drink_from", "drink_until", "own_value"),
-        *("own_currency", "rating", "note"),
+        *("own_currency", "note"),
     )
 
     def __init__(self, *args: Any, bottle: Bottle | None = None, currency: str = "USD", **options: Any) -> None:
@@ -230,15 +211,28 @@ class BottleForm(forms.Form):
         super().__init__(*args, **options)
         self.fields.update({field.name: _make_input(field) for field in EDITED_FIELDS})
         self.fields["quantity"] = CountField("Bottles", min_count=1 if bottle is None else 0)
+        self.stored_rating = bottle.rating if bottle else None
+        if self.data.get("rating"):  # the page has no such field, but its address is released with one
+            self.fields["rating"] = StarsOrPointsField(asks_for_scale=False)
         self.order_fields(self.field_order)
         for price, select in PRICES:
             self.fields[select].initial = currency
             set_currency(self[price], currency, select=self[select])
 
     def leave_out_note(self) -> None:
-        """Call it if another member wrote the rating and note."""
-        for name in AUTHORS_FIELDS:
-            del self.fields[name]
+        """Call it if another member wrote the rating and remark."""
+        del self.fields["note"]
+        self.stored_rating = None
+
+    def new_rating(self) -> tuple[int | None, bool]:
+        """Returns a posted rating that the bottles do not have, and whether it is in stars."""
+        if "rating" not in self.fields or self.data["rating"] == str(self.stored_rating):
+            return None, False
+        rating, in_stars = self.cleaned_data["rating"]
+        return rating, in_stars
+
+    def deletes_rating(self) -> bool:
+        return bool(self.stored_rating) and self.data.get("rating") == ""
 
     def main_fields(self) -> list[forms.BoundField]:
         return [self[name] for name in MAIN_FIELDS]
@@ -264,6 +258,8 @@ class BottleForm(forms.Form):
         details["vintage"], details["non_vintage"] = data["vintage"]
         for amount, currency in PRICES:
             details[currency] = data[currency] if data[amount] else ""
+        if self.deletes_rating():
+            details |= {"rating": None, "rated_at": None}
         return details
 
 
@@ -273,53 +269,6 @@ def _initial(bottle: Bottle) -> dict[str, Any]:
         if not initial[currency]:  # the form offers that of the cellar
             del initial[currency]
     return initial | {"vintage": bottle.vintage_label, "quantity": bottle.quantity}
-
-
-class EntryForm(forms.Form):
-    """An entry of the diary. `today` is the date in the user's time zone."""
-
-    rating = StarsOrPointsField()
-    note = note_field("Tasting note")
-    on = DayField("Date", required=True)
-
-    def __init__(self, *args: Any, today: date, **options: Any) -> None:
-        options["initial"] = {"quantity": 1, "on": today, **options.get("initial", {})}
-        super().__init__(*args, **options)
-        self.today = today
-
-    def clean_on(self) -> date | None:
-        on: date | None = self.cleaned_data["on"]
-        if on and on > self.today:
-            raise forms.ValidationError(labels.DATE_IN_FUTURE)
-        return on
-
-    def details(self) -> dict[str, Any]:
-        """Returns the fields of Consumption."""
-        details = dict(self.cleaned_data)
-        details["rating"], details["in_stars"] = details["rating"]
-        return details
-
-
-def describe_entry(entry: Consumption) -> dict[str, Any]:
-    """Returns the initial values of an EntryForm."""
-    return {"on": entry.on, "rating": _format_rating(entry), "note": entry.note}
-
-
-def _format_rating(entry: Consumption) -> str:
-    """Writes a rating so that StarsOrPointsField reads it back."""
-    if not entry.rating:
-        return ""
-    if entry.in_stars:
-        return str(to_stars(entry.rating))
-    return str(entry.rating) if entry.rating > MAX_UNCLEAR_RATING else f"{entry.rating}/{MAX_RATING}"
-
-
-class ConsumeForm(EntryForm):
-    """Bottles that were drunk, or left the cellar in another way."""
-
-    field_order = ("quantity", "how", "on", "rating", "note")
-    quantity = CountField("Bottles")
-    how = forms.ChoiceField(label=labels.HOW_CONSUMED, choices=Consumption.How.choices)
 
 
 class MoveForm(forms.Form):

@@ -36,13 +36,6 @@ UNKNOWN_GROUP = "Unknown"
 
 ADDED = "Added {bottles}."
 SAVED = "Saved."
-CONSUMED = {
-    "drunk": "Marked {bottles} as drunk.",
-    "given": "Marked {bottles} as given away.",
-    "sold": "Marked {bottles} as sold.",
-    "lost": "Marked {bottles} as broken, corked or lost.",
-}
-OPENED = "Opened {wine}."
 RECEIVED = "{bottles} added to your cellar."
 CONSUMPTION_UNDONE = "The bottles are back in your cellar."
 MOVED = "Moved {bottles} to {location}."
@@ -56,6 +49,7 @@ BOTTLES_CHANGED_MEANWHILE = (
     "Nothing was saved, because these bottles were changed while you were editing. Open them again to see the change."
 )
 ENTRY_CHANGED_MEANWHILE = "This entry was changed while you were editing. Save again to replace it with yours."
+FORMER_MEMBER = "Former member"
 NOTE_OF_OTHER = "Only {name} can change this rating and note."
 NO_BOTTLES_LEFT = "The last of these bottles has already been taken out."
 NOT_ENOUGH_BOTTLES = "You only have {bottles} here."
@@ -106,7 +100,6 @@ INVALID_VINTAGE = "Enter a year, or NV for a non-vintage wine."
 INVALID_SIZE = "Enter the size of one bottle, such as 75 cl or 1.5 l."
 INVALID_DATE = "Enter a date, such as 2024-05-17."
 ENTER_DATE = "Enter a date."
-INVALID_RATING = "Enter a number from 1 to {maximum}."
 INVALID_STARS_OR_POINTS = "Enter stars from 1 to 5, or points from 1 to 100."
 RATING_NEEDS_SCALE = "Add the scale of your rating, such as 8/10 or 17/20."
 RATING_HELP = "Up to 5 stars, such as 4.5, or up to 100 points."
@@ -114,6 +107,4 @@ ENTER_NAME = "Enter the name of the wine."
 ENTER_LOCATION = "Enter the new location."
 BIN_OR_KEEP = "Enter a new bin or keep the current ones, but not both."
 YEAR_TOO_EARLY = "Enter {first} or a later year."
-DATE_IN_FUTURE = "Enter today or an earlier date."
-HOW_CONSUMED = "What happened?"
 SCALING_HELP = "A magnum is valued at twice the price of a standard bottle."

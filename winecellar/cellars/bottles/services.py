@@ -202,7 +202,7 @@ def rewrite_entry(cellar: Cellar, entry: Consumption, fields: Mapping[str, Any],
 def check_author(cellar: Cellar, row: Bottle | Consumption) -> None:
     """Raises CellarRefusedError if another member wrote a row's rating and note."""
     if author := find_other_author(cellar, row):
-        raise CellarRefusedError(labels.NOTE_OF_OTHER.format(name=author.name))
+        raise CellarRefusedError(labels.NOTE_OF_OTHER.format(name=author))
 
 
 def receive_bottles(*, cellar: Cellar, bottle_id: int, now: datetime) -> int:

@@ -9,10 +9,10 @@ from allauth.account.adapter import get_adapter
 from django.db.models import QuerySet
 
 from winecellar.accounts.models import User
+from winecellar.cellars.household.copies import copy_notes_home
 from winecellar.cellars.importing import own_format
 from winecellar.cellars.importing.export import export_added_lots
 from winecellar.cellars.models import Author, Departure, Invitation, Membership
-from winecellar.cellars.notes.leaving import copy_notes_home
 
 
 def end_membership(*, author: Author, reason: Departure.Reason, now: datetime) -> bool:
@@ -21,7 +21,7 @@ def end_membership(*, author: Author, reason: Departure.Reason, now: datetime) -
     if not deleted:
         return False
     Invitation.objects.filter(cellar=author.cellar_id, created_by=author.user_id).delete()
-    copy_notes_home(shared=author.cellar, user_id=author.user_id)
+    copy_notes_home(shared=author.cellar, user_id=author.user_id, now=now)
     lots = list(export_added_lots(author))
     Departure.objects.create(
         user_id=author.user_id,

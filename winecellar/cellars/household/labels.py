@@ -1,5 +1,7 @@
 """Holds the household's messages and errors."""
 
+from django.template.defaultfilters import pluralize
+
 NAME = "Your name"
 NAME_HELP = "Your household sees this name beside your notes. It never sees your email address."
 ENTER_NAME = "Enter the name that your household will see."
@@ -14,8 +16,16 @@ LEAVE_FIRST = "You already share another cellar. Leave it before you join this o
 REMOVE_MEMBERS_FIRST = "You share your own cellar with others. Remove its members before you join this one."
 ACCOUNT_EXISTS = "There already is an account with this email address. Sign in to join."
 JOINED = "You have joined the cellar."
+BROUGHT = "You have joined the cellar, and brought a copy of your own."
+NOT_BROUGHT = "You have joined the cellar, but we couldn’t copy your own. {reason}"
+BROUGHT_IN_PART = "You have joined the cellar. We couldn’t copy some rows of your own, which are listed below."
 LEFT = "You have left the shared cellar. This is your own."
 REMOVED = "{name} no longer has access to this cellar."
 REVOKED = "The invitation was revoked."
 REVOKED_TOO_LATE = "This invitation was already used or revoked."
 OWN_BOTTLES_FILE = "Copy of own cellar"
+
+
+def describe_contents(bottles: int, notes: int) -> str:
+    counts = {"bottle": bottles, "note": notes}
+    return " and ".join(f"{count:,} {thing}{pluralize(count)}" for thing, count in counts.items() if count)

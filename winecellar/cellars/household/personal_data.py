@@ -87,4 +87,5 @@ def list_shared_notes(*, user_id: int) -> Iterator[dict[str, Any]]:
     for bottle in Bottle.objects.filter(author__in=authors).exclude(note="", rating=None):
         yield {"wine": bottle.full_name, "on": None, "rating": bottle.rating, "note": bottle.note}
     for entry in Consumption.objects.filter(author__in=authors).select_related("bottle"):
-        yield {"wine": entry.full_name, "on": entry.on, "rating": entry.rating, "note": entry.note}
+        marks = {"liked": entry.liked, "is_flawed": entry.is_flawed}
+        yield {"wine": entry.full_name, "on": entry.on, "rating": entry.rating, "note": entry.note, **marks}

@@ -4,9 +4,19 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from django.db.models import Sum
+from jobs.lib.database import fetch_tuples
+from winecellar.cellars.household import labels
+from winecellar.cellars.models import Author, Cellar, Membership
 
-from winecellar.cellars.models import Author, Bottle, Cellar, Membership
+# A finished row without entries has a line in the diary, so it counts as a note.
+COUNT_OWN = """
+SELECT (SELECT coalesce(sum(quantity + on_order), 0) FROM cellars_bottle WHERE cellar_id = own.id),
+       (SELECT count(*) FROM cellars_consumption WHERE cellar_id = own.id AND author_id IS NOT DISTINCT FROM me.id)
+       + (SELECT count(*) FROM cellars_bottle b WHERE cellar_id = own.id AND quantity + on_order = 0
+          AND NOT EXISTS (SELECT FROM cellars_consumption WHERE bottle_id = b.id))
+FROM cellars_cellar own LEFT JOIN cellars_author me ON (me.cellar_id, me.user_id) = (own.id, own.owner_id)
+WHERE own.owner_id = %(user)s
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +58,7 @@ def list_user_ids(cellar: Cellar) -> list[int]:
     return member_ids if cellar.owner_id is None else [cellar.owner_id, *member_ids]
 
 
-def count_own_bottles(user_id: int) -> int:
-    """Returns the number of bottles in the cellar that a user owns: 1 query."""
-    return Bottle.objects.filter(cellar__owner=user_id).aggregate(total=Sum("quantity"))["total"] or 0
+def describe_own_cellar(user_id: int) -> str:
+    """Returns what a user can bring to a household, such as “6 bottles and 104 notes”, or "": 1 query."""
+    counts = fetch_tuples(COUNT_OWN, {"user": user_id})
+    return labels.describe_contents(*counts[0]) if counts else ""

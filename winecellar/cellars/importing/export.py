@@ -26,11 +26,20 @@ def export_lots(cellar: Cellar) -> Iterator[Lot]:
 
 def export_added_lots(author: Author) -> Iterator[Lot]:
     """Yields the bottles that a member has added, without the notes, ratings and entries of others: 4 queries."""
-    bottles = Bottle.objects.filter(added_by=author)
-    diary = Consumption.objects.filter(bottle__added_by=author, author=author)
-    yield from _read_lots(bottles.filter(author=author), diary)
-    for lot in _read_lots(bottles.exclude(author=author), diary):
-        lot.details = lot.details._replace(note="", rating=None)
+    return _read_lots_of_author(Bottle.objects.filter(added_by=author), author.pk)
+
+
+def export_without_others(cellar: Cellar) -> Iterator[str]:
+    """Yields the file of “Export cellar” without what others wrote, which an import would give to its user."""
+    lots = _read_lots_of_author(cellar.bottles.all(), cellar.author_id)
+    return own_format.write(lots, export_notes(cellar.entries.filter(author=cellar.author_id)))
+
+
+def _read_lots_of_author(bottles: QuerySet[Bottle], author_id: int | None) -> Iterator[Lot]:
+    diary = Consumption.objects.filter(bottle__in=bottles, author=author_id)
+    yield from _read_lots(bottles.filter(author=author_id), diary)
+    for lot in _read_lots(bottles.exclude(author=author_id), diary):
+        lot.details = lot.details._replace(note="", rating=None, rated_at=None)
         yield lot
 
 
@@ -66,6 +75,8 @@ def describe_note(entry: Consumption) -> NoteDetails:
         in_stars=entry.in_stars,
         note=entry.note,
         source_key=entry.source_key,
+        liked=entry.liked,
+        is_flawed=entry.is_flawed,
     )
 
 

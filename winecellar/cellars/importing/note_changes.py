@@ -20,12 +20,20 @@ from winecellar.cellars.note_fields import NoteDetails
 
 @dataclass(slots=True)
 class NoteChanges:
-    """`joining` has notes by the ID of the entry that they join. `different` ones are among the `existing`."""
+    """`joining` has notes by the ID of the entry that they join. `different` ones are among the `existing`.
+
+    So are the `marked` ones, which give an entry the like or flaw that it lacks.
+    """
 
     new: list[NoteDetails] = field(default_factory=list)
     joining: dict[int, NoteDetails] = field(default_factory=dict)
+    marked: dict[int, NoteDetails] = field(default_factory=dict)
     existing: int = 0
     different: int = 0
+
+    def mark(self, entry: Consumption, note: NoteDetails) -> None:
+        if join_marks(entry, note) != (entry.liked, entry.is_flawed):
+            self.marked[entry.pk] = note
 
 
 class EntriesByDay:
@@ -60,11 +68,18 @@ def compare_notes(cellar: Cellar, notes: Sequence[FileNote]) -> NoteChanges:
     for note in notes:
         if entry := by_key.get(note.details.source_key) or by_alias.get(note.alias):
             known_ids.add(entry.pk)
-            changes.different += not _has_note(entry, note.details)
+            changes.different += _differs(entry, note.details)
+            if entry.author_id == cellar.author_id:
+                changes.mark(entry, note.details)
         else:
             unknown[note.details.source_key] = note
     others = EntriesByDay(entry for entry in own if entry.pk not in known_ids)
-    missing = [note for note in unknown.values() if not others.take_equal(note.details)]
+    missing = []
+    for note in unknown.values():
+        if entry := others.take_equal(note.details):
+            changes.mark(entry, note.details)
+        else:
+            missing.append(note)
     for details, alias in missing:
         if alias in keys_of_bottles:
             changes.different += 1
@@ -80,6 +95,12 @@ def join_texts(entry: Consumption, note: NoteDetails) -> str:
     return entry.note if note.note in entry.note else f"{entry.note}\n{note.note}".strip()
 
 
+def join_marks(entry: Consumption, note: NoteDetails) -> tuple[bool | None, bool]:
+    """Returns whether the wine was liked, and whether it was flawed. What the entry says stays."""
+    liked = note.liked if entry.liked is None else entry.liked
+    return liked, entry.is_flawed or note.is_flawed
+
+
 def _identify(wine: Bottle | Consumption | NoteDetails) -> Hashable:
     return name_of(BottleDetails(wine.name, wine.producer, wine.vintage))
 
@@ -93,6 +114,11 @@ def _take(entries: list[Consumption], fitting: Iterable[Consumption]) -> Consump
 
 def _has_note(entry: Consumption, note: NoteDetails) -> bool:
     return note.note in entry.note and note.rating in (None, entry.rating)
+
+
+def _differs(entry: Consumption, note: NoteDetails) -> bool:
+    has_opposite_like = {entry.liked, note.liked} == {True, False}
+    return has_opposite_like or not _has_note(entry, note)
 
 
 def _was_rated_again(entry: Consumption, note: NoteDetails) -> bool:

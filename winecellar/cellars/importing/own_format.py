@@ -16,25 +16,29 @@ from typing import Any
 from pricing.exports.formulas import escape_formula
 from winecellar.cellars.bottle_fields import FIELDS, BottleDetails
 from winecellar.cellars.bottle_names import vintage_label
-from winecellar.cellars.importing.parsed_rows import FileNote, Lot
+from winecellar.cellars.importing.parsed_rows import ConsumptionDetails, FileNote, Lot
+from winecellar.cellars.note_fields import NoteDetails
 
 KEYS = "Winecellar keys"
-IN_STARS = "Rated in stars"
 TASTED = "tasted"  # under “Consumed how”, for a note without a bottle
-# The columns that are no field of a bottle, with their kinds, by the field that follows them.
-OTHER_COLUMNS = {
-    "name": {KEYS: "keys", "Quantity": "quantity"},
-    "rating": {"On order": "on_order"},
-    "grapes": {"Consumed": "consumed", "Consumed on": "consumed_on", "Consumed how": "how"},
+YES_OR_NO = {True: "yes", False: "no", None: ""}
+# The columns that are no field of a bottle, with their kinds, by the field that they follow. Released columns keep
+# their places, so add one after the last field.
+FIRST_COLUMNS = {KEYS: "keys", "Quantity": "quantity"}
+COLUMNS_AFTER = {
+    "source_wine": {"On order": "on_order"},
+    "rating": {"Consumed": "consumed", "Consumed on": "consumed_on", "Consumed how": "how"},
+    "imported_value_on": {"Rated in stars": "in_stars"},
+    "rated_at": {"Liked": "liked", "Flawed": "flawed"},
 }
 EXPORTED_FIELDS = [field for field in FIELDS.values() if field.header]
 
 
 def _list_columns() -> Iterator[tuple[str, str]]:
+    yield from FIRST_COLUMNS.items()
     for field in EXPORTED_FIELDS:
-        yield from OTHER_COLUMNS.get(field.name, {}).items()
         yield field.header, field.kind
-    yield IN_STARS, "in_stars"
+        yield from COLUMNS_AFTER.get(field.name, {}).items()
 
 
 # The kind of each column, by its header. Older exports lack those from “On order” on.
@@ -66,12 +70,11 @@ def _format_rows(lot: Lot) -> Iterator[dict[str, str]]:
             **details,
             KEYS: keys[0],
             "Quantity": "0",
-            "Rating": str(entry.rating or ""),
-            "Note": entry.note,
+            **_format_opinion(entry),
             "Consumed": str(entry.quantity),
             "Consumed on": entry.on.isoformat(),
             "Consumed how": entry.how,
-            IN_STARS: "yes" if entry.in_stars else "",
+            "Rated at": "",
         }
 
 
@@ -86,11 +89,19 @@ def _format_note(note: FileNote) -> dict[str, str]:
         "Colour": details.colour,
         "Country": details.country,
         "Region": details.region,
-        "Rating": str(details.rating or ""),
-        "Note": details.note,
+        **_format_opinion(details),
         "Consumed on": details.on.isoformat() if details.on else "",
         "Consumed how": TASTED,
-        IN_STARS: "yes" if details.in_stars else "",
+    }
+
+
+def _format_opinion(note: ConsumptionDetails | NoteDetails) -> dict[str, str]:
+    return {
+        "Rating": str(note.rating or ""),
+        "Note": note.note,
+        "Rated in stars": "yes" if note.in_stars else "",
+        "Liked": YES_OR_NO[note.liked],
+        "Flawed": "yes" if note.is_flawed else "",
     }
 
 

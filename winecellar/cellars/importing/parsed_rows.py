@@ -34,6 +34,8 @@ class ConsumptionDetails(NamedTuple):
     rating: int | None = None
     note: str = ""
     in_stars: bool = False
+    liked: bool | None = None
+    is_flawed: bool = False
 
 
 class FileNote(NamedTuple):

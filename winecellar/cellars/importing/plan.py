@@ -130,7 +130,6 @@ def make_plan(
 def _load_rows(cellar: Cellar, *, own: Collection[int | None]) -> Iterator[HeldRow]:
     columns = ("id", "keys", "quantity", "on_order", "imported_by", "added_by", "author", "changed_at", "file_values")
     fields = {field.name: field for field in Bottle._meta.fields}
-    other_authors = set(cellar.authors.values_list("pk", flat=True)) - {cellar.author_id}
     for row in cellar.bottles.order_by("pk").values_list(*columns, *select_details()).iterator():
         pk, keys, quantity, on_order, imported_by, added_by, author, changed_at, file_values, *values = row
         details = BottleDetails._make(values)
@@ -148,7 +147,7 @@ def _load_rows(cellar: Cellar, *, own: Collection[int | None]) -> Iterator[HeldR
             in_file=in_file,
             added_by=added_by,
             is_own=added_by in own,
-            has_others_note=author in other_authors and bool(details.rating or details.note),
+            has_others_note=author != cellar.author_id and bool(details.rating or details.note),
         )
 
 

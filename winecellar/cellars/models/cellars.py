@@ -21,7 +21,7 @@ from pricing.names.listed import MatchedBy
 from winecellar.cellars.bottle_fields import MAX_LENGTHS, MAX_NOTE_LENGTH
 from winecellar.cellars.bottle_names import describe_place, name_with_vintage, vintage_label
 from winecellar.cellars.models.household import Author
-from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, format_rating
+from winecellar.cellars.note_fields import MAX_SOURCE_KEY_LENGTH, format_rating, format_verdict
 
 
 class Cellar(models.Model):
@@ -177,7 +177,8 @@ class Bottle(models.Model):
     drink_from = models.PositiveSmallIntegerField(null=True, blank=True)
     drink_until = models.PositiveSmallIntegerField(null=True, blank=True)
     note = models.CharField(max_length=MAX_NOTE_LENGTH, blank=True)
-    rating = models.PositiveSmallIntegerField(null=True, blank=True, help_text="The owner's, out of 100.")
+    rating = models.PositiveSmallIntegerField(null=True, blank=True, help_text="Out of 100. Typed ones become notes.")
+    rated_at = models.DateTimeField(null=True, blank=True, help_text="The rating is this old, or older.")
     author = author_field()
     own_value = models.DecimalField(max_digits=PRICE_DIGITS, decimal_places=PRICE_DECIMALS, null=True, blank=True)
     own_currency = models.CharField(max_length=3, blank=True)
@@ -332,6 +333,8 @@ class Consumption(models.Model):
     on = models.DateField(null=True, blank=True, help_text="Only a note without a bottle can lack it.")
     rating = models.PositiveSmallIntegerField(null=True, blank=True, help_text="Out of 100.")
     in_stars = models.BooleanField(db_default=False, default=False, help_text="The rating was given in stars.")
+    liked = models.BooleanField(null=True, blank=True, help_text="According to an imported file, if it says.")
+    is_flawed = models.BooleanField(db_default=False, default=False, help_text="According to an imported file.")
     note = models.CharField(max_length=MAX_NOTE_LENGTH, blank=True)
     author = author_field()
     source_key = optional_text(MAX_SOURCE_KEY_LENGTH, help_text="The name of the note in an imported file.")
@@ -389,3 +392,7 @@ class Consumption(models.Model):
     @property
     def rating_label(self) -> str:
         return format_rating(self.rating, in_stars=self.in_stars)
+
+    @property
+    def verdict(self) -> str:
+        return format_verdict(self.rating, in_stars=self.in_stars, liked=self.liked, is_flawed=self.is_flawed)

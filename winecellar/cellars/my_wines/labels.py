@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from django.utils.text import Truncator
 
-from winecellar.cellars.my_wines.selectors import WineNote, WineRecord
+from winecellar.cellars.my_wines.selectors import WineRecord
+from winecellar.cellars.notes.selectors import WineNote
 from winecellar.templatetags.cellar import bottle_count
 
 MAX_SUMMARY_LENGTH = 160
@@ -24,4 +25,4 @@ def describe_held(record: WineRecord) -> str:
 def summarise_note(note: WineNote) -> str:
     """Returns, for example, “Sam · 2020 · 2 stars · Do not buy again”."""
     text = Truncator(" ".join(note.text.split())).chars(MAX_SUMMARY_LENGTH)
-    return " · ".join(filter(None, (note.author, note.vintage_label, note.rating, text)))
+    return " · ".join(filter(None, (note.author, note.vintage_label, note.verdict, text)))

@@ -10,10 +10,12 @@ from datetime import datetime
 from typing import Any
 
 from django.db import transaction
+from django.db.models import Q
+from django.utils import timezone
 
-from winecellar.cellars.bottles.authors import find_other_author
+from winecellar.cellars.bottles.authors import describe_wine_of
 from winecellar.cellars.bottles.services import CellarRefusedError, rewrite_entry
-from winecellar.cellars.models import Cellar, Consumption
+from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.cellars.note_fields import NoteDetails
 from winecellar.cellars.notes import labels
 
@@ -43,6 +45,14 @@ def add_notes(*, cellar: Cellar, notes: Iterable[NoteDetails], now: datetime) ->
         ]
         _check_room(cellar, len(entries))
         return Consumption.objects.bulk_create(entries, batch_size=CHUNK)
+
+
+def rate_wine_of(*, cellar: Cellar, bottle: Bottle, rating: int, in_stars: bool, now: datetime) -> None:
+    """Adds today's rating of a wine, unless it repeats the last. Raises CellarRefusedError if the diary is full."""
+    wine_and_day = describe_wine_of(bottle) | {"on": timezone.localdate(now)}
+    last = cellar.entries.filter(author=cellar.author_id, **wine_and_day).first()
+    if last is None or last.rating != rating:
+        add_note(cellar=cellar, details=NoteDetails(**wine_and_day, rating=rating, in_stars=in_stars), now=now)
 
 
 def keep_new_notes(cellar: Cellar, notes: Iterable[NoteDetails]) -> list[NoteDetails]:
@@ -78,10 +88,10 @@ def delete_note(*, cellar: Cellar, note_id: int) -> None:
 
 def may_delete(cellar: Cellar, note: Consumption) -> bool:
     """Returns whether a note is the user's own, or that of somebody who has left the household."""
-    author = find_other_author(cellar, note)
-    if author is None:
+    if note.author_id is None or note.author_id == cellar.author_id:
         return True
-    return author.user_id != cellar.owner_id and not cellar.memberships.filter(user=author.user_id).exists()
+    is_in_household = Q(user=cellar.owner_id) | Q(user__in=cellar.memberships.values("user"))
+    return not cellar.authors.filter(is_in_household, pk=note.author_id).exists()
 
 
 def _lock(cellar: Cellar, note_id: int) -> Consumption:

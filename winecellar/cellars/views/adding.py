@@ -20,6 +20,7 @@ from winecellar.cellars.photos.labels import GONE_BEFORE_KEPT
 from winecellar.cellars.photos.selectors import find_read_photo, list_lines
 from winecellar.cellars.photos.services import add_with_photo
 from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, get_query_text, own_cellar, signed_in_user
+from winecellar.cellars.views.notes import save_posted_rating
 from winecellar.templatetags.cellar import bottle_count
 
 
@@ -90,6 +91,7 @@ def _add(
         except services.CellarRefusedError as error:
             form.add_error("quantity", str(error))
         else:
+            save_posted_rating(request, cellar, bottle, form)
             messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
             return redirect("bottle", pk=bottle.pk)
     photo = _find_photo(request, photo_id) if photo_id else None

@@ -1,4 +1,4 @@
-"""Serves the pages and actions for a row of bottles: show, edit, link to a wine, estimate, consume, move and delete."""
+"""Serves the pages and actions for a row of bottles: show, edit, link to a wine, estimate, move and delete."""
 
 from typing import Any
 
@@ -15,7 +15,7 @@ from pricing.selectors import best_offer
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.authors import find_other_author
 from winecellar.cellars.bottles.browsing import list_bottles
-from winecellar.cellars.bottles.forms import BottleForm, ConsumeForm, EstimateForm, MoveForm
+from winecellar.cellars.bottles.forms import BottleForm, EstimateForm, MoveForm
 from winecellar.cellars.bottles.selectors import find_bottle
 from winecellar.cellars.matching.facts import describe_if_missing
 from winecellar.cellars.matching.labels import MATCH_REMOVED, MATCHED
@@ -28,6 +28,7 @@ from winecellar.cellars.valuation.values_now import list_values, sum_worth
 from winecellar.cellars.value_sources import Source
 from winecellar.cellars.views.adding import search_context
 from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, own_cellar
+from winecellar.cellars.views.notes import save_posted_rating
 from winecellar.templatetags.cellar import bottle_count
 
 
@@ -65,7 +66,6 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
         "is_scaled": value.source.is_shop and bottle.wine is not None and bottle.wine.size_ml != bottle.size_ml,
         "consumptions": list(bottle.consumptions.select_related("author")),
         "offer": None if bottle.quantity or not bottle.wine_id else best_offer(bottle.wine_id),
-        "consume_form": ConsumeForm(today=today),
         "move_form": MoveForm(initial={"quantity": bottle.quantity, "location": bottle.location, "bin": bottle.bin}),
         **forms,
     }
@@ -81,7 +81,7 @@ def bottle_edit(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         form.leave_out_note()
     if request.method == "POST" and form.is_valid():
         try:
-            services.update_bottles(
+            bottle = services.update_bottles(
                 cellar=cellar,
                 bottle_id=pk,
                 quantity=form.cleaned_data["quantity"],
@@ -94,6 +94,7 @@ def bottle_edit(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         except services.CellarRefusedError as error:
             form.add_error("quantity", str(error))
         else:
+            save_posted_rating(request, cellar, bottle, form)
             messages.success(request, labels.SAVED)
             return redirect("bottle", pk=pk)
     version = request.POST.get("version", bottle.version)
@@ -128,22 +129,6 @@ def bottle_estimate(request: HttpRequest, cellar: Cellar, pk: int) -> HttpRespon
     text = labels.ESTIMATE_SAVED if form.cleaned_data["amount"] else labels.ESTIMATE_REMOVED
     messages.success(request, text.format(bottles=bottle_count(changed)))
     return redirect("bottle", pk=pk)
-
-
-@own_cellar
-@require_POST
-def bottle_consume(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
-    now = timezone.now()
-    form = ConsumeForm(request.POST, today=timezone.localdate(now))
-    if form.is_valid():
-        try:
-            entry = services.consume_bottles(cellar=cellar, bottle_id=pk, now=now, **form.details())
-        except services.CellarRefusedError as error:
-            form.add_error("quantity", str(error))
-        else:
-            messages.success(request, labels.CONSUMED[entry.how].format(bottles=bottle_count(entry.quantity)))
-            return redirect("bottle", pk=pk)
-    return _bottle_response(request, cellar, pk, consume_form=form)
 
 
 @own_cellar

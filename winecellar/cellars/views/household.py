@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 from django.conf import settings
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils import timezone
@@ -13,14 +13,12 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from winecellar.cellars.bottles import labels as cellar_labels
 from winecellar.cellars.bottles.services import CellarRefusedError
-from winecellar.cellars.household import departures, invitations, labels, members
+from winecellar.cellars.household import copies, departures, invitations, labels, members
 from winecellar.cellars.household.forms import NameForm
-from winecellar.cellars.household.selectors import count_own_bottles, load_household
-from winecellar.cellars.importing.export import export_cellar
+from winecellar.cellars.household.selectors import describe_own_cellar, load_household
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
-from winecellar.cellars.importing.plan import ImportOptions
-from winecellar.cellars.importing.preview.services import preview_file
 from winecellar.cellars.models import Cellar
+from winecellar.cellars.user_cellars import find_own_cellar
 from winecellar.cellars.views.helpers import FORM_METHODS, own_cellar, signed_in_user
 from winecellar.config.published_key import is_local
 
@@ -54,7 +52,7 @@ def _render_household(request: HttpRequest, cellar: Cellar, **shown: Any) -> Htt
         "may_create_account": invitations.may_create_account(user),
         "must_confirm": invitations.must_confirm_address(user),
         "departures": departures.select_departures(user.pk),
-        "own_bottles": 0 if household.is_owner else count_own_bottles(user.pk),
+        "own_cellar": "" if household.is_owner else describe_own_cellar(user.pk),
         **shown,
     }
     return render(request, "cellar/household/household.html", context)
@@ -121,15 +119,11 @@ def leave(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 @require_POST
 def copy_own_bottles(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     """Previews an import of the member's own cellar into the shared one."""
-    own = Cellar.objects.exclude(pk=cellar.pk).get(owner=signed_in_user(request))
+    own = find_own_cellar(signed_in_user(request).pk)
+    if own == cellar:
+        raise Http404("This user has joined no cellar")
     try:
-        import_ = preview_file(
-            cellar=cellar,
-            file_name=labels.OWN_BOTTLES_FILE,
-            content="".join(export_cellar(own)).encode(),
-            options=ImportOptions(is_additional=True),
-            now=timezone.now(),
-        )
+        import_ = copies.preview_own_cellar(shared=cellar, own=own, now=timezone.now())
     except UnreadableCellarFileError as error:
         messages.error(request, str(error))
         return redirect("household")

@@ -28,6 +28,7 @@ from winecellar.cellars.valuation.values_now import sum_worth
 from winecellar.cellars.views.helpers import own_cellar, signed_in_user
 from winecellar.templatetags.cellar import bottle_count
 
+CHANGE_COUNTS = ("new", "ordered", "history", "differences", "refreshed", "wishes", "notes", "notes_marked")
 SHOWN_IMPORTS = 20
 
 
@@ -101,9 +102,7 @@ def import_page(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         "import": import_,
         "is_preview": import_.state == Import.State.PREVIEW,
         "report": report,
-        "changes": any(
-            report.get(name) for name in ("new", "ordered", "history", "differences", "refreshed", "wishes", "notes")
-        ),
+        "changes": any(report.get(name) for name in CHANGE_COUNTS),
         "matches": matched.matches,
         "guesses": matched.guesses,
         "suggestions": matched.suggestions,

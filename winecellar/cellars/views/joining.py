@@ -17,9 +17,10 @@ from django.views.decorators.http import require_http_methods
 from security import rate_limits
 from winecellar.accounts.models import User
 from winecellar.cellars.bottles.services import CellarRefusedError
-from winecellar.cellars.household import invitations, labels, members
+from winecellar.cellars.household import copies, invitations, labels, members
 from winecellar.cellars.household.forms import NameForm, NewAccountForm, NewMemberForm
-from winecellar.cellars.household.selectors import count_own_bottles
+from winecellar.cellars.household.selectors import describe_own_cellar
+from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.models import Invitation
 from winecellar.cellars.views.helpers import FORM_METHODS
 
@@ -44,6 +45,7 @@ def _join_as_user(request: HttpRequest, invitation: Invitation, user: User) -> H
     if invitations.must_confirm_address(user):
         get_adapter().return_after_confirmation(request)
         return _render_invitation(request, invitation, must_confirm=True)
+    own_cellar = describe_own_cellar(user.pk)
     form = NameForm(request.POST if request.method == "POST" else None)
     if form.is_valid():
         try:
@@ -53,9 +55,24 @@ def _join_as_user(request: HttpRequest, invitation: Invitation, user: User) -> H
         except CellarRefusedError:
             return redirect(request.path)  # which now says why
         else:
+            if own_cellar and request.POST.get("brings") == "yes":
+                return _bring_own_cellar(request, user)
             messages.success(request, labels.JOINED)
             return redirect("cellar")
-    return _render_invitation(request, invitation, form=form, own_bottles=count_own_bottles(user.pk))
+    return _render_invitation(request, invitation, form=form, own_cellar=own_cellar)
+
+
+def _bring_own_cellar(request: HttpRequest, user: User) -> HttpResponse:
+    try:
+        import_ = copies.bring_own_cellar(user_id=user.pk, now=timezone.now())
+    except (UnreadableCellarFileError, CellarRefusedError) as error:
+        messages.error(request, labels.NOT_BROUGHT.format(reason=error))
+        return redirect("household")
+    if import_.report["rejected"]:
+        messages.error(request, labels.BROUGHT_IN_PART)
+        return redirect("import", pk=import_.pk)
+    messages.success(request, labels.BROUGHT)
+    return redirect("cellar")
 
 
 def _join_as_visitor(request: HttpRequest, invitation: Invitation) -> HttpResponse:

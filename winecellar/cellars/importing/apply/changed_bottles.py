@@ -141,6 +141,8 @@ def _columns(bottle: Bottle, part: _Part, now: datetime) -> dict[str, Any]:
     file_values = edited and {name: value for name, value in edited.items() if name not in part.values}
     counts = {"quantity": part.quantity, "on_order": part.on_order, "keys": part.keys}
     columns = {**part.values, **counts, "file_values": file_values, "changed_at": now}
+    if "rating" in part.values:
+        columns["rated_at"] = now
     if bottle.wants_wine is False and bottle.wine_id is None:
         columns |= {"wine_id": None, "linked_by": ""}
     return columns

@@ -2,24 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime
 from typing import Any
 
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.importing.export import describe_note
-from winecellar.cellars.importing.note_changes import EntriesByDay, NoteChanges, join_texts
+from winecellar.cellars.importing.note_changes import EntriesByDay, NoteChanges, join_marks, join_texts
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.models import Cellar, Consumption, Import
 from winecellar.cellars.note_fields import NoteDetails
 from winecellar.cellars.notes.services import CHUNK, add_notes
 
-JOINED_FIELDS = ("rating", "in_stars", "note", "source_key")
+MARKS = ("liked", "is_flawed")
+JOINED_FIELDS = ("rating", "in_stars", "note", "source_key", *MARKS)
 
 
 def write_notes(cellar: Cellar, changes: NoteChanges, now: datetime) -> list[dict[str, Any]]:
     """Returns the value of `Import.notes`. Call it after writing the bottles. Raises UnreadableCellarFileError."""
+    _mark_entries(cellar, changes.marked)
     _join_earlier_notes(cellar, now)
     written = []
     joined = list(cellar.entries.filter(pk__in=changes.joining).select_for_update().order_by("pk"))
@@ -33,6 +35,13 @@ def write_notes(cellar: Cellar, changes: NoteChanges, now: datetime) -> list[dic
     except CellarRefusedError as error:
         raise UnreadableCellarFileError(str(error)) from error
     return written + [{"id": entry.pk, "version": entry.version} for entry in added]
+
+
+def _mark_entries(cellar: Cellar, notes: Mapping[int, NoteDetails]) -> None:
+    entries = list(cellar.entries.filter(pk__in=notes).select_for_update().order_by("pk"))
+    for entry in entries:
+        entry.liked, entry.is_flawed = join_marks(entry, notes[entry.pk])
+    Consumption.objects.bulk_update(entries, MARKS, batch_size=CHUNK)
 
 
 def _join_earlier_notes(cellar: Cellar, now: datetime) -> None:
@@ -53,6 +62,7 @@ def _join_earlier_notes(cellar: Cellar, now: datetime) -> None:
 
 def _join(entry: Consumption, note: NoteDetails) -> None:
     entry.note, entry.source_key = join_texts(entry, note), note.source_key
+    entry.liked, entry.is_flawed = join_marks(entry, note)
     if not entry.rating:
         entry.rating, entry.in_stars = note.rating, note.in_stars
 

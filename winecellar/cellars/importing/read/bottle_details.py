@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from datetime import date
+from datetime import UTC, date, datetime
 from functools import cache, lru_cache, partial
 from operator import itemgetter
 from typing import Any, NamedTuple, TypeVar
 
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
+from pricing.names.details import EARLIEST_VINTAGE, LATEST_VINTAGE
+from pricing.text import fold
 from winecellar.cellars.bottle_fields import (
     FIELDS,
     MAX_LENGTHS,
@@ -117,6 +119,9 @@ class DetailsReader:
     def is_in_stars(self, row: Cells) -> bool:
         _, own_scale = cells.split_rating(row.rating)
         return row.in_stars.lower() in words.YES or (own_scale or self._scale) == MAX_STARS
+
+    def yes_or_no(self, kind: str, cell: str) -> bool | None:
+        return self.field(kind, _parse_yes_or_no, cell, default=None) if cell else None
 
     def field(self, kind: str, parse: Callable[..., Value], *given: object, default: Value) -> Value:
         try:
@@ -229,6 +234,7 @@ class DetailsReader:
             "wine_id": text("wine_id", row.wine_id),
             "source_wine": text("source_wine", source_wine),
             "rating": field("rating", self._rating, row.rating, default=None) if row.rating else None,
+            "rated_at": field("rated_at", _parse_time, row.rated_at, default=None) if row.rated_at else None,
             **NO_MARKET_VALUE,
         }
         for plain, column in self._plain_cells.items():
@@ -240,6 +246,21 @@ _parse_vintage = lru_cache(maxsize=1_000)(cells.parse_vintage)
 _parse_colour = lru_cache(maxsize=1_000)(cells.parse_colour)
 _is_kind_of_spirit = lru_cache(maxsize=1_000)(is_kind_of_spirit)
 _parse_drink_window = lru_cache(maxsize=10_000)(cells.parse_drink_window)
+
+
+def _parse_yes_or_no(cell: str) -> bool:
+    if not (cell in {"0", "1"} or words.is_yes_or_no(cell)):
+        raise RowError(labels.NOT_YES_OR_NO.format(cell=cells.quote(cell)))
+    return cell == "1" or fold(cell) in words.YES
+
+
+def _parse_time(cell: str) -> datetime:
+    """Reads a time as our export writes it."""
+    with suppress(ValueError):
+        time = datetime.fromisoformat(cell)
+        if EARLIEST_VINTAGE <= time.year <= LATEST_VINTAGE:
+            return time.astimezone(UTC) if time.tzinfo else time.replace(tzinfo=UTC)
+    raise RowError(labels.NOT_A_DATE.format(cell=cells.quote(cell)))
 
 
 @lru_cache(maxsize=10_000)

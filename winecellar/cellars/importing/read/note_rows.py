@@ -22,6 +22,7 @@ USED_KINDS = frozenset(
     {
         *(*NAMING, "grapes", "vintage", "colour", "country", "region", "locale"),
         *(*DATE_KINDS, "rating", "in_stars", "tasting_note", "note", "keys", "entry_number", "wine_link"),
+        *("liked", "flawed"),
     }
 )
 _VIVINO_MENTION = re.compile(r"@\[[0-9]+\|[0-9]+\|([^\[\]]*)\]")  # @[1|649078|Anna]
@@ -47,7 +48,7 @@ class NoteReader:
         details = self._describe(row, wine)
         # People also scan labels in shops, so Vivino's date does not say that they tasted the wine.
         was_tasted = row.keys or (details.on and self.program is not VIVINO)
-        if not (details.rating or details.note or was_tasted):
+        if not (details.rating or details.note or details.liked is not None or details.is_flawed or was_tasted):
             return labels.SKIPPED_UNRATED.format(cell=cells.quote(name))
         self.fields.parsed.notes.append(self._add_keys(row, details))
         return ""
@@ -72,6 +73,8 @@ class NoteReader:
             rating=wine.rating,
             in_stars=bool(wine.rating) and self.fields.is_in_stars(row),
             note=self._read_text(row),
+            liked=self.fields.yes_or_no("liked", row.liked),
+            is_flawed=bool(self.fields.yes_or_no("flawed", row.flawed)),
         )
 
     def _add_keys(self, row: Cells, details: NoteDetails) -> FileNote:

@@ -80,6 +80,8 @@ CELLARTRACKER = ExportingProgram(
         "drink_from": ("BeginConsume",),
         "drink_until": ("EndConsume",),
         "rating": ("Rating", "MY", "PScore"),
+        "liked": ("fLikeIt",),
+        "flawed": ("Defective",),
         "note": ("BottleNote", "Note", "PurchaseNote"),
         "tasting_note": ("TastingNotes", "ConsumptionNote"),
         "consumed_on": ("ConsumptionDate", "Consumed"),

@@ -71,6 +71,9 @@ class Cells(NamedTuple):
     entry_number: str
     wine_link: str
     in_stars: str
+    rated_at: str
+    liked: str
+    flawed: str
     delivered: str
     own_currency: str
     market_currency: str

@@ -310,7 +310,11 @@ class SheetReader:
             if on is None:
                 raise RowError(labels.NOT_A_DATE.format(cell=cells.quote(row.consumed_on)))
             entry = ConsumptionDetails(counts.consumed or 1, on, words.find_how(row.how), details.rating, details.note)
-            entry = entry._replace(in_stars=self.fields.is_in_stars(row))
+            entry = entry._replace(
+                in_stars=self.fields.is_in_stars(row),
+                liked=self.fields.yes_or_no("liked", row.liked),
+                is_flawed=bool(self.fields.yes_or_no("flawed", row.flawed)),
+            )
             details = details._replace(rating=None, note="")
         elif lot and lot.details == details:
             raise RowError(labels.BOTTLES_TWICE)
