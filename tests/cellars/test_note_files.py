@@ -255,3 +255,48 @@ def test_the_export_has_all_notes_and_imports_without_doubles(db: None) -> None:
     assert ours == theirs
     assert cellar_of("charlie").bottles.count() == 1
     assert counts(bring(vivino({}), "charlie")) == (0, 1, 0)
+
+
+SILENT = {"Rating": "", "TastingNotes": ""}
+MARKED = (
+    {"fLikeIt": "True"},
+    {**SILENT, "iNote": "71", "TastingDate": "5/2/2020", "fLikeIt": "False"},
+    {**SILENT, "iNote": "72", "TastingDate": "5/3/2020", "Defective": "True"},
+    {"iNote": "73", "TastingDate": "5/4/2020"},
+)
+LIKES = tabs(NOTES | {"fLikeIt": "", "Defective": "False"}, *MARKED)
+VERDICTS = ["93/100 · Liked", "Didn’t like", "Flawed bottle", "93/100"]
+
+
+def verdicts(name: str = "alice") -> list[str]:
+    return [entry.verdict for entry in cellar(name).entries.order_by("on")]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("files", [(DRUNK, LIKES), (LIKES, DRUNK)], ids=["bottle first", "notes first"])
+def test_likes_and_flaws_are_kept_shown_and_exported(db: None, files: tuple[bytes, bytes]) -> None:
+    for content in files * 2:
+        bring(content)
+    bring(export(), "bob")
+    assert verdicts() == verdicts("bob") == VERDICTS
+    page = pages.get(pages.browser("alice"), f"/cellar/wines/bottle/{cellar().bottles.get().pk}")
+    assert "93/100 · Liked" in page
+
+
+@pytest.mark.slow
+def test_notes_that_were_imported_without_their_likes_get_them_from_the_same_file(db: None) -> None:
+    bring(LIKES)
+    Consumption.objects.update(liked=None, is_flawed=False)
+    alice = pages.browser("alice")
+    preview = pages.upload(alice, LIKES.decode("cp1252"))
+    assert "adds likes, dislikes or flaws to 3 of them" in pages.get(alice, preview)
+    assert "Import changes" in pages.get(alice, preview)
+    pages.accept(alice, preview)
+    assert verdicts() == VERDICTS
+    undo(Import.objects.latest("pk"))
+    assert Consumption.objects.count() == 4
+
+
+def test_an_unreadable_like_is_named_and_its_note_is_kept() -> None:
+    parsed = read(tabs(NOTES | {"fLikeIt": "Perhaps"}, {}))
+    assert ([note.details.liked for note in parsed.notes], list(parsed.left_out)) == ([None], ["fLikeIt"])

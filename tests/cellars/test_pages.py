@@ -125,7 +125,7 @@ def test_the_cellar_begins_with_what_to_drink_and_where_and_two_taps_open_it(ali
     assert "See all that" not in get(alice, "/cellar?colour=white").words
     first_tap = next(link["href"] for link in page.all("a") if link["href"].endswith("/open"))
     form = {field["name"]: field.get("value", "") for field in get(alice, first_tap).all("input")}
-    assert "Opened Ch. Montrose 2016." in post(alice, first_tap, **form).words
+    assert "Marked 1 bottle as drunk." in post(alice, first_tap, **form).words
 
 
 def test_the_address_of_the_years_chart_leads_to_its_page(alice: Client) -> None:
@@ -521,7 +521,7 @@ def test_a_bottle_is_opened_in_two_clicks_with_the_date_of_the_reader(
     (on,) = (field["value"] for field in form.all("input") if field.get("name") == "on")
     assert on == "2026-03-13"
     page = post(alice, f"/cellar/bottles/{one.pk}/open", on=on)
-    assert "Opened Ch. Montrose 2016." in page.words
+    assert "Marked 1 bottle as drunk." in page.words
     entry = Consumption.objects.get()
     assert (entry.on.isoformat(), entry.how, entry.rating, entry.note) == ("2026-03-13", "drunk", None, "")
     assert (

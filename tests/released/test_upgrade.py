@@ -59,6 +59,7 @@ from tests.released import HERE, RELEASES, dumps, schema
 from winecellar.accounts.models import Session, User
 from winecellar.accounts.sessions import HASH_LENGTH
 from winecellar.cellars.importing.apply.services import apply_import
+from winecellar.cellars.importing.export import export_cellar
 from winecellar.cellars.importing.preview.services import preview_file
 from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
 from winecellar.purchases.models import Purchase
@@ -251,6 +252,13 @@ def test_its_cellar_export_imports_to_the_same_cellar(upgraded: Values, request:
     apply_import(cellar=anew, import_id=preview.pk, now=timezone.now())
     assert bottles(anew) == bottles(theirs) != []
     assert diary(anew) == diary(theirs) or request.node.callspec.params["upgraded"] == "2be6da4"  # it exported none
+    for cellar in (anew, theirs):
+        before = bottles(cellar), diary(cellar)
+        for content in (export, "".join(export_cellar(theirs)).encode()):
+            again = preview_file(cellar=cellar, file_name="cellar.csv", content=content, now=timezone.now())
+            apply_import(cellar=cellar, import_id=again.pk, now=timezone.now())
+            assert (bottles(cellar), diary(cellar)) == before
+    assert "".join(export_cellar(anew)).encode().startswith(export.splitlines()[0]), "new columns come last"
 
 
 def diary(cellar: Cellar) -> list[tuple[Any, ...]]:

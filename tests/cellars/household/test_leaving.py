@@ -27,7 +27,7 @@ pytestmark = pytest.mark.usefixtures("alice")
 @pytest.mark.parametrize("how", ["leaves", "is removed"])
 def test_a_members_own_cellar_stays_private_and_comes_back(alice: Client, how: str) -> None:
     shared, private = bottle(name="Pommard", quantity=2), bottle(name="Rayas", inside=cellar("bob"))
-    assert "Your own cellar with 1 bottle stays private" in get(browser("bob"), link()).replace("\u00a0", " ")
+    assert "Bring your 1 bottle?" in get(browser("bob"), link()).replace("\u00a0", " ")
     bob = member()
     opens(bob, shared, "Lovely")
     assert "Rayas" not in get(alice, "/cellar")
@@ -142,10 +142,11 @@ def test_the_owner_cannot_leave(alice: Client) -> None:
 def test_an_erased_members_notes_stay_without_their_name(alice: Client) -> None:
     bottle(name="Rayas", inside=cellar("bob"))
     bob = member()
-    post(bob, "/cellar/add/other", **DETAILS, note="A present", rating="85")
+    post(bob, "/cellar/add/other", **DETAILS, note="A present")
+    cellar().bottles.update(rating=85)
     opens(bob, cellar().bottles.get(), "Lovely")
     erase_account(user=person("bob"))
-    assert "Rating 85/100" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Rating 85/100 · Former member" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
     assert list(Bottle.objects.values_list("name", "note", "author")) == [("Pommard", "A present", None)]
     assert list(Consumption.objects.values_list("note", "author")) == [("Lovely", None)]
     assert [author.name for author in Author.objects.all()] == ["Ali"]
@@ -211,7 +212,7 @@ def test_an_export_has_the_persons_own_notes_and_nothing_about_the_others(alice:
     post(bob, "/cellar/household/leave")
     bobs, alices = exported(person("bob")), exported(person())
     assert bobs["notes in shared cellars"] == [
-        {"wine": "Pommard", "on": "2024-03-01", "rating": None, "note": "Lovely"}
+        {"wine": "Pommard", "on": "2024-03-01", "rating": None, "note": "Lovely", "liked": None, "is_flawed": False}
     ]
     assert [word for word in ("alice", "Ali", "Firm", "Garage") if word in json.dumps(bobs)] == []
     assert {entry["note"] for entry in alices["consumptions"]} == {"Firm", "Lovely"}

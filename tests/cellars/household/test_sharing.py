@@ -86,14 +86,17 @@ def test_a_new_name_shows_on_old_notes(alice: Client) -> None:
 
 
 @pytest.mark.slow
-def test_the_note_of_an_erased_member_gets_an_author_only_with_other_words() -> None:
+def test_the_note_of_an_erased_member_never_becomes_anothers() -> None:
     bob = member()
     pommard = bottle(name="Pommard", quantity=3, note="One\nTwo")
     entry = Consumption.objects.create(cellar=pommard.cellar, bottle=pommard, quantity=1, on=NIGHT, note="One\nTwo")
-    for note, author in (("One\r\nTwo", "None"), ("Three", "Bobby")):
+    for note in ("One\r\nTwo", "Three"):
         post(bob, f"/cellar/bottles/{pommard.pk}/edit", **DETAILS, location="Garage", note=note)
         post(bob, f"/cellar/diary/{entry.pk}", on="2024-01-01", note=note)
-        assert (str(Bottle.objects.get().author), str(Consumption.objects.get().author)) == (author, author)
+    for row in (pommard, entry):
+        row.refresh_from_db()
+        assert (row.author, row.note) == (None, "One\nTwo")
+    assert str(Consumption.objects.get(note="Three").author) == "Bobby"
 
 
 @pytest.mark.slow

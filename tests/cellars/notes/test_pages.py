@@ -35,9 +35,9 @@ def test_a_rating_that_may_be_out_of_ten_or_twenty_needs_its_scale(alice):
 @pytest.mark.slow
 def test_a_wine_from_a_restaurant_needs_no_bottle(alice):
     assert "Enter the name of the wine." in post(alice, "/cellar/diary/new", note="Cherries")
-    page = post(alice, "/cellar/diary/new", **MORGON, vintage="2020", rating="4.3", note="Cherries")
-    assert "No date 2020 · 4.3 stars Cherries" in page
-    assert "Jean Foillard Morgon Côte du Py 2020 No date · 4.3 stars Cherries" in get(alice, "/cellar/diary?q=cherr")
+    page = post(alice, "/cellar/diary/new", **MORGON, vintage="2020", note="Cherries")
+    assert "No date 2020 Cherries" in page
+    assert "Jean Foillard Morgon Côte du Py 2020 No date Cherries" in get(alice, "/cellar/diary?q=cherr")
     assert not Bottle.objects.exists()
 
 
@@ -61,6 +61,7 @@ def test_a_partners_rating_stands_beside_mine(alice):
     page = post(bob, f"/cellar/diary/{entry.pk}", on="2024-03-01", rating="70")
     assert "Bobby 2015 · 70/100" in page
     assert "Ali 2015 · 93/100 Firm" in page
+    assert "Note · Bobby · 70/100" in get(alice, f"/cellar/bottles/{held.pk}")
     assert Bottle.objects.get().quantity == 1
     as_bob = services.get_or_create_cellar(user_id=person("bob").pk, now=SLOT)
     with pytest.raises(services.CellarRefusedError, match="Only Ali"):
@@ -71,12 +72,15 @@ def test_a_partners_rating_stands_beside_mine(alice):
 def test_a_partner_who_edits_my_bottles_leaves_my_rating_alone(alice):
     held = bottle(name="Pommard", rating=93)
     bob, path = member(), f"/cellar/bottles/{held.pk}/edit"
-    assert "Ali wrote the rating and note" in get(bob, path)
+    assert "Ali wrote the rating and remark" in get(bob, path)
     post(bob, path, **DETAILS, location="Garage", rating="70", note="Thin")
     assert Bottle.objects.values_list("location", "rating", "note", "author__name").get() == ("Garage", 93, "", "Ali")
+    assert notes() == {("Bobby", 70, "")}
+    post(bob, path, **DETAILS, rating="")
+    assert "Delete the rating of these bottles, 93/100" in get(alice, path)
     post(alice, path, **DETAILS, rating="")
-    post(bob, path, **DETAILS, rating="70")
-    assert Bottle.objects.values_list("rating", "author__name").get() == (70, "Bobby")
+    post(bob, path, **DETAILS, note="Top shelf")
+    assert Bottle.objects.values_list("rating", "author__name").get() == (None, "Bobby")
 
 
 @pytest.mark.slow

@@ -5,8 +5,12 @@ A rating that came with its bottles from a file gets none: it may be much older 
 
 from django.db import migrations
 
+# If the last change was to drink and rate a bottle, that rating stays the later one, also with yesterday's date.
 EDITED = """
-UPDATE cellars_bottle SET rated_at = changed_at
+UPDATE cellars_bottle bottle SET rated_at = least(changed_at, (
+    SELECT min(greatest(entry."on"::timestamptz, bottle.created_at)) FROM cellars_consumption entry
+    WHERE entry.bottle_id = bottle.id AND entry.created_at = bottle.changed_at AND entry.rating IS NOT NULL
+))
 WHERE rating IS NOT NULL AND rated_at IS NULL AND coalesce(file_values ? 'rating', imported_by_id IS NULL)
 """
 CHANGED_BY_FILE = """

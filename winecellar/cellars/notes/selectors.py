@@ -11,12 +11,13 @@ from collections.abc import Collection, Iterable, Sequence
 from datetime import date
 from typing import Any, NamedTuple
 
+from django.db.models import Q
 from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
 from winecellar.cellars.bottle_names import vintage_label
-from winecellar.cellars.bottles.authors import name_author
-from winecellar.cellars.models import Cellar, Consumption
+from winecellar.cellars.bottles.authors import describe_wine_of, name_author
+from winecellar.cellars.models import Bottle, Cellar, Consumption
 from winecellar.cellars.note_fields import format_rating, format_verdict
 
 # The latest first. A rating of bottles without a time is sorted as if it was given when they were bought.
@@ -127,6 +128,13 @@ class MyRatings(NotesByRow):
 def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
     """Raises Consumption.DoesNotExist, also for other users' entries. 1 query."""
     return cellar.entries.select_related("bottle", "author").get(pk=entry_id)
+
+
+def list_entries_of(bottle: Bottle) -> list[Consumption]:
+    """Returns the entries of a row, and the notes that were written beside them: 1 query."""
+    is_beside = Q(bottle=None, on__in=bottle.consumptions.values("on"), **describe_wine_of(bottle))
+    entries = Consumption.objects.filter(Q(bottle=bottle) | is_beside, cellar=bottle.cellar_id)
+    return list(entries.select_related("author"))
 
 
 def load_notes(cellar: Cellar, bottle_ids: Collection[int], note_ids: Collection[int]) -> NotesByRow:

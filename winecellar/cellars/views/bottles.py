@@ -21,6 +21,7 @@ from winecellar.cellars.matching.facts import describe_if_missing
 from winecellar.cellars.matching.labels import MATCH_REMOVED, MATCHED
 from winecellar.cellars.matching.questions import is_asked
 from winecellar.cellars.models import Cellar
+from winecellar.cellars.notes.selectors import list_entries_of
 from winecellar.cellars.valuation.history import bottle_value_history
 from winecellar.cellars.valuation.labels import describe_source, format_source
 from winecellar.cellars.valuation.other_vintages import read_other_vintages
@@ -64,7 +65,7 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
         "other_vintages": read_other_vintages(bottle, year=today.year),
         "shown_currency": shown_currency(),
         "is_scaled": value.source.is_shop and bottle.wine is not None and bottle.wine.size_ml != bottle.size_ml,
-        "consumptions": list(bottle.consumptions.select_related("author")),
+        "consumptions": list_entries_of(bottle),
         "offer": None if bottle.quantity or not bottle.wine_id else best_offer(bottle.wine_id),
         "move_form": MoveForm(initial={"quantity": bottle.quantity, "location": bottle.location, "bin": bottle.bin}),
         **forms,

@@ -54,6 +54,9 @@ def drink(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     return _write(request, cellar, _make_form(request, initial={"bottle": pk}, bottles=[bottle]), bottle)
 
 
+consume = require_POST(drink)  # a released address
+
+
 @own_cellar
 @require_http_methods(FORM_METHODS)
 def edit_entry(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
