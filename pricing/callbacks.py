@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime
 from decimal import Decimal
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Protocol
 from uuid import UUID
 
 from django.db.models import QuerySet
@@ -49,14 +49,40 @@ class FoundOwnWine(NamedTuple):
     """A wine that a household owns or drank, in words: how many bottles it has, and each person's last note."""
 
     name: str
+    colour: str
+    country: str
+    region: str
     url: str
+    anchor: tuple[str, int]  # the kind and ID of the row that stands for it in addresses
     held: str
     notes: Sequence[str]
+    wine_ids: Sequence[str]  # its vintages and sizes in the catalogue
+    is_match: bool  # the search has found it among the household's wines, and not only among the shops'
+
+    @property
+    def wine_id(self) -> str | None:
+        """Returns the wine whose picture it has."""
+        return self.wine_ids[0] if self.wine_ids else None
 
 
-class FoundOwnWines(NamedTuple):
-    wines: Sequence[FoundOwnWine] = ()
-    has_more: bool = False
+class OwnMatches(NamedTuple):
+    """A household's rows that match a search, the best first. The other fields are as in SearchResults."""
+
+    rows: Sequence[tuple[str, int]] = ()
+    corrected: str = ""
+    is_partial: bool = False
+
+
+class OwnWines(Protocol):
+    """The wines that a household owns or drank."""
+
+    def search(
+        self, text: str, *, colour: str, region: str, vintage: int | None, limit: int, is_unfinished: bool
+    ) -> OwnMatches:
+        """Returns the rows of more than `limit` wines, if so many match."""
+
+    def describe(self, rows: Sequence[tuple[str, int]], listed: Sequence[Wine]) -> list[FoundOwnWine]:
+        """Returns the wines of these rows, and then the others that are among the listed wines."""
 
 
 class Watched(NamedTuple):
@@ -140,8 +166,8 @@ def list_owned_wines(user_ids: Sequence[int], *, limit: int) -> list[PersonsWine
 
 
 @Callback
-def find_own_wines(*, user_id: int, text: str, limit: int) -> FoundOwnWines:
-    """Returns the first wines of a person's household that match a search. Connected by cellars."""
+def open_own_wines(user_id: int) -> OwnWines | None:
+    """Returns the wines of a person's household, or None without a cellar. Connected by cellars."""
     raise NotImplementedError
 
 

@@ -14,10 +14,8 @@ from django.utils import timezone
 from django.views.decorators.http import require_safe
 
 from pricing import labels
-from pricing.callbacks import FoundOwnWines, find_own_wines
 from pricing.currencies.price_field import PriceField
 from pricing.exports import price_history
-from pricing.family_lists import list_families
 from pricing.following.pasted import shop_lists
 from pricing.following.sources.services import SourceRefusedError
 from pricing.models import Wine
@@ -26,12 +24,11 @@ from pricing.search import query as search_query
 from pricing.search.news import NEW, REDUCED, find_my_news
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE, MAX_COUNT
 from pricing.search.query import Query
-from pricing.search.syntax import parse_search
+from pricing.search.results import list_results
 from pricing.visibility import get_visible_wine
 
 WEB_ADDRESS = re.compile(r"(?:https?://|www\.)\S+", re.IGNORECASE)
 SAVED_WITH_SEARCH = ("q", "vintage", "colour", "region", "shop", "low", "high")
-OWN_WINES = 5
 
 
 class WineFilterForm(forms.Form):
@@ -101,25 +98,16 @@ def wine_list(request: HttpRequest) -> HttpResponse:
     query, now = filters.query(text), timezone.now()
     if query.only:
         query = replace(query, first_ids=find_my_news(request.user.pk, now=now).of_kind(query.only))
-    after = request.GET.get("after", "")
-    results = search_query.find(query, after=after)
-    own = FoundOwnWines()
-    if request.user.pk and not (after or query.only or filters.in_use or parse_search(text).excluded):
-        own = find_own_wines(user_id=request.user.pk, text=text, limit=OWN_WINES)
-    if own.wines:
-        results = results.without_guesses()
-    rows = list_families([*results.wine_ids, *results.similar_ids], is_narrow=results.is_narrow, now=now)
+    results = list_results(query, user_id=request.user.pk, after=request.GET.get("after", ""), now=now)
     context = {
         "search": text,
         "filters": filters,
         "query": query,
-        "found": results,
-        "own": own,
+        "found": results.found,
+        "results": results,
         "of_my_producers": query.first_ids,
-        "wines": [row for row in rows if row.found_id in results.wine_ids],
-        "similar": [row for row in rows if row.found_id in results.similar_ids],
-        "pictures": find_pictures([row.wine.pk for row in rows]),
-        "alert_url": _alert_url(request, results.corrected or text),
+        "pictures": find_pictures(results.wine_ids),
+        "alert_url": _alert_url(request, results.found.corrected or text),
         "alert_url_as_typed": _alert_url(request, text),
         "max_count": MAX_COUNT,
         "has_new_wines": bool(request.user.is_staff and not results.wine_ids) and Wine.objects.exists(),

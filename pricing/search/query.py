@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from typing import Any
@@ -45,6 +45,7 @@ class Query:
 
     `one_per_family`: of the vintages and sizes of a wine that match, only the best offer is a result.
     `only` asks for the week's new or reduced wines. Their best matches are the `first_ids`.
+    `is_literal`: the reader has found their own wine, so we neither correct the text nor offer similar wines.
     """
 
     text: str = ""
@@ -59,6 +60,8 @@ class Query:
     one_per_family: bool = False
     only: str = ""  # a key of news.FILTERS
     first_ids: Sequence[str] = field(default=(), compare=False)
+    among: Sequence[str] = field(default=(), compare=False)  # the only wines that may be found
+    is_literal: bool = field(default=False, compare=False)
 
     @property
     def is_empty(self) -> bool:
@@ -91,12 +94,6 @@ class SearchResults:
     def exceeds_max_count(self) -> bool:
         return self.count > pages.MAX_COUNT
 
-    def without_guesses(self) -> SearchResults:
-        """Keeps only the wines that have the words as they were typed, for a reader who has found their own wine."""
-        if self.corrected or self.is_partial:
-            return SearchResults([], "", 0)
-        return replace(self, similar_ids=())
-
 
 def find(query: Query, *, after: str = "") -> SearchResults:
     """Returns a page of results: 1 or 2 queries. With few, up to 6 look for similar wines, and with none, 25."""
@@ -120,7 +117,7 @@ def split_price_limit(text: str, currency: str) -> tuple[PriceLimit | None, str]
     return limit, words
 
 
-def suggest(text: str) -> SearchResults:
+def suggest(text: str, *, is_literal: bool = False) -> SearchResults:
     """Returns the best wines for a text whose last word may be unfinished: 1 or 2 queries, and more to correct it."""
     limit, text = find_price_limit(text[:MAX_SEARCH_LENGTH], display_currency.shown_currency())
     query = Query(one_per_family=True)
@@ -132,9 +129,9 @@ def suggest(text: str) -> SearchResults:
     terms = search.alternatives[-1]
     terms[-1] = replace(terms[-1], may_be_prefix=True)
     results = _find(query, search, "")
-    if not results.count and (corrected := correct_spelling(text, search.terms)):
+    if not results.count and not is_literal and (corrected := correct_spelling(text, search.terms)):
         results = replace(_find(query, parse_search(corrected), ""), corrected=corrected)
-    return replace(results, wine_ids=results.wine_ids[:SUGGESTIONS])
+    return replace(results, wine_ids=results.wine_ids[:SUGGESTIONS], price_limit=limit)
 
 
 def _apply_limit(query: Query, limit: PriceLimit) -> Query:
@@ -163,7 +160,8 @@ def _find_best(query: Query, search: ParsedSearch, after: str) -> SearchResults:
     if not search.terms or (results.count and search.needs_all_terms):  # otherwise a typo may hide among results
         return _add_similar(results, query, search)
     suspects = _list_unmatched(search) if results.count else search.terms
-    if corrected := correct_spelling(query.text, suspects):
+    corrected = "" if query.is_literal else correct_spelling(query.text, suspects)
+    if corrected:
         _, search = _read(corrected)
         if (of_corrected := _find(query, search, after)).count:
             return _add_similar(replace(of_corrected, corrected=corrected), query, search)
@@ -180,6 +178,8 @@ def _find_best(query: Query, search: ParsedSearch, after: str) -> SearchResults:
         others = _find(query, ParsedSearch.of([term for term in terms if term not in years]), after)
         if others.count:
             return replace(others, corrected=corrected, missing_vintage=years[0].typed)
+    if query.is_literal:
+        return results
     return replace(results, wine_ids=_sort_closest(closest, query.order), count=len(closest), is_partial=True)
 
 
@@ -189,9 +189,9 @@ def _list_unmatched(search: ParsedSearch) -> list[SearchTerm]:
     return [term for term in names if not counts[term.query()]]
 
 
-def correct_spelling(text: str, terms: Sequence[SearchTerm]) -> str:
+def correct_spelling(text: str, terms: Sequence[SearchTerm], *, list_own_words: Callable[[], set[str]] = set) -> str:
     """Returns a search with the misspelled ones of its terms corrected, or "" if it has none."""
-    corrections = find_corrections(term.words[0] for term in terms if term.role is TermRole.OWN)
+    corrections = find_corrections([term.words[0] for term in terms if term.role is TermRole.OWN], list_own_words)
     if not corrections:
         return ""
     composed = unicodedata.normalize("NFC", text[:MAX_SEARCH_LENGTH])
@@ -200,7 +200,8 @@ def correct_spelling(text: str, terms: Sequence[SearchTerm]) -> str:
 
 def _add_similar(results: SearchResults, query: Query, search: ParsedSearch) -> SearchResults:
     terms = search.terms
-    if results.count >= FEW_RESULTS or search.has_operators or not any(term.role is TermRole.OWN for term in terms):
+    has_name = any(term.role is TermRole.OWN for term in terms)
+    if results.count >= FEW_RESULTS or search.has_operators or query.is_literal or not has_name:
         return results
     missing = FEW_RESULTS - results.count
     closest = _find_closest(query, terms, besides=results.wine_ids)[:missing]
@@ -268,6 +269,7 @@ def _conditions(query: Query, search: ParsedSearch) -> tuple[dict[str, str], dic
         "text": ("words @@ %(text)s::tsquery", search.query() or None),
         "region": ("words @@ %(region)s::tsquery", keywords.query(region, weights="C") or None),
         "shop": (SOLD_BY, f"%{_escape_like(query.shop)}%" if query.shop else None),
+        "among": ("wine_id = ANY (%(among)s)", list(query.among) or None),
         "vintage": ("vintage = %(vintage)s", query.vintage),
         "colour": (has_colour_sql("%(colour)s::text"), query.colour or None),
         "in_stock": ("offers > 0", query.in_stock or None),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 from rapidfuzz import process
 from rapidfuzz.distance import OSA
@@ -38,14 +38,19 @@ FROM unnest(%s::text[]) AS query
 """
 
 
-def find_corrections(words: Iterable[str]) -> dict[str, str]:
-    """Returns the most likely spelling of unknown words: 1 query, and up to 3 for each of the first ones."""
+def find_corrections(words: Iterable[str], list_own_words: Callable[[], set[str]] = set) -> dict[str, str]:
+    """Returns the most likely spelling of unknown words: 1 query, and up to 3 for each of the first ones.
+
+    The words of the reader's own wines come before the shops'. They are private, so they are never stored with those.
+    """
+    unknown = fetch_tuples(FIND_UNKNOWN_WORDS, [list(filter(is_correctable, words))])[:MAX_CORRECTIONS]
+    own_words = list_own_words() if unknown else set()
     corrections = {}
-    for (word,) in fetch_tuples(FIND_UNKNOWN_WORDS, [list(filter(is_correctable, words))])[:MAX_CORRECTIONS]:
+    for (word,) in unknown:
         # One typo is more likely, and few words share a deletion. Very many share a trigram.
-        corrected = _find_similar(word, typos=1) or _split(word)
+        corrected = _find_similar(word, own_words, typos=1) or _split(word, own_words)
         if not corrected and len(word) >= MIN_LENGTH_FOR_TWO_TYPOS:
-            corrected = _find_similar(word, typos=2)
+            corrected = _find_similar(word, own_words, typos=2)
         if corrected:
             corrections[word] = corrected
     return corrections
@@ -86,8 +91,9 @@ def count_wines(words: Collection[str], *, limit: int) -> dict[str, int]:
     return {word: counts[f"'{word}'"] for word in words}
 
 
-def _find_similar(word: str, *, typos: int) -> str:
-    best = process.extractOne(word, _list_similar(word, typos=typos), scorer=OSA.distance, score_cutoff=typos)
+def _find_similar(word: str, own_words: set[str], *, typos: int) -> str:
+    candidates = [*sorted(filter(is_correctable, own_words)), *_list_similar(word, typos=typos)]
+    best = process.extractOne(word, candidates, scorer=OSA.distance, score_cutoff=typos)
     return best[0] if best else ""
 
 
@@ -103,9 +109,11 @@ def _list_similar(word: str, *, typos: int) -> list[str]:
     return [candidate for (candidate,) in fetch_tuples(FIND_SIMILAR_WORDS, values)]
 
 
-def _split(word: str) -> str:
+def _split(word: str, own_words: set[str]) -> str:
     """Returns the two words that some wine has, if they were typed as one: “cloudybay”."""
     pairs = [(word[:at], word[at:]) for at in range(MIN_PART_LENGTH, len(word) - MIN_PART_LENGTH + 1)]
+    if own_pair := next(filter(own_words.issuperset, pairs), None):
+        return " ".join(own_pair)
     queries = [f"'{first}' & '{second}'" for first, second in pairs]
     counts = count_matches(queries, limit=1)
     return next((" ".join(pair) for pair, query in zip(pairs, queries, strict=True) if counts[query]), "")

@@ -8,18 +8,15 @@ from django.utils import timezone
 from django.utils.cache import patch_cache_control
 from django.views.decorators.http import require_safe
 
-from pricing.callbacks import FoundOwnWine, find_own_wines
 from pricing.currencies.display_currency import shown_currency
-from pricing.family_lists import list_families
 from pricing.money.amounts import format_money
 from pricing.names.bottle_sizes import BOTTLE_ML, format_size
 from pricing.names.display_names import missing_producer
-from pricing.search.query import suggest
+from pricing.search.results import ResultRow, list_suggestions
 from pricing.selectors import ListedWine
 from security import rate_limits
 
 MIN_LENGTH = 2
-OWN_WINES = 3
 CACHE_SECONDS = 60  # deleting a letter asks for the same text again
 
 
@@ -30,19 +27,21 @@ def suggestions(request: HttpRequest) -> JsonResponse:
         return JsonResponse({"wines": []})
     if not rate_limits.consume(request, action="suggestions", key="", rates={"suggestions": settings.SUGGESTION_RATE}):
         return JsonResponse({"wines": []}, status=429)
-    own = find_own_wines(user_id=request.user.pk, text=text, limit=OWN_WINES).wines if request.user.pk else ()
-    results = suggest(text).without_guesses() if own else suggest(text)
-    listed = list_families(results.wine_ids, is_narrow=results.is_narrow, now=timezone.now())
-    response = JsonResponse({"wines": [*map(_describe_own, own), *map(_describe, listed)]})
+    rows = list_suggestions(text, user_id=request.user.pk, now=timezone.now())
+    response = JsonResponse({"wines": list(map(_describe, rows))})
     patch_cache_control(response, private=True, max_age=CACHE_SECONDS)
     return response
 
 
-def _describe_own(wine: FoundOwnWine) -> dict[str, str]:
-    return {"url": wine.url, "name": wine.name, "about": " · ".join((wine.held, *wine.notes[:1])), "price": ""}
+def _describe(row: ResultRow) -> dict[str, str]:
+    suggestion = _describe_listed(row.listed) if row.listed else {}
+    if own := row.own:
+        suggestion = suggestion or {"url": own.url, "name": own.name, "about": "", "price": ""}
+        suggestion["about"] = " · ".join(filter(None, (suggestion["about"], own.held, *own.notes[:1])))
+    return suggestion
 
 
-def _describe(row: ListedWine) -> dict[str, str]:
+def _describe_listed(row: ListedWine) -> dict[str, str]:
     wine = row.wine
     size = "" if wine.size_ml == BOTTLE_ML else format_size(wine.size_ml)
     terms = row.best.terms_label if row.best else ""

@@ -40,15 +40,16 @@ FROM generate_series(1, {notes} - {notes} / 3) k JOIN names ON n = 1 + k * 7919 
 def match_bottles() -> None:
     from django.db import transaction
 
-    from winecellar.cellars.matching.facts import describe_bottles
+    from winecellar.cellars.matching.facts import describe_bottles, describe_notes
     from winecellar.cellars.matching.links import CHUNK, match_changed_bottles
-    from winecellar.cellars.models import Bottle
+    from winecellar.cellars.models import Bottle, Consumption
 
     ids = list(Bottle.objects.values_list("pk", flat=True))
     for start in range(0, len(ids), CHUNK):
         with transaction.atomic():
             match_changed_bottles(ids[start : start + CHUNK])
     describe_bottles(ids)
+    describe_notes(list(Consumption.objects.filter(bottle=None).values_list("pk", flat=True)))
 
 
 def list_pages(chance: random.Random) -> dict[str, Callable[[Any], str]]:
@@ -71,6 +72,7 @@ def list_pages(chance: random.Random) -> dict[str, Callable[[Any], str]]:
     return {
         "a collector's first page": lambda _: "/",
         "a collector's cellar": lambda _: "/cellar",
+        "a collector's cellar, by rating": lambda _: "/cellar?sort=rating",
         "a collector's bottle": lambda _: f"/cellar/bottles/{chance.choice(bottles).pk}",
         "a collector's wine, by a bottle": lambda _: f"/cellar/wines/bottle/{chance.choice(bottles).pk}",
         "a collector's wine, by a note": lambda _: f"/cellar/wines/note/{chance.choice(notes)}",

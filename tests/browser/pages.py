@@ -75,6 +75,7 @@ PAGES = [
     At("account-erase", "/account/delete"),
     At("cellar", "/cellar"),
     At("cellar", "/cellar?q=red&show=ready"),
+    At("drink-next", "/cellar/drink-next"),
     At("cellar-move", "/cellar/move?bottles={bottle}"),
     At("cellar-value", "/cellar/value"),
     At("cellar-settings", "/cellar/settings"),

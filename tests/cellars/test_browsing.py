@@ -9,10 +9,12 @@ from pricing.search import index as search_index
 from tests.cast import wine
 from tests.cellars.cast import SLOT, bottle, cellar, offered
 from winecellar.cellars.bottles.bottle_list import DrinkWindowState, HeldBottles, drink_window_state
-from winecellar.cellars.bottles.browsing import BottleFilter, find_bottles, list_bottles
+from winecellar.cellars.bottles.browsing import list_bottles
 from winecellar.cellars.bottles.labels import describe_drink_window, format_drink_window
+from winecellar.cellars.lists.filters import ListFilter
+from winecellar.cellars.lists.stock import find_bottles
 from winecellar.cellars.matching import facts
-from winecellar.cellars.models import Bottle, BottleFacts, Consumption
+from winecellar.cellars.models import Bottle, Consumption, RowFacts
 
 pytestmark = pytest.mark.django_db
 PLAIN = HeldBottles(1, "Montrose", "", 2016, False, 750, 2, "", "", None, None, "red", "", "", "", None, None, False)
@@ -48,7 +50,7 @@ def described(row: Bottle) -> HeldBottles:
 
 def names(**chosen: str) -> list[str]:
     facts.describe_cellars([cellar().pk])
-    found = find_bottles(cellar(), BottleFilter(**chosen), now=SLOT)
+    found = find_bottles(cellar(), ListFilter(**chosen), now=SLOT)
     return [row.name.split()[0] for row in list_bottles(cellar(), found.ids)]
 
 
@@ -145,21 +147,21 @@ def test_facts_follow_every_change_of_a_bottle_or_its_diary_even_by_plain_sql() 
     Consumption.objects.all().delete()
     assert names(search="wedding") == []
     Bottle.objects.all().delete()
-    assert not BottleFacts.objects.exists()
+    assert not RowFacts.objects.exists()
 
 
 def test_each_column_that_facts_are_made_from_drops_them() -> None:
     row = bottle()
-    for column in (*facts.BottleTexts._fields, "wine_id", "family_id", "location", "bin", "store", "note"):
+    for column in (*facts.BottleTexts._fields, "cellar_id", "wine_id", "family_id", "location", "bin", "store", "note"):
         facts.describe_cellars([row.cellar_id])
         Bottle.objects.update(**{column: getattr(row, column)})
-        assert not BottleFacts.objects.exists(), column
+        assert not RowFacts.objects.exists(), column
 
 
 def test_facts_of_other_rules_are_worked_out_again() -> None:
     row = bottle(name="Vietti Barolo")
     described(row)
-    BottleFacts.objects.update(version="older", colour="white")
+    RowFacts.objects.update(version="older", colour="white")
     assert described(row).colour == "red"
 
 

@@ -30,7 +30,7 @@ from winecellar.cellars.importing.undo import undo_import
 from winecellar.cellars.matching import links
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.matching.questions import count_questions
-from winecellar.cellars.models import Bottle, BottleFacts, Import
+from winecellar.cellars.models import Bottle, Import, RowFacts
 
 pytestmark = pytest.mark.django_db
 MISSPELT = "Château Montroze"
@@ -403,7 +403,7 @@ def test_bottles_follow_the_description_of_their_wine_and_of_its_family() -> Non
 
     moves(chosen, to="Pauillac")
 
-    assert list(BottleFacts.objects.values_list("region", flat=True)) == ["Pauillac"] * 2
+    assert list(RowFacts.objects.values_list("region", flat=True)) == ["Pauillac"] * 2
 
 
 def test_old_rows_are_linked_unless_their_owner_may_have_removed_that_wine() -> None:
@@ -430,7 +430,7 @@ def test_the_job_takes_the_rows_that_a_batch_has_no_room_for(monkeypatch: pytest
 
     moves(montrose, to="Pauillac")
     run_job("match-bottles")
-    assert BottleFacts.objects.filter(region="Pauillac").count() == 5
+    assert RowFacts.objects.filter(region="Pauillac").count() == 5
 
 
 def count_bottles_read() -> int:

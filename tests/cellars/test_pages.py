@@ -118,11 +118,11 @@ def test_the_value_page_shows_its_sources_changes_and_unvalued_bottles(alice: Cl
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("full")
-def test_the_cellar_begins_with_what_to_drink_and_where_and_two_taps_open_it(alice: Client) -> None:
-    page = get(alice, "/cellar")
+def test_drink_next_says_where_a_bottle_is_and_two_taps_take_it_out(alice: Client) -> None:
+    page = get(alice, "/cellar/drink-next")
     assert "Overdue Ch. Montrose 2016 Cellar, A1 · 3 bottles · past its drinking window" in page.words
     assert "All Red 3" in page.words
-    assert "See all that" not in get(alice, "/cellar?colour=white").words
+    assert "See all that" not in get(alice, "/cellar/drink-next?colour=white").words
     first_tap = next(link["href"] for link in page.all("a") if link["href"].endswith("/open"))
     form = {field["name"]: field.get("value", "") for field in get(alice, first_tap).all("input")}
     assert "Marked 1 bottle as drunk." in post(alice, first_tap, **form).words
@@ -212,10 +212,10 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
     assert (
         "9 bottles Select Ch. Montrose 2016"
         " Ch. Montrose 2016 Cellar, A1 · 3 bottles · past its drinking window Bordeaux · $110.00 each"
-        " Open a bottle of Ch. Montrose"
-        " Select Talbot Talbot 1 × Magnum, 1.5 l $50.00 each (price you paid) Open a bottle of Talbot"
-        " Select Newcomer Newcomer 1 bottle $25.00 each (your estimate) Open a bottle of Newcomer"
-        " Select Anon Anon 4 bottles no price yet Open a bottle of Anon"
+        " Drink a bottle of Ch. Montrose"
+        " Select Talbot Talbot 1 × Magnum, 1.5 l $50.00 each (price you paid) Drink a bottle of Talbot"
+        " Select Newcomer Newcomer 1 bottle $25.00 each (your estimate) Drink a bottle of Newcomer"
+        " Select Anon Anon 4 bottles no price yet Drink a bottle of Anon"
     ) in get(alice, "/cellar?sort=value").words
     montrose = full.bottles.get(name="Ch. Montrose")
     Bottle.objects.filter(pk=montrose.pk).update(

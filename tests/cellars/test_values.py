@@ -172,10 +172,10 @@ def test_groups_count_bottles_without_a_value_and_merge_the_smallest():
     lines = [ValuationLine(number, 2, D(number), Source.OFFER) for number in range(1, 5)]
     lines.append(ValuationLine(5, 3, None, Source.NONE))
     groups = group_bottles(lines, {line.bottle_id: str(line.bottle_id) for line in lines}, max_groups=3)
-    assert [(one.label, one.bottles, one.value, one.percent) for one in groups] == [
+    assert [(one.key, one.bottles, one.value, one.percent) for one in groups] == [
         ("4", 2, 8, 40),
         ("3", 2, 6, 30),
-        ("Other", 7, 6, 30),
+        ("", 7, 6, 30),
     ]
     (only,) = group_bottles(lines[-1:], {5: "x"}, max_groups=3)
     assert (only.value, only.percent) == (0, 0)

@@ -11,6 +11,7 @@ from pricing.models.projections import MAX_SHOPS
 from pricing.search.pages import BY_MATCH, BY_NAME, BY_PRICE
 from pricing.search.query import Query, find
 from tests.families.shops import sell, wine_of, words
+from tests.pages.results import listed_in
 
 
 @pytest.fixture
@@ -21,7 +22,7 @@ def lestage():
 
 
 def names(**parameters):
-    rows = Client().get("/wines", parameters).context["wines"]
+    rows = listed_in(Client().get("/wines", parameters))
     return [(row.wine.name, row.wine.vintage, row.wine.size_ml) for row in rows]
 
 

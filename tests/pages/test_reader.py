@@ -17,6 +17,7 @@ from tests.cast import alert, merchant, wine, with_app
 from tests.pages.cellar import offered, project
 from tests.pages.conftest import PASSWORD
 from tests.pages.html import Page, unindent
+from tests.pages.results import listed_in
 from tests.pricing.observed import load_rates
 from winecellar.accounts.models import User
 from winecellar.web.reader import reader_settings
@@ -108,7 +109,7 @@ def test_an_alert_is_in_the_currency_that_the_page_shows(as_alice: Client) -> No
 @pytest.mark.usefixtures("rates", "montrose")
 def test_the_prices_of_the_search_are_in_the_readers_currency() -> None:
     client = from_zone("Europe/Berlin")
-    found = {query: len(client.get(f"/wines?{query}").context["wines"]) for query in ("high=99", "high=100", "low=101")}
+    found = {query: len(listed_in(client.get(f"/wines?{query}"))) for query in ("high=99", "high=100", "low=101")}
     assert found == {"high=99": 0, "high=100": 1, "low=101": 0}
 
 

@@ -12,6 +12,7 @@ from pricing.models import Wine
 from tests.cast import merchant, wine
 from tests.pages.cellar import asked, left, offered, project
 from tests.pages.html import Page
+from tests.pages.results import listed_in
 
 CountQueries = Callable[..., Any]
 
@@ -84,7 +85,7 @@ def test_every_word_may_be_in_name_producer_region_or_vintage_without_its_accent
     stranger: Client, search: str
 ) -> None:
     response = stranger.get("/wines", {"q": search})
-    assert [row.wine.pk for row in response.context["wines"]] == ["wn_4417"]
+    assert [row.wine.pk for row in listed_in(response)] == ["wn_4417"]
 
 
 @pytest.mark.parametrize("search", ["sassicaia bolgheri", "%", "_", "\\", "' OR 1=1--", "\ufffd", "<script>"])
@@ -92,7 +93,7 @@ def test_every_word_may_be_in_name_producer_region_or_vintage_without_its_accent
 def test_a_search_that_finds_nothing_says_what_to_do(stranger: Client, search: str) -> None:
     response = stranger.get("/wines", {"q": search})
     page = Page(response.content.decode())
-    assert response.context["wines"] == []
+    assert listed_in(response) == []
     assert "Try fewer words" in page.words
     assert page.all("input")[0]["value"] == search
 
@@ -104,7 +105,7 @@ def test_a_vintage_that_we_do_not_have_finds_the_others_and_says_so(stranger: Cl
         wine(str(vintage), vintage=vintage)
     project()
     response = stranger.get("/wines", {"q": "montrose 2015"})
-    assert {row.wine.vintage for row in response.context["wines"]} == {2009, 2016, 2018}
+    assert {row.wine.vintage for row in listed_in(response)} == {2009, 2016, 2018}
     assert "We don’t have the 2015 vintage. These are the vintages we have." in Page(response.content.decode()).words
     assert "We don’t have" not in words(stranger, "/wines?q=montrose+2018")
 
@@ -113,7 +114,7 @@ def test_a_vintage_that_we_do_not_have_finds_the_others_and_says_so(stranger: Cl
 @pytest.mark.parametrize("search", ["2015", "2015 2016", "nothing 2015", "nothing 2016"])
 def test_a_vintage_is_only_left_out_beside_a_name_that_we_know(stranger: Client, search: str) -> None:
     response = stranger.get("/wines", {"q": search})
-    assert response.context["wines"] == []
+    assert listed_in(response) == []
     assert "We don’t have" not in Page(response.content.decode()).words
 
 
@@ -151,13 +152,13 @@ def test_a_search_may_be_long_and_of_odd_letters(stranger: Client) -> None:
     project()
     for search in ("oeil weisser's lodz nv", "x" * 5_000, "mot " * 5_000, "́́", "ﬁ", "\u202e", "🍷"):
         assert stranger.get("/wines", {"q": search}).status_code == 200
-    assert [row.wine.pk for row in stranger.get("/wines", {"q": "oeil weisser's lodz nv"}).context["wines"]] == ["wn_7"]
+    assert [row.wine.pk for row in listed_in(stranger.get("/wines", {"q": "oeil weisser's lodz nv"}))] == ["wn_7"]
 
 
 @pytest.mark.django_db
 def test_retired_wines_are_not_listed(stranger: Client) -> None:
     wine("7", retired_at=timezone.now())
-    assert stranger.get("/wines").context["wines"] == []
+    assert listed_in(stranger.get("/wines")) == []
 
 
 @pytest.mark.cases(24)
@@ -201,7 +202,7 @@ def walked(client: Client, **asked: str) -> list[list[str]]:
     pages, path = [], "/wines?" + urlencode(asked)
     while path:
         response = client.get(path)
-        pages.append([row.wine.pk for row in response.context["wines"]])
+        pages.append([row.wine.pk for row in listed_in(response)])
         links = {link["rel"]: link["href"] for link in Page(response.content.decode()).all("a") if "rel" in link}
         path = f"/wines{links['next']}" if "next" in links else ""
     return pages
@@ -242,10 +243,10 @@ def test_a_wine_that_comes_meanwhile_shifts_no_page(stranger: Client) -> None:
     crus(50)
     project()
     first = stranger.get("/wines").context["found"]
-    before = [row.wine.pk for row in stranger.get("/wines", {"after": first.after}).context["wines"]]
+    before = [row.wine.pk for row in listed_in(stranger.get("/wines", {"after": first.after}))]
     wine("new", name="A Cru before them all")
     project()
-    assert [row.wine.pk for row in stranger.get("/wines", {"after": first.after}).context["wines"]] == before
+    assert [row.wine.pk for row in listed_in(stranger.get("/wines", {"after": first.after}))] == before
 
 
 @pytest.mark.slow
@@ -311,14 +312,14 @@ def test_an_empty_list_takes_two_queries(stranger: Client, django_assert_num_que
     ],
 )
 def test_a_filter_leaves_what_fits(stranger: Client, query: str, found: list[str]) -> None:
-    assert [row.wine.pk for row in stranger.get(f"/wines?{query}").context["wines"]] == found
+    assert [row.wine.pk for row in listed_in(stranger.get(f"/wines?{query}"))] == found
 
 
 @pytest.mark.usefixtures("cellar")
 def test_a_filter_that_cannot_be_read_is_named_kept_and_not_applied(stranger: Client) -> None:
     response = stranger.get("/wines?vintage=recent&low=9&high=3&colour=blue")
     page = Page(response.content.decode())
-    assert len(response.context["wines"]) == 2
+    assert len(listed_in(response)) == 2
     for error in (
         "Enter a year, such as 2016.",
         "This is lower than “Price from”.",
@@ -330,9 +331,9 @@ def test_a_filter_that_cannot_be_read_is_named_kept_and_not_applied(stranger: Cl
 
 @pytest.mark.usefixtures("cellar")
 def test_a_shop_that_has_sold_out_does_not_find_the_wine(stranger: Client) -> None:
-    assert [row.wine.pk for row in stranger.get("/wines?shop=cave").context["wines"]] == ["wn_4417"]
+    assert [row.wine.pk for row in listed_in(stranger.get("/wines?shop=cave"))] == ["wn_4417"]
     left("083", days=1)
-    assert stranger.get("/wines?shop=cave").context["wines"] == []
+    assert listed_in(stranger.get("/wines?shop=cave")) == []
 
 
 # --- Misspellings and ranking -----------------------------------------------------------------------------------
@@ -342,7 +343,7 @@ def test_a_shop_that_has_sold_out_does_not_find_the_wine(stranger: Client) -> No
 @pytest.mark.parametrize("typed", ["montrse", "monrtose", "mntrose", "Monttrose 2016", "montrosse estephhe"])
 def test_a_misspelt_word_finds_what_was_meant_and_says_so(stranger: Client, typed: str) -> None:
     response = stranger.get("/wines", {"q": typed})
-    assert [row.wine.pk for row in response.context["wines"]] == ["wn_4417"]
+    assert [row.wine.pk for row in listed_in(response)] == ["wn_4417"]
     seen = Page(response.content.decode()).words
     assert "Showing results for “montrose" in seen
 
@@ -350,7 +351,7 @@ def test_a_misspelt_word_finds_what_was_meant_and_says_so(stranger: Client, type
 @pytest.mark.usefixtures("cellar")
 @pytest.mark.parametrize("typed", ["mxxtrxse", "zzzz", "1916"])
 def test_what_is_no_slip_is_not_guessed_at(stranger: Client, typed: str) -> None:
-    assert stranger.get("/wines", {"q": typed}).context["wines"] == []
+    assert listed_in(stranger.get("/wines", {"q": typed})) == []
 
 
 @pytest.mark.django_db
@@ -360,7 +361,7 @@ def test_a_wine_named_so_comes_before_one_whose_name_begins_so_and_one_made_or_g
     wine("3", name="Zeta Palmer", producer="X")
     wine("4", name="Beta", producer="X", region="Palmer")
     project()
-    found = [row.wine.pk for row in stranger.get("/wines?q=palmer").context["wines"]]
+    found = [row.wine.pk for row in listed_in(stranger.get("/wines?q=palmer"))]
     assert found == ["wn_3", "wn_2", "wn_1", "wn_4"]
 
 
@@ -369,7 +370,7 @@ def test_a_wine_named_so_comes_before_one_whose_name_begins_so_and_one_made_or_g
 def test_abbreviations_and_full_words_find_each_other(stranger: Client, typed: str) -> None:
     wine("1", name="Ch. Talbot", producer="Talbot", region="St. Julien", vintage=1998)
     project()
-    assert [row.wine.pk for row in stranger.get("/wines", {"q": typed}).context["wines"]] == ["wn_1"]
+    assert [row.wine.pk for row in listed_in(stranger.get("/wines", {"q": typed}))] == ["wn_1"]
 
 
 @pytest.mark.usefixtures("cellar")

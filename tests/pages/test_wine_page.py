@@ -18,6 +18,7 @@ from tests.cellars.cast import bottle
 from tests.cellars.cast import cellar as cellar_of
 from tests.pages.cellar import asked, came_back, left, offered, project
 from tests.pages.html import Page, unindent
+from tests.pages.results import listed_in
 from tests.pricing.observed import load_rates
 
 MONTROSE = "/wines/wn_4417"
@@ -235,7 +236,7 @@ def test_a_wine_without_an_offer_a_week_ago_shows_no_change(stranger: Client) ->
     came_back(offer, days=1)
     assert "this week" not in words(stranger)
     assert stranger.get(MONTROSE).context["week_ago"] is None
-    assert stranger.get("/wines?q=montrose").context["wines"][0].week_ago is None
+    assert listed_in(stranger.get("/wines?q=montrose"))[0].week_ago is None
 
 
 @pytest.mark.slow

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.alerts.market import set_rates
+from tests.pages.results import listed_in
 from tests.searches.shops import bottle, emails, offer, reported, watch
 
 pytestmark = [pytest.mark.django_db, pytest.mark.slow]
@@ -41,7 +42,7 @@ def test_an_alert_reports_the_wines_that_the_page_finds(client, text, names):
     stock()
     assert {name for email in emails() for name in WINES if name in email.body} == names
     page = client.get("/wines", {"q": text})
-    assert {row.wine.name for row in page.context["wines"]} == names
+    assert {row.wine.name for row in listed_in(page)} == names
     assert "Searching for" in page.text
     assert "Searching for" in client.get(page.context["alert_url"]).text
 

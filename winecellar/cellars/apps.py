@@ -12,11 +12,11 @@ class CellarsConfig(AppConfig):
         from winecellar.cellars.bottles import owned_wines, services
         from winecellar.cellars.household import invitations, personal_data
         from winecellar.cellars.json_link.services import revoke_link
-        from winecellar.cellars.my_wines import search
+        from winecellar.cellars.my_wines import site_search
 
         callbacks.move_bottles.connect(services.move_to_wine)
         callbacks.list_owned_wines.connect(owned_wines.list_owned_wines)
-        callbacks.find_own_wines.connect(search.find_own_wines)
+        callbacks.open_own_wines.connect(site_search.open_own_wines)
         accounts.revoke_json_link.connect(revoke_link)
         accounts.revoke_invitations.connect(invitations.revoke_all)
         accounts.shares_cellar.connect(personal_data.shares_cellar)

@@ -22,6 +22,7 @@ from winecellar.cellars.views import (
 
 urlpatterns = [
     path("cellar", cellar.cellar_page, name="cellar"),
+    path("cellar/drink-next", cellar.drink_next_page, name="drink-next"),
     path("cellar/value", value.value_page, name="cellar-value"),
     path("cellar/move", moving.move_page, name="cellar-move"),
     path("cellar/settings", settings.cellar_settings, name="cellar-settings"),

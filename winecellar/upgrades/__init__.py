@@ -14,7 +14,7 @@ from jobs.scheduler.job import Job, Run
 from pricing.search import index as search_index
 from winecellar.upgrades.from_0_1 import amounts, held_prices, listings, pages, purchases, sessions
 from winecellar.upgrades.from_0_2 import matches, personal_links, private_names
-from winecellar.upgrades.from_0_4 import missing_rows, searches
+from winecellar.upgrades.from_0_4 import cellar_facts, missing_rows, searches
 
 
 def conversion(name: str, convert: Callable[[Run], None]) -> Job:
@@ -36,6 +36,7 @@ CONVERSIONS = [
     conversion("personal-links", personal_links.take_back_personal_links),
     conversion("private-names", private_names.blank_private_names),
     conversion("search-origins", search_index.rebuild_outdated),
+    conversion("cellar-facts", cellar_facts.describe_all),
     conversion("missing-rows", missing_rows.convert),
     conversion("stored-searches", searches.convert),
 ]

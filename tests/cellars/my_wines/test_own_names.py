@@ -1,9 +1,9 @@
-"""Which names in a cellar are one wine, and which of them a search finds."""
+"""Which names in a cellar are one wine."""
 
 import pytest
 
 from winecellar.cellars.matching.candidates import BottleLabel
-from winecellar.cellars.my_wines.name_index import NameIndex
+from winecellar.cellars.matching.fact_rules import make_name_tag
 from winecellar.cellars.my_wines.own_names import OwnName, group_names
 
 
@@ -11,7 +11,7 @@ def own(text, *, colour="", family=None, **ids):
     """Reads “producer: name”."""
     producer, _, name = text.rpartition(": ")
     label = BottleLabel(name, producer, None, False, 750, colour, "", "")
-    return OwnName(label, family, **(ids or {"bottle_ids": [1]}))
+    return OwnName(label, make_name_tag(name, producer), family, **(ids or {"bottle_ids": [1]}))
 
 
 def groups_of(*names):
@@ -45,25 +45,3 @@ def test_the_family_counts_before_the_name():
 def test_a_bottle_without_a_match_keeps_its_notes_and_stays_apart_from_a_listed_namesake():
     listed = own("Montrose", family="a", bottle_ids=[])
     assert groups_of(own("Montrose"), own("Montrose", family="a", note_ids=[1]), listed) == [[0, 1], [2]]
-
-
-MORGON, FLEURIE, ROSE = "Foillard Morgon Côte du Py", "Foillard Fleurie", "Foillard Fleurie Rosé"
-
-
-@pytest.mark.parametrize(
-    ("search", "found"),
-    [
-        ("foillard 2021", [FLEURIE, ROSE, MORGON]),
-        ("morgon foill", [MORGON]),
-        ("rose fleurie", [ROSE, FLEURIE]),
-        ("pruem", ["J.J. Prüm Sonnenuhr"]),
-        ("J.J. Prüm", ["J.J. Prüm Sonnenuhr"]),
-        ("Jean Foillard Morgon Cote du Py AOC", [MORGON]),
-        ("paillard", []),
-        ("lapierre morgon", []),
-        ("raveneau chablis", []),
-        ("red 2021", []),
-    ],
-)
-def test_a_search_finds_titles_by_their_words(search, found):
-    assert NameIndex([MORGON, FLEURIE, ROSE, "J.J. Prüm Sonnenuhr", "Chablis"]).search(search) == found

@@ -9,7 +9,9 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from alerts.models import Alert
+from jobs.testing import run_pending
 from pricing.corrections.services import merge
+from pricing.search import results
 from tests.cast import price, wine
 from tests.cellars.cast import bottle, cellar
 from tests.cellars.household.cast import DETAILS, browser, get, member, opens, post
@@ -23,6 +25,7 @@ LABEL = "*JEAN FOILLARD|Morgon|Côte du Py|2021"
 def sold(number, amount, **fields):
     (listed_wine,) = indexed(wine(number, **fields))
     price(amount, of=listed_wine)
+    run_pending("bottle-matching")
     return listed_wine
 
 
@@ -133,14 +136,15 @@ def test_the_search_finds_my_wine_first_and_no_far_off_guess(alice):
 
 
 @pytest.mark.slow
-def test_my_wines_come_before_those_of_shops_and_the_rest_is_linked(alice):
+def test_my_wines_come_before_those_of_shops_and_the_rest_is_linked(alice, monkeypatch):
+    monkeypatch.setattr(results, "OWN_RESULTS", 5)
     sold("2016", "154.00")
     for cuvee in ("Anna", "Bona", "Cara", "Dora", "Elsa", "Flora"):
         bottle(name=f"Montrose {cuvee}")
     page = get(alice, "/wines?q=montrose")
-    assert page.index("Montrose Elsa") < page.index("More in My cellar") < page.index("$154.00")
+    assert page.index("More of your wines") < page.index("Montrose Elsa") < page.index("$154.00")
     assert "Flora" not in page
-    assert "My wines" not in get(alice, "/wines?q=montrose&high=200")
+    assert "Elsa" not in get(alice, "/wines?q=montrose&high=200")
 
 
 @pytest.mark.slow

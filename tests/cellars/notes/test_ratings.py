@@ -14,7 +14,7 @@ from tests.cellars.my_wines.cast import MORGON, note, page_of
 from winecellar.accounts.personal_data import erase_account
 from winecellar.cellars.bottles import services
 from winecellar.cellars.models import Bottle, Consumption
-from winecellar.cellars.notes.selectors import MyRatings, list_bottle_ratings
+from winecellar.cellars.notes.selectors import find_last_rating, list_bottle_ratings, load_notes
 from winecellar.cellars.user_cellars import find_cellar
 
 pytestmark = pytest.mark.slow
@@ -25,7 +25,7 @@ def last_rating(name="alice", vintage=None):
     """Takes all rows of the person's cellar for one wine."""
     used = find_cellar(person(name).pk)
     rows = (each.values_list("pk", flat=True) for each in (used.bottles, used.entries))
-    last = MyRatings(used).last_of(*rows, vintage)
+    last = find_last_rating(load_notes(used, *rows).list_of(*rows), vintage)
     return last and last.rating
 
 

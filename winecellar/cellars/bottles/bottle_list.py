@@ -7,8 +7,6 @@ from typing import NamedTuple
 
 from winecellar.cellars.bottle_names import describe_place, vintage_label
 
-MAX_SEARCH_WORDS = 8
-
 
 class DrinkWindowState(StrEnum):
     UNKNOWN = "unknown"

@@ -21,18 +21,6 @@ DRINK_STATES = {
     DrinkWindowState.LAST_YEAR: "Drink this year",
     DrinkWindowState.PAST: "Overdue",
 }
-SHOWN = {
-    "ready": "Ready to drink",
-    "overdue": "Overdue",
-    "by-shops": "Valued at shop prices",
-    "by-estimate": "Valued at your estimate",
-    "by-file": "Valued by your file",
-    "by-price-paid": "Valued at the price paid",
-    "unvalued": "Without a price",
-    "unlinked": "Not matched to a wine",
-}
-SORTS = {"name": "Name", "vintage": "Vintage", "value": "Value", "drink": "Drink by", "location": "Location"}
-UNKNOWN_GROUP = "Unknown"
 
 ADDED = "Added {bottles}."
 SAVED = "Saved."

@@ -16,17 +16,20 @@ from pricing.names.wine_names import read_wine
 from pricing.origins.tags import TagTopic, write_tags
 from pricing.search import documents
 from pricing.search.documents import AliasFacts, WineFacts
+from pricing.search.keywords import read_terms, title_tag
+from winecellar.cellars.bottle_names import vintage_label
 from winecellar.cellars.matching.drink_windows import suggest_window
 from winecellar.cellars.matching.spirits import is_spirit
 
 # Raise this when the rules here or the drinking windows change. All facts are then worked out again.
 RULES = 2
 MAX_OWN_WORDS = 5_000  # a tsvector holds at most 1 MB
+OWN_MARK = "~"  # before the words of places and notes; no word can contain it
 NO_WINDOW = (None, None)
 
 
 class BottleTexts(NamedTuple):
-    """The columns of a bottle from which its facts follow."""
+    """The columns of a bottle from which its facts follow. A note lacks the last ones."""
 
     name: str
     producer: str
@@ -36,10 +39,10 @@ class BottleTexts(NamedTuple):
     colour: str
     country: str
     region: str
-    grapes: str
-    drink_from: int | None
-    drink_until: int | None
-    purchased_on: date | None
+    grapes: str = ""
+    drink_from: int | None = None
+    drink_until: int | None = None
+    purchased_on: date | None = None
     is_spirit: bool = False
 
 
@@ -54,7 +57,7 @@ class WineTexts(NamedTuple):
 
 
 class Facts(NamedTuple):
-    """The columns of BottleFacts that describe the wine."""
+    """The columns of RowFacts that describe the wine."""
 
     colour: str
     country: str
@@ -64,7 +67,10 @@ class Facts(NamedTuple):
     drink_from: int | None
     drink_until: int | None
     is_suggested: bool
+    vintage: str
+    name_tag: str
     sort_name: str
+    spellings: str
     words: str
 
 
@@ -100,7 +106,7 @@ def read_facts(bottle: BottleTexts, wine: WineTexts, listings: tuple[AliasFacts,
         AliasFacts(wine.name, wine.producer, category=wine.region, gtin="", lwin=""),
         *listings,
     ]
-    words = documents.build(as_wine, other_names, [write_tags([(TagTopic.GRAPES, bottle.grapes)])]).vector
+    document = documents.build(as_wine, other_names, [write_tags([(TagTopic.GRAPES, bottle.grapes)])])
     grapes = _split_grapes(bottle.grapes)
     if is_wine and not grapes:
         grapes = sorted(documents.list_grapes(as_wine, other_names))
@@ -127,15 +133,24 @@ def read_facts(bottle: BottleTexts, wine: WineTexts, listings: tuple[AliasFacts,
         drink_from=drink_from,
         drink_until=drink_until,
         is_suggested=suggested is not None,
+        vintage=vintage_label(bottle.vintage, non_vintage=bottle.non_vintage),
+        name_tag=make_name_tag(bottle.name, bottle.producer),
         sort_name=text.fold(full_name),
-        words=words,
+        spellings=" ".join(sorted(filter(str.isalpha, document.words))),
+        words=document.vector,
     )
+
+
+@lru_cache(maxsize=1_000)
+def make_name_tag(name: str, producer: str) -> str:
+    """Returns what names share that differ only in order, spelling, vintage, size and minor words."""
+    return title_tag([*read_terms(producer), *read_terms(name)])
 
 
 def read_own_words(texts: Sequence[str]) -> str:
     """Returns the words of places and notes as a tsvector. They are found as they are written, without synonyms."""
     words = dict.fromkeys(word for written in texts for word in text.words(written))
-    return " ".join(f"'{word}'" for word in list(words)[:MAX_OWN_WORDS])
+    return " ".join(f"'{OWN_MARK}{word}':4" for word in list(words)[:MAX_OWN_WORDS])
 
 
 def _is_spirit(bottle: BottleTexts, *, full_name: str, region: str) -> bool:

@@ -1,90 +1,153 @@
-"""Keeps the facts of bottles up to date: colour, origin, grapes, drinking window and search words.
+"""Keeps the facts of bottles and notes up to date: colour, origin, grapes, drinking window and search words.
 
-They are a cache, so that pages can filter and sort large cellars in SQL. A trigger deletes a bottle's facts when its
-texts or notes change, and whoever reads facts first calls `describe_cellars`. So code that changes a bottle need not
-know of them. If facts come to depend on another column, add it to that trigger.
+They are a cache, so that pages can search, filter and sort large cellars in SQL. Triggers delete a row's facts when its
+texts change, and whoever reads facts first calls `describe_cellars`. So code that changes bottles or notes need not
+know of them. If facts come to depend on another column, add it to those triggers.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Sequence
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import Any, NamedTuple
 
 from django.db import transaction
 
 from jobs.lib.database import execute, fetch_all, fetch_tuples
 from jobs.messages import dumps
-from pricing.models import WineAlias
+from pricing.models import Wine, WineAlias
+from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.search.documents import KNOWLEDGE_TAG, VERSION_TAG, AliasFacts
+from winecellar.cellars.matching.candidates import read_label
 from winecellar.cellars.matching.fact_rules import RULES, BottleTexts, WineTexts, read_facts, read_own_words
-from winecellar.cellars.models import BottleFacts
+from winecellar.cellars.matching.note_links import NoteLink, link_notes
+from winecellar.cellars.models import RowFacts
+from winecellar.cellars.note_fields import WINE_FIELDS
 
-BOTTLES_PER_TRANSACTION = 500
+ROWS_PER_TRANSACTION = 500
 VERSION = f"{RULES}{VERSION_TAG}{KNOWLEDGE_TAG}"
+DUE = 0  # as a `matched_version`
 
+# The entries of a bottle are described together with it.
 FIND_UNDESCRIBED = """
-SELECT id FROM cellars_bottle b WHERE cellar_id = ANY(%s) AND quantity > 0
-  AND NOT EXISTS (SELECT FROM cellars_bottlefacts WHERE bottle_id = b.id AND version = %s)
+SELECT DISTINCT coalesce((SELECT bottle_id FROM cellars_consumption WHERE id = -missing.id), id) FROM (
+    SELECT id FROM cellars_bottle WHERE cellar_id = ANY (%(cellars)s)
+    UNION ALL SELECT -id FROM cellars_consumption WHERE cellar_id = ANY (%(cellars)s)
+    EXCEPT SELECT id FROM cellars_rowfacts WHERE cellar_id = ANY (%(cellars)s) AND version = %(version)s
+) missing
 """
-BOTTLE_TEXTS = ", ".join(f"b.{column}" for column in BottleTexts._fields)
-WINE_TEXTS = ", ".join(f"coalesce(w.{column}, '') AS wine_{column}" for column in WineTexts._fields)
+# The locks keep a change from slipping in between reading a row and storing its facts.
 # A bottle without a wine is described by another vintage of it, if there is one.
-# The lock keeps a change from slipping in between reading a bottle and storing its facts.
-READ_TEXTS = f"""
-WITH b AS (SELECT * FROM cellars_bottle WHERE id = ANY(%s) ORDER BY id FOR SHARE)
-SELECT b.id, w.id AS wine_id, b.location, b.bin, b.store, b.note, {BOTTLE_TEXTS}, {WINE_TEXTS},
-       ARRAY(SELECT note FROM cellars_consumption WHERE bottle_id = b.id) AS diary_notes
-FROM b LEFT JOIN pricing_wine w ON w.id = coalesce(b.wine_id, (
-    SELECT min(id) FROM pricing_wine WHERE family_id = b.family_id AND retired_at IS NULL
-))
-ORDER BY b.id
+LOCK_BOTTLES = f"""
+SELECT id, cellar_id, location, bin, store, note, {", ".join(BottleTexts._fields)}, coalesce(wine_id, (
+    SELECT min(id) FROM pricing_wine WHERE family_id = bottle.family_id AND retired_at IS NULL
+)) AS wine_id
+FROM cellars_bottle bottle WHERE id = ANY (%s) ORDER BY id FOR SHARE
 """  # noqa: S608  (constants)
-STORE = """
-INSERT INTO cellars_bottlefacts SELECT * FROM jsonb_populate_recordset(NULL::cellars_bottlefacts, %s::jsonb)
-ON CONFLICT (bottle_id) DO UPDATE SET
-    version = excluded.version, colour = excluded.colour, country = excluded.country, region = excluded.region,
-    main_region = excluded.main_region, grapes = excluded.grapes, drink_from = excluded.drink_from,
-    drink_until = excluded.drink_until, is_suggested = excluded.is_suggested, sort_name = excluded.sort_name,
-    words = excluded.words, own_words = excluded.own_words
-"""
+LOCK_ENTRIES = "SELECT id, bottle_id, note FROM cellars_consumption WHERE bottle_id = ANY (%s) ORDER BY id FOR SHARE"
+LOCK_NOTES = f"""
+SELECT id, cellar_id, note, {", ".join(WINE_FIELDS)}, {BOTTLE_ML} AS size_ml
+FROM cellars_consumption WHERE id = ANY (%s) AND bottle_id IS NULL ORDER BY id FOR SHARE
+"""  # noqa: S608
+STORE = f"""
+INSERT INTO cellars_rowfacts SELECT * FROM jsonb_populate_recordset(NULL::cellars_rowfacts, %s::jsonb)
+ON CONFLICT (id) DO UPDATE SET {", ".join(f"{each.column} = excluded.{each.column}" for each in RowFacts._meta.fields)}
+"""  # noqa: S608
+
+
+class Undescribed(NamedTuple):
+    bottle_ids: list[int]
+    note_ids: list[int]
 
 
 def describe_cellars(cellar_ids: Collection[int]) -> None:
-    """Works out the facts that the bottles in these cellars lack: 1 query if there are none."""
-    describe_bottles([bottle_id for (bottle_id,) in fetch_tuples(FIND_UNDESCRIBED, [list(cellar_ids), VERSION])])
+    """Works out the facts that the bottles and notes in these cellars lack: 1 query if there are none.
+
+    Looks for the wines of only the newest notes, and leaves the others to the job `match-bottles`.
+    """
+    missing = find_undescribed(cellar_ids)
+    describe_bottles(missing.bottle_ids)
+    describe_notes(missing.note_ids[:-ROWS_PER_TRANSACTION], seeks_wines=False)
+    describe_notes(missing.note_ids[-ROWS_PER_TRANSACTION:])
 
 
-def describe_bottles(bottle_ids: Collection[int]) -> None:
-    """Works out the facts of these bottles again. Call it when the description of their wine has changed."""
-    ids = sorted(bottle_ids)
-    for start in range(0, len(ids), BOTTLES_PER_TRANSACTION):
-        with transaction.atomic():
-            rows = fetch_all(READ_TEXTS, [ids[start : start + BOTTLES_PER_TRANSACTION]])
-            listings = _load_listings({row.wine_id for row in rows if row.wine_id})
-            execute(STORE, [dumps([_make_facts(row, listings[row.wine_id]) for row in rows])])
+def find_undescribed(cellar_ids: Collection[int]) -> Undescribed:
+    ids = [pk for (pk,) in fetch_tuples(FIND_UNDESCRIBED, {"cellars": list(cellar_ids), "version": VERSION})]
+    return Undescribed(sorted(pk for pk in ids if pk > 0), sorted(-pk for pk in ids if pk < 0))
 
 
 def describe_if_missing(bottle_id: int) -> None:
-    if not BottleFacts.objects.filter(pk=bottle_id, version=VERSION).exists():
+    if not RowFacts.objects.filter(bottle=bottle_id, version=VERSION).exists():
         describe_bottles([bottle_id])
 
 
-def _load_listings(wine_ids: Collection[str]) -> defaultdict[str, list[AliasFacts]]:
-    listings = defaultdict(list)
-    aliases = WineAlias.objects.filter(wine__in=wine_ids).order_by("-pk")
-    for wine_id, *alias in aliases.values_list("wine_id", *AliasFacts._fields):
-        listings[wine_id].append(AliasFacts(*alias))
-    return listings
+def describe_bottles(bottle_ids: Collection[int]) -> None:
+    """Works out the facts of these bottles and their entries again. Call it when their wine's description changes."""
+    for ids in in_chunks(bottle_ids):
+        with transaction.atomic():
+            bottles = fetch_all(LOCK_BOTTLES, [ids])
+            notes: dict[int, dict[int, str]] = defaultdict(dict)
+            for entry_id, bottle_id, note in fetch_tuples(LOCK_ENTRIES, [ids]):
+                notes[bottle_id][entry_id] = note
+            maker = FactMaker(bottle.wine_id for bottle in bottles)
+            _store([facts for bottle in bottles for facts in maker.for_bottle(bottle, notes[bottle.id])])
 
 
-def _make_facts(row: Any, listings: Sequence[AliasFacts]) -> dict[str, Any]:
-    """Returns the columns of BottleFacts for a row of READ_TEXTS."""
-    bottle = BottleTexts(*(getattr(row, column) for column in BottleTexts._fields))
-    wine = WineTexts(*(getattr(row, f"wine_{column}") for column in WineTexts._fields))
-    return {
-        "bottle_id": row.id,
-        "version": VERSION,
-        "own_words": read_own_words((row.location, row.bin, row.store, row.note, *row.diary_notes)),
-        **read_facts(bottle, wine, tuple(listings))._asdict(),
-    }
+def describe_notes(note_ids: Collection[int], *, seeks_wines: bool = True, matched_version: int = DUE) -> None:
+    """Works out the facts of these notes without a bottle again, and which wines they are about."""
+    for ids in in_chunks(note_ids):
+        with transaction.atomic():
+            notes = fetch_all(LOCK_NOTES, [ids])
+            links = link_notes(set(map(read_label, notes))) if seeks_wines else {}
+            maker = FactMaker(link.wine_id for link in links.values())
+            _store([maker.for_note(note, links.get(read_label(note), NoteLink()), matched_version) for note in notes])
+
+
+def in_chunks(ids: Collection[int]) -> Iterator[list[int]]:
+    ordered = sorted(ids)
+    for start in range(0, len(ordered), ROWS_PER_TRANSACTION):
+        yield ordered[start : start + ROWS_PER_TRANSACTION]
+
+
+def _store(rows: Sequence[dict[str, Any]]) -> None:
+    execute(STORE, [dumps(rows)])
+
+
+class FactMaker:
+    """Makes the columns of RowFacts for locked rows. Loading their wines takes up to 2 queries."""
+
+    def __init__(self, wine_ids: Iterable[str | None]) -> None:
+        ids = set(filter(None, wine_ids))
+        wines = Wine.objects.filter(pk__in=ids).values_list("pk", *WineTexts._fields)
+        self._wines = {wine_id: WineTexts(*texts) for wine_id, *texts in wines}
+        self._listings: dict[str | None, list[AliasFacts]] = defaultdict(list)
+        aliases = WineAlias.objects.filter(wine__in=ids).order_by("-pk")
+        for wine_id, *alias in aliases.values_list("wine_id", *AliasFacts._fields):
+            self._listings[wine_id].append(AliasFacts(*alias))
+
+    def for_bottle(self, bottle: Any, notes: dict[int, str]) -> Iterator[dict[str, Any]]:
+        """Yields the facts of the bottles, and then those of their entries, whose `notes` are given by ID."""
+        texts = BottleTexts(*(getattr(bottle, column) for column in BottleTexts._fields))
+        own_texts = (bottle.location, bottle.bin, bottle.store, bottle.note)
+        facts = self._describe(bottle.cellar_id, texts, bottle.wine_id, (*own_texts, *notes.values()))
+        yield facts | {"id": bottle.id, "kind": RowFacts.Kind.BOTTLE, "bottle_id": bottle.id}
+        for entry_id, note in notes.items():
+            facts = self._describe(bottle.cellar_id, texts, bottle.wine_id, (*own_texts, note))
+            yield facts | {"id": -entry_id, "kind": RowFacts.Kind.ENTRY, "entry_id": entry_id}
+
+    def for_note(self, note: Any, link: NoteLink, matched_version: int) -> dict[str, Any]:
+        texts = BottleTexts(**read_label(note)._asdict())
+        return self._describe(note.cellar_id, texts, link.wine_id, [note.note]) | {
+            "id": -note.id,
+            "kind": RowFacts.Kind.NOTE,
+            "entry_id": note.id,
+            "match_keys": link.match_keys,
+            "matched_version": matched_version,
+        }
+
+    def _describe(
+        self, cellar_id: int, texts: BottleTexts, wine_id: str | None, own_texts: Sequence[str]
+    ) -> dict[str, Any]:
+        facts = read_facts(texts, self._wines.get(wine_id, WineTexts()), tuple(self._listings[wine_id]))
+        words = f"{facts.words} {read_own_words(own_texts)}"
+        return facts._asdict() | {"cellar_id": cellar_id, "version": VERSION, "wine_id": wine_id, "words": words}

@@ -3,6 +3,7 @@
 A bottle is matched when it is added or edited, and stores the keys of the wines that it may be. The subscription
 `bottle-matching` finds it by those keys. A wine that appears while a bottle is being saved would miss it, so the bottle
 stays due until the job `match-bottles` has seen it too. None of this counts as a change by the owner.
+Notes without a bottle take the same way, but keep their wine and keys in their facts.
 """
 
 from __future__ import annotations
@@ -17,19 +18,25 @@ from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.listings.known_wines import load_keys
 from pricing.names import keys
-from winecellar.cellars.matching.facts import describe_bottles
+from winecellar.cellars.matching.facts import DUE, describe_bottles, describe_notes
 from winecellar.cellars.matching.link_rules import LinkChooser, read_link
-from winecellar.cellars.models import Bottle
+from winecellar.cellars.models import Bottle, RowFacts
 
 CHUNK = 500  # rows that one transaction matches
 # Not `fetch_by_index`: it turns off bitmap scans, without which the index of keys cannot be used.
 USE_KEY_INDEX = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
+# The rows that are some wines, may be them, or are other vintages of them.
 FIND_AFFECTED = """
 SELECT bottle.id FROM unnest(%(keys)s::bigint[]) AS given (key)
 JOIN cellars_bottle bottle ON bottle.match_keys @> ARRAY[given.key]
 UNION SELECT id FROM cellars_bottle WHERE wine_id = ANY (%(wine_ids)s)
 UNION SELECT id FROM cellars_bottle
       WHERE family_id = ANY (ARRAY(SELECT family_id FROM pricing_wine WHERE id = ANY (%(wine_ids)s)))
+"""
+FIND_AFFECTED_NOTES = """
+SELECT entry_id FROM unnest(%(keys)s::bigint[]) AS given (key)
+JOIN cellars_rowfacts ON kind = 'note' AND match_keys @> ARRAY[given.key]
+UNION SELECT entry_id FROM cellars_rowfacts WHERE kind = 'note' AND wine_id = ANY (%(wine_ids)s)
 """
 MAKE_DUE = """
 UPDATE cellars_bottle SET matched_version = 0 WHERE id IN (
@@ -46,20 +53,30 @@ WHERE cellars_bottle.id = given.id AND cellars_bottle.id = ANY (%s::bigint[])
 
 
 def follow_wines(messages: Sequence[Message]) -> None:
-    """Matches and describes the bottles of the wines that are the messages' keys (bottle-matching).
+    """Matches and describes the bottles and notes of the wines that are the messages' keys (bottle-matching).
 
     Leaves those that do not fit into one chunk to the job.
     """
     _take_turn()
-    affected = _find_affected({message.key for message in messages})
-    _match(affected[:CHUNK])
-    describe_bottles(affected[:CHUNK])
-    _make_due(affected[CHUNK:])
+    wine_ids = list({message.key for message in messages})
+    wines = {"wine_ids": wine_ids, "keys": list(load_keys(wine_ids))}
+    execute(USE_KEY_INDEX)
+    bottle_ids = sorted(pk for (pk,) in fetch_tuples(FIND_AFFECTED, wines))
+    note_ids = sorted(pk for (pk,) in fetch_tuples(FIND_AFFECTED_NOTES, wines))
+
+    _match(bottle_ids[:CHUNK])
+    describe_bottles(bottle_ids[:CHUNK])
+    _make_due(bottle_ids[CHUNK:])
+
+    describe_notes(note_ids[:CHUNK], matched_version=keys.VERSION)
+    RowFacts.objects.filter(entry__in=note_ids[CHUNK:]).update(matched_version=DUE)
 
 
 def match_due_bottles(run: Run) -> None:
-    """Matches new and edited bottles, and all after an upgrade of the matcher. The scheduled job `match-bottles`."""
-    Chunks(run).repeat(_match_due_chunk, of="rows matched")
+    """Matches new and edited rows, and all after an upgrade of the matcher. The scheduled job `match-bottles`."""
+    chunks = Chunks(run)
+    chunks.repeat(_match_due_chunk, of="rows matched")
+    chunks.repeat(_match_due_notes, of="notes matched")
 
 
 def match_changed_bottles(bottle_ids: Collection[int]) -> None:
@@ -76,23 +93,27 @@ def _take_turn() -> None:
     fetch_tuples("SELECT pg_advisory_xact_lock(hashtextextended('bottle matching', 0))")
 
 
-def _find_affected(wine_ids: Collection[str]) -> list[int]:
-    """Returns the rows that are these wines, may be them, or are other vintages of them. Reads only by index."""
-    wine_keys = load_keys(wine_ids)
-    execute(USE_KEY_INDEX)
-    rows = fetch_tuples(FIND_AFFECTED, {"keys": list(wine_keys), "wine_ids": list(wine_ids)})
-    return sorted(bottle_id for (bottle_id,) in rows)
-
-
 def _match_due_chunk() -> int:
     _take_turn()
-    due = Bottle.objects.filter(Q(matched_version__lt=keys.VERSION) | Q(matched_version__gt=keys.VERSION))
+    due = Bottle.objects.filter(_is_due())
     unlocked = due.order_by().select_for_update(no_key=True, skip_locked=True)
     bottle_ids = list(unlocked.values_list("pk", flat=True)[:CHUNK])
     _match(bottle_ids)
     describe_bottles(bottle_ids)
     Bottle.objects.filter(pk__in=bottle_ids).update(matched_version=keys.VERSION)
     return len(bottle_ids)
+
+
+def _match_due_notes() -> int:
+    _take_turn()
+    due = RowFacts.objects.filter(_is_due(), kind=RowFacts.Kind.NOTE)
+    note_ids = list(due.values_list("entry", flat=True)[:CHUNK])
+    describe_notes(note_ids, matched_version=keys.VERSION)
+    return len(note_ids)
+
+
+def _is_due() -> Q:
+    return Q(matched_version__lt=keys.VERSION) | Q(matched_version__gt=keys.VERSION)
 
 
 def _make_due(bottle_ids: Collection[int]) -> None:

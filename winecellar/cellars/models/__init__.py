@@ -1,6 +1,7 @@
 """Stores cellars and their bottles, households, photos and valuations."""
 
-from winecellar.cellars.models.cellars import Bottle, BottleFacts, Cellar, Consumption, Import
+from winecellar.cellars.models.cellars import Bottle, Cellar, Consumption, Import
+from winecellar.cellars.models.facts import BottleFacts, RowFacts
 from winecellar.cellars.models.household import MAX_NAME_LENGTH, Author, Departure, Invitation, Membership
 from winecellar.cellars.models.json_links import JsonLink
 from winecellar.cellars.models.photos import BottlePhoto, LabelPhoto
@@ -29,6 +30,7 @@ __all__ = [
     "LabelPhoto",
     "Membership",
     "Night",
+    "RowFacts",
     "Valuation",
     "ValuationLines",
 ]

@@ -9,7 +9,6 @@ from typing import Any
 from django.conf import settings
 from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
-from django.contrib.postgres.search import SearchVectorField
 from django.core.serializers.json import DjangoJSONEncoder
 from django.db import models
 from django.db.models import F, Q
@@ -275,33 +274,6 @@ class Bottle(models.Model):
     @property
     def full_name(self) -> str:
         return name_with_vintage(with_producer(self.name, self.producer), self.vintage, non_vintage=self.non_vintage)
-
-
-class BottleFacts(models.Model):
-    """What is known about a row of bottles from its owner, its wine and its name. A cache that facts.py writes."""
-
-    # The migration adds the constraint, with ON DELETE CASCADE.
-    bottle = models.OneToOneField(
-        Bottle, on_delete=models.CASCADE, primary_key=True, related_name="facts", db_constraint=False
-    )
-    version = models.TextField(help_text="Of the rules that made these facts.")
-    colour = models.TextField()
-    country = models.TextField()
-    region = models.TextField()
-    main_region = models.TextField(help_text="Bordeaux for Pauillac. The country if there is no region.")
-    grapes = models.TextField()
-    drink_from = models.PositiveSmallIntegerField(null=True)
-    drink_until = models.PositiveSmallIntegerField(null=True)
-    is_suggested = models.BooleanField(help_text="Whether the drinking window is ours, not the owner's.")
-    sort_name = models.TextField(db_collation="C")
-    words = SearchVectorField(help_text="As in the search document of a wine.")
-    own_words = SearchVectorField(help_text="Those of its place, its shop and its notes.")
-
-    class Meta:
-        verbose_name_plural = "bottle facts"
-
-    def __str__(self) -> str:
-        return f"facts of {self.bottle_id}"
 
 
 class Consumption(models.Model):

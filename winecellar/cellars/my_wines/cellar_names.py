@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cached_property
+from typing import NamedTuple
 
 from django.db.models import Q
 from django.urls import reverse
 
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.names.display_names import with_producer
-from pricing.names.likeness import Likeness, compare
-from winecellar.cellars.matching.candidates import BottleLabel, NearWines
+from winecellar.cellars.matching.candidates import BottleLabel
+from winecellar.cellars.matching.fact_rules import make_name_tag
+from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.my_wines import own_rows
-from winecellar.cellars.my_wines.name_index import NameIndex
 from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE, FamilyKey, OwnName, Row, group_names, split_families
+
+MAX_LOOKED_UP = 1_000  # rows; for more, it is faster to read the whole cellar
 
 
 @dataclass(frozen=True, eq=False)
@@ -34,6 +36,10 @@ class MyWine:
     def note_ids(self) -> list[int]:
         """Returns the notes without a bottle."""
         return [pk for name in self.names for pk in name.note_ids]
+
+    @property
+    def rows(self) -> list[Row]:
+        return [*((BOTTLE, pk) for pk in self.bottle_ids), *((NOTE, pk) for pk in self.note_ids)]
 
     @property
     def anchor(self) -> Row:
@@ -55,91 +61,71 @@ class MyWine:
         return reverse("my-wine", args=self.anchor)
 
 
-class CellarNames:
-    """Finds wines in a cellar. It reads all titles once, and the rows of only those that may be a wanted wine.
+class OwnedWines(NamedTuple):
+    """A household's wines by its own rows, and by the wines of the catalogue, each in the order of the request."""
 
-    That takes about 4 queries, and 7 more if a note needs the matcher.
-    """
+    by_row: dict[Row, MyWine]
+    by_wine_id: dict[str, MyWine]
+
+
+class CellarNames:
+    """Finds wines in a cellar. Creating it works out the facts that the cellar lacks: 1 query if there are none."""
 
     def __init__(self, cellar_id: int) -> None:
         self._cellar_id = cellar_id
-        self._names: dict[tuple[tuple[int, ...], tuple[int, ...]], OwnName] = {}  # by their rows
-        self._loaded_titles: set[str] = set()
-        self._listed: dict[FamilyKey, list[Wine]] = {}  # of the families whose bottles are loaded
-
-    @cached_property
-    def index(self) -> NameIndex:
-        return NameIndex(own_rows.list_titles(self._cellar_id))
+        describe_cellars([cellar_id])
 
     def find_by_rows(self, rows: Collection[Row]) -> dict[Row, MyWine]:
-        """Returns the wines of those bottles, and notes without a bottle, that the cellar has."""
-        if not rows:
-            return {}
-        self._load(titles=own_rows.list_titles_of_rows(self._cellar_id, rows))
-        wines = self._find_wines([name for name in self._names.values() if any(name.has_row(*row) for row in rows)])
-        return {row: wine for wine in wines for row in rows if any(name.has_row(*row) for name in wine.names)}
-
-    def find_by_titles(self, titles: Sequence[str]) -> list[MyWine]:
-        """Returns the wines that have these titles of the index, in their order."""
-        self._load(titles=titles)
-        return self._find_wines([name for title in titles for name in self._names.values() if name.title == title])
+        """Returns the wines of those bottles, and notes without a bottle, that the cellar has: up to 2 queries."""
+        return self.find(rows=rows).by_row
 
     def find_listed(self, wines: Iterable[Wine]) -> list[MyWine]:
         """Returns the household's wines that these wines of the catalogue are vintages or sizes of."""
-        return self._find_wines([_describe_listed(wine) for wine in wines])
+        return list(dict.fromkeys(self.find(listed=list(wines)).by_wine_id.values()))
 
-    def _find_wines(self, names: Sequence[OwnName]) -> list[MyWine]:
-        wine_of: dict[OwnName, MyWine] = {}
-        for key, group in group_names(self._gather(names)).items():
-            if own := [name for name in group if name.bottle_ids or name.note_ids]:
-                wine_of |= dict.fromkeys(group, MyWine(key, own, self._listed.get(key, ())))
-        return list(dict.fromkeys(wine_of[name] for name in names if name in wine_of))
-
-    def _gather(self, names: Iterable[OwnName]) -> set[OwnName]:
-        """Returns these names and all that may be the same wines, with the families of notes filled in."""
-        gathered: set[OwnName] = set()
-        seen_families: set[FamilyKey] = set()
-        new = set(names)
-        while new:
-            _match_notes([name for name in new if name.note_ids and not name.family])
-            families = {name.family for name in new if name.family} - seen_families
-            seen_families |= families
-            near_titles = {name: set(self.index.find_by_rarest(name.telling_words)) for name in new}
-            self._load(titles=set().union(*near_titles.values()), families=families)
-            similar = [other for name in new for other in self._list_similar(name, near_titles[name])]
-            gathered |= new
-            new = {*similar, *self._list_names_of(families)} - gathered
-        return gathered
-
-    def _list_similar(self, name: OwnName, titles: Collection[str]) -> list[OwnName]:
-        """Returns the equal names, and those of notes that the matcher may find in this name's family."""
-        near = [other for other in self._names.values() if other.title in titles or other.title == name.title]
-        return [other for other in near if other.tag == name.tag or _may_join(other, name)]
-
-    def _list_names_of(self, families: Collection[FamilyKey]) -> list[OwnName]:
-        """Returns what the catalogue and the cellar call the wines of these families."""
-        listed = {(family, wine.name, wine.producer): wine for family in families for wine in self._listed[family]}
-        own = [name for name in self._names.values() if name.family in families]
-        return [*map(_describe_listed, listed.values()), *own]
-
-    def _load(self, *, titles: Collection[str], families: Collection[FamilyKey] = ()) -> None:
-        new_titles, new_families = set(titles) - self._loaded_titles, set(families) - self._listed.keys()
-        if new_titles or new_families:
-            for name in own_rows.load_names(self._cellar_id, titles=new_titles, families=new_families):
-                self._names.setdefault((name.bottle_ids, name.note_ids), name)
-            self._loaded_titles |= new_titles
-            self._listed |= _load_listed(new_families)
+    def find(self, *, rows: Collection[Row] = (), listed: Sequence[Wine] = ()) -> OwnedWines:
+        """Does both at once."""
+        groups = _group(self._cellar_id, rows, listed)
+        members = _load_listed([key for key, names in groups.items() if any(name.family == key for name in names)])
+        wines = {wine.key: wine for wine in _make_wines(groups, members)}
+        by_row = {row: wine for wine in wines.values() for row in wine.rows}
+        return OwnedWines(
+            by_row={row: by_row[row] for row in rows if row in by_row},
+            by_wine_id={wine.pk: wines[family_key(wine)] for wine in listed if family_key(wine) in wines},
+        )
 
 
-def _may_join(other: OwnName, name: OwnName) -> bool:
-    return bool(name.family and other.note_ids) and compare(name.parsed, other.parsed) >= Likeness.LIKELY
+def group_rows(cellar_id: int, rows: Collection[Row]) -> list[MyWine]:
+    """Returns at least the wines of these rows, however many, but without their `listed`: 1 query.
+
+    Call `describe_cellars` first.
+    """
+    if len(rows) > MAX_LOOKED_UP:
+        return _make_wines(group_names(own_rows.load_all_names(cellar_id)), {})
+    return _make_wines(_group(cellar_id, rows, ()), {})
+
+
+def _group(cellar_id: int, rows: Collection[Row], listed: Sequence[Wine]) -> dict[FamilyKey, list[OwnName]]:
+    if not rows and not listed:
+        return {}
+    listed_names = [_describe_listed(wine) for wine in listed]
+    wine_ids, tags = {wine.pk for wine in listed}, {name.tag for name in listed_names}
+    own_names = own_rows.load_related_names(cellar_id, rows=rows, wine_ids=wine_ids, tags=tags)
+    groups = group_names([*own_names, *listed_names])
+    return {key: names for key, names in groups.items() if any(name.has_rows for name in names)}
+
+
+def _make_wines(groups: Mapping[FamilyKey, list[OwnName]], members: Mapping[FamilyKey, list[Wine]]) -> list[MyWine]:
+    return [
+        MyWine(key, [name for name in names if name.has_rows], members.get(key, ())) for key, names in groups.items()
+    ]
 
 
 def _describe_listed(wine: Wine) -> OwnName:
     non_vintage = not (wine.vintage or wine.vintage_unknown)
     origin = wine.country, wine.region
     label = BottleLabel(wine.name, wine.producer, wine.vintage, non_vintage, wine.size_ml, wine.colour, *origin)
-    return OwnName(label, family_key(wine))
+    return OwnName(label, make_name_tag(wine.name, wine.producer), family_key(wine))
 
 
 def family_key(wine: Wine) -> FamilyKey:
@@ -154,17 +140,3 @@ def _load_listed(families: Collection[FamilyKey]) -> dict[FamilyKey, list[Wine]]
     for wine in sorted(wines, key=lambda wine: (-(wine.vintage or 0), wine.size_ml, wine.pk)):
         listed[family_key(wine)].append(wine)
     return listed
-
-
-def _match_notes(names: Sequence[OwnName]) -> None:
-    """Gives notes the family that a bottle with their label would get."""
-    near = NearWines([name.sought for name in names])
-    certain = {
-        name: candidate.wine_id
-        for name in names
-        for candidate in near.list_candidates(name.sought)
-        if candidate.is_certain
-    }
-    wines = Wine.objects.in_bulk(certain.values())
-    for name in names:
-        name.family = family_key(wines[certain[name]]) if name in certain else near.find_family(name.sought)

@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
-from functools import cached_property
 from uuid import UUID
 
-from pricing.names.wine_names import WineName
-from pricing.search.keywords import read_terms, title_tag
-from winecellar.cellars.matching.candidates import BottleLabel, SoughtBottle
-from winecellar.cellars.my_wines.name_index import list_words
+from winecellar.cellars.matching.candidates import BottleLabel
 
 FamilyKey = UUID | str  # a `family_id`, or the ID of a wine that has none
 BOTTLE, NOTE = "bottle", "note"  # the kinds of rows by which an address names a wine
@@ -24,35 +20,17 @@ class OwnName:
     """What some bottles, or some notes without a bottle, say about their wine. With neither, the catalogue says it."""
 
     label: BottleLabel
+    tag: str  # see `make_name_tag`
     family: FamilyKey | None = None
     bottle_ids: tuple[int, ...] = ()
     note_ids: tuple[int, ...] = ()
 
+    @property
+    def has_rows(self) -> bool:
+        return bool(self.bottle_ids or self.note_ids)
+
     def has_row(self, kind: str, pk: int) -> bool:
         return pk in {BOTTLE: self.bottle_ids, NOTE: self.note_ids}.get(kind, ())
-
-    @property
-    def title(self) -> str:
-        return f"{self.label.producer} {self.label.name}"
-
-    @cached_property
-    def telling_words(self) -> set[str]:
-        """Returns the words that tell this wine from others, which all its names share. Without any, returns all."""
-        words, parsed = set(list_words(self.title)), self.parsed
-        return words & (parsed.own_words or parsed.words or parsed.producer) or words
-
-    @cached_property
-    def tag(self) -> str:
-        """Returns what names share that differ only in order, spelling, vintage, size and minor words."""
-        return title_tag([*read_terms(self.label.producer), *read_terms(self.label.name)])
-
-    @cached_property
-    def sought(self) -> SoughtBottle:
-        return SoughtBottle(self.label)
-
-    @property
-    def parsed(self) -> WineName:
-        return self.sought.description.name
 
     @property
     def colour(self) -> str:

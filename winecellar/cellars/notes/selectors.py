@@ -43,7 +43,6 @@ ORDER BY coalesce(day, CASE WHEN rating IS NOT NULL THEN purchased_on END) DESC 
          written_at DESC NULLS LAST, entry_id DESC NULLS LAST, bottle_id DESC
 """
 OF_ROWS = "bottle_id = ANY (%(bottles)s::bigint[]) OR entry_id = ANY (%(notes)s::bigint[])"
-RATED_BY_READER = "rating IS NOT NULL AND author_id IS NOT DISTINCT FROM %(reader)s"
 RATED_BOTTLES = "rating IS NOT NULL AND entry_id IS NULL"
 
 
@@ -103,26 +102,11 @@ class NotesByRow:
             else:
                 self._without_bottles[note.entry_id] = note
 
-    def __bool__(self) -> bool:
-        return bool(self._of_bottles or self._without_bottles)
-
     def list_of(self, bottle_ids: Iterable[int], note_ids: Iterable[int]) -> list[WineNote]:
         """Returns the notes on these bottles, and these notes without a bottle, the latest first."""
         notes = [note for pk in bottle_ids for note in self._of_bottles.get(pk, ())]
         notes += [self._without_bottles[pk] for pk in note_ids if pk in self._without_bottles]
         return _drop_repeats(notes)
-
-
-class MyRatings(NotesByRow):
-    """All ratings by the user for whom a cellar was loaded: 1 query."""
-
-    def __init__(self, cellar: Cellar) -> None:
-        super().__init__(_read_notes(cellar, RATED_BY_READER, reader=cellar.author_id))
-
-    def last_of(
-        self, bottle_ids: Iterable[int], note_ids: Iterable[int], vintage_label: str | None = None
-    ) -> WineNote | None:
-        return find_last_rating(self.list_of(bottle_ids, note_ids), vintage_label)
 
 
 def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
@@ -140,6 +124,11 @@ def list_entries_of(bottle: Bottle) -> list[Consumption]:
 def load_notes(cellar: Cellar, bottle_ids: Collection[int], note_ids: Collection[int]) -> NotesByRow:
     """Loads the notes on these bottles, and these notes without a bottle: 1 query."""
     return NotesByRow(_read_notes(cellar, OF_ROWS, bottles=list(bottle_ids), notes=list(note_ids)))
+
+
+def load_entries(cellar: Cellar, entry_ids: Collection[int]) -> dict[int | None, WineNote]:
+    """Returns these entries of the diary by ID: 1 query."""
+    return {note.entry_id: note for note in _read_notes(cellar, OF_ROWS, bottles=[], notes=list(entry_ids))}
 
 
 def list_bottle_ratings(cellar: Cellar) -> list[WineNote]:

@@ -5,13 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import combinations
+from statistics import fmean
+
+from django.db.models import Max
 
 from pricing import text
 from pricing.models import IN_CATALOGUE, Wine
 from pricing.search import closest, spelling
 from pricing.search.keywords import code_tag
+from winecellar.cellars.models import RowFacts
 from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine, family_key
 from winecellar.cellars.my_wines.own_names import OwnName
+from winecellar.cellars.my_wines.own_rows import to_row
 from winecellar.cellars.photos import ranking
 from winecellar.cellars.photos.label_words import LabelWords, list_words
 from winecellar.cellars.photos.ranking import LabelCandidate
@@ -91,8 +96,16 @@ def _load_wines(wine_ids: Sequence[str]) -> list[LabelCandidate]:
 def _load_own_wines(label: LabelWords, cellar_id: int) -> list[LabelCandidate]:
     """Returns the wines of the cellar's bottles and notes that the label has most of, under each of their names."""
     cellar_names = CellarNames(cellar_id)
-    titles = cellar_names.index.find_nearest(lambda word: label.find(word).certainty, limit=OWN_TITLES)
-    return [_describe_own(wine, name) for wine in cellar_names.find_by_titles(titles) for name in wine.names]
+    facts = RowFacts.objects.filter(cellar=cellar_id).exclude(kind=RowFacts.Kind.ENTRY)
+    names = facts.values_list("sort_name", "colour").annotate(row=Max("pk"))
+    shares = {to_row(row): share for name, _, row in names if (share := _share_on_label(name, label))}
+    wines = cellar_names.find_by_rows(sorted(shares, key=lambda row: (-shares[row], row))[:OWN_TITLES])
+    return [_describe_own(wine, name) for wine in dict.fromkeys(wines.values()) for name in wine.names]
+
+
+def _share_on_label(name: str, label: LabelWords) -> float:
+    words = text.words(text.join_initials(name))
+    return fmean(label.find(word).certainty for word in words) if words else 0
 
 
 def _describe_own(wine: MyWine, name: OwnName) -> LabelCandidate:

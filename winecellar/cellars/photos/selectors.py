@@ -13,7 +13,7 @@ from pricing.models import IN_CATALOGUE, Wine
 from pricing.selectors import ListedWine
 from pricing.vintages import members_of
 from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
-from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine, family_key
+from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
 from winecellar.cellars.photos.label_details import find_size
 from winecellar.cellars.photos.reading import LabelLine
@@ -81,12 +81,10 @@ def _find_own_wines(
     cellar: Cellar, matches: Sequence[str | int], listed: Mapping[str, ListedWine]
 ) -> dict[str | int, MyWine]:
     """Returns the household's wine for each match that has one."""
-    cellar_names = CellarNames(cellar.pk)
-    by_family = {wine.key: wine for wine in cellar_names.find_listed(row.wine for row in listed.values())}
-    own: dict[str | int, MyWine | None] = {pk: by_family.get(family_key(row.wine)) for pk, row in listed.items()}
     rows = {match: row for match in matches if (row := read_row(match))}
-    by_row = cellar_names.find_by_rows(rows.values())
-    own |= {match: by_row.get(row) for match, row in rows.items()}
+    owned = CellarNames(cellar.pk).find(rows=rows.values(), listed=[row.wine for row in listed.values()])
+    own: dict[str | int, MyWine | None] = {pk: owned.by_wine_id.get(row.wine.pk) for pk, row in listed.items()}
+    own |= {match: owned.by_row.get(row) for match, row in rows.items()}
     return {match: wine for match, wine in own.items() if wine}
 
 

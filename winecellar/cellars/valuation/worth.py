@@ -47,32 +47,32 @@ class Worth:
 class BottleGroup:
     """The bottles of one colour, region, vintage or size. `percent` is their share of the cellar's value."""
 
-    label: str
+    key: str  # "" for the rest
     bottles: int
     value: Decimal
     percent: Decimal
 
 
-def group_bottles(lines: Sequence[ValuationLine], labels: Mapping[int, str], *, max_groups: int) -> list[BottleGroup]:
-    """Groups bottles by their labels. Returns the largest by value, then by bottles. The smallest become “Other”."""
+def group_bottles(lines: Sequence[ValuationLine], keys: Mapping[int, str], *, max_groups: int) -> list[BottleGroup]:
+    """Groups bottles by their keys. Returns the largest by value, then by bottles. The smallest become one."""
     total = _sum_values(lines)
-    by_label = defaultdict(list)
+    by_key = defaultdict(list)
     for line in lines:
-        by_label[labels.get(line.bottle_id, "")].append(line)
-    groups = [_summarize(label, members, total) for label, members in by_label.items()]
-    groups.sort(key=lambda group: (-group.value, -group.bottles, fold(group.label)))
+        by_key[keys.get(line.bottle_id, "")].append(line)
+    groups = [_summarize(key, members, total) for key, members in by_key.items()]
+    groups.sort(key=lambda group: (-group.value, -group.bottles, fold(group.key)))
     if len(groups) > max_groups:
-        rest = [line for group in groups[max_groups - 1 :] for line in by_label[group.label]]
-        groups[max_groups - 1 :] = [_summarize("Other", rest, total)]
+        rest = [line for group in groups[max_groups - 1 :] for line in by_key[group.key]]
+        groups[max_groups - 1 :] = [_summarize("", rest, total)]
     return groups
 
 
-def _summarize(label: str, lines: Sequence[ValuationLine], total: Decimal) -> BottleGroup:
+def _summarize(key: str, lines: Sequence[ValuationLine], total: Decimal) -> BottleGroup:
     value = _sum_values(lines)
     if any(isinstance(line.unit_value, Converted) for line in lines):
         value = Converted(value)
     percent = value / total * 100 if total else ZERO
-    return BottleGroup(label, sum(line.quantity for line in lines), value, percent)
+    return BottleGroup(key, sum(line.quantity for line in lines), value, percent)
 
 
 def _sum_values(lines: Iterable[ValuationLine]) -> Decimal:

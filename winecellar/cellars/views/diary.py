@@ -1,4 +1,4 @@
-"""Serves “What I drank”: the diary of opened bottles, and notes without a bottle."""
+"""Serves “Drunk”: the diary of bottles that have left the cellar, and notes without a bottle."""
 
 from django.core.paginator import Paginator
 from django.http import HttpRequest, HttpResponse
@@ -9,9 +9,13 @@ from pricing.currencies.display_currency import current_reader
 from pricing.offers.selectors import load_offers
 from pricing.pictures.selectors import find_pictures
 from pricing.views import page_number
-from winecellar.cellars.bottles.diary import list_diary
+from winecellar.cellars.lists.diary import Diary
+from winecellar.cellars.lists.labels import DIARY_SORTS
+from winecellar.cellars.lists.overview import read_diary_overview
+from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.models import Cellar
-from winecellar.cellars.views.helpers import get_query_text, own_cellar
+from winecellar.cellars.views.helpers import own_cellar
+from winecellar.cellars.views.list_filters import describe_filters, read_diary_filter
 
 PAGE_SIZE = 50
 
@@ -19,15 +23,18 @@ PAGE_SIZE = 50
 @own_cellar
 @require_safe
 def diary_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    search = get_query_text(request, "q")
-    page = Paginator(list_diary(cellar, search), PAGE_SIZE).get_page(max(page_number(request), 1))
-    finished = {entry.wine_id for entry in page if entry.wine_id and not entry.left}
+    describe_cellars([cellar.pk])
+    diary, chosen = Diary(cellar), read_diary_filter(request)
+    ids, found = diary.find(chosen)
+    page = Paginator(ids, PAGE_SIZE).get_page(max(page_number(request), 1))
+    entries = diary.list_lines(list(page))
+    finished = {entry.wine_id for entry in entries if entry.wine_id and not entry.left}
     offers = load_offers(finished)
     context = {
+        **describe_filters(chosen, read_diary_overview(diary.rows), sorts=DIARY_SORTS),
+        "found": found,
         "page": page,
-        "entries": [(entry, offers.best(current_reader(), entry.wine_id or "")) for entry in page],
-        "pictures": find_pictures(entry.wine_id for entry in page if entry.wine_id),
-        "diary_search": search,
-        "cellar": cellar,
+        "entries": [(entry, offers.best(current_reader(), entry.wine_id or "")) for entry in entries],
+        "pictures": find_pictures(entry.wine_id for entry in entries if entry.wine_id),
     }
     return render(request, "cellar/diary.html", context)

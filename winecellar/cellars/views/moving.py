@@ -11,13 +11,14 @@ from django.utils import timezone
 from django.views.decorators.http import require_http_methods
 
 from winecellar.cellars.bottles import labels, services
-from winecellar.cellars.bottles.browsing import BottleFilter, find_bottles
 from winecellar.cellars.bottles.forms import MAX_MOVED_ROWS, MoveRowsForm
-from winecellar.cellars.bottles.overview import read_overview
+from winecellar.cellars.lists.filters import ListFilter
+from winecellar.cellars.lists.overview import read_overview
+from winecellar.cellars.lists.stock import find_bottles
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.models import Cellar
-from winecellar.cellars.views.cellar import read_filter
 from winecellar.cellars.views.helpers import FORM_METHODS, own_cellar
+from winecellar.cellars.views.list_filters import read_stock_filter
 from winecellar.templatetags.cellar import bottle_count
 
 ROW_ID = re.compile(r"[0-9]{1,18}")
@@ -55,8 +56,8 @@ def move_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 
 def _read_selection(request: HttpRequest, cellar: Cellar) -> list[int]:
     """Returns the IDs of the rows that are ticked, or of all that the cellar's filters find."""
-    chosen = read_filter(request)
-    if request.method != "POST" and chosen != BottleFilter():
+    chosen = read_stock_filter(request)
+    if request.method != "POST" and chosen != ListFilter():
         return find_bottles(cellar, chosen, now=timezone.localtime()).ids
     ticked = (request.POST or request.GET).getlist("bottles")
     if not all(map(ROW_ID.fullmatch, ticked)):

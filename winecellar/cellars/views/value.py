@@ -9,17 +9,15 @@ from django.shortcuts import render
 from django.utils import timezone
 from django.views.decorators.http import require_safe
 
-from winecellar.cellars.bottles.overview import list_group_labels
+from winecellar.cellars.lists.breakdown import break_down
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.valuation import labels, value_chart
 from winecellar.cellars.valuation.history import compare_with_now, list_valuations, top_movers
 from winecellar.cellars.valuation.value_changes import ValuationLine, ValueChange
 from winecellar.cellars.valuation.values_now import list_values, sum_worth
-from winecellar.cellars.valuation.worth import group_bottles
 from winecellar.cellars.views.helpers import get_query_text, own_cellar
 
-MAX_GROUPS = 8
 MOVERS = 3  # bottles below each cause
 TABLE_LENGTH = 100  # rows of the table below the chart
 QUARTER, YEAR = timedelta(days=90), timedelta(days=365)
@@ -36,10 +34,7 @@ def value_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
         "cellar": cellar,
         "worth": worth,
         "sources": labels.list_sources(worth),
-        "groups": {
-            title: group_bottles(lines, group_labels, max_groups=MAX_GROUPS)
-            for title, group_labels in list_group_labels(cellar).items()
-        },
+        "breakdown": break_down(cellar, lines),
         **_history_context(request, cellar, lines, worth.value, timezone.localtime(now)),
     }
     return render(request, "cellar/value.html", context)

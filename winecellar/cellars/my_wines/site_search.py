@@ -1,0 +1,80 @@
+"""Gives the site's search a household's wines, each with its bottles and last notes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from django.db.models import Case, Max, Min, Q, When
+
+from pricing.callbacks import FoundOwnWine, OwnMatches
+from pricing.models import Wine
+from pricing.search import keywords
+from pricing.search.documents import STYLE_MARK
+from winecellar.cellars.models import Cellar, RowFacts
+from winecellar.cellars.my_wines import labels
+from winecellar.cellars.my_wines.cellar_names import CellarNames
+from winecellar.cellars.my_wines.own_names import Row
+from winecellar.cellars.my_wines.own_rows import to_row
+from winecellar.cellars.my_wines.search import CellarSearch, FoundRows, has_words
+from winecellar.cellars.my_wines.selectors import WineRecord, load_records
+from winecellar.cellars.user_cellars import find_cellar
+
+NAMES_PER_WINE = 3  # a wine seldom has more, so that this many fill a list
+
+
+def open_own_wines(user_id: int) -> HouseholdWines | None:
+    cellar = find_cellar(user_id)
+    return HouseholdWines(cellar) if cellar else None
+
+
+class HouseholdWines:
+    """Implements `OwnWines` of pricing/callbacks.py."""
+
+    def __init__(self, cellar: Cellar) -> None:
+        self._cellar = cellar
+        self._names = CellarNames(cellar.pk)
+
+    def search(
+        self, text: str, *, colour: str, region: str, vintage: int | None, limit: int, is_unfinished: bool
+    ) -> OwnMatches:
+        rows = self._cellar.facts.exclude(kind=RowFacts.Kind.ENTRY)
+        if colour:
+            rows = rows.filter(Q(colour=colour) | has_words(f"'{STYLE_MARK}{colour}'"))
+        if places := keywords.read_search(region):
+            rows = rows.filter(has_words(keywords.query(places, weights="C")))
+        if vintage:
+            rows = rows.filter(vintage=str(vintage))
+        found = CellarSearch(self._cellar, is_unfinished=is_unfinished).find(text, among=rows)
+        return OwnMatches(_list_best(found, limit=NAMES_PER_WINE * limit), found.corrected, found.is_partial)
+
+    def describe(self, rows: Sequence[Row], listed: Sequence[Wine]) -> list[FoundOwnWine]:
+        owned = self._names.find(rows=rows, listed=listed)
+        matching = list(owned.by_row.values())
+        wines = list(dict.fromkeys([*matching, *owned.by_wine_id.values()]))
+        return [_describe(record, is_match=record.wine in matching) for record in load_records(self._cellar, wines)]
+
+
+def _list_best(found: FoundRows, *, limit: int) -> list[Row]:
+    """Returns a row for each name. As among the shops' wines, a whole title comes first; a word in a note is last."""
+    queries = found.search.rank_queries()
+    if not queries:
+        return []
+    rank = Case(*(When(has_words(query), then=place) for place, query in enumerate(queries)), default=len(queries))
+    names = found.rows.values("name_tag", "colour").annotate(rank=Min(rank), name=Min("sort_name"), row=Max("pk"))
+    return [to_row(pk) for pk in names.order_by("rank", "name", "row").values_list("row", flat=True)[:limit]]
+
+
+def _describe(record: WineRecord, *, is_match: bool) -> FoundOwnWine:
+    wine = record.wine
+    return FoundOwnWine(
+        name=wine.title,
+        colour=wine.label.colour,
+        country=wine.label.country,
+        region=wine.label.region,
+        url=wine.url,
+        anchor=wine.anchor,
+        held=labels.describe_held(record),
+        notes=[labels.summarise_note(note) for note in record.last_notes],
+        wine_ids=[member.pk for member in wine.listed],
+        is_match=is_match,
+    )

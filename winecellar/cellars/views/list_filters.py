@@ -1,0 +1,80 @@
+"""Reads the filters of a cellar's lists from an address, and describes them for cellar/_filters.html."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from django.core.exceptions import BadRequest
+from django.http import HttpRequest
+
+from pricing.models import Wine
+from winecellar.cellars.lists import labels
+from winecellar.cellars.lists.filters import ASPECTS, EXCLUDING, UNKNOWN, ListFilter
+from winecellar.cellars.lists.overview import ListOverview
+from winecellar.cellars.views.helpers import get_query_text
+
+
+def read_diary_filter(request: HttpRequest) -> ListFilter:
+    return ListFilter(
+        search=get_query_text(request, "q"),
+        colour=get_query_text(request, "colour"),
+        region=get_query_text(request, "region"),
+        vintage=get_query_text(request, "vintage"),
+        rating=get_query_text(request, "rating"),
+        sort=get_query_text(request, "sort"),
+    )
+
+
+def read_stock_filter(request: HttpRequest) -> ListFilter:
+    shared = read_diary_filter(request)
+    excluded = {aspect: values for aspect in ASPECTS if (values := request.GET.getlist(EXCLUDING + aspect))}
+    if any("\x00" in value for values in excluded.values() for value in values):
+        raise BadRequest("NUL in a filter")
+    return replace(
+        shared,
+        sort=shared.sort if shared.sort in labels.STOCK_SORTS else "",
+        size=get_query_text(request, "size"),
+        location=get_query_text(request, "location"),
+        show=get_query_text(request, "show"),
+        excluded=excluded,
+    )
+
+
+def describe_filters(chosen: ListFilter, overview: ListOverview, *, sorts: Mapping[str, str]) -> dict[str, Any]:
+    return {
+        "overview": overview,
+        "filter": chosen,
+        "is_filtered": chosen != ListFilter(),
+        "applied": _list_applied(chosen, sorts),
+        "colours": list_colours(overview),
+        "options": {
+            "rating": labels.RATINGS.items(),
+            "region": [(region, region) for region in overview.regions],
+            "vintage": [(vintage, vintage) for vintage in overview.vintages],
+            "size": [(size, labels.name_value("size", size)) for size in map(str, overview.sizes)],
+            "location": [(location, location) for location in overview.locations],
+            "show": labels.SHOWN.items(),
+            "sort": sorts.items(),
+        },
+    }
+
+
+def list_colours(overview: ListOverview) -> list[tuple[str, str, int]]:
+    """Returns the colours that a list has, with their label and count."""
+    counts = overview.by_colour
+    colours = [colour for colour in (*Wine.Colour.values, UNKNOWN) if counts[colour]]
+    return [(colour, labels.name_value("colour", colour), counts[colour]) for colour in colours]
+
+
+def _list_applied(chosen: ListFilter, sorts: Mapping[str, str]) -> list[str]:
+    """Names the folded filters that are in use."""
+    applied = [
+        labels.RATINGS.get(chosen.rating),
+        *(labels.describe_choice(aspect, getattr(chosen, aspect)) for aspect in ("region", "vintage", "size")),
+        *(labels.describe_exclusion(aspect, values) for aspect, values in chosen.excluded.items()),
+        chosen.location,
+        labels.SHOWN.get(chosen.show),
+    ]
+    if chosen.sort and chosen.sort in sorts:
+        applied.append(labels.SORTED_BY.format(order=sorts[chosen.sort]))
+    return list(filter(None, applied))
