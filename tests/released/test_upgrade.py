@@ -270,6 +270,7 @@ def bottles(cellar: Cellar) -> list[dict[str, Any]]:
     """Returns what the owner said of each bottle."""
     own = {"id", "cellar", "imported_by", "added_by", "author", "created_at", "changed_at", "linked_by", "file_values"}
     own |= {"wants_wine", "guess", "declined_wines", "family_id", "match_keys", "matched_version"}
+    own |= {"rated_at"}  # the upgrade takes it from the row's history, which no export has
     names = [field.name for field in Bottle._meta.concrete_fields if field.name not in own]
     return sorted(cellar.bottles.values(*names), key=str)
 
