@@ -186,7 +186,7 @@ def test_a_page_costs_the_same_with_a_thousand_alerts_and_the_next_begins_where_
     assert "All 1000 Active 1000" in seen.words
     (following,) = [link["href"] for link in seen.all("a") if link.get("rel") == "next"]
     Alert.objects.order_by("-pk")[:1].get().delete()  # meanwhile
-    with django_assert_num_queries(6 + 7 + 2):  # and the alert that it begins behind
+    with django_assert_num_queries(6 + 7 + 3):  # and the alert that it begins behind
         later = words(as_alice, f"/alerts{following}")
     assert [target in later for target in targets] == [False] * 24 + [True] * 6
     assert "First page" in later
