@@ -38,7 +38,7 @@ LWIN_NO_VINTAGE = 1000
 ABBREVIATIONS = {"ch": "chateau", "dom": "domaine", "st": "saint", "ste": "sainte", "mt": "mont", "vyd": "vineyard"}
 _SYNONYMS = ABBREVIATIONS | {long: short for short, long in ABBREVIATIONS.items()}
 _TAGGED_ROLES = {TermRole.DETAIL, TermRole.ESTATE}
-_YEAR = re.compile(r" ?\b(?:19|20)[0-9]{2}\b")
+_OUTER_YEAR = re.compile(r"^(?:19|20)[0-9]{2} | (?:19|20)[0-9]{2}$")
 _DOM = re.compile(r"\bdom\b(?!\.)")  # Dom Pérignon is no domaine
 
 
@@ -84,7 +84,7 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str] = 
     time with a mark, since the index has no weights.
     """
     aliases = list(dict.fromkeys(aliases))[:MAX_ALIASES]
-    titles = {(wine.name, wine.producer), *((alias.title, alias.producer) for alias in aliases)}
+    titles = {(wine.name, wine.producer), *((_without_year(alias.title), alias.producer) for alias in aliases)}
     traits = find_traits(_gather_texts(wine, aliases, tags))
     described = {*(title for title, _ in titles), *traits.tags}
     terms = {term for description in described for term in _read(description)}
@@ -92,6 +92,7 @@ def build(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str] = 
     in_name = _words(wine.name) | _vintage_words(wine)
     by_weight = {"A": in_name, "B": _words(wine.producer), "C": _origin_words(wine.country, wine.region, traits.places)}
     words = _all_words(traits.grapes.union(*titles))
+    words |= {year.strip() for alias in aliases for year in _OUTER_YEAR.findall(alias.title)}
     words = words.union(*by_weight.values(), *map(_tag_words, traits.tags))
     by_weight["C"] |= set(map(tag, traits.places))
     marked = in_name if _DOM.search(text.fold(wine.name)) else in_name - {"dom"}
@@ -120,15 +121,19 @@ def list_grapes(wine: WineFacts, aliases: Sequence[AliasFacts]) -> frozenset[str
 
 
 def _gather_texts(wine: WineFacts, aliases: Sequence[AliasFacts], tags: Iterable[str]) -> OriginTexts:
-    """Leaves out years: most titles are then the wine's name, which is read only once."""
     return OriginTexts(
-        titles=_distinct(wine.name, *(_YEAR.sub("", alias.title).strip() for alias in aliases)),
+        titles=_distinct(wine.name, *(_without_year(alias.title) for alias in aliases)),
         producers=_distinct(wine.producer, *(alias.producer for alias in aliases)),
         tags=_distinct(*tags, *(alias.category for alias in aliases))[:MAX_ALIASES],
         colour=wine.colour,
         country=wine.country,
         region=wine.region,
     )
+
+
+def _without_year(title: str) -> str:
+    """Most titles are then the wine's name, which is read only once."""
+    return _OUTER_YEAR.sub("", title)
 
 
 def _distinct(*texts: str) -> tuple[str, ...]:
