@@ -211,7 +211,7 @@ def _index_documents(wine_ids: Iterable[str], causes: Sequence[Message] = ()) ->
 def _load_tags(wine_ids: set[str]) -> dict[str, list[str]]:
     """Returns the categories and tags that the wines have at their shops now: 1 query."""
     listings = Listing.objects.filter(wine__in=wine_ids).exclude(category="", tags="").order_by("-pk")
-    tags = defaultdict(list)
+    tags: dict[str, list[str]] = defaultdict(list)
     for wine_id, *texts in listings.values_list("wine_id", "category", "tags"):
         tags[wine_id] += texts
     return tags

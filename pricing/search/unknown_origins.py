@@ -5,7 +5,8 @@ from django.db import router
 from jobs.lib.database import fetch_tuples
 from pricing.models import WineDocument
 from pricing.search.documents import NO_ORIGIN_TAG
-from pricing.search.keywords import TermRole, read_search
+from pricing.search.keywords import TermRole
+from pricing.search.syntax import parse_search
 
 COUNT_ON_SALE = "SELECT count(*) FROM pricing_winedocument WHERE words @@ quote_literal(%s)::tsquery AND offers > 0"
 
@@ -18,5 +19,8 @@ def count_on_sale() -> int:
 
 def asks_for_origin(text: str, region: str = "") -> bool:
     """Returns whether a search asks for a place or a grape, and for no particular name."""
-    roles = {term.role for term in read_search(text)}
-    return (bool(region) or TermRole.ORIGIN in roles) and TermRole.OWN not in roles
+    for terms in parse_search(text).alternatives or [[]]:
+        roles = {term.role for term in terms}
+        if (region or TermRole.ORIGIN in roles) and TermRole.OWN not in roles:
+            return True
+    return False

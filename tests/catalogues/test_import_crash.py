@@ -81,7 +81,10 @@ def test_a_crash_at_any_point_counts_each_row_and_publishes_each_change_once(mer
     sweep(act=act, check_after_crash=check_after_crash, recover=recover, check_end=check_end)
 
 
-def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant, settings):
+@pytest.mark.parametrize(
+    "damage", ["TRUNCATE {}", "ALTER TABLE {} ADD more text"], ids=["crash", "columns of another release"]
+)
+def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant, settings, damage):
     settings.CATALOGUE_WINDOW, settings.CATALOGUE_CHUNK = 2, 2
     shelf(7)
     file = received(merchant, csv(*map(row, range(1, 8))))
@@ -90,7 +93,7 @@ def test_a_lost_staging_table_is_filled_again_and_the_import_continues(merchant,
         importer.step(leased, ahead, now=at(0))
     ahead.close()
     with connection.cursor() as cursor:
-        cursor.execute(f'TRUNCATE "{leased.stage}"')
+        cursor.execute(damage.format(leased.stage))
     let_the_lease_end()
     assert counts(go_on(file)) == {"changed": 7}
     assert len(published()) == 7

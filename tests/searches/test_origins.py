@@ -148,5 +148,5 @@ def test_wines_on_sale_without_any_origin_are_counted():
     bottle("Hollin Sold Out")
     emails()
     assert unknown_origins.count_on_sale() == 1
-    assert unknown_origins.asks_for_origin("red burgundy")
+    assert all(map(unknown_origins.asks_for_origin, ("red burgundy", "champagne -krug", "barolo or barbaresco")))
     assert not unknown_origins.asks_for_origin("vietti barolo")
