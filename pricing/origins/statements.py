@@ -23,10 +23,10 @@ _OTHER_MATTERS = frozenset(
     spell_words(
         """like love lover fan drinker alternative alternativa similar instead inspired rival vs versus than not nicht
         kein except excluding exclude related upsell liebhaber amateur pair pairing paired goes serve food passt accord
-        maridaje abbinamento sauce cheese note aroma flavour flavor nose palate ship shipping shipped delivery versand
+        maridaje abbinamento sauce cheese note aroma flavour nose palate ship shipping shipped delivery versand
         livraison warehouse cask finish glass glasses"""
     )
-)
+) | {"flavor"}
 # With these, a place is only the model: “Bordeaux blend”, “Champagne method”.
 _IMITATION = frozenset(
     spell_words("blend style stil estilo type method méthode metodo variety varieties varietal grape clone ranger")

@@ -34,11 +34,11 @@ _GRAPE_WORDS = frozenset(
 _OTHER_WORDS = frozenset(
     spell_words(
         """tag keyword schlagwörter schlagworte étiquette etiqueta collection category categories subcategory kategorie
-        catégorie categoria type typ tipo tipologia weinart style stil colour color farbe couleur colore kleur country
+        catégorie categoria type typ tipo tipologia weinart style stil colour farbe couleur colore kleur country
         land herkunftsland pays país paese origin origine origen herkunft herkomst region subregion regione regio
         anbaugebiet gebiet district area zona appellation denominación denominazione sweetness"""
     )
-)
+) | {"color"}
 _MINOR_WORDS = frozenset(spell_words("wine wein vin vino product main primary master sub of de du di d name s pa"))
 
 

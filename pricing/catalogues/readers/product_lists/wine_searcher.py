@@ -14,7 +14,6 @@ from pricing.catalogues.readers.product_lists.conflicts import find_conflict
 from pricing.catalogues.readers.rows import RawRow, Rows, derive_id, validate
 from pricing.catalogues.readers.tax_cells import read_tax_cell, to_fields
 from pricing.names.stated_terms import NO_TERMS
-from pricing.tables.kinds import split_names
 from pricing.tables.text_stream import Text
 
 WINE_SEARCHER_ROOT = "wine-searcher-datafeed"
@@ -41,8 +40,9 @@ _WINE_SEARCHER_PATHS = {
     field: tuple(name.replace(" ", "-") for name in names) for field, names in _WINE_SEARCHER_NAMES.items()
 }
 # The format has no such elements, but merchants add them.
-_TAG_PATHS = split_names(
-    "grape, grapes, varietal, variety, colour, color, type, category, appellation, region, country"
+_TAG_PATHS = (
+    *("grape", "grapes", "varietal", "variety", "colour", "color", "type", "category"),
+    *("appellation", "region", "country"),
 )
 TABLE = TableFormat(kinds_named(_WINE_SEARCHER_NAMES), fixed=WINE_SEARCHER_ORDER.split("|"))
 
