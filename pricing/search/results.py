@@ -38,7 +38,7 @@ class ResultList:
 
 
 def list_results(query: Query, *, user_id: int | None, after: str = "", now: datetime) -> ResultList:
-    own_wines = open_own_wines(user_id) if user_id else None
+    own_wines = open_own_wines(user_id) if user_id and not query.is_empty else None
     matches = _search_own(own_wines, query, limit=OWN_RESULTS, is_unfinished=False)
     query = _follow_own_spelling(query, matches)
     found = find(query, after=after)

@@ -24,7 +24,7 @@ SHEET = "Wine,Vintage,Quantity,Rating\nPommard,2015,6,{}\n"
 def last_rating(name="alice", vintage=None):
     """Takes all rows of the person's cellar for one wine."""
     used = find_cellar(person(name).pk)
-    rows = (each.values_list("pk", flat=True) for each in (used.bottles, used.entries))
+    rows = [each.values_list("pk", flat=True) for each in (used.bottles, used.entries)]
     last = find_last_rating(load_notes(used, *rows).list_of(*rows), vintage)
     return last and last.rating
 
