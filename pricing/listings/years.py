@@ -18,13 +18,14 @@ from pricing.names.stated_years import SettledYears, choose_year
 def settle_years(merchant: Merchant, prices: Sequence[ListedPrice], stored: Mapping[str, Listing]) -> list[ListedPrice]:
     """Returns the prices with the right vintages. `stored` has their listings before the update, by source ID."""
     in_doubt = {new.listed.title for new in prices if new.listed.years and new.listed.years.disagree}
-    namesakes = _load_namesakes(merchant, in_doubt)
+    known = {source_id: listing for source_id, listing in stored.items() if listing.title}
+    namesakes = _load_namesakes(merchant, in_doubt & {new.listed.title for new in prices if new.source_id not in known})
     sent: dict[str, list[ListingDetails]] = defaultdict(list)
     for new in prices:
         if new.listed.title in in_doubt:
             sent[new.listed.title].append(new.listed)
     return [
-        _settle(new, stored.get(new.source_id), namesakes.get(new.listed.title, ()), sent.get(new.listed.title, ()))
+        _settle(new, known.get(new.source_id), namesakes.get(new.listed.title, ()), sent.get(new.listed.title, ()))
         for new in prices
     ]
 
@@ -55,7 +56,7 @@ def _settle(
     listed, years = new.listed, new.listed.years
     if not (years and years.field) or not (years.disagree or (listing and listing.years)):
         return new
-    if listing and listing.title:
+    if listing:
         earlier = [_recall(listing)]
     else:  # its ID may have changed, as it does with the vintage in a list without IDs
         size_ml = listed.packing.size_ml if listed.packing else None

@@ -34,6 +34,10 @@ class SettledYears(NamedTuple):
     field: int | None
     taken: int | None
 
+    @property
+    def has_stale_field(self) -> bool:
+        return self.field not in (None, self.taken)
+
 
 def choose_year(new: StatedYears, old: SettledYears | None = None, *, has_siblings: bool = False) -> int | None:
     """Returns the year that has changed, and at first sight the title's.
@@ -42,7 +46,7 @@ def choose_year(new: StatedYears, old: SettledYears | None = None, *, has_siblin
     """
     if not (new.title and new.field):
         return old.taken if old and new.field and new.field == old.field else new.field or new.title
-    if has_siblings and (new.is_selected or old is None):
+    if has_siblings and (new.is_selected or not (old and old.has_stale_field)):
         return new.field
     if old and new.title == old.title and old.field:
         return old.taken if new.field == old.field else new.field

@@ -167,6 +167,9 @@ def test_at_first_sight_the_title_wins_and_each_report_says_so():
 def test_rows_that_differ_only_in_the_field_are_several_vintages():
     wines = send("a", f"1;{SANCERRE} 2021;2021;40", f"2;{SANCERRE} 2021;2020;30", head=HEAD)
     assert (year_of(wines[40]), year_of(wines[30])) == (2021, 2020)
+    Listing.objects.update(years=None, details_digest=None)
+    for day, year in ((1, 2021), (2, 2022)):
+        assert send("a", f"1;{SANCERRE} {year};2021;40", f"2;{SANCERRE} {year};2020;30", head=HEAD, day=day) == wines
 
 
 @pytest.mark.parametrize(("in_title", "taken"), [(2023, 2023), (2019, 2021)])
