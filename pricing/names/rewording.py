@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from pricing.names.bottle_sizes import find_packing_words
 from pricing.names.likeness import Likeness, compare, contradict
-from pricing.names.matching import Description, KnownWine, SoughtWine, have_other_lwins, price_factor
+from pricing.names.matching import Description, KnownWine, SoughtWine, describe_facts, have_other_lwins, price_factor
 from pricing.names.vocabulary import PLACES, WordKind, spell_words
 from pricing.names.wine_names import WineName, read_category, split_name
 from pricing.text import fold
@@ -53,6 +53,15 @@ def is_still_same_wine(
         return False  # “Clos des Chênes” is more likely than “Coup de Cœur”
     is_related = likeness >= Likeness.RELATED or _extends_common_name(new, old) or _extends_common_name(old, new)
     return is_related and factor <= MAX_PRICE_FACTOR_OF_REWORDED and not _names_other_wine(new, old)
+
+
+def is_reworded(product: SoughtWine, before: SoughtWine) -> bool:
+    """Decides the same for a product on a page, without knowing its wine."""
+    old = before.description
+    year = old.vintage.year if old.vintage else None
+    wine = KnownWine("", old.facts, year, old.vintage is None, old.size_ml)
+    wine.descriptions = [describe_facts(old.facts, wine), old]
+    return is_still_same_wine(product, before, wine)
 
 
 def has_same_words(one: Description, other: Description) -> bool:

@@ -428,3 +428,20 @@ def test_wines_arrive_only_after_all_pages_were_read_once(site, settings):
     go_forward(days=2)
     check(source)
     assert [row.wine_id for row in Arrival.objects.all()] == ["wn_6"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("codes", [{}, {"sku": "m19"}])
+def test_a_reworded_page_keeps_its_wine_until_it_states_another_colour(site, codes):
+    def show(colour, price):
+        return site.shows("/w1", product(f"Domaine Orvane Monthelie 2019 {colour}", offer(price, **codes)))
+
+    site.shows("/sitemap.xml", urlset(show("", "60.00")))
+    source = follow(site.shows("/", page("Home")))
+    [first] = quoted()
+    for colour, price in (("White", "55.00"), ("Blanc", "45.00"), ("Rouge", "44.00")):
+        show(colour, price)
+        go_forward(days=40)
+        check(source)
+        [(wine_id, asked)] = quoted().items()
+        assert (wine_id == first, asked) == (colour != "Rouge", f"{price} EUR")

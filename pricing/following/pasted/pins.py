@@ -19,8 +19,8 @@ from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Var
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
 from pricing.following.product_pages.variations import is_variation
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
-from pricing.names.matching import KnownWine, SoughtWine
-from pricing.names.rewording import is_still_same_wine
+from pricing.names.matching import SoughtWine
+from pricing.names.rewording import is_reworded
 
 _MARKET_FOLDER = re.compile(r"/([a-z]{2}(?:[-_][a-z]{2})?)(?:/|$)")
 _MARKET_PARAMETERS = ("country", "market", "currency", "id_currency", "___store")
@@ -178,10 +178,8 @@ def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
         return False
     if now.clean_title == before.clean_title and now.producer == before.producer:
         return True
-    year = before.vintage.year if before.vintage else None
-    wine = KnownWine("", before.facts, year, before.vintage is None, before.size_ml, descriptions=[before])
     prices = [{each.currency: float(each.price)} if each.price else {} for each in (variant, pin.variant)]
-    return is_still_same_wine(SoughtWine(now, prices=prices[0]), SoughtWine(before, prices=prices[1]), wine)
+    return is_reworded(SoughtWine(now, prices=prices[0]), SoughtWine(before, prices=prices[1]))
 
 
 def _may_be_pinned(pin: Pin, variant: Variant) -> bool:

@@ -24,6 +24,8 @@ from pricing.following.product_pages.variant_codes import find_by_key, read_code
 from pricing.money import CENT
 from pricing.names.bottle_sizes import BOTTLE_ML, Packing
 from pricing.names.listed import read_listing
+from pricing.names.matching import SoughtWine, describe_listing
+from pricing.names.rewording import is_reworded
 from pricing.names.stated_terms import StatedTerms, split_title
 
 PREFIX = "sitemap/"  # of a listing's ID
@@ -49,7 +51,7 @@ class PageListing:
     producer: str = ""
     category: str = ""
     tax: str = TAX_UNKNOWN
-    first_name: str = ""  # if it was first listed without its attributes; its ID stays
+    first_name: str = ""  # if it was first listed in other words or without its attributes; its ID stays
     doubt: str = ""  # why we have no price, if the page may still sell it
     tags: str = ""
 
@@ -99,6 +101,7 @@ def read_listings(product: PageProduct, url: str, before: Sequence[PageListing])
     before = [listing for listing in before if not _is_placeholder(listing)]
     by_name = _group(product, before)
     before = _follow_names(product, by_name, before)
+    before = _follow_rewording(product, by_name, before)
     known = {each.name: each for each in before}
     listings: dict[str, PageListing] = {}
     for name, variants in by_name.items():
@@ -175,6 +178,33 @@ def _group(product: PageProduct, before: Sequence[PageListing]) -> dict[str, lis
     for name, variant in zip(names, variants, strict=True):
         by_name[_add_size(name, product, variant, before, has_namesakes=namesakes[name] > 1)].append(variant)
     return by_name
+
+
+def _follow_rewording(
+    product: PageProduct, by_name: dict[str, list[Variant]], before: Sequence[PageListing]
+) -> list[PageListing]:
+    """Renames the listings whose variants the shop has only reworded, so that they keep their IDs."""
+    new_names = by_name.keys() - {name for listing in before for name in (listing.name, listing.key)}
+    gone = [listing for listing in before if listing.name not in by_name and (listing.is_current or listing.doubt)]
+    pairs = [(old, name) for old in gone for name in new_names if _is_reworded(old, name, by_name[name], product)]
+    uses = Counter(each for pair in pairs for each in pair)
+    renamed = {old: _rename(old, name) for old, name in pairs if uses[old] == uses[name] == 1}
+    return [renamed.get(listing, listing) for listing in before]
+
+
+def _is_reworded(old: PageListing, name: str, variants: list[Variant], product: PageProduct) -> bool:
+    if len(variants) > 1 or old.identity != read_codes(variants[0], product).key:
+        return False
+    one, other = read_listing(name), read_listing(old.name)
+    if one.unclear or (one.vintage, one.packing, one.terms) != (other.vintage, other.packing, other.terms):
+        return False
+    return is_reworded(_as_sought(name, _price(variants[0]), old), _as_sought(old.name, old.price, old))
+
+
+def _as_sought(name: str, price: str, listing: PageListing) -> SoughtWine:
+    listed = read_listing(name, producer=listing.producer, category=listing.category)
+    prices = {listing.currency: float(price)} if price and float(price) else {}
+    return SoughtWine(describe_listing(listed, shop="", default_size_ml=None), prices=prices)
 
 
 def _name_with_terms(product: PageProduct, variant: Variant) -> str:
