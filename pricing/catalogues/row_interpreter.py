@@ -19,7 +19,7 @@ from pricing.catalogues.readers.prices import (
     read_currency,
     read_price,
 )
-from pricing.catalogues.readers.rows import PER_BOTTLE, RawRow, RejectedRow
+from pricing.catalogues.readers.rows import FROM_OPTION, PER_BOTTLE, RawRow, RejectedRow
 from pricing.catalogues.staging import DETAILS_IN_FILES
 from pricing.models import CatalogueFile
 from pricing.money.number_format import NumberStyle
@@ -90,6 +90,7 @@ def interpret(raw: RawRow, settings: FileSettings, style: NumberStyle, now: date
         terms=raw.terms,
         tax=raw.tax,
         is_per_bottle=raw.price_per == PER_BOTTLE,
+        is_vintage_selected=raw.vintage_from == FROM_OPTION,
     )
     if len(listed.name) > MAX_NAME_LENGTH:
         reason = labels.NAME_TOO_LONG.format(limit=MAX_NAME_LENGTH)

@@ -25,7 +25,6 @@ from pricing.names.details import NON_VINTAGE, UnclearVintageError, read_vintage
 from pricing.names.listed import ListingDetails, read_listing
 from pricing.names.matching import FoundWine, KnownWine, SoughtWine, describe_listing, find_wine
 from pricing.names.products import is_wine
-from pricing.names.stated_years import SELECTED
 
 ROWS_AT_ONCE = 1_000
 MAX_COUNTRY, MAX_REGION = 80, 120  # characters, as in the table of wines
@@ -136,7 +135,8 @@ def _read(row: TableRow, year: str) -> ListingDetails:
     return read_listing(
         row[ColumnKind.TITLE],
         size=row.get(ColumnKind.SIZE, ""),
-        vintage=SELECTED + year,
+        vintage=year,
+        is_vintage_selected=True,
         gtin=row.get(ColumnKind.GTIN, ""),
         lwin=row.get(ColumnKind.LWIN, ""),
         producer=row.get(ColumnKind.PRODUCER, ""),

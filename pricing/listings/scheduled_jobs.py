@@ -15,7 +15,6 @@ from jobs.scheduler.job import Run
 from pricing.listings import services, state
 from pricing.models import Listing
 from pricing.names.listed import ListedPrice, ListingDetails, read_listing, with_terms_of_title
-from pricing.names.stated_years import SELECTED
 
 CHUNK = 500
 
@@ -83,5 +82,5 @@ def _read_again(listing: Listing) -> ListingDetails:
         return stored
     size = f"{stored.packing.pack} x {stored.packing.size_ml} ml" if stored.packing else ""
     vintage = str(stored.vintage.year or "NV") if stored.vintage else ""
-    read = read_listing(stored.title, size=size, vintage=SELECTED + vintage)
+    read = read_listing(stored.title, size=size, vintage=vintage, is_vintage_selected=True)
     return replace(stored, name=read.name, vintage=read.vintage, packing=read.packing, unclear=read.unclear)

@@ -18,7 +18,7 @@ from pricing.names.bottle_sizes import BOTTLE_ML, Packing, UnclearSizeError, nam
 from pricing.names.codes import InvalidCodeError, Lwin, read_gtin, read_lwin
 from pricing.names.details import UnclearVintageError, Vintage, read_name_and_vintage, read_title, read_vintage
 from pricing.names.stated_terms import StatedTerms, split_terms, split_title
-from pricing.names.stated_years import SELECTED, StatedYears, choose_year
+from pricing.names.stated_years import StatedYears, choose_year
 from pricing.price_rules import PriceObservation
 from pricing.terms import Basis, Terms
 from pricing.text import fold
@@ -109,15 +109,15 @@ def read_listing(
     terms: str = "",
     tax: str = TAX_UNKNOWN,
     is_per_bottle: bool = False,
+    is_vintage_selected: bool = False,
 ) -> ListingDetails:
     """Combines a listing's title and fields. A field beats the title, and an invalid one is left out. Never raises.
 
-    The exception is the year, see stated_years.py.
+    The exception is the title's year, unless a person has selected the vintage: see stated_years.py.
     `size` is a text about the size only, such as the name of a variant. `terms` are the merchant's words from a
     column header, section or cell. `is_per_bottle`: the price is for one bottle, whatever pack the texts name.
     """
     title, unclear, from_vintage = strip_html(title), "", None
-    is_selected, vintage = vintage.startswith(SELECTED), vintage.removeprefix(SELECTED)
     try:
         from_vintage = read_vintage(vintage) if vintage else None
     except UnclearVintageError:
@@ -150,7 +150,7 @@ def read_listing(
     around = (split_terms(terms)[0], split_title(category.partition(",")[0])[0])
     basis, tax, gift_box = _choose_terms((in_size, in_title), around, tax)
     from_field = from_vintage or from_lwin.vintage
-    years = StatedYears(_year(from_title.vintage), _year(from_field), is_selected or bool(wine_id))
+    years = StatedYears(_year(from_title.vintage), _year(from_field), is_vintage_selected or bool(wine_id))
     return ListingDetails(
         title=title,
         name=from_title.name,

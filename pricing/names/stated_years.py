@@ -9,8 +9,6 @@ from typing import NamedTuple
 
 from pricing.names.details import OLDEST_USUAL_VINTAGE
 
-# Before the text of a vintage that a person selects, such as the option of a variant. At first sight it beats a title.
-SELECTED = "selected: "
 # A number in a title that is further from the field's year is part of the name: “Cuvée 1976”, “Project 2050”.
 MAX_YEARS_BEFORE_FIELD, MAX_YEARS_AFTER_FIELD = 10, 20
 
@@ -20,7 +18,7 @@ class StatedYears(NamedTuple):
 
     title: int | None
     field: int | None
-    is_selected: bool = False
+    is_selected: bool = False  # a person selects the field, as with the option of a variant
 
     @property
     def disagree(self) -> bool:

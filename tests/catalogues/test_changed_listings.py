@@ -183,3 +183,15 @@ def test_a_listing_that_is_stored_with_two_years_and_no_history_gets_the_later(i
 def test_a_number_in_a_name_is_no_vintage():
     for title in ("Orvane 1924 Cabernet", "Orvane Cuvée 2000", "1865 Syrah", "Orvane Bin 2018", "Orvane Horizon 2050"):
         assert read_listing(title, vintage="2021").vintage.year == 2021
+
+
+def test_the_option_that_a_buyer_selects_beats_the_title_at_first_sight():
+    head = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price"
+    assert year_of(send("a", f"sancerre,{SANCERRE} 2021,Vintage,2020,1,30", head=head)[30]) == 2020
+
+
+def test_a_magnum_that_is_stored_as_a_bottle_moves_with_the_next_list():
+    bottle = send("a", f"1;{SANCERRE};2021;80", head=HEAD)[80]
+    Listing.objects.update(title=f"{SANCERRE} MG.", name=f"{SANCERRE.lower()} mg")
+    magnum = send("a", f"1;{SANCERRE} MG.;2021;80", head=HEAD, day=1)[80]
+    assert (Wine.objects.get(pk=magnum).size_ml, prices_of(bottle), Arrival.objects.count()) == (1500, [], 0)

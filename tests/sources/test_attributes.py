@@ -93,7 +93,16 @@ def from_rows(rows):
     sold = [row for row in rows if row.availability != "unavailable"]
     return summarize(
         *(
-            (read_listing(row.title, size=row.size, vintage=row.vintage, producer=row.producer), row.price)
+            (
+                read_listing(
+                    row.title,
+                    size=row.size,
+                    vintage=row.vintage,
+                    is_vintage_selected=bool(row.vintage_from),
+                    producer=row.producer,
+                ),
+                row.price,
+            )
             for row in sold
         )
     )

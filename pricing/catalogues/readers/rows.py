@@ -26,6 +26,7 @@ _NO_ID = re.compile(
     re.IGNORECASE,
 )
 PER_BOTTLE = "bottle"
+FROM_OPTION = "option"
 
 
 class RawRow(NamedTuple):
@@ -53,6 +54,7 @@ class RawRow(NamedTuple):
     short_title: str = ""
     name_details: str = ""
     tags: str = ""  # grapes and whatever else only search uses, as origins/tags.py writes them
+    vintage_from: str = ""  # FROM_OPTION if the buyer selects the vintage
 
 
 class RejectedRow(NamedTuple):

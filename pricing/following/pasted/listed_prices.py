@@ -19,7 +19,6 @@ from pricing.following.product_pages.product import Variant
 from pricing.following.sources.services import host_of
 from pricing.models import FollowedBottle
 from pricing.names.listed import ListedPrice, read_listing
-from pricing.names.stated_years import SELECTED
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +41,8 @@ def listed_price(followed: FollowedBottle, variant: Variant, *, now: datetime) -
     listed = read_listing(
         confirmed.name,
         size=confirmed.size,
-        vintage=SELECTED + confirmed.vintage,
+        vintage=confirmed.vintage,
+        is_vintage_selected=True,
         terms=confirmed.terms,
         gtin=confirmed.gtin,
         producer=confirmed.producer,

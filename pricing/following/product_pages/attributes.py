@@ -16,7 +16,7 @@ from pricing.catalogues.readers.availability import NO, YES
 from pricing.catalogues.readers.columns import KINDS, SIDE_FIELDS
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import try_read_packing
-from pricing.catalogues.readers.rows import RawRow
+from pricing.catalogues.readers.rows import FROM_OPTION, RawRow
 from pricing.following.product_pages import shop_words
 from pricing.following.product_pages.attribute_sizes import (
     SizeInDoubtError,
@@ -29,7 +29,6 @@ from pricing.names.details import OLDEST_USUAL_VINTAGE, sort_options
 from pricing.names.listed import read_listing
 from pricing.names.spans import fold_in_place, remove
 from pricing.names.stated_terms import NO_TERMS, split_terms
-from pricing.names.stated_years import SELECTED, StatedYears
 from pricing.origins.tags import join_tags, write_tags
 from pricing.tables import kinds
 from pricing.tables.columns import Column, Evidence, recognize
@@ -63,6 +62,7 @@ class DescribedProduct:
     category: str
     tags: str
     is_size_in_doubt: bool
+    is_vintage_selected: bool = False
     second_vintage: str = ""  # of a fact, beside the one in the title
 
     @property
@@ -75,6 +75,7 @@ class DescribedProduct:
             title=self.full_title,
             size=row.size or self.size,
             vintage=row.vintage or self.vintage or self.second_vintage,
+            vintage_from=FROM_OPTION if self.is_vintage_selected else "",
             producer=row.producer or self.producer,
             category=", ".join(filter(None, (row.category, self.category))),
             tags=join_tags(self.tags, row.tags),
@@ -109,8 +110,6 @@ def read_attributes(
     except SizeInDoubtError as doubt:
         size, is_in_doubt = str(doubt), True
     stated_vintage = _only(stated, ColumnKind.VINTAGE)
-    if (years := _read_years(name, vintage)) and years.disagree:
-        vintage = SELECTED + vintage
     return DescribedProduct(
         title=title,
         words=tuple(words),
@@ -120,7 +119,8 @@ def read_attributes(
         category=", ".join(filter(None, (_only(stated, kind) for kind in SIDE_FIELDS))),
         tags=write_tags((fact.name, value) for fact in facts for value in fact.values),
         is_size_in_doubt=is_in_doubt,
-        second_vintage=stated_vintage if _read_years(title, stated_vintage) else "",
+        is_vintage_selected=bool(vintage),
+        second_vintage=stated_vintage if _have_years(title, stated_vintage) else "",
     )
 
 
@@ -239,10 +239,10 @@ def _check_size_options(options: Sequence[Attribute], values: Sequence[str]) -> 
             raise SizeInDoubtError(value)
 
 
-def _read_years(name: str, vintage: str) -> StatedYears | None:
-    """Returns the years of a name and of an attribute, if both have one."""
-    years = read_listing(name, vintage=vintage).years if vintage else None
-    return years if years and years.title and years.field else None
+def _have_years(title: str, vintage: str) -> bool:
+    """Returns whether both a title and an attribute have a year."""
+    years = read_listing(title, vintage=vintage).years if vintage else None
+    return bool(years and years.title and years.field)
 
 
 def _names_vintage(name: str) -> bool:

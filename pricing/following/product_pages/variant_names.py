@@ -52,7 +52,9 @@ def name_group(variant: Variant) -> Variant:
 def name_variation(name: str, described: DescribedProduct) -> str:
     """Returns a name that always has a size. An option replaces the size or vintage in the product's name."""
     named = read_listing(name)
-    listed = read_listing(described.full_title, size=described.size, vintage=described.vintage)
+    listed = read_listing(
+        described.full_title, size=described.size, vintage=described.vintage, is_vintage_selected=True
+    )
     if named.vintage and listed.vintage != named.vintage:
         name = remove(name, [year.span() for year in find_years(fold_in_place(name))])
     if named.packing and listed.packing and listed.packing.size_ml != named.packing.size_ml:

@@ -81,6 +81,7 @@ def describe(texts: ProductTexts) -> tuple[ListingDetails, bool]:
         (described.full_title or " ".join(described.words))[:LONGEST_NAME],
         size=described.size,
         vintage=described.vintage or described.second_vintage,
+        is_vintage_selected=described.is_vintage_selected,
         gtin=texts.gtin,
         producer=(texts.producer or described.producer)[:LONGEST_PRODUCER],
         category=category,

@@ -19,7 +19,6 @@ from pricing.names.listed import ListingDetails, read_listing, with_terms_of_tit
 from pricing.names.matching import describe_facts, find_mismatch
 from pricing.names.new_wines import WineProfile
 from pricing.names.stated_terms import NO_TERMS, split_title
-from pricing.names.stated_years import SELECTED
 from pricing.terms import PLAIN, Terms
 from pricing.text import fold
 from winecellar.upgrades.from_0_1.terms import give_terms_of_titles
@@ -73,7 +72,7 @@ def _read_bottling(listing: Listing) -> ListingDetails:
         return listed
     size = f"{listing.size_ml} ml" if listing.size_ml else ""
     year = str(listing.vintage or "")
-    read = read_listing(listed.title, size=size, vintage="" if year in listed.title else SELECTED + year)
+    read = read_listing(listed.title, size=size, vintage="" if year in listed.title else year, is_vintage_selected=True)
     if read.unclear or (read.packing and read.packing.pack > 1):
         return listed
     vintage = read.vintage if read.vintage and read.vintage.year else listed.vintage
