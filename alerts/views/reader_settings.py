@@ -1,4 +1,4 @@
-"""Saves a person's time zone, format, currency and country. Their form is on the page of notification settings."""
+"""Saves a person's time zone, format, currency and country. Their form is on the page of settings."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Shows the page of notification settings, and saves those for emails and the Atom feed.
+"""Shows the page of settings, and saves those for emails and the Atom feed.
 
 Secrets and links are shown once, in the response to the form that created them: no session or cookie contains them.
 """

@@ -324,6 +324,17 @@ def test_only_a_currency_with_a_rate_can_be_chosen(alice: Client) -> None:
     assert cellar().currency == "USD"
 
 
+@pytest.mark.slow
+def test_one_page_has_all_settings_and_its_currency_is_the_cellars(alice: Client) -> None:
+    for path in ("/account/notifications", "/cellar/settings"):
+        page = alice.get(path).text
+        assert [page.count('id="id_currency"'), page.count('name="drink_reminder"')] == [1, 1]
+    post(alice, "/account/notifications/reader", time_zone="Europe/Paris", currency="EUR")
+    assert cellar().currency == "EUR"
+    post(alice, "/cellar/settings", drink_reminder="on")
+    assert (cellar().currency, cellar().drink_reminder) == ("EUR", True)
+
+
 # --- Bottles ---------------------------------------------------------------------------------------------------
 
 
@@ -658,7 +669,7 @@ def test_each_count_of_an_import_is_beside_its_label(alice: Client) -> None:
     labels = [label for label, _ in counts]
     assert labels[0] == "New bottles"
     assert labels[1].startswith("Already in your cellar")
-    assert labels[4:7] == ["On order", "Delivered since your last import", "New entries in “What I drank”"]
+    assert labels[4:7] == ["On order", "Delivered since your last import", "New entries in “Drunk”"]
     assert labels[7].startswith("Already drunk, without a date We don’t import them.")
     assert labels[8] == "Rows with errors We don’t import them."
 

@@ -64,10 +64,7 @@ def test_a_visitor_sees_the_biggest_price_drops_of_the_week(
     refresh_price_drops()
     with django_assert_num_queries(3 + 4 + 2):  # drops, wines, offers; the catalogue; pictures, credentials
         seen = drops(stranger)
-    assert (
-        "Biggest price drops this week Cru 1 2016 $50.00 $100.00 50% less Merchant X Create alert for Cru 1 2016 Cru 0"
-        in seen
-    )
+    assert "Reduced this week Cru 1 2016 $50.00 $100.00 50% less Merchant X Create alert for Cru 1 2016 Cru 0" in seen
     assert "Cru 2" not in seen  # it fell by 1%
     assert "Cru 3" not in seen
 
@@ -137,7 +134,7 @@ def test_one_list_has_the_drops_of_my_alerts_and_cellar_and_then_the_others(as_a
     alert("20", wine=wine("0"))
     bottle(wine("2"), inside=cellar_of("alice"))
     assert (
-        "Price drops this week Cru 2 2016 My wine $70.00 at Merchant X 30% less $100.00"
+        "Reduced this week Cru 2 2016 My wine $70.00 at Merchant X 30% less $100.00"
         " Cru 0 2016 My wine $98.00 at Merchant X 2% less $100.00"
         " Cru 1 2016 $50.00 at Merchant X 50% less $100.00 See all reduced wines My cellar"
     ) in words(as_alice)

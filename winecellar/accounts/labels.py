@@ -208,7 +208,7 @@ NOTICES = {
         subject="You have a new link to your cellar",
         text="You created a link to your cellar at Winecellar for other apps. Anyone with the link can see your "
         "bottles, where they are and what they are worth.",
-        button="Open cellar settings",
+        button="Open settings",
         link="cellar_settings",
         footer="Not you? Change your password, which also ends the link.",
     ),
@@ -229,7 +229,7 @@ NOTICES = {
     "member_removed": AccountEmail(
         subject="You were removed from a shared cellar",
         text="The owner removed you from the cellar that you shared at Winecellar. You now use your own cellar again. "
-        "It has a copy of your notes, under “What I drank”. Any bottles that you added stay in the shared cellar, and "
+        "It has a copy of your notes, under “Drunk”. Any bottles that you added stay in the shared cellar, and "
         "you can download a copy of them.",
         button="Open household",
         link="household",

@@ -182,7 +182,9 @@ def test_the_weekly_email_has_the_shared_cellar_and_each_chooses_the_reminder(al
     post(bob, "/cellar/settings", drink_reminder="on")
     overdue = ["Pommard: past its drinking window · $40.00 each"]
     assert drink_reminders(people) == {person("bob").pk: DrinkReminder([], overdue)}
-    assert [client.get("/cellar/settings").context["form"]["drink_reminder"].value() for client in (alice, bob)] == [
+    assert [
+        client.get("/cellar/settings").context["cellar_form"]["drink_reminder"].value() for client in (alice, bob)
+    ] == [
         False,
         True,
     ]

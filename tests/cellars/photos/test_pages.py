@@ -56,7 +56,7 @@ def test_the_labels_vintage_is_shown_with_its_price_and_my_bottles(alice, montro
     assert "Ch. Montrose 2016" in page
     assert "$154.00" in page
     assert "$120.00" not in page
-    assert "In your cellar: 3 bottles 2016 · 2 × 75 cl · Garage Open one" in page
+    assert "In your cellar: 3 bottles 2016 · 2 × 75 cl · Garage Drink one" in page
 
 
 @pytest.mark.slow

@@ -304,13 +304,13 @@ class EstimateForm(forms.Form):
 
 
 class CellarForm(forms.ModelForm):  # type: ignore[type-arg]
-    """Offers the currencies that have an exchange rate."""
+    """The page does not show the currency, which follows its owner's. One that is posted needs an exchange rate."""
 
-    currency = forms.ChoiceField(label="Currency")
+    currency = forms.ChoiceField(required=False)
 
     class Meta:
         model = Cellar
-        fields = ("currency", "scales_by_size", "drink_reminder")
+        fields = ("scales_by_size", "drink_reminder")
         help_texts: ClassVar = {
             "scales_by_size": labels.SCALING_HELP,
             "drink_reminder": "",

@@ -53,9 +53,9 @@ def get_or_create_cellar(*, user_id: int, now: datetime, currency: str = "") -> 
 
 
 def update_cellar(*, cellar: Cellar, currency: str, **settings: bool) -> None:
-    """Changes a cellar's settings. The currency is also that of its owner's other pages."""
-    Cellar.objects.filter(pk=cellar.pk).update(currency=currency, **settings)
-    if cellar.owner_id is not None:
+    """Changes a cellar's settings. A currency, if given, is also that of its owner's other pages."""
+    Cellar.objects.filter(pk=cellar.pk).update(currency=currency or cellar.currency, **settings)
+    if currency and cellar.owner_id is not None:
         get_user_model().objects.filter(pk=cellar.owner_id).update(currency=currency)
 
 

@@ -2,6 +2,6 @@
 
 REVOKED = "The link was revoked."
 
-UNKNOWN_LINK = "This link does not work. Create a new one in the cellar's settings."
+UNKNOWN_LINK = "This link does not work. Create a new one under Settings."
 TOO_MANY_REQUESTS = "Too many requests. Try again later."
 INVALID_AFTER = "`after` must be the ID of a row of bottles. Use the address in `next`."

@@ -1,24 +1,22 @@
-"""Serves the cellar's settings, and creates and revokes the user's JSON link."""
-
-from urllib.parse import urlsplit
+"""Saves the cellar's part of the page of settings, and creates and revokes the user's JSON link."""
 
 from django.conf import settings
 from django.contrib import messages
 from django.http import HttpRequest, HttpResponse, QueryDict
-from django.shortcuts import redirect, render
+from django.shortcuts import redirect
 from django.urls import reverse
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST
 
+from alerts.views.settings import render_settings
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.forms import CellarForm
 from winecellar.cellars.household.selectors import Household, load_household
 from winecellar.cellars.json_link import labels as link_labels
-from winecellar.cellars.json_link.services import create_link, find_link, revoke_link
+from winecellar.cellars.json_link.services import create_link, revoke_link
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.valuation.rates import rates_on
 from winecellar.cellars.views.helpers import FORM_METHODS, own_cellar, signed_in_user
-from winecellar.config.published_key import is_local
 
 
 @own_cellar
@@ -27,14 +25,14 @@ def cellar_settings(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     """Only the manager of a household says how its cellar is valued. The reminder is each person's own."""
     user_id = signed_in_user(request).pk
     household = load_household(cellar, user_id=user_id)
-    form = _make_form(request.POST if request.method == "POST" else None, cellar, household, user_id)
+    form = make_cellar_form(request.POST if request.method == "POST" else None, cellar, household, user_id)
     if form.is_valid():
         services.set_drink_reminder(user_id=user_id, is_on=form.cleaned_data.pop("drink_reminder"))
         if household.is_manager:
             services.update_cellar(cellar=cellar, **form.cleaned_data)
         messages.success(request, labels.SAVED)
-        return redirect("cellar")
-    return _render_settings(request, cellar, household, form)
+        return redirect("cellar-settings")
+    return render_settings(request, cellar_form=form)
 
 
 @own_cellar
@@ -43,9 +41,7 @@ def create_json_link(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     """Shows a new link, this one time."""
     user = signed_in_user(request)
     key = create_link(cellar=cellar, user=user, now=timezone.now())
-    household = load_household(cellar, user_id=user.pk)
-    form = _make_form(None, cellar, household, user.pk)
-    return _render_settings(request, cellar, household, form, settings.SITE_URL + reverse("cellar-json", args=[key]))
+    return render_settings(request, new_link=settings.SITE_URL + reverse("cellar-json", args=[key]))
 
 
 @own_cellar
@@ -56,7 +52,7 @@ def revoke_json_link(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     return redirect("cellar-settings")
 
 
-def _make_form(data: QueryDict | None, cellar: Cellar, household: Household, user_id: int) -> CellarForm:
+def make_cellar_form(data: QueryDict | None, cellar: Cellar, household: Household, user_id: int) -> CellarForm:
     has_reminder = Cellar.objects.filter(owner=user_id, drink_reminder=True).exists()
     form = CellarForm(
         data,
@@ -67,17 +63,3 @@ def _make_form(data: QueryDict | None, cellar: Cellar, household: Household, use
     if not household.is_manager:
         del form.fields["currency"], form.fields["scales_by_size"]
     return form
-
-
-def _render_settings(
-    request: HttpRequest, cellar: Cellar, household: Household, form: CellarForm, new_link: str = ""
-) -> HttpResponse:
-    context = {
-        "cellar": cellar,
-        "form": form,
-        "household": household,
-        "json_link": find_link(cellar=cellar, user_id=signed_in_user(request).pk),
-        "new_link": new_link,
-        "is_link_local": is_local(urlsplit(new_link).hostname or ""),
-    }
-    return render(request, "cellar/settings.html", context)
