@@ -158,7 +158,7 @@ SHOP_STATES = {
     "paused": "Paused",
     "stopped": "No longer followed",
 }
-SHOP_ADDRESS_HELP = "A Shopify or WooCommerce shop, any shop with a sitemap and product markup, or a product feed."
+SHOP_ADDRESS_HELP = "A Shopify or WooCommerce shop, any shop with product markup, or a product feed."
 ENTER_SHOP_ADDRESS = "Enter the shop’s web address, such as https://shop.example."
 ENTER_SHOP_NAME = "Enter the shop’s name."
 CHOOSE_CURRENCY = "Choose the currency of the shop’s prices."
@@ -206,7 +206,21 @@ LIMITED_SHOP_REMEDY = "If this lasts, follow its product feed instead, or ask th
 LIMITED_FEED_REMEDY = "If this lasts, ask the merchant to allow our requests, or to send us its prices."
 LIST_INCOMPLETE = "We have only a part of the shop’s list so far. {reason}"
 NO_PRICE_LIST = (
-    "There is no price list here. Enter the address of a Shopify or WooCommerce shop, a shop with a sitemap, or a"
+    "There is no price list here. Enter the address of a Shopify or WooCommerce shop, a shop with a sitemap or with"
+    " links to its products, or a product feed."
+)
+LINKS_FORBIDDEN = (
+    "We found no sitemap, and the site’s robots.txt does not allow us to read the pages that lead to its products. Ask"
+    " the shop for the address of its product feed."
+)
+PAGES_UNREAD = "We found no product with a clear price, and could not read some of the shop’s pages. {reason}"
+WALK_PROGRESS = (
+    "We found no sitemap, so we follow the shop’s links. We have read {read:,} of the {pages:,} pages found so far. At"
+    " up to {daily:,} pages a day, a full pass takes about {duration}."
+)
+WALK_WITHOUT_PRODUCTS = (
+    "There is no price list here. We found no sitemap, and read {read:,} of the {pages:,} pages that the shop’s links"
+    " lead to. None has product markup with a clear price. Enter the address of a page that lists its wines, or of its"
     " product feed."
 )
 LIST_CLOSED = (
@@ -224,6 +238,7 @@ SITEMAP_PROGRESS = (
 SITEMAP_NOTES = {
     "unclear": "Pages left out because their size or price is unclear: {count:,}.",
     "left_out": "Pages left out because they are in other folders, languages or markets: {count:,}.",
+    "postponed": "Pages left for another day because too many links led to no product: {count:,}.",
     "broken": "Parts of the sitemap that could not be read: {count:,}.",
     "skipped": "Parts of the sitemap left out because they are not named for products: {count:,}.",
 }

@@ -1,13 +1,20 @@
-"""Writes international web addresses in ASCII, as browsers send them. Pure."""
+"""Writes web addresses as we request them: in ASCII, as browsers do, and without tracking. Pure."""
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 from urllib.parse import quote, urljoin, urlsplit
 
 import idna
 
 RESERVED = "/#%[]=:;$&()+,!?*@'~"  # these have a meaning in an address, so they stay as they are
+# Tracking parameters, which do not change the page.
+_TRACKING = re.compile(
+    r"utm_\w+|[a-z]*clk?id|gclsrc|[gw]braid|srsltid|igshi?d?|mc_[ce]id|_hs(?:enc|mi)|_g[al]"
+    r"|_(?:pos|sid|ss|psq|fid)|pr_(?:prod_strat|rec_p?id|ref_pid|seq)",  # Shopify's
+    re.IGNORECASE,
+)
 
 
 def to_ascii(url: str) -> str:
@@ -27,3 +34,8 @@ def resolve_location(url: str, location: str) -> str:
     Headers are decoded as Latin-1, but servers write UTF-8 into this one. Other bytes are sent back unchanged.
     """
     return urljoin(url, location.encode("latin-1").decode(errors="surrogateescape"))
+
+
+def without_tracking(query: str) -> list[str]:
+    """Returns the parameters of an address that decide what it shows."""
+    return [each for each in query.split("&") if not _TRACKING.fullmatch(each.partition("=")[0])]

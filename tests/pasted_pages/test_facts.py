@@ -114,7 +114,7 @@ def test_variations_have_their_own_stock_terms_and_minimum():
         return variant.price, variant.in_stock, read_details(found, variant).tax, is_price_clear(variant)
 
     assert first(is_in_stock=False) == first(is_purchasable=False) == (154, False, "", True)
-    assert first(min_qty=6) == (154, True, "", False)
+    assert first(min_qty=6) == (6 * 154, True, "", True)
     assert first(price_html="$154.00 <small>ex VAT</small>") == (154, True, "excluded", True)
     assert first(price_html="$154.00 <small>ex VAT / $184.80 inc VAT</small>")[1:3] == (True, "included")
 

@@ -38,7 +38,7 @@ def on_offer(*days):
         (wine(offer("20", sku="a"), offer("17", currency="GBP", sku="a")), {"": "20.00"}),
         (wine(RANGE), {}),
         (magento(WINE, "12.00", True, URL, "As low as"), {}),
-        (wine(offer("120"), body="<p>Karton mit 6 Flaschen: 120,00 €"), {}),
+        (wine(offer("120"), body="<p>Karton mit 6 Flaschen: 120,00 €"), {"6 x 750 ml": "120.00"}),
         (wine(offer("12"), body="<p>12,00 € for 37.5 cl"), {"375 ml": "12.00"}),
         (wine(offer("12", name="75cl"), body="<p>12,00 € for 37.5 cl"), {}),
         (wine(offer("60"), body="<p>Primeur<p>60,00 € HT"), {"En Primeur": "60.00"}),

@@ -17,13 +17,24 @@ from django.utils import timezone
 
 from pricing import labels
 from pricing.feeds.errors import FeedError
-from pricing.fetching.client import FetchError, fetch
+from pricing.fetching.client import Download, FetchError
 from pricing.fetching.hosts import HostBusyError
 from pricing.following.pasted import hosts, prices, publishing, services, stored
-from pricing.following.pasted.pins import MissingError, Pin, Reading, UnreadPriceError, find_variant, note_rivals, renew
+from pricing.following.pasted.pins import (
+    MissingError,
+    Pin,
+    Reading,
+    UnreadPriceError,
+    find_variant,
+    narrow,
+    note_rivals,
+    renew,
+)
+from pricing.following.product_pages.addresses import options_in
 from pricing.following.product_pages.doubts import find_doubt
-from pricing.following.product_pages.product import PageTooComplexError, UnreadablePageError, Variant
-from pricing.following.product_pages.reader import MAX_BYTES, read_product
+from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError, Variant
+from pricing.following.product_pages.reader import read_product
+from pricing.following.shops.product_downloads import ProductDownloader
 from pricing.following.sources import services as sources
 from pricing.following.sources import waiting
 from pricing.following.sources.retries import has_failed_too_long
@@ -90,17 +101,28 @@ def last_variant(followed: FollowedBottle) -> Variant | None:
 def _download(source: PastedPage) -> tuple[Reading, str]:
     if hosts.is_blocked(source.address):
         raise UnreadablePageError(labels.PAGE_BLOCKED)
-    # With cached pages, the ETag is theirs. A reading without the canonical address has to be made again.
-    etag = source.etag if "canonical_url" in (source.product or {}) and not source.cached_pages else ""
-    page = fetch(source.address, accept="text/html", max_bytes=MAX_BYTES, etag=etag, obeys_robots=True, priority=True)
-    if (host := sources.host_of(page.url)) != sources.host_of(source.address):
-        raise UnreadablePageError(labels.LEADS_ELSEWHERE.format(host=host))
-    if hosts.is_blocked(page.url):
-        raise UnreadablePageError(labels.PAGE_BLOCKED)
-    if page.body is None and etag and source.product:
-        return replace(stored.load_reading(source.product), url=page.url), etag
-    product = read_product(page.body or b"", content_type=page.headers.get("Content-Type", ""), url=page.url)
-    return Reading(page.url, product), page.etag
+    etag = _choose_etag(source)
+    with ProductDownloader(source) as downloader:
+        page = downloader.get(source.address, etag=etag)
+        if (host := sources.host_of(page.url)) != sources.host_of(source.address):
+            raise UnreadablePageError(labels.LEADS_ELSEWHERE.format(host=host))
+        if hosts.is_blocked(page.url):
+            raise UnreadablePageError(labels.PAGE_BLOCKED)
+        if page.body is None and etag and source.product:
+            return replace(stored.load_reading(source.product), url=page.url), etag
+        return Reading(page.url, downloader.read_whole(page, _read)), downloader.etag
+
+
+def _choose_etag(source: PastedPage) -> str:
+    """With cached pages, the ETag is theirs. A reading may lack the canonical address, or other combinations."""
+    if not source.product or "canonical_url" not in source.product or source.cached_pages:
+        return ""
+    variants = stored.load_reading(source.product).product.variants
+    return "" if any(options_in(variant.url) for variant in variants) else source.etag
+
+
+def _read(page: Download) -> PageProduct:
+    return read_product(page.body or b"", content_type=page.headers.get("Content-Type", ""), url=page.url)
 
 
 def _describe_error(error: FetchError | UnreadablePageError) -> str:
@@ -174,7 +196,9 @@ def _find_variant(followed: FollowedBottle, reading: Reading | MissingError, now
     """Returns the bottle's variant. Updates its pin, which the caller saves. Raises MissingError."""
     if isinstance(reading, MissingError):
         raise reading
-    pin = note_rivals(renew(stored.load_pin(followed.pin), reading), reading)
+    pin = stored.load_pin(followed.pin)
+    reading = narrow(pin, reading)
+    pin = note_rivals(renew(pin, reading), reading)
     followed.pin = stored.dump(pin)
     variant = find_variant(pin, reading)
     if variant.is_price_unread:

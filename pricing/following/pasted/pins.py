@@ -12,8 +12,8 @@ from typing import Literal
 
 from pricing import labels
 from pricing.following.pasted.bottles import describe_variant, read_bottle
-from pricing.following.product_pages.addresses import split_address
-from pricing.following.product_pages.amounts import are_near
+from pricing.following.pasted.candidates import PinCandidates, is_near
+from pricing.following.product_pages.addresses import chosen_options, options_in, split_address
 from pricing.following.product_pages.details import is_price_clear, read_details
 from pricing.following.product_pages.product import ATTRIBUTES, PageProduct, Variant
 from pricing.following.product_pages.variant_codes import contradict, find_by_codes, read_codes
@@ -52,8 +52,17 @@ class Pin:
     has_met_rivals: bool = False  # since then, the page has had offers that only their prices told apart
 
 
+def narrow(pin: Pin, reading: Reading) -> Reading:
+    """Returns the reading with the variants that can be the pinned one."""
+    return replace(reading, product=PinCandidates(pin.variant, pin.reading.product, reading.product).narrow())
+
+
 def find_variant(pin: Pin, reading: Reading) -> Variant:
     """Raises MissingError."""
+    return _find_candidate(pin, narrow(pin, reading))
+
+
+def _find_candidate(pin: Pin, reading: Reading) -> Variant:
     if _lacks_attributes(pin, reading):
         return max(_find_without_attributes(pin, reading), key=attrgetter("in_stock"))
     if not pin.is_provisional and _market(reading.url) != _market(pin.reading.url):
@@ -63,7 +72,7 @@ def find_variant(pin: Pin, reading: Reading) -> Variant:
     if same and not priced:
         raise UnreadPriceError(labels.OTHER_CURRENCY)
     if pin.has_met_rivals:  # one of them may be all that is left
-        priced = [each for each in priced if _is_near(each, pin.variant) or _is_labelled(reading.product, each)]
+        priced = [each for each in priced if is_near(each, pin.variant) or _is_labelled(reading.product, each)]
     for rule in (_by_identifier, _by_label, _by_address if pin.is_provisional else _by_place, _by_price):
         if len(found := rule(pin, reading.product, priced)) == 1:
             return found[0]
@@ -82,15 +91,29 @@ def note_rivals(pin: Pin, reading: Reading) -> Pin:
 
 def renew(pin: Pin, reading: Reading) -> Pin:
     """Completes a pin from a reading that knew less about the page. That must not make its offer count as missing."""
+    pin = _add_options(pin, reading)
     if not _lacks_attributes(pin, reading):
         return _add_shown_lines(pin, reading)
     pin = _add_shown_lines(pin, _without_attributes(pin, reading)[0])
     with suppress(MissingError):
         variant, *others = _find_without_attributes(pin, reading)
-        if not others and _is_near(variant, pin.variant):  # jumps are measured from the pin's price
+        if not others and is_near(variant, pin.variant):  # jumps are measured from the pin's price
             product = replace(reading.product, producer=pin.reading.product.producer)  # as the user confirmed it
             return replace(pin, reading=replace(reading, product=product), variant=variant)
     return pin
+
+
+def _add_options(pin: Pin, reading: Reading) -> Pin:
+    """Ties a pin without options to the only combination that fits it, so that its price is free to change."""
+    old, product = pin.reading.product, narrow(pin, reading).product
+    if options_in(pin.variant.url) or len(product.variants) != 1 or not chosen_options(product.variants[0].url):
+        return pin
+    [variant] = product.variants
+    is_same_page = (product.name, _market(reading.url)) == (old.name, _market(pin.reading.url))
+    is_same_vintage = read_details(old, pin.variant).vintage in (None, read_details(product, variant).vintage)
+    if not (is_same_page and is_same_vintage and variant.price and variant.currency == pin.variant.currency):
+        return pin
+    return Pin(replace(reading, product=replace(product, producer=old.producer)), variant)
 
 
 def _lacks_attributes(pin: Pin, reading: Reading) -> bool:
@@ -125,10 +148,10 @@ def _without_attributes(pin: Pin, reading: Reading) -> tuple[Reading, dict[Varia
 def _find_without_attributes(pin: Pin, reading: Reading) -> list[Variant]:
     """Returns variants of one price. Another size counts only at a near price. Raises MissingError."""
     plain_reading, variants = _without_attributes(pin, reading)
-    found = variants[find_variant(pin, plain_reading)]
+    found = variants[_find_candidate(pin, plain_reading)]
     size = read_details(pin.reading.product, pin.variant).packing or Packing(1, BOTTLE_ML)
     same_size = [each for each in found if read_details(reading.product, each).packing in (None, size)]
-    if not (same_size or _is_near(found[0], pin.variant)):
+    if not (same_size or is_near(found[0], pin.variant)):
         raise MissingError(labels.VARIANT_MISSING)
     return same_size or found
 
@@ -185,15 +208,11 @@ def _is_same_bottle(pin: Pin, product: PageProduct, variant: Variant) -> bool:
 def _may_be_pinned(pin: Pin, variant: Variant) -> bool:
     """A namesake at a far price is rather another size that has taken its place."""
     is_namesake = variant.in_stock and variant.name == pin.variant.name
-    return is_namesake and (_is_near(variant, pin.variant) or not is_price_clear(variant))
+    return is_namesake and (is_near(variant, pin.variant) or not is_price_clear(variant))
 
 
 def _namesakes(product: PageProduct, variant: Variant) -> list[Variant]:
     return [each for each in product.variants if each.name == variant.name]
-
-
-def _is_near(one: Variant, other: Variant) -> bool:
-    return not (one.price and other.price) or are_near(one.price, other.price)
 
 
 def _is_labelled(product: PageProduct, variant: Variant) -> bool:
@@ -237,7 +256,7 @@ def _by_place(pin: Pin, product: PageProduct, candidates: list[Variant]) -> list
     new = [each for each in product.variants if any(each.name == candidate.name for candidate in candidates)]
     if [each.range_end for each in old] != [each.range_end for each in new]:
         return []
-    if (len(old) > 1 or pin.variant.range_end) and not all(map(_is_near, old, new)):
+    if (len(old) > 1 or pin.variant.range_end) and not all(map(is_near, old, new)):
         return []
     found = new[old.index(pin.variant)]
     return [found] if found in candidates and not _contradict(pin, product, found) else []

@@ -18,13 +18,13 @@ _NUMBER = r"[0-9]{1,20}"
 _OPTION = r"[\w .,/-]{1,40}"
 # Each pattern is for `name=value`.
 _VARIANT = re.compile(
-    rf"(?:variant|variant_?id|variation_id|id_product_attribute)={_NUMBER}"
+    rf"(?:variant|variant_?id|variation_id|id_product_attribute|group\[[0-9]+\])={_NUMBER}"
     rf"|(?:attribute_[\w-]+|size|format|vintage|sku|number)={_OPTION}",
     re.IGNORECASE,
 )
 _PRODUCT_OR_MARKET = re.compile(
     rf"(?:id|p|pid|id_product|products?_?id|item_?id|article_?id|id_lang|id_currency)={_NUMBER}"
-    rf"|(?:product|route|controller|main_page|post_type)={_OPTION}"
+    rf"|(?:product|route|controller|main_page|post_type)={_OPTION}|rewrite=[\w-]+"
     r"|(?:currency|country|market|lang|language|locale|___store)=[a-z]{2,3}(?:[-_][a-z]{2})?",
     re.IGNORECASE,
 )

@@ -5,7 +5,11 @@ from __future__ import annotations
 import re
 from urllib.parse import urlsplit
 
+from django.db.models import QuerySet
+
+from pricing.fetching.addresses import without_tracking
 from pricing.following.pasted import documents
+from pricing.following.product_pages.addresses import chosen_options, product_number, split_address, with_options
 from pricing.following.sources import services
 from pricing.models import Listing, Wine
 from pricing.names.bottle_sizes import BOTTLE_ML
@@ -32,20 +36,38 @@ def find_wines(address: str) -> list[Wine]:
     # A link may have parameters that the shop's list leaves out.
     is_same = {(path, query), (path, "")}.__contains__
     same = [pk for pk, url in near.values_list("pk", "url") if is_same(_split_address(url)[:2])]
+    same += _find_combinations(listings, address)
 
     def rank(listing: Listing) -> tuple[bool, bool]:
         assert listing.wine is not None
         variants = (listing.source_id.rpartition("/")[2], _split_address(listing.url)[2])
-        return variant not in variants, listing.wine.size_ml != BOTTLE_ML
+        is_named = _names_combination(address, listing.url) if chosen_options(listing.url) else variant in variants
+        return not is_named, listing.wine.size_ml != BOTTLE_ML
 
     found = sorted(Listing.objects.filter(pk__in=same).select_related("wine").order_by("pk"), key=rank)
     return [listing.wine for listing in found if listing.wine]
 
 
+def _find_combinations(listings: QuerySet[Listing], address: str) -> list[int]:
+    """Returns the listings of a PrestaShop product, each of which has an address of its own."""
+    number = product_number(address)
+    if not (number.isascii() and number.isdigit()):
+        own_path = listings.filter(url__contains=f"{urlsplit(address).path}?group")
+        return list(own_path.values_list("pk", flat=True))
+    near = listings.filter(url__regex=rf"(/|id_product=){number}[-&]").values_list("pk", "url")
+    return [pk for pk, url in near if chosen_options(url) and product_number(url) == number]
+
+
+def _names_combination(address: str, link: str) -> bool:
+    if options := chosen_options(address):
+        return options.items() <= chosen_options(link).items()
+    return split_address(address) == split_address(with_options(link, {}))
+
+
 def _split_address(url: str) -> tuple[str, str, str]:
     """Returns the path, the query and Shopify's variant, without what differs between links to the same page."""
     parts = urlsplit(url)
-    parameters = services.without_tracking(parts.query)
+    parameters = without_tracking(parts.query)
     variant = next((each.removeprefix(VARIANT) for each in parameters if each.startswith(VARIANT)), "")
     query = "&".join(each for each in parameters if not each.startswith(VARIANT))
     return _COLLECTION.sub("", parts.path).rstrip("/"), query, variant

@@ -17,7 +17,9 @@ Json = dict[str, Any]
 def dump(value: Reading | Pin | PageBottle) -> Json:
     dumped: Json = asdict(value, dict_factory=lambda items: {name: _to_json(each) for name, each in items})
     if not isinstance(value, PageBottle):
-        _move_beside_product(dumped.get("reading", dumped))
+        reading = dumped.get("reading", dumped)
+        del reading["product"]["other_combinations"]  # they are among the variants by now
+        _move_beside_product(reading)
     return dumped
 
 

@@ -9,4 +9,8 @@ gone.
 
 facts.py finds the product's table of facts, and variations.py WooCommerce's variations. attributes.py reads both, as
 it does for the lists, webhooks and exports of shop systems, and variant_names.py adds the result to the variants.
+cases.py names a case or a minimum quantity.
+
+A PrestaShop page has one combination: combination_form.py reads its options, and combinations.py joins such pages.
+links.py reads the links of a page, for shops without a sitemap.
 """

@@ -66,3 +66,4 @@ class PageProduct:
     delivers_to: frozenset[str] = frozenset()  # the countries in its shipping details, unchecked
     canonical_url: str | None = ""  # as the page names it. None in a stored reading that has not looked for it
     tags: str = ""  # see origins/tags.py
+    other_combinations: tuple[Variant, ...] = ()  # without prices, which are on the pages at their links

@@ -12,6 +12,8 @@ from pricing import labels
 from pricing.following.product_pages import markup
 from pricing.following.product_pages.addresses import names_variant, split_address
 from pricing.following.product_pages.attributes import read_attributes
+from pricing.following.product_pages.cases import read_minimum, sell_by, settle_case
+from pricing.following.product_pages.combination_form import find_form
 from pricing.following.product_pages.document import absolute_url, clean_text, parse, words_of
 from pricing.following.product_pages.facts import read_facts, read_marked_up_tags
 from pricing.following.product_pages.marked_up import confirm_prices
@@ -22,7 +24,7 @@ from pricing.following.product_pages.product import PageProduct, PageTooComplexE
 from pricing.following.product_pages.product_area import ProductArea, find_area
 from pricing.following.product_pages.shown import ShownPrices
 from pricing.following.product_pages.shown_price import check_prices
-from pricing.following.product_pages.shown_stock import check_minimum, check_stock
+from pricing.following.product_pages.shown_stock import check_stock
 from pricing.following.product_pages.shown_terms import add_shown_terms
 from pricing.following.product_pages.unmarked import read_unmarked
 from pricing.following.product_pages.variant_names import add_facts, name_group
@@ -77,6 +79,9 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
     name = next(filter(None, map(name_of, nodes)), subject.heading)
     area, own_part = find_area(shown, name), OwnPart(page, name)
     facts = read_facts(own_part, nodes)
+    form = find_form(own_part, url, facts) if own else None
+    if form:
+        area = form.without_options(area)
     described = read_attributes(name, facts=facts)
     categories = [text_of(each, "name") for node in nodes for each in list_of(node.get("category"))]
     product = PageProduct(
@@ -90,9 +95,21 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         canonical_url=subject.canonical_url,
     )
 
+    def with_attributes(variants: list[Variant]) -> PageProduct:
+        others: tuple[Variant, ...] = ()
+        if any(own_part.select(_GROUP_FORM)):
+            variants = list(map(name_group, variants))
+        elif form and len(variants) == 1:
+            variants, others = [form.name_chosen(variants[0])], form.list_others(name)
+        else:
+            variants = add_facts(variants, facts)
+        if len(variants) == 1:
+            variants = [settle_case(variants[0], area, minimum=read_minimum(own_part))]
+        return replace(product, variants=tuple(variants), selected=_select(variants, url), other_combinations=others)
+
     def without_price(reason: str, *, in_stock: bool = True) -> UnreadablePageError:
         unpriced = check_stock([Variant(name, None, "", in_stock)], page, shown, area)
-        return UnreadablePageError(reason, replace(product, variants=tuple(add_facts(unpriced, facts))))
+        return UnreadablePageError(reason, with_attributes(unpriced))
 
     if not (own and name):
         raise without_price(labels.SEVERAL_PRODUCTS if max(map(len, found)) > 1 else labels.NO_PRODUCT)
@@ -104,14 +121,11 @@ def extract_product(body: bytes, content_type: str, url: str) -> PageProduct:
         raise without_price(labels.NO_PRICE)
     try:
         if variations := read_variations(own_part, subject, replace(variants[0], name=name), facts, shown, area):
-            variants = [_check_signs(variant, shown) for variant in variations]
-        else:
-            variants = _check_with_page(variants, page, shown, area, is_marked_up=is_marked_up)
-            is_group = any(own_part.select(_GROUP_FORM))
-            variants = list(map(name_group, variants)) if is_group else add_facts(variants, facts)
+            variants = [sell_by(_check_signs(variant, shown), variant.quantity) for variant in variations]
+            return replace(product, variants=tuple(variants), selected=_select(variants, url))
+        return with_attributes(_check_with_page(variants, page, shown, area, is_marked_up=is_marked_up))
     except UnreadablePageError as error:
         raise without_price(str(error), in_stock=any(variant.in_stock for variant in variants)) from error
-    return replace(product, variants=tuple(variants), selected=_select(variants, url))
 
 
 def _read_markup(
@@ -138,8 +152,7 @@ def _check_with_page(
         variants = check_prices(variants, shown, area)
     variants = add_shown_terms(variants, shown, area)
     variants = [_check_signs(variant, shown) for variant in variants]
-    variants = check_stock(variants, page, shown, area)
-    return check_minimum(variants, page)
+    return check_stock(variants, page, shown, area)
 
 
 def _choose_reading(readings: list[list[Variant]], shown: ShownPrices) -> list[Variant]:

@@ -1,4 +1,4 @@
-"""Reads what a visitor can put into the cart, whatever the markup says: nothing, or only several bottles."""
+"""Reads whether a visitor can put the product into the cart, whatever the markup says."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from dataclasses import replace
 from selectolax.lexbor import LexborHTMLParser
 
 from pricing.following.product_pages import shop_words
-from pricing.following.product_pages.document import attribute
 from pricing.following.product_pages.lines import Line, Looks
 from pricing.following.product_pages.product import Variant
 from pricing.following.product_pages.product_area import ProductArea
@@ -16,7 +15,6 @@ from pricing.following.product_pages.shown import ShownPrices
 from pricing.text import fold
 
 MAX_NOTICE_WORDS = 8
-_QUANTITY_FIELD = 'input[name="quantity"], input[name="qty"]'
 _MAGENTO_SOLD_OUT = ".product-info-main .product-info-stock-sku > .stock.unavailable"  # its markup does not say so
 
 
@@ -30,15 +28,6 @@ def check_stock(
     elif area.prices and _says_sold_out(shown, area):
         chosen = [variant for variant in variants if variant.price == area.prices[0].amount]
         return [replace(variant, in_stock=False) if [variant] == chosen else variant for variant in variants]
-    return variants
-
-
-def check_minimum(variants: list[Variant], page: LexborHTMLParser) -> list[Variant]:
-    """Reads the least number that the field for the quantity accepts."""
-    field = page.css_first(_QUANTITY_FIELD)
-    minimum = attribute(field, "min") if field else ""
-    if len(variants) == 1 and re.fullmatch("[0-9]{1,2}", minimum):
-        return [replace(variants[0], quantity=max(variants[0].quantity, int(minimum)))]
     return variants
 
 

@@ -130,7 +130,7 @@ def _find_packing(variant: Variant, own: ShownPrice, area: ProductArea) -> tuple
         if shop_words.SOLD_BY.search(fold(note)):
             return count, ""
     if not PER_BOTTLE.search(own.caption):
-        if count := _count_by_bottle_price(own, area):
+        if count := count_by_bottle_price(own, area):
             return count, cases.get(count, "")
         for count, note in cases.items():
             if not _shows_case_price(own, count, area):
@@ -152,7 +152,7 @@ def _read_packing(note: str) -> Packing | None:
     return None
 
 
-def _count_by_bottle_price(own: ShownPrice, area: ProductArea) -> int:
+def count_by_bottle_price(own: ShownPrice, area: ProductArea) -> int:
     """Returns the number of bottles if the price of one, beside this price, is a part of it. Otherwise 0."""
     for other in area.prices:
         count = round(own.amount / other.amount) if other.amount else 0

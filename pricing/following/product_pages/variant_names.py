@@ -66,6 +66,14 @@ def name_variation(name: str, described: DescribedProduct) -> str:
     return _join(name, [*described.words, vintage, size])
 
 
+def name_case(variant: Variant, packing: Packing) -> str:
+    """Returns the name of a case of the variant's bottles."""
+    own_name, _, attributes = variant.name.partition(ATTRIBUTES)
+    own_name, attributes = (remove(text, find_packing_words(fold_in_place(text))) for text in (own_name, attributes))
+    vintage = "" if read_listing(variant.name).vintage else read_caption(variant).vintage
+    return _join(own_name, [attributes, vintage, f"{packing.pack} x {packing.size_ml} ml"])
+
+
 def _vintage_words(described: DescribedProduct) -> str:
     listed = read_listing("", vintage=described.vintage)
     return str(listed.vintage.year or "NV") if listed.vintage else listed.title.strip()  # “2019/20” is in the title

@@ -35,6 +35,7 @@ class Downloader:
     def __init__(self, source: PriceSource, label: str = "") -> None:
         self._source, self._label = source, label
         self._turn_began: float | None = None
+        self._keys: list[str] = []
         self.began_at = timezone.now()
 
     def anew(self, label: str) -> Downloader:
@@ -43,13 +44,14 @@ class Downloader:
     def get(self, url: str, *, etag: str = "") -> Download:
         """Returns a document, without a body if it still has the ETag. Raises FetchError or HostBusyError."""
         key = self._key(url, etag)
+        self._keys.append(key)
         recent = SavedDownload.objects.filter(source=self._source.pk, read_at__gt=timezone.now() - RETENTION)
         if saved := recent.filter(key=key).first():
             self.began_at = min(self.began_at, saved.read_at)
             return _restore(saved)
         self._limit_turn(url)
         try:
-            download = download_document(url, etag=etag)
+            download = self._download(url, etag)
         except FetchError as error:
             if error.is_missing or error.is_denied:
                 self._save_error(key, error)
@@ -67,6 +69,13 @@ class Downloader:
                 raise
             self._save_error(self._key(url, ""), FetchError(str(error), status=404))
             return None
+
+    def forget(self) -> None:
+        """Deletes the documents that it has got, so that they are downloaded again next time."""
+        SavedDownload.objects.filter(source=self._source.pk, key__in=self._keys).delete()
+
+    def _download(self, url: str, etag: str) -> Download:
+        return download_document(url, etag=etag)
 
     def _key(self, url: str, etag: str) -> str:
         return blake2b(json.dumps([self._label, url, etag]).encode(), digest_size=16).hexdigest()

@@ -81,6 +81,7 @@ class PriceList:
     cached_pages: bytes = b""
     read_at: datetime | None = None
     interruption: FetchError | None = None
+    has_unread_pages: bool = False  # so that the wines on them are no arrivals
 
 
 class ListPage(NamedTuple):

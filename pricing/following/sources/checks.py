@@ -29,7 +29,7 @@ from pricing.following.sources.preview import summarize
 from pricing.following.sources.services import SourceRefusedError
 from pricing.listings import services as listings_services
 from pricing.listings.wine_offers import row_time
-from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource, SitemapPage
+from pricing.models import CatalogueFile, CataloguePiece, CatalogueSettings, Merchant, PriceSource
 from pricing.money.ecb_files import RatesError
 
 log = structlog.get_logger(__name__)
@@ -150,11 +150,11 @@ def _store(source: PriceSource, price_list: PriceList, now: datetime) -> Catalog
     if last is not None and _is_same(price_list, last):
         if is_partial and last.queued:
             return last
-        if is_partial == last.is_partial and (reused := _reuse(source, last, as_of=as_of, now=now)):
+        if is_partial == last.is_partial and (reused := _reuse(source, last, price_list, as_of=as_of, now=now)):
             return reused
     assert source.merchant is not None
     assert price_list.data is not None  # we only ask for changes while we have the content
-    file_settings = _file_settings(source, price_list.charset, is_partial=is_partial)
+    file_settings = _file_settings(source, price_list, price_list.charset)
     file = files.receive(
         merchant=source.merchant,
         name=source.address,
@@ -177,7 +177,9 @@ def _is_same(price_list: PriceList, file: CatalogueFile) -> bool:
     return has_same_data and price_list.facts.get("currency") in (None, _stated_currency(file))
 
 
-def _reuse(source: PriceSource, last: CatalogueFile, *, as_of: datetime, now: datetime) -> CatalogueFile | None:
+def _reuse(
+    source: PriceSource, last: CatalogueFile, price_list: PriceList, *, as_of: datetime, now: datetime
+) -> CatalogueFile | None:
     """Returns the last file while it waits for its import, or else a new import of its content if we still have it."""
     is_preview = last.status == CatalogueFile.Status.UPLOADED and not last.queued
     if last.status not in CatalogueFile.FINISHED and not (is_preview and source.followed_at):
@@ -185,7 +187,7 @@ def _reuse(source: PriceSource, last: CatalogueFile, *, as_of: datetime, now: da
             services.queue_import(last)  # the last command may be a dead letter that was discarded
         return last
     # The merchant's currency may have been corrected.
-    last.settings = _file_settings(source, last.charset, is_partial=last.is_partial)
+    last.settings = _file_settings(source, price_list, last.charset)
     return files.import_again(last, as_of=as_of, now=now)
 
 
@@ -193,7 +195,7 @@ def _stated_currency(file: CatalogueFile) -> str | None:
     return (file.settings or {}).get("stated_currency")
 
 
-def _file_settings(source: PriceSource, charset: str, *, is_partial: bool) -> dict[str, Any]:
+def _file_settings(source: PriceSource, price_list: PriceList, charset: str) -> dict[str, Any]:
     """Returns the merchant's settings with those that a followed shop needs. Raises FileRefusedError."""
     stored, _ = CatalogueSettings.objects.select_related("merchant").get_or_create(merchant=source.merchant)
     stored.format = source.format  # a list in another format is refused, not misread
@@ -204,11 +206,12 @@ def _file_settings(source: PriceSource, charset: str, *, is_partial: bool) -> di
     snapshot = row_source.snapshot_settings(stored, charset=charset)
     if source.kind == Kind.SITEMAP:
         snapshot["lapses_unpriced"] = True
-        snapshot["has_unread_pages"] = SitemapPage.objects.filter(source=source, read_at=None, failures=0).exists()
+        snapshot["has_unread_pages"] = price_list.has_unread_pages
     if currency := (source.stated or {}).get("currency"):
         snapshot["stated_currency"] = currency
         if not source.followed_at:  # the merchant gets it when the shop is followed
             snapshot["file"]["currency"] = currency
+    is_partial = price_list.interruption is not None
     absent = CatalogueSettings.Absent.KEEP if is_partial else CatalogueSettings.Absent.WITHDRAW
     return {**snapshot, "absent": absent, "partial": is_partial, "take_broken": False, "source": source.pk}
 

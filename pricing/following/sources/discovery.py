@@ -16,6 +16,7 @@ from pricing.following.shops.price_lists import (
     website_of,
 )
 from pricing.following.shops.registry import PRICE_LISTS
+from pricing.following.shops.sitemap.price_list import find_by_links
 from pricing.following.shops.sitemap.sitemaps import is_sitemap
 from pricing.following.sources.product_feeds import find_feed, read_feed
 from pricing.following.sources.site_name import read_site_name
@@ -43,9 +44,10 @@ def find_price_list(source: PriceSource) -> PriceList:
 
 
 def _try_systems(source: PriceSource, home: HomePage) -> PriceList:
-    """Returns the first list that the shop shows us. Otherwise raises the problem of its most likely system."""
+    """Returns the first list that the shop shows us. Otherwise raises its problem, but never that of a guess."""
     names_sitemap = bool(load_robots(home.url).sitemaps)
     problems: list[Exception] = []
+    has_sitemap = home.is_sitemap
     for kind in _order_kinds(home, names_sitemap=names_sitemap):
         try:
             if price_list := PRICE_LISTS[kind].find(source, home):
@@ -54,14 +56,21 @@ def _try_systems(source: PriceSource, home: HomePage) -> PriceList:
             if kind != Kind.SITEMAP:
                 raise
             problems.append(error)
+            has_sitemap = True
         except FetchError as error:
             is_guess = kind != Kind.SITEMAP and not PRICE_LISTS[kind].MARKS.search(home.text)
             if _ends_search(error, kind, is_guess=is_guess, names_sitemap=names_sitemap):
                 raise
-            if kind == Kind.SITEMAP or not error.is_denied:
-                problems.append(error)
-            elif not is_guess:
-                problems.append(NoPriceListError(labels.LIST_CLOSED.format(status=error.status)))
+            if not is_guess:
+                is_closed = kind != Kind.SITEMAP and error.is_denied
+                problems.append(
+                    NoPriceListError(labels.LIST_CLOSED.format(status=error.status)) if is_closed else error
+                )
+    if not has_sitemap:
+        try:
+            return find_by_links(source, home)
+        except NoPriceListError as error:
+            problems.append(error)
     raise problems[0] if problems else NoPriceListError(labels.NO_PRICE_LIST)
 
 

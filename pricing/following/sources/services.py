@@ -19,7 +19,7 @@ from jobs.outbox import publish
 from pricing import labels
 from pricing.catalogues import files
 from pricing.constants import CURRENCIES
-from pricing.fetching.addresses import to_ascii
+from pricing.fetching.addresses import to_ascii, without_tracking
 from pricing.fetching.client import DisallowedError, FetchError
 from pricing.following.shops.downloader import forget_downloads
 from pricing.following.shops.folders import are_separate
@@ -33,12 +33,6 @@ from security import safe_http
 
 log = structlog.get_logger(__name__)
 MAX_NAME_LENGTH, MAX_ADDRESS_LENGTH = 120, 1_000
-# Tracking parameters, which do not change the page.
-_TRACKING = re.compile(
-    r"utm_\w+|[a-z]*clk?id|gclsrc|[gw]braid|srsltid|igshi?d?|mc_[ce]id|_hs(?:enc|mi)|_g[al]"
-    r"|_(?:pos|sid|ss|psq|fid)|pr_(?:prod_strat|rec_p?id|ref_pid|seq)",  # Shopify's
-    re.IGNORECASE,
-)
 
 
 class SourceRefusedError(Exception):
@@ -62,11 +56,6 @@ def read_address(text: str) -> str:
     if len(address) > MAX_ADDRESS_LENGTH:
         raise SourceRefusedError(f"The address has more than {MAX_ADDRESS_LENGTH:,} characters.")
     return address
-
-
-def without_tracking(query: str) -> list[str]:
-    """Returns the parameters of an address that decide what it shows."""
-    return [each for each in query.split("&") if not _TRACKING.fullmatch(each.partition("=")[0])]
 
 
 def check_command(source: PriceSource) -> NewMessage:

@@ -16,6 +16,7 @@ from pricing.models import PriceSource, SitemapPage
 
 PAGES_AT_ONCE = 2_000
 UNLISTED_RETENTION = timedelta(days=7)  # a sitemap may be incomplete while it is being written
+HAS_OFFERS = Q(is_gone=False) & ~Q(products=[])
 SAVE = """
 INSERT INTO pricing_sitemappage AS page (source_id, url_hash, url, lastmod, is_product, listed_at)
 SELECT %(source)s, *, %(now)s FROM unnest(%(keys)s::text[], %(urls)s::text[], %(lastmods)s::text[], %(hints)s::bool[])
@@ -31,6 +32,11 @@ def page_key(url: str) -> str:
     return blake2b(f"{unquote(parts.path).rstrip('/')}?{parts.query}".encode(), digest_size=8).hexdigest()
 
 
+def lock_source(source: PriceSource) -> bool:
+    """Keeps a source until the end of the transaction. Returns False if its preview was discarded meanwhile."""
+    return bool(PriceSource.objects.select_for_update(no_key=True).filter(pk=source.pk).values_list("pk"))
+
+
 def save_pages(source: PriceSource, entries: Collection[SitemapEntry], *, most_changes: int, now: datetime) -> None:
     """Adds new pages, and marks as changed those with another date and the products that are no longer listed.
 
@@ -39,8 +45,8 @@ def save_pages(source: PriceSource, entries: Collection[SitemapEntry], *, most_c
     pages = SitemapPage.objects.filter(source=source)
     by_key = sorted({page_key(entry.url): entry for entry in entries}.items())
     with transaction.atomic():
-        if not PriceSource.objects.select_for_update(no_key=True).filter(pk=source.pk).values_list("pk"):
-            return  # its preview was discarded meanwhile
+        if not lock_source(source):
+            return
         for start in range(0, len(by_key), PAGES_AT_ONCE):
             chunk = dict(by_key[start : start + PAGES_AT_ONCE])
             urls, lastmods, hints = map(list, zip(*chunk.values(), strict=True))
@@ -48,10 +54,9 @@ def save_pages(source: PriceSource, entries: Collection[SitemapEntry], *, most_c
             execute(SAVE, {"source": source.pk, "now": now, **columns})
         if pages.filter(is_changed=True).count() > most_changes:
             pages.filter(is_changed=True).update(is_changed=False)
-        has_offers = Q(is_gone=False) & ~Q(products=[])
-        pages.filter(has_offers, listed_at=source.listed_at or now).update(is_changed=True)
+        pages.filter(HAS_OFFERS, listed_at=source.listed_at or now).update(is_changed=True)
         pages.filter(
-            ~has_offers, Q(listed_at__lt=now - UNLISTED_RETENTION) | Q(listed_at__lt=now, read_at=None)
+            ~HAS_OFFERS, Q(listed_at__lt=now - UNLISTED_RETENTION) | Q(listed_at__lt=now, read_at=None)
         ).delete()
-        PriceSource.objects.filter(pk=source.pk).update(listed_at=now)
+        PriceSource.objects.filter(pk=source.pk).update(listed_at=now, follows_links=False)
     source.listed_at = now

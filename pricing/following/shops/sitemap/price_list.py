@@ -1,4 +1,4 @@
-"""Reads the next pages of a shop with a sitemap, and writes what is known of all its pages as a price list in CSV."""
+"""Reads the next pages of a shop, and writes what is known of all its pages as a price list in CSV."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ import io
 import re
 from collections.abc import Iterator
 from datetime import datetime, timedelta
-from itertools import chain
+from itertools import chain, islice, takewhile
 
 from django.conf import settings
-from django.db.models import Count, Q
+from django.db.models import Count, Q, Sum
 from django.utils import timezone
 
 from jobs.lib.time_format import span_in_words
@@ -24,7 +24,7 @@ from pricing.following.shops.downloader import Downloader
 from pricing.following.shops.folders import market_of
 from pricing.following.shops.price_lists import HomePage, Kind, NoPriceListError, PriceList, ShopFacts, website_of
 from pricing.following.shops.product_lines import IN_STOCK, SOLD_OUT
-from pricing.following.shops.sitemap import sitemaps
+from pricing.following.shops.sitemap import sitemaps, walk
 from pricing.following.shops.sitemap.pacing import Pacing, pages_a_day
 from pricing.following.shops.sitemap.pages import PAGES_AT_ONCE, save_pages
 from pricing.following.shops.sitemap.products import listing_id, load_listings
@@ -54,12 +54,29 @@ def find(source: PriceSource, home: HomePage) -> PriceList | None:
     address = website_of(home.url) if home.is_sitemap else home.url
     downloader = Downloader(source)
     for url in [home.url] if home.is_sitemap else sitemaps.candidates(address):
-        sitemap = sitemaps.read_sitemap(downloader, url, folder=market_of(address))
+        try:
+            sitemap = sitemaps.read_sitemap(downloader, url, folder=market_of(address))
+        except FetchError as error:
+            is_guess = not (home.is_sitemap or url.endswith(sitemaps.ROBOTS))
+            if is_guess and not error.is_refusal:  # firewalls answer in any way for other systems' addresses
+                continue
+            raise
         if sitemap.pages:
-            language = found[1].lower() if (found := _LANGUAGE.search(home.text)) else ""
-            source.url, source.folder = url, sitemaps.choose_folder(list(sitemap.pages), address, language=language)
+            source.url, source.follows_links = url, False
+            source.folder = sitemaps.choose_folder(list(sitemap.pages), address, language=_language_of(home))
             return _check(source, downloader, sitemap)
     return None
+
+
+def find_by_links(source: PriceSource, home: HomePage) -> PriceList:
+    """Reads a sample of the pages that the home page leads to."""
+    source.url, source.follows_links = home.url, True
+    source.folder = walk.choose_folder(home, language=_language_of(home))
+    return _check(source, Downloader(source))
+
+
+def _language_of(home: HomePage) -> str:
+    return found[1].lower() if (found := _LANGUAGE.search(home.text)) else ""
 
 
 def read(source: PriceSource) -> PriceList:
@@ -70,8 +87,11 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
     began_at = timezone.now()
     daily = pages_a_day(load_robots(source.url).crawl_delay)
     pacing, visits = Pacing(source, daily), Visits(source)
-    if sitemap is None and pacing.is_sitemap_due(began_at):
-        sitemap = sitemaps.read_sitemap(downloader, source.url, folder=source.folder)
+    if sitemap is None and pacing.is_pass_due(began_at):
+        if source.follows_links:
+            walk.Walk(source).begin_pass(began_at)
+        else:
+            sitemap = sitemaps.read_sitemap(downloader, source.url, folder=source.folder)
     is_saved = source.listed_at is not None and source.listed_at > downloader.began_at  # before the check had to wait
     if sitemap is not None and not is_saved:
         _save_sitemap(source, sitemap, daily)
@@ -83,6 +103,7 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
         if not (error.is_refusal and _has_prices_to_show(source, visits)):
             raise
         interruption = error
+    _require_products(source, visits)
     now = timezone.now()
     spent = pacing.time_for(read_before + visits.requests + (sitemap.files if sitemap else 0))
     due_at, early_at = pacing.next_checks(not_before=max(began_at + spent, now + pause), now=now)
@@ -98,6 +119,7 @@ def _check(source: PriceSource, downloader: Downloader, sitemap: sitemaps.Sitema
         early_in=early_at - now,
         note=" ".join(filter(None, [*_describe_pass(source, pacing, daily), problem])),
         interruption=interruption,
+        has_unread_pages=pacing.has_unread_pages(),
     )
 
 
@@ -115,9 +137,13 @@ def _read_pages(source: PriceSource, pacing: Pacing, visits: Visits, read_before
     """Returns how long the shop has to be left alone, and why. Raises if it refuses us, or nothing new was read."""
     count, time_limit = settings.SITEMAP_CHECK if source.followed_at else settings.SITEMAP_SAMPLE
     try:
-        visits.read(pacing.due_pages(timezone.now())[: max(count - read_before, 0)], time_limit)
+        visits.read(islice(pacing.next_pages(), max(count - read_before, 0)), time_limit)
+        if source.follows_links and not source.followed_at:  # a long menu can fill the whole sample
+            count, time_limit = settings.SITEMAP_CHECK
+            further = takewhile(lambda _: not _has_prices_to_show(source, visits), pacing.next_pages())
+            visits.read(islice(further, count), time_limit)
     except HostBusyError as busy:
-        if not (visits.products or (source.followed_at and visits.requests > 1)):
+        if not (visits.products or (source.followed_at and visits.visited > 1)):
             raise
         return busy.wait, ""
     except (FetchError, NoPriceListError) as error:
@@ -141,25 +167,31 @@ def _describe_pass(source: PriceSource, pacing: Pacing, daily: int) -> Iterator[
     counts = pages.aggregate(
         pages=Count("pk"),
         read=Count("read_at"),
+        requests=Sum("requests", default=0),
         unclear=Count("pk", filter=has_products & ~Q(products__contains=[{"is_current": True}])),
     )
-    duration = pacing.time_for(counts["pages"])
+    duration = pacing.time_for(counts["requests"])
     unit = timedelta(minutes=1) if duration < timedelta(hours=1) else timedelta(hours=1)
-    yield labels.SITEMAP_PROGRESS.format(
-        **counts, daily=daily, duration=span_in_words(max(round(duration / unit), 1) * unit)
-    )
+    progress = labels.WALK_PROGRESS if source.follows_links else labels.SITEMAP_PROGRESS
+    yield progress.format(**counts, daily=daily, duration=span_in_words(max(round(duration / unit), 1) * unit))
     if counts["unclear"]:
         yield labels.SITEMAP_NOTES["unclear"].format(count=counts["unclear"])
+    if postponed := pacing.count_postponed():
+        yield labels.SITEMAP_NOTES["postponed"].format(count=postponed)
     yield source.sitemap_note
 
 
-def _write_list(source: PriceSource, now: datetime) -> bytes:
+def _require_products(source: PriceSource, visits: Visits) -> None:
     """Raises NoPriceListError if no page has had a clear price, or has shown that its product is sold out."""
     pages = SitemapPage.objects.filter(source=source)
     is_clear = Q(products__regex=r'"price": "[0-9]') | Q(products__contains=[{"is_current": True}])
     if not pages.filter(is_clear).exists():
         counts = pages.aggregate(pages=Count("pk"), read=Count("read_at"))
-        raise NoPriceListError(labels.SITEMAP_WITHOUT_PRODUCTS.format(**counts))
+        reason = labels.WALK_WITHOUT_PRODUCTS if source.follows_links else labels.SITEMAP_WITHOUT_PRODUCTS
+        raise NoPriceListError(visits.describe_obstacle() or reason.format(**counts))
+
+
+def _write_list(source: PriceSource, now: datetime) -> bytes:
     packed = io.BytesIO()
     with io.TextIOWrapper(gzip.GzipFile(fileobj=packed, mode="w", mtime=0), "utf-8", newline="") as text:
         csv.writer(text).writerows(chain([COLUMNS], _rows(source, now)))

@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 
 from pricing import labels
 from pricing.constants import TAX_UNKNOWN
+from pricing.following.product_pages.addresses import chosen_options, options_in
 from pricing.following.product_pages.amounts import are_near
 from pricing.following.product_pages.captions import name_with_options
 from pricing.following.product_pages.details import is_price_clear, read_details
@@ -155,10 +156,15 @@ def _follow_names(
     first_listings = [_rename(listing, listing.key) for listing in before]
     by_plain_name = _group(replace(product, variants=tuple(plain.values())), first_listings)
     taken = {name for listing in before for name in (listing.name, listing.key)}
+    has_combinations = any(chosen_options(variant.url) for variant in product.variants)
     renamed = []
     for listing in before:
         name = listing.key if listing.key in by_name else listing.name
-        if name not in by_name and ATTRIBUTES not in listing.key:
+        if name not in by_name and has_combinations and options_in(listing.url):
+            heirs = [each for each in by_name if each not in taken and _is_heir(by_name[each], listing, product)]
+            name = min(heirs, default=name)
+            taken.add(name)
+        elif name not in by_name and ATTRIBUTES not in listing.key:
             own = by_plain_name.get(listing.key, [])
             heirs = [each for each, variants in by_name.items() if each not in taken and plain[variants[0]] in own]
             size = read_listing(listing.name).packing or BOTTLE
@@ -166,6 +172,17 @@ def _follow_names(
             taken.add(name)
         renamed.append(_rename(listing, name))
     return renamed
+
+
+def _is_heir(variants: list[Variant], listing: PageListing, product: PageProduct) -> bool:
+    """Returns whether they are the combination of a listing that knew its options only from the end of its link."""
+    [variant, *namesakes] = variants
+    if namesakes or variant.price is None or chosen_options(listing.url):
+        return False
+    is_same_vintage = read_listing(listing.key).vintage in (None, read_details(product, variant).vintage)
+    return (
+        options_in(variant.url) == options_in(listing.url) and listing.key.startswith(product.name) and is_same_vintage
+    )
 
 
 def _group(product: PageProduct, before: Sequence[PageListing]) -> dict[str, list[Variant]]:

@@ -15,16 +15,17 @@ from typing import Any
 from django.utils import timezone
 
 from pricing import labels
-from pricing.fetching.client import DisallowedError, Download, FetchError, fetch, load_robots
+from pricing.fetching.client import DisallowedError, Download, FetchError, load_robots
 from pricing.fetching.hosts import HostBusyError
 from pricing.fetching.robots import LONGEST_CRAWL_DELAY
 from pricing.following.product_pages.doubts import find_doubt
 from pricing.following.product_pages.product import PageProduct, PageTooComplexError, UnreadablePageError
-from pricing.following.product_pages.reader import MAX_BYTES, read_product
-from pricing.following.shops.downloader import note_progress
+from pricing.following.product_pages.reader import read_product
 from pricing.following.shops.price_lists import NoPriceListError, host_name, website_of
+from pricing.following.shops.product_downloads import ProductDownloader
 from pricing.following.shops.sitemap.pages import page_key
 from pricing.following.shops.sitemap.products import (
+    PageListing,
     dump_listings,
     end_listings,
     list_without_prices,
@@ -32,6 +33,7 @@ from pricing.following.shops.sitemap.products import (
     read_listings,
 )
 from pricing.following.shops.sitemap.sitemaps import is_followed
+from pricing.following.shops.sitemap.walk import ProductCopyError, Walk
 from pricing.models import PriceSource, SitemapPage
 
 MAX_FAILED_PAGES = 3  # in a row, before we test whether the shop works
@@ -42,13 +44,19 @@ PageError = FetchError | UnreadablePageError
 
 
 class Visits:
-    """The pages of one check. `answered` counts those that the shop has sent, `products` those with a product."""
+    """The pages of one check.
+
+    `visited` counts those that we have asked for, `answered` those that the shop has sent, and `products` those with a
+    product. `requests` also counts their other combinations.
+    """
 
     def __init__(self, source: PriceSource) -> None:
         self._source = source
         self._pages = SitemapPage.objects.filter(source=source)
         self._failed: list[tuple[SitemapPage, PageError]] = []
-        self.requests = self.answered = self.products = 0
+        self._walk = Walk(source) if source.follows_links else None
+        self._last_error = ""
+        self.visited = self.requests = self.answered = self.products = 0
         self.delivers_to: set[str] = set()
 
     def read(self, pages: Iterable[SitemapPage], time_limit: timedelta) -> None:
@@ -58,6 +66,12 @@ class Visits:
         except HostBusyError:  # With a long Crawl-delay, no second page can be read.
             self._store_failures()
             raise
+
+    def describe_obstacle(self) -> str:
+        """Returns what may have kept us from the shop's products, or ""."""
+        if self._walk and self._walk.has_forbidden_products:
+            return labels.LINKS_FORBIDDEN
+        return self._last_error and labels.PAGES_UNREAD.format(reason=self._last_error)
 
     def _read_until(self, pages: Iterable[SitemapPage], deadline: float) -> None:
         for page in pages:
@@ -77,9 +91,11 @@ class Visits:
 
     def _visit(self, page: SitemapPage) -> PageError | None:
         """Stores the page's products, or returns why it has none. Raises if the shop is busy or forbids everything."""
-        self.requests += 1
+        self.visited += 1
+        downloader = ProductDownloader(self._source, max_crawl_delay=LONGEST_CRAWL_DELAY)
         try:
-            changes = self._read_page(page)
+            with downloader:
+                changes = self._read_page(page, downloader)
         except FetchError as error:
             if isinstance(error, DisallowedError) and not load_robots(page.url).allows(website_of(page.url)):
                 raise
@@ -87,44 +103,54 @@ class Visits:
                 if self._source.refusals + 1 >= MAX_PAGE_REFUSALS:
                     self._save(page, failures=max(page.failures, 1))
                 raise
+            if not (error.is_missing or isinstance(error, DisallowedError)):
+                self._last_error = str(error)
             return error
         except UnreadablePageError as error:
             return error
-        self._save(page, is_product=True, is_gone=False, failures=0, **changes)
+        finally:
+            self.requests += downloader.requests
+        self._save(page, is_product=True, is_gone=False, failures=0, requests=downloader.requests, **changes)
         self.products += 1
         return None
 
-    def _read_page(self, page: SitemapPage) -> dict[str, Any]:
-        download = fetch(
-            page.url,
-            accept="text/html",
-            max_bytes=MAX_BYTES,
-            etag=page.etag if page.doubts == {} else "",
-            obeys_robots=True,
-            priority=True,
-            max_crawl_delay=LONGEST_CRAWL_DELAY,
-        )
+    def _read_page(self, page: SitemapPage, downloader: ProductDownloader) -> dict[str, Any]:
+        download = downloader.get(page.url, etag=page.etag if page.doubts == {} else "")
         self.answered += 1
-        note_progress(self._source)
         if self._is_elsewhere(page, download.url):
             raise UnreadablePageError(labels.NO_PRODUCT)
         if download.body is None:
             return {}
+        try:
+            listings = self._read_listings(page, download, downloader)
+        except UnreadablePageError as error:
+            if self._walk and not isinstance(error, ProductCopyError):
+                self._walk.follow_links(page, download)
+            raise
+        # Some shops mark up a category as a product, with the range of its prices.
+        if self._walk and (self._walk.is_start(page) or not any(listing.is_current for listing in listings)):
+            self._walk.follow_links(page, download)
+        return {**dump_listings(listings), "etag": downloader.etag}
+
+    def _read_listings(self, page: SitemapPage, download: Download, downloader: ProductDownloader) -> list[PageListing]:
         before = load_listings(page.products, page.taxes, page.doubts, page.tags)
         try:
-            product = _read_marked_up(download)
+            product = downloader.read_whole(download, _read_marked_up)
         except UnreadablePageError as error:
             doubt = find_doubt(error, [listing.name for listing in before])
             if error.product is None or not doubt:
                 raise
-            listings = list_without_prices(error.product, download.url, before, doubt=doubt)
-        else:
-            self.delivers_to |= product.delivers_to
-            listings = read_listings(product, download.url, before)
-        return {**dump_listings(listings), "etag": download.etag}
+            return list_without_prices(error.product, download.url, before, doubt=doubt)
+        listings = read_listings(product, download.url, before)
+        if self._walk and any(listing.is_current for listing in listings):
+            self._walk.refuse_copy(page, product.canonical_url or "")
+        self.delivers_to |= product.delivers_to
+        return listings
 
     def _is_elsewhere(self, page: SitemapPage, url: str) -> bool:
         """Returns whether a redirect has led to another site or market, or to a page that we read anyway."""
+        if self._walk and self._walk.is_start(page):  # it may be outside the folder, and offer a choice of languages
+            return host_name(url) != host_name(page.url)
         if host_name(url) != host_name(page.url) or not is_followed(url, self._source.folder):
             return True
         return page_key(url) != page.url_hash and self._pages.filter(url_hash=page_key(url)).exists()
@@ -138,7 +164,7 @@ class Visits:
 
     def _test_shop(self) -> None:
         """Reads a page that had a product last time. Raises if that fails too."""
-        assert self._source.listed_at is not None  # the pages come from its sitemap
+        assert self._source.listed_at is not None  # its pages have been listed
         _, error = self._failed[-1]
         working = self._pages.filter(is_gone=False, failures=0, listed_at=self._source.listed_at).exclude(products=[])
         witness = working.exclude(pk__in=[page.pk for page, _ in self._failed]).order_by("?").first()

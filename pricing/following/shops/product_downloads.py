@@ -1,0 +1,95 @@
+"""Downloads a product's page and those of its other combinations, for followed shops and pasted pages alike.
+
+If the shop makes us wait in between, the pages so far are kept, and the next attempt continues after them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from types import TracebackType
+from typing import Self
+
+from pricing import labels
+from pricing.fetching.client import MAX_CRAWL_DELAY, DisallowedError, Download, FetchError, fetch
+from pricing.fetching.hosts import HostBusyError
+from pricing.following.product_pages.combinations import join_combinations
+from pricing.following.product_pages.product import PageProduct, UnreadablePageError
+from pricing.following.product_pages.reader import MAX_BYTES
+from pricing.following.shops.downloader import Downloader
+from pricing.following.shops.folders import market_of
+from pricing.following.shops.price_lists import host_name
+from pricing.models import PriceSource
+
+MAX_ERRORS = 3  # of a product's pages; each doubles the pause for the whole shop
+Reader = Callable[[Download], PageProduct]
+
+
+class ProductDownloader(Downloader):
+    """A context manager for one product. `requests` counts its pages, also those of an earlier attempt."""
+
+    def __init__(self, source: PriceSource, *, max_crawl_delay: float = MAX_CRAWL_DELAY) -> None:
+        super().__init__(source, "product")
+        self._max_crawl_delay = max_crawl_delay
+        self._errors = 0
+        self.requests = 1
+        self.etag = ""  # for the next reading. That of one combination says nothing about the others
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        has_to_wait = isinstance(error, HostBusyError) or (isinstance(error, FetchError) and error.is_refusal)
+        if not has_to_wait:
+            self.forget()
+
+    def read_whole(self, page: Download, read: Reader) -> PageProduct:
+        """Returns the page's product with all its variants. Raises UnreadablePageError, or what makes us wait."""
+        try:
+            first, problem = read(page), ""
+        except UnreadablePageError as error:
+            if not (error.product and error.product.other_combinations):
+                raise
+            first, problem = error.product, str(error)
+        if not first.other_combinations:
+            self.etag = page.etag
+            return first
+        product = join_combinations(first, page.url, lambda url: self._read_other(url, read))
+        if not product.variants:
+            raise UnreadablePageError(labels.ONLY_DAMAGED)
+        if problem and not any(variant.price for variant in product.variants):
+            raise UnreadablePageError(problem, product)
+        return product
+
+    def _read_other(self, url: str, read: Reader) -> PageProduct | None:
+        if self._errors >= MAX_ERRORS:
+            return None
+        try:
+            page = self.get(url)
+        except DisallowedError:
+            return None
+        except FetchError as error:
+            if error.is_refusal:
+                raise
+            self.requests += 1
+            self._errors += not error.is_missing
+            return None
+        self.requests += 1
+        if (host_name(page.url), market_of(page.url)) != (host_name(url), market_of(url)):
+            return None
+        try:
+            return read(page)
+        except UnreadablePageError as error:
+            return error.product if error.product and error.product.is_marked_up else None
+
+    def _download(self, url: str, etag: str) -> Download:
+        return fetch(
+            url,
+            accept="text/html",
+            max_bytes=MAX_BYTES,
+            etag=etag,
+            obeys_robots=True,
+            priority=True,
+            max_crawl_delay=self._max_crawl_delay,
+        )
