@@ -64,6 +64,7 @@ CASES = {
     "a single bottle of a case": (variable(("20", {"Buy": "Single bottle (75cl)"}), name=f"{NAME}, case of 6"), []),
     "a single bottle of a magnum": (variable(("20", {"Buy": "Single bottle (75cl)"}), name=f"{NAME} Magnum"), []),
     "numbers": (variable(("20", {"Quantity": "1"}), ("110", {"Quantity": "6"})), ["1x750 20", "6x750 110"]),
+    "lots": (variable(("57", {"Format": "Lot de 3"}), ("110", {"Format": "Par 6"})), ["3x750 57", "6x750 110"]),
     "size and case": (variable(("110", {"Size": "37.5 cl", "Pack": "Case of 12"})), ["12x375 110"]),
     "vintages at one price": (
         variable(("20", {"Vintage": "2018"}), ("20", {"Vintage": "2019"})),

@@ -92,6 +92,12 @@ def test_a_case_or_minimum_is_an_offer_if_the_page_states_it_clearly(body, expec
     assert offers_of(parse(product("Cuvée 1 2019", offer("40"), body=body))) == expected
 
 
+def test_the_name_of_a_case_is_no_condition_of_its_reduced_price():
+    body = CombinedWine({"Caisse de 6": "162", "Bouteille": "39"}).answer(URL)
+    reduced = body.replace(b"<p>", "<p>€216.00</p><p>-25% ".encode(), 1)
+    assert offers_of(parse(reduced)) == {"2019 6x750 162"}
+
+
 def test_a_shop_that_ignores_our_choice_gives_no_other_combination_its_price():
     wine = CombinedWine(GRID)
     found = read(wine, other=lambda url: parse(wine.answer(URL), url))

@@ -37,6 +37,7 @@ from pricing.text import fold
 
 MAX_ATTRIBUTES = 100
 MAX_LENGTH = 255  # of a name or a value
+_LOT = re.compile(r"(?:lote? de|par) ([2-9]|1[0-9]|24)", re.ASCII)
 _COUNT = re.compile(r"[1-9][0-9]?", re.ASCII)
 
 
@@ -192,6 +193,8 @@ def _read_option(option: Attribute) -> str:
     is_about_size = counts_bottles or ColumnKind.SIZE in (column.kind, column.resembles)
     if counts_bottles and _COUNT.fullmatch(value) and not column.unit:
         return "bottle" if value == "1" else f"{value} bottles"
+    if lot := _LOT.fullmatch(folded):
+        return f"{lot[1]} bottles"
     if kinds.SINGLE.fullmatch(folded) or (is_about_size and kinds.STANDARD_SIZE.fullmatch(folded)):
         return "bottle"
     if folded in YES | NO and (terms := split_terms(option.name)[0]) != NO_TERMS:  # “Gift box: No”
