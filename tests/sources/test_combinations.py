@@ -177,6 +177,13 @@ def test_a_pin_without_options_is_tied_to_the_combination_whose_price_fits(confi
     assert find_variant(pin, Reading(URL, read(CombinedWine({BOTTLE: "24", MAGNUM: "51"})))).price == reduced
 
 
+@pytest.mark.parametrize("has_form", [True, False])
+def test_a_pinned_case_whose_option_gets_another_number_is_missing(has_form):
+    renamed = CombinedWine({"Caisse de 6": "22"}).answer(URL).replace(b"de 6", b"de 3").replace(b"de_6", b"de_3")
+    with pytest.raises(MissingError):
+        price_for(first_reading("Caisse de 6", has_form=has_form), parse(renamed))
+
+
 def test_a_pin_for_one_bottle_of_a_minimum_keeps_the_price_of_one():
     plain = parse(product("Cuvée 1 2019", offer("9.60"), body="<p>€9.60"))
     before = replace(plain, variants=(replace(plain.variants[0], quantity=6),))

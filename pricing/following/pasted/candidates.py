@@ -60,22 +60,25 @@ class PinCandidates:
     def _is_read_anew(self, variant: Variant) -> bool:
         """Returns whether it differs from the pinned variant only in that its options or its case are in its name."""
         details, pinned = read_details(self._product, variant), self._pinned
-        count = max(pinned.quantity, self._details.terms.bottles)
         gains_options = bool(chosen_options(variant.url) and options_in(pinned.url)) and not chosen_options(pinned.url)
-        gains_case = details.terms.bottles == count > 1 and is_price_clear(variant) and not is_price_clear(pinned)
-        if not (gains_options or gains_case):
+        is_own = variant.url == pinned.url or len(self._before.variants) == len(self._product.variants) == 1
+        gains_case = is_own and details.terms.is_case and is_price_clear(variant) and not is_price_clear(pinned)
+        if not (gains_options or gains_case) or self._details.vintage not in (None, details.vintage):
             return False
-        if variant.shown_as.startswith(MINIMUM_ORDER) and details.terms.bottles != count:
-            return False
-        if self._details.vintage not in (None, details.vintage):
-            return False
-        sizes = {each.packing.size_ml if each.packing else BOTTLE_ML for each in (self._details, details)}
-        return len(sizes) == 1 or self._has_size_in_link(details)
+        return self._has_same_count(details.terms.bottles) and self._has_same_size(details)
 
-    def _has_size_in_link(self, details: ListingDetails) -> bool:
+    def _has_same_count(self, count: int) -> bool:
+        named = self._details.terms.bottles
+        return count in (named, max(self._pinned.quantity, named)) or self._is_in_link(f"{count}(?![0-9])")
+
+    def _has_same_size(self, details: ListingDetails) -> bool:
         """A link leaves out the comma of “37,5 cl” and “1,5 l”, so the size that we took from it may be wrong."""
-        digits = str(details.packing.size_ml).rstrip("0") if details.packing else ""
-        return bool(digits and re.search(rf"[-_]0?{digits}0*_?[cm]?l", urlsplit(self._pinned.url).fragment))
+        old, new = (each.packing.size_ml if each.packing else BOTTLE_ML for each in (self._details, details))
+        return old == new or self._is_in_link(f"0?{str(new).rstrip('0')}0*_?[cm]?l")
+
+    def _is_in_link(self, pattern: str) -> bool:
+        """Returns whether a word of the options in the pin's link begins like this."""
+        return re.search(f"[-_]{pattern}", urlsplit(self._pinned.url).fragment) is not None
 
     def _as_pinned(self, variant: Variant) -> Variant:
         pinned = self._pinned
