@@ -1,4 +1,4 @@
-"""Routes the pages of wines, alerts and notifications."""
+"""Routes the pages of alerts and notifications."""
 
 from django.urls import path
 
@@ -14,13 +14,12 @@ from alerts.views import (
     reader_settings,
     searches,
     settings,
+    shop_links,
     unsubscribe,
-    wine,
 )
 
 urlpatterns = [
-    path("wines/<str:wine_id>", wine.wine_page, name="wine"),
-    path("wines/<str:wine_id>/shop", wine.go_to_shop, name="shop"),
+    path("wines/<str:wine_id>/shop", shop_links.go_to_shop, name="shop"),
     path("alerts", alerts.alert_list, name="alerts"),
     path("alerts/add", pages.add_bottle, name="alert-add"),
     path("alerts/add/<int:pk>", pages.adding_bottle, name="alert-adding"),

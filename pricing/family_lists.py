@@ -1,10 +1,10 @@
-"""Shows a wine once with all its vintages and sizes: in lists, and on the page of one of them."""
+"""Shows a wine once with all its vintages and sizes, in lists."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from decimal import Decimal
 from uuid import UUID
@@ -22,14 +22,6 @@ from pricing.vintages import members_of
 MAX_PRICED = 12  # the cheapest members of a family in a list, among which the reader's best price is sought
 MAX_NAMED = 5  # vintages in a list
 MAX_ON_PAGE = 200
-
-
-@dataclass(frozen=True, slots=True)
-class Relatives:
-    """A wine's other vintages in its size, and all other sizes. In each, those with a price come first."""
-
-    vintages: list[ListedWine]
-    sizes: list[ListedWine]
 
 
 def list_families(wine_ids: Sequence[str], *, is_narrow: bool, now: datetime) -> list[ListedWine]:
@@ -84,11 +76,3 @@ def list_members(family_id: UUID | None) -> list[ListedWine]:
     members = list(members_of([family_id])[:MAX_ON_PAGE])
     offers = load_offers([member.pk for member in members])
     return sorted((price_for_reader(member, offers) for member in members), key=lambda row: row.best is None)
-
-
-def list_relatives(wine: Wine) -> Relatives:
-    """Returns the wine's other vintages and sizes, as `list_members` does."""
-    rows = [row for row in list_members(wine.family_id) if row.wine != wine]
-    sizes = [row for row in rows if row.wine.size_ml != wine.size_ml]
-    sizes.sort(key=lambda row: (row.best is None, row.wine.vintage != wine.vintage, row.wine.size_ml != BOTTLE_ML))
-    return Relatives([row for row in rows if row.wine.size_ml == wine.size_ml], sizes)

@@ -106,11 +106,6 @@ def price_for_reader(wine: Wine, offers: WineOffers) -> ListedWine:
     return ListedWine(wine, best, offers.earlier_best(reader, wine.pk), in_stock, lapsed=offers.last_lapsed(wine.pk))
 
 
-def best_offer(wine_id: str) -> CurrentOffer | None:
-    """Returns the reader's best offer of a wine: 1 query."""
-    return load_offers([wine_id]).best(current_reader(), wine_id)
-
-
 def merchant_names(wine_id: str) -> dict[str, str]:
     """Returns the merchants that offer a wine or have offered it, by ID: 1 query."""
     return {offer.merchant_id: offer.merchant_name for offer in load_offers([wine_id]).of(wine_id)}
@@ -120,8 +115,13 @@ def wine_prices(
     wine_id: str, *, now: datetime, period: timedelta = CHART_PERIOD, shopper: Shopper | None = None
 ) -> WinePrices:
     """Returns the offers and the observed prices of a period, for a shopper or for the reader: 2 queries."""
-    since, shopper = now - period, shopper or current_reader()
+    since = now - period
     offers = load_offers([wine_id], earlier=since)
+    return read_prices(wine_id, offers, shopper or current_reader(), since=since, now=now)
+
+
+def read_prices(wine_id: str, offers: WineOffers, shopper: Shopper, *, since: datetime, now: datetime) -> WinePrices:
+    """Does the same with offers that were loaded with their prices at `since`: 1 query."""
     return WinePrices(
         shopper=shopper,
         offers=offers.in_stock(shopper, wine_id),

@@ -142,8 +142,22 @@ class BaseAlertForm(forms.Form):
         field.choices = choices
 
 
-class AlertForm(BaseAlertForm):
-    """The form of an alert for a wine.
+class WineAlertForm(BaseAlertForm):
+    """The form of an alert for a wine, listed or not: which vintages, and optionally a price."""
+
+    any_vintage = YesNoField(label="Any vintage, also future ones")
+
+    @property
+    def shows_options(self) -> bool:
+        """Returns whether a field under “More options” has an error."""
+        return bool(self.errors.keys() - {"target", "email"})
+
+    def alert_request(self) -> AlertRequest:
+        return replace(super().alert_request(), any_vintage=self.cleaned_data["any_vintage"])
+
+
+class AlertForm(WineAlertForm):
+    """Adds the options that need a listed wine.
 
     `merchants` are names by id, and include merchants that have sold out, for “back in stock” alerts.
     """
@@ -158,7 +172,6 @@ class AlertForm(BaseAlertForm):
         widget=_number_input(5),
     )
     merchant = forms.ChoiceField(label="Shop", required=False)
-    any_vintage = YesNoField(label="Any vintage, also future ones")
     similar = WineIdsField()
 
     def __init__(self, *args: Any, merchants: Mapping[str, str], **options: Any) -> None:
@@ -182,7 +195,7 @@ class AlertForm(BaseAlertForm):
     @property
     def shows_options(self) -> bool:
         """Returns whether another kind is chosen, or a field under “More options” has an error."""
-        return self["kind"].value() in OTHER_KINDS or bool(self.errors.keys() - {"target", "email"})
+        return self["kind"].value() in OTHER_KINDS or super().shows_options
 
     @property
     def ticked_ids(self) -> list[str]:
@@ -205,7 +218,6 @@ class AlertForm(BaseAlertForm):
             percent=data["percent"],
             low_days=data["low_days"],
             merchant=Merchant(pk=data["merchant"]) if data["merchant"] else None,
-            any_vintage=data["any_vintage"],
             similar_wine_ids=data["similar"],
         )
 

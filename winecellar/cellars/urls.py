@@ -1,4 +1,4 @@
-"""Routes the pages of the cellar, its bottles, and imports and exports."""
+"""Routes a wine's page, the pages of the cellar, its bottles, and imports and exports."""
 
 from django.urls import path
 
@@ -12,15 +12,16 @@ from winecellar.cellars.views import (
     joining,
     json_link,
     moving,
-    my_wines,
     notes,
     photos,
     questions,
     settings,
     value,
+    wine,
 )
 
 urlpatterns = [
+    path("wines/<str:wine_id>", wine.wine_page, name="wine"),
     path("cellar", cellar.cellar_page, name="cellar"),
     path("cellar/drink-next", cellar.drink_next_page, name="drink-next"),
     path("cellar/value", value.value_page, name="cellar-value"),
@@ -66,8 +67,8 @@ urlpatterns = [
     path("cellar/diary/<int:pk>", notes.edit_entry, name="diary-entry"),
     path("cellar/diary/new", notes.note_on_any_wine, name="note-new"),
     path("cellar/diary/<int:pk>/delete", notes.delete_note, name="note-delete"),
-    path("cellar/wines/<slug:kind>/<int:pk>", my_wines.my_wine_page, name="my-wine"),
-    path("cellar/wines/<slug:kind>/<int:pk>/alert", my_wines.create_alert, name="my-wine-alert"),
+    path("cellar/wines/<slug:kind>/<int:pk>", wine.my_wine_page, name="my-wine"),
+    path("cellar/wines/<slug:kind>/<int:pk>/alert", wine.create_alert, name="my-wine-alert"),
     path("cellar/wines/<slug:kind>/<int:pk>/note", notes.note_on_my_wine, name="my-wine-note"),
     path("cellar/matches", questions.questions_page, name="cellar-matches"),
     path("cellar/export", imports.export, name="cellar-export"),

@@ -31,7 +31,6 @@ from alerts.views.forms import AlertForm, BaseAlertForm
 from alerts.views.promises import confirm_creation, describe_promise, interval_of_alert
 from alerts.views.search_form import SearchAlertForm
 from alerts.views.searches import render_search_form
-from alerts.views.wine import load_wine_page, render_wine_page
 from pricing.models import Wine
 from pricing.selectors import merchant_names
 from security import rate_limits
@@ -44,6 +43,7 @@ from winecellar.accounts.forms import address_field
 from winecellar.accounts.models import User
 from winecellar.accounts.second_factor import has_authenticator_app
 from winecellar.cellars.household.personal_data import stop_sharing
+from winecellar.cellars.views.wine import load_wine_page, render_wine_page
 from winecellar.web.reader import browser_timezone
 
 LIFETIME = timedelta(days=settings.ACCOUNT_EMAIL_CONFIRMATION_EXPIRE_DAYS)
@@ -58,8 +58,8 @@ def create_alert(request: HttpRequest, wine_id: str) -> HttpResponse:
     if request.user.is_authenticated or not settings.SIGN_UP_OPEN:
         return redirect("wine", wine_id)
     page = load_wine_page(request, wine_id)
-    again_url = reverse("wine", args=[page.wine.pk], fragment="watch")
-    return _request_alert(request, page.form, page.wine, again_url) or render_wine_page(request, page)
+    again_url = reverse("wine", args=[page.subject.wine.pk], fragment="watch")
+    return _request_alert(request, page.form, page.subject.wine, again_url) or render_wine_page(request, page)
 
 
 @require_POST

@@ -1,14 +1,10 @@
-"""Reads the bottles, notes and shop prices of a household's wines."""
+"""Reads the bottles and notes of a household's wines."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from pricing.family_lists import MAX_ON_PAGE
-from pricing.names.bottle_sizes import BOTTLE_ML
-from pricing.offers.selectors import load_offers
-from pricing.selectors import ListedWine, price_for_reader
 from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.my_wines.cellar_names import MyWine
 from winecellar.cellars.notes.selectors import NotesByRow, WineNote, find_last_rating, list_last_notes, load_notes
@@ -60,11 +56,3 @@ def _make_record(wine: MyWine, all_bottles: Sequence[Bottle], notes: NotesByRow)
     held = [bottle for bottle in bottles if bottle.quantity or bottle.on_order]
     finished = [bottle for bottle in bottles if not (bottle.quantity or bottle.on_order)]
     return WineRecord(wine, held, finished, notes.list_of(bottle_ids, wine.note_ids))
-
-
-def list_shop_prices(wine: MyWine) -> list[ListedWine]:
-    """Returns the vintages and sizes in the catalogue, those with a price first, and of them 75 cl: up to 1 query."""
-    listed = wine.listed[:MAX_ON_PAGE]
-    offers = load_offers([member.pk for member in listed])
-    rows = [price_for_reader(member, offers) for member in listed]
-    return sorted(rows, key=lambda row: (row.best is None, row.wine.size_ml != BOTTLE_ML))

@@ -11,7 +11,6 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 
 from pricing.currencies.display_currency import shown_currency
 from pricing.models import Wine
-from pricing.selectors import best_offer
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.authors import find_other_author
 from winecellar.cellars.bottles.browsing import list_bottles
@@ -66,7 +65,6 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
         "shown_currency": shown_currency(),
         "is_scaled": value.source.is_shop and bottle.wine is not None and bottle.wine.size_ml != bottle.size_ml,
         "consumptions": list_entries_of(bottle),
-        "offer": None if bottle.quantity or not bottle.wine_id else best_offer(bottle.wine_id),
         "move_form": MoveForm(initial={"quantity": bottle.quantity, "location": bottle.location, "bin": bottle.bin}),
         **forms,
     }

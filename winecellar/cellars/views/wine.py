@@ -1,0 +1,152 @@
+"""Serves the one page of a wine, at the address of a listed wine or of a household's bottle or note."""
+
+from dataclasses import dataclass
+
+from django.contrib import messages
+from django.contrib.auth.views import redirect_to_login
+from django.core.paginator import Paginator
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import redirect, render
+from django.urls import reverse
+from django.utils import timezone
+from django.views.decorators.http import require_http_methods, require_POST
+
+from alerts.models import Alert
+from alerts.services import AlertRefusedError, AlertRequest, DuplicateAlertError
+from alerts.views.forms import WineAlertForm
+from alerts.views.person import is_confirmed
+from alerts.views.promises import confirm_creation
+from alerts.views.selectors import AlertCard
+from alerts.views.widgets import YES
+from pricing.currencies.display_currency import current_reader, shown_currency
+from pricing.shopper import Shopper
+from pricing.views import page_number
+from pricing.visibility import get_visible_wine
+from winecellar.cellars.models import Cellar
+from winecellar.cellars.user_cellars import find_cellar
+from winecellar.cellars.views.helpers import FORM_METHODS, own_cellar, signed_in_user
+from winecellar.cellars.views.my_wines import find_my_wine
+from winecellar.cellars.wine_page import alert_forms
+from winecellar.cellars.wine_page.actions import link_actions
+from winecellar.cellars.wine_page.bottlings import find_nearest_for_sale, fold
+from winecellar.cellars.wine_page.shop_prices import describe_shop_prices
+from winecellar.cellars.wine_page.subject import PageSubject, open_listed, open_own
+
+NOTES_PER_PAGE = 50
+
+
+@dataclass(frozen=True)
+class WinePage:
+    """A wine, and the form for a new alert."""
+
+    subject: PageSubject
+    form: WineAlertForm
+
+
+@require_http_methods(FORM_METHODS)
+def wine_page(request: HttpRequest, wine_id: str) -> HttpResponse:
+    """Shows a listed wine. POST creates an alert; parameters such as ?target= and ?kind= fill in the form."""
+    page = load_wine_page(request, wine_id)
+    current_id = page.subject.wine.pk
+    if current_id != wine_id and request.method != "POST":  # not permanently, since a merge can be undone
+        return redirect(reverse("wine", args=[current_id], query=request.GET))
+    if page.form.is_valid() and not request.user.is_authenticated:
+        return redirect_to_login(reverse("wine", args=[current_id], query=page.form.as_query(), fragment="watch"))
+    return _respond(request, page)
+
+
+@own_cellar
+@require_http_methods(FORM_METHODS)
+def my_wine_page(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
+    """Does the same for the wine of a bottle or note. Its form suggests any vintage."""
+    subject = _open_row(request, cellar, kind, pk)
+    return _respond(request, WinePage(subject, alert_forms.read_form(request, subject.prices, any_vintage=True)))
+
+
+@own_cellar
+@require_POST
+def create_alert(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
+    """Creates an alert for any vintage at any price, unless there is one. A released address, which has no form."""
+    subject = _open_row(request, cellar, kind, pk)
+    for card in _list_alerts(request, subject):
+        if alert_forms.is_for_any_vintage(card.alert):
+            return _show_duplicate(request, DuplicateAlertError(card.alert))
+    wanted = AlertRequest(Alert.Kind.ANY, currency=shown_currency(), any_vintage=True)
+    try:
+        return _save_alert(request, subject, wanted)
+    except AlertRefusedError as error:
+        messages.error(request, str(error))
+        return redirect("my-wine", kind=kind, pk=pk)
+
+
+def load_wine_page(request: HttpRequest, wine_id: str) -> WinePage:
+    """Loads a listed wine, with the household of a reader who is signed in. Raises Http404."""
+    wine = get_visible_wine(request, wine_id)
+    cellar = find_cellar(request.user.pk) if request.user.pk else None
+    subject = open_listed(wine, cellar, shopper=_shopper(request), now=timezone.now())
+    return WinePage(subject, alert_forms.read_form(request, subject.prices, any_vintage=False))
+
+
+def _open_row(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> PageSubject:
+    return open_own(find_my_wine(cellar, kind, pk), (kind, pk), cellar, shopper=_shopper(request), now=timezone.now())
+
+
+def _shopper(request: HttpRequest) -> Shopper:
+    """Returns the reader. `?untaxed=yes` or `no` decides for this page whether prices without tax count."""
+    reader, untaxed = current_reader(), request.GET.get("untaxed", "")
+    return reader._replace(includes_untaxed=untaxed == YES) if untaxed else reader
+
+
+def _respond(request: HttpRequest, page: WinePage) -> HttpResponse:
+    if page.form.is_valid():
+        try:
+            return _save_alert(request, page.subject, page.form.alert_request())
+        except AlertRefusedError as error:
+            page.form.add_error(error.field if error.field in page.form.fields else None, str(error))
+    return render_wine_page(request, page)
+
+
+def _save_alert(request: HttpRequest, subject: PageSubject, wanted: AlertRequest) -> HttpResponse:
+    """Leads to the new alert, or to an equal one. Raises AlertRefusedError."""
+    user = signed_in_user(request)
+    try:
+        alert = alert_forms.create_alert(user=user, subject=subject, wanted=wanted, now=timezone.now())
+    except DuplicateAlertError as error:
+        return _show_duplicate(request, error)
+    messages.success(request, confirm_creation(alert, confirmed=is_confirmed(request)))
+    return redirect("alert", pk=alert.pk)
+
+
+def _show_duplicate(request: HttpRequest, error: DuplicateAlertError) -> HttpResponse:
+    messages.info(request, str(error))
+    return redirect("alert", pk=error.alert.pk)
+
+
+def _list_alerts(request: HttpRequest, subject: PageSubject) -> list[AlertCard]:
+    return alert_forms.list_alerts(
+        user_id=request.user.pk, subject=subject, confirmed=is_confirmed(request), now=timezone.now()
+    )
+
+
+def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
+    subject, record = page.subject, page.subject.record
+    my_alerts = _list_alerts(request, subject)
+    bottlings, more_bottlings = fold(subject.bottlings, subject.opened)
+    context = {
+        "wine": subject.wine,
+        "opened": subject.opened,
+        "bottlings": bottlings,
+        "more_bottlings": more_bottlings,
+        "is_family_listed": subject.relative is not None,
+        "nearest": find_nearest_for_sale(subject.bottlings, subject.opened),
+        "record": record,
+        "bottles": subject.bottles,
+        "last_rating": subject.last_rating,
+        "notes": Paginator(record.notes if record else [], NOTES_PER_PAGE).get_page(max(page_number(request), 1)),
+        "actions": link_actions(subject),
+        "form": page.form,
+        "is_form_in_use": page.form.is_bound or alert_forms.is_filled_in(request),
+        "my_alerts": my_alerts,
+        **describe_shop_prices(subject, page.form, my_alerts, range_key=request.GET.get("range", "")),
+    }
+    return render(request, "cellar/wine_page/page.html", context)

@@ -1,0 +1,38 @@
+"""Says where Add, Drink and Note lead from a wine's page. Each form begins with the open bottling."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from django.urls import reverse
+
+from winecellar.cellars.my_wines.own_names import BOTTLE
+from winecellar.cellars.templatetags.bottles import note_url
+from winecellar.cellars.wine_page.subject import PageSubject
+
+
+class WineActions(NamedTuple):
+    add: str
+    drink: str
+    note: str
+
+
+def link_actions(subject: PageSubject) -> WineActions:
+    """Without a bottle in stock, the wine was drunk elsewhere, which is a note."""
+    note = _link_note(subject)
+    in_stock = next((bottle for bottle in subject.bottles if bottle.quantity), None)
+    drink = reverse("my-wine-note", args=[BOTTLE, in_stock.pk], query={"drink": 1}) if in_stock else note
+    return WineActions(_link_add(subject), drink, note)
+
+
+def _link_note(subject: PageSubject) -> str:
+    vintage = subject.opened.vintage_label
+    if subject.record:
+        return reverse("my-wine-note", args=subject.record.wine.anchor, query={"vintage": vintage})
+    return note_url(subject.wine, vintage)
+
+
+def _link_add(subject: PageSubject) -> str:
+    if subject.listed and not subject.listed.is_private:
+        return reverse("bottle-add", args=[subject.listed.pk])
+    return reverse("bottle-add-other", query={"name": subject.wine.display_name})

@@ -1,0 +1,92 @@
+"""Makes the alert form of a wine's page, creates its alert, and finds the alerts that the reader already has.
+
+An alert for a bottling that no shop lists is a wish for it. If any vintage will do, it watches a listed vintage.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import datetime
+from typing import Any
+
+from django.contrib.auth.base_user import AbstractBaseUser
+from django.http import HttpRequest
+from django.utils import timezone
+
+from alerts import labels, services
+from alerts.models import Alert
+from alerts.saved_search import SavedSearch
+from alerts.services import AlertRequest
+from alerts.views.forms import AlertForm, WineAlertForm
+from alerts.views.selectors import AlertCard, list_alerts_on_wine
+from alerts.views.widgets import YES
+from pricing.models import Wine
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.selectors import WinePrices
+from winecellar.cellars.matching.candidates import BottleLabel
+from winecellar.cellars.my_wines.wine_alerts import search_for
+from winecellar.cellars.wine_page.subject import PageSubject
+
+FILLED_IN_BY = frozenset({"target", "kind", "currency"})  # an address with one of these parameters fills in the form
+
+
+def is_filled_in(request: HttpRequest) -> bool:
+    return request.method == "GET" and not FILLED_IN_BY.isdisjoint(request.GET)
+
+
+def read_form(request: HttpRequest, prices: WinePrices | None, *, any_vintage: bool) -> WineAlertForm:
+    """Reads the form that was sent, or that the address fills in. Without `prices`, it has only what a wish can do."""
+    initial: dict[str, Any] = {"any_vintage": any_vintage or request.GET.get("any_vintage") == YES}
+    if prices:
+        initial["includes_untaxed"] = prices.shopper.includes_untaxed
+    if is_filled_in(request):
+        initial |= request.GET.dict()
+    data = request.POST if request.method == "POST" else None
+    today = timezone.localdate()
+    if prices is None:
+        return WineAlertForm(data, initial=initial, today=today)
+    is_visitor = not request.user.is_authenticated
+    return AlertForm(data, initial=initial, today=today, merchants=prices.merchant_names, visitor=is_visitor)
+
+
+def create_alert(*, user: AbstractBaseUser, subject: PageSubject, wanted: AlertRequest, now: datetime) -> Alert:
+    """Raises AlertRefusedError, or DuplicateAlertError."""
+    wine = subject.listed or (_find_other_vintage(subject) if wanted.any_vintage else None)
+    if wine is None:
+        wanted = replace(wanted, search=_wish_for(subject.wine, any_vintage=wanted.any_vintage), any_vintage=False)
+    return services.create_alert(user=user, wine=wine, alert_request=wanted, now=now)
+
+
+def list_alerts(*, user_id: int | None, subject: PageSubject, confirmed: bool, now: datetime) -> list[AlertCard]:
+    """Returns the reader's alerts that watch the open bottling, or will once a shop lists it."""
+    if subject.listed:
+        return list_alerts_on_wine(user_id=user_id, wine=subject.listed, confirmed=confirmed, now=now)
+    cards = []
+    if other := _find_other_vintage(subject):
+        on_other = list_alerts_on_wine(user_id=user_id, wine=other, confirmed=confirmed, now=now)
+        cards = [card for card in on_other if is_for_any_vintage(card.alert)]
+    searches = [_wish_for(subject.wine, any_vintage=choice).to_json() for choice in (True, False)]
+    wishes = Alert.live.filter(user=user_id, search__in=searches).exclude(pk__in=[card.alert.pk for card in cards])
+    for wish in wishes.order_by("pk"):
+        cards.append(AlertCard(wish, None, labels.status(wish, confirmed=confirmed, now=now)))
+    # Only another bottling can have met them.
+    return [replace(card, status=labels.ACTIVE) if card.status in labels.MET else card for card in cards]
+
+
+def is_for_any_vintage(alert: Alert) -> bool:
+    wish = alert.saved_search.wish if alert.is_search else None
+    return wish.vintage is None if wish else alert.any_vintage
+
+
+def _find_other_vintage(subject: PageSubject) -> Wine | None:
+    """Returns a listed wine of the open size, since an alert for any vintage keeps to its wine's size."""
+    relative = subject.relative
+    return relative if relative and relative.size_ml == subject.opened.size_ml and not relative.retired_at else None
+
+
+def _wish_for(wine: Wine, *, any_vintage: bool) -> SavedSearch:
+    non_vintage = not (wine.vintage or wine.vintage_unknown)
+    origin = wine.country, wine.region
+    label = BottleLabel(wine.name, wine.producer, wine.vintage, non_vintage, wine.size_ml, wine.colour, *origin)
+    vintage = None if any_vintage else wine.vintage
+    return search_for(label, vintage=vintage, size_ml=None if wine.size_ml == BOTTLE_ML else wine.size_ml)

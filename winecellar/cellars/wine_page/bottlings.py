@@ -1,0 +1,118 @@
+"""Joins the vintages and sizes that shops list with those that a household has or has written about. No queries."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from django.urls import reverse
+
+from pricing.names.bottle_sizes import BOTTLE_ML
+from pricing.selectors import ListedWine
+from winecellar.cellars.models import Bottle
+from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE
+from winecellar.cellars.notes.selectors import WineNote
+
+MAX_UNFOLDED = 8
+
+
+@dataclass(eq=False)
+class Bottling:
+    """One vintage of a wine in one size. Only a `listed` one has a price. `bottles` include finished ones.
+
+    `has_namesake`: the catalogue has another wine for this vintage and size, with offers of its own.
+    """
+
+    vintage_label: str
+    size_ml: int
+    listed: ListedWine | None = None
+    bottles: list[Bottle] = field(default_factory=list)
+    note_ids: list[int] = field(default_factory=list)
+    has_namesake: bool = False
+
+    @property
+    def year(self) -> int | None:
+        return int(self.vintage_label) if self.vintage_label.isdecimal() else None
+
+    @property
+    def wine_id(self) -> str | None:
+        return self.listed.wine.pk if self.listed else None
+
+    @property
+    def has_price(self) -> bool:
+        return bool(self.listed and self.listed.best)
+
+    @property
+    def quantity(self) -> int:
+        return sum(bottle.quantity for bottle in self.bottles)
+
+    @property
+    def url(self) -> str:
+        if self.listed:
+            return reverse("wine", args=[self.wine_id])
+        row = (BOTTLE, self.bottles[0].pk) if self.bottles else (NOTE, self.note_ids[0])
+        return reverse("my-wine", args=row)
+
+    def has_row(self, kind: str, pk: int) -> bool:
+        return any(bottle.pk == pk for bottle in self.bottles) if kind == BOTTLE else pk in self.note_ids
+
+
+def join_bottlings(
+    listed: Sequence[ListedWine], bottles: Sequence[Bottle] = (), notes: Sequence[WineNote] = ()
+) -> list[Bottling]:
+    """Returns each vintage and size once: the newest vintage first, and its standard bottle before other sizes."""
+    of_wine = {row.wine.pk: Bottling(row.wine.vintage_label, row.wine.size_ml, row) for row in listed}
+    by_key: dict[tuple[str, int], Bottling] = {}
+    for bottling in of_wine.values():
+        first = by_key.setdefault((bottling.vintage_label, bottling.size_ml), bottling)
+        if first is not bottling:
+            first.has_namesake = bottling.has_namesake = True
+
+    def find_or_add(vintage_label: str, size_ml: int) -> Bottling:
+        return by_key.setdefault((vintage_label, size_ml), Bottling(vintage_label, size_ml))
+
+    for bottle in bottles:
+        linked = of_wine.get(bottle.wine_id or "")
+        if linked and _agrees(bottle, linked):
+            linked.bottles.append(bottle)
+        else:
+            find_or_add(bottle.vintage_label, bottle.size_ml).bottles.append(bottle)
+    for note in notes:
+        # A note has no size. Without a vintage, it is about the whole wine.
+        if note.entry_id and not note.bottle_id and (note.vintage_label or not by_key):
+            sizes = [size for vintage_label, size in by_key if vintage_label == note.vintage_label]
+            size_ml = sizes[0] if sizes and BOTTLE_ML not in sizes else BOTTLE_ML
+            find_or_add(note.vintage_label, size_ml).note_ids.append(note.entry_id)
+    unlisted = [bottling for bottling in by_key.values() if not bottling.listed]
+    return sorted([*of_wine.values(), *unlisted], key=_newest_first)
+
+
+def _agrees(bottle: Bottle, linked: Bottling) -> bool:
+    """A bottle may be linked to another size or year, whose price is not its own."""
+    return bottle.size_ml == linked.size_ml and (not bottle.vintage_label or bottle.vintage == linked.year)
+
+
+def _newest_first(bottling: Bottling) -> tuple[int, bool, bool, int]:
+    return -(bottling.year or 0), not bottling.vintage_label, bottling.size_ml != BOTTLE_ML, bottling.size_ml
+
+
+def rank_by_interest(bottling: Bottling) -> tuple[bool, bool, bool]:
+    """Puts first what the household has, then what it can buy, and of each the standard bottles."""
+    return not bottling.quantity, not bottling.has_price, bottling.size_ml != BOTTLE_ML
+
+
+def fold(bottlings: Sequence[Bottling], opened: Bottling) -> tuple[list[Bottling], list[Bottling]]:
+    """Returns the bottlings that a page shows at once, and the rest. Both keep their order."""
+    ranked = sorted(bottlings, key=lambda bottling: (bottling is not opened, rank_by_interest(bottling)))
+    shown = set(ranked[:MAX_UNFOLDED])
+    return [each for each in bottlings if each in shown], [each for each in bottlings if each not in shown]
+
+
+def find_nearest_for_sale(bottlings: Sequence[Bottling], opened: Bottling) -> Bottling | None:
+    """Prefers another size of the same vintage, and then the nearest year in the same size."""
+
+    def distance(other: Bottling) -> tuple[bool, bool, int]:
+        years = abs((other.year or 0) - opened.year) if opened.year else 0
+        return other.vintage_label != opened.vintage_label, other.size_ml != opened.size_ml, years
+
+    return min((other for other in bottlings if other.has_price and other is not opened), key=distance, default=None)
