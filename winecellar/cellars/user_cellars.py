@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from django.db import DEFAULT_DB_ALIAS
 from django.db.models import BigIntegerField, Exists, OuterRef, QuerySet, Subquery
 from django.db.models.functions import Coalesce
 
@@ -11,8 +12,11 @@ from winecellar.cellars.models import Author, Cellar, Departure, Membership
 
 
 def find_cellar(user_id: int) -> Cellar | None:
-    """Returns the cellar that a user uses: the one that they have joined, or else their own. 1 query."""
-    return select_cellar(user_id).first()
+    """Returns the cellar that a user uses: the one that they have joined, or else their own. 1 query.
+
+    Never reads from a replica, so that removing a member counts at once.
+    """
+    return select_cellar(user_id).using(DEFAULT_DB_ALIAS).first()
 
 
 def select_cellar(user_id: int) -> QuerySet[Cellar]:
