@@ -1,4 +1,4 @@
-"""Other vintages on a bottle's page, and the estimate that its owner can take from them."""
+"""The estimate that a bottle's owner can take from other vintages."""
 
 from datetime import timedelta
 from decimal import Decimal
@@ -122,7 +122,7 @@ def test_only_current_offers_that_count_for_the_reader_are_used(alice: Client) -
     listed(1, "20", by=abroad), listed(3, "100")
     words = page_of(alice, unlisted()).words
     assert f"Estimate: $100.00 per bottle, going by {VINTAGE + 3}." in words
-    assert f"Use as my estimate {VINTAGE + 3} $100.00 Details" in words
+    assert "Use as my estimate" in words
 
 
 @pytest.mark.slow
@@ -130,7 +130,7 @@ def test_a_bottle_with_a_shop_price_or_of_another_size_gets_the_prices_but_no_es
     listed(1, "100")
     for row in (unlisted(size_ml=1500), bottle(listed(0, "130"), own_value="90")):
         words = page_of(alice, row).words
-        assert "$100.00" in words.partition("Other vintages")[2]
+        assert "$100.00" in alice.get(f"/cellar/wines/bottle/{row.pk}").text.partition("Vintages and sizes")[2]
         assert "Estimate:" not in words
     assert "The lowest shop price today is $130.00" in words
 
@@ -150,5 +150,5 @@ def test_a_bottles_page_begins_with_its_window_and_names_its_value_once(alice: C
     row = bottle(own_value="70", drink_from=2000, drink_until=VINTAGE + 30)
     words = page_of(alice, row).words
     window = f"Ready to drink. Drinking window: 2000 to {VINTAGE + 30}."
-    assert f"{window} All my bottles and notes Value today $70.00" in words
+    assert f"{window} The wine’s page: prices, vintages and notes Value today $70.00" in words
     assert words.count("$70.00") == 1

@@ -150,8 +150,10 @@ def test_a_wines_page_shows_my_bottles_and_last_note_of_its_other_vintages(alice
     bottle(wine("3", name="Latour", vintage=2000))
     bottle(wine(), inside=cellar("bob"), location="Theirs")
     words = get(alice, "/wines/wn_4417").words
-    assert "My cellar 1 × 75 cl of 1990 2 × 75 cl of 2010 Attic, B2 On the 2010: 95/100 Cedar" in words
-    assert "In my cellar" in words
+    assert "My last rating 95/100 for the 2010 In my cellar 3 bottles" in words
+    assert "My bottles 1990 · 1 × 75 cl Drink a bottle of Old Friend 1990 2010 · 2 × 75 cl · Attic, B2" in words
+    assert "2010 · 95/100 Cedar" in words
+    assert "Theirs" not in words
 
 
 @pytest.mark.slow
@@ -229,14 +231,15 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
         [nights[2], "lowest shop price", "$100.00"],
     ]
     assert "Drinking window: 2000 to 2040." in page.words
+    assert "Montrose SA" in page.words
+    of_wine = get(alice, f"/cellar/wines/bottle/{montrose.pk}").words
+    assert "· Red ·" in of_wine
+    assert "Grapes: Cabernet Sauvignon, Merlot, going by its name and origin." in of_wine
     assert "$120.00 per bottle. This is your own estimate." in page.words
     assert page.facts == {
         "You paid": "$297.00",
         "Difference": "+$63.00 (21%)",
         "Price per bottle": "€90.00",
-        "Producer": "Montrose SA",
-        "Colour": "Red",
-        "Grapes": "Cabernet Sauvignon, Merlot going by its name and origin",
         "Location": "Cellar",
         "Bin": "A1",
         "Bought on": "2019-05-04",

@@ -115,8 +115,8 @@ def test_other_vintages_have_one_producer_and_no_other_colour(stranger: Client, 
     }.items():
         described(wine(number, **{"name": "Sorrel Hermitage", "producer": "Sorrel", "region": "", **facts}))
     words = Page(html(stranger, "/wines/wn_1")).words.replace(" Out of stock", "")
-    assert "Other vintages 2019 2016 Not stated Price history" in words
-    assert "Other vintages" not in html(stranger, "/wines/wn_5")
+    assert "Vintages and sizes 2020 2019 2016 Vintage not stated Offers" in words
+    assert "Vintages and sizes" not in html(stranger, "/wines/wn_5")
 
 
 @pytest.mark.slow

@@ -58,12 +58,11 @@ def test_the_page_begins_with_the_price_and_the_chart(stranger: Client) -> None:
         "Saint-Estèphe, France · Red · 75 cl",
         "$160.00 at Merchant X, checked just now",
         "down 5% this week",
-        "Create an alert",
+        "Alert Add Drink Note",
         "Price history",
         "Show as table",
         "Offers 2 offers, price per bottle (75 cl)",
         "Create alert",
-        "My cellar Add to my cellar",
     ]
     places = [seen.find(part) for part in order]
     assert -1 not in places, order[places.index(-1)]
@@ -310,11 +309,11 @@ def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client)
         described(wine(), wine(number, **fields))
     offered("120.00", days=1, by=merchant(), of=wine("2009"))
     offered("300.00", days=1, by=merchant(), of=wine("magnum"))
-    vintages = "Other vintages 2009 $120.00 2018 Out of stock NV Out of stock"
-    assert f"{vintages} Other sizes 2010 · 1.5 l $300.00 Create alert" in words(stranger)
+    vintages = "2018 Out of stock 2016 $160.00 2010 · Magnum $300.00 2009 $120.00 NV Out of stock"
+    assert f"Vintages and sizes {vintages} Price history" in words(stranger)
     links = [link["href"] for link in page(stranger).all("a")]
     assert "/wines/wn_2009" in links
-    assert "Out of stock Create alert" in words(stranger, "/wines/wn_magnum").partition("Other sizes 2016 · 75 cl")[2]
+    assert "2016 · 75 cl $160.00 2010 · Magnum $300.00" in words(stranger, "/wines/wn_magnum")
 
 
 # --- The link to the shop in emails ------------------------------------------------------------------------------

@@ -39,7 +39,7 @@ def test_the_page_has_all_vintages_and_each_members_notes(alice):
     bob = member()
     bobs = note("Too light", by="bob", vintage=2017, rating=70, in_stars=True, on=date(2024, 5, 1))
     page = get(bob, page_of(older))
-    assert "3 bottles in your cellar" in page
+    assert "In my cellar 3 bottles" in page
     assert "2019 · 2 × 75 cl · Garage" in page
     assert "2020 · 1 × Magnum" in page
     assert "Bobby 2017 · 3.5 stars Too light Edit" in page
@@ -47,7 +47,7 @@ def test_the_page_has_all_vintages_and_each_members_notes(alice):
     assert "Finished bottles 2012 · 75 cl" in page
     assert "A gift" in page
     assert "2018" not in page
-    assert get(bob, page_of(bobs)) == page
+    assert get(bob, page_of(bobs)).split("Vintages and sizes")[1] == page.split("Vintages and sizes")[1]
 
 
 @pytest.mark.slow
@@ -59,8 +59,8 @@ def test_a_note_finds_its_wine_when_a_shop_lists_it_later(alice):
     for row in (mine, held):
         page = get(alice, page_of(row))
         assert "Cedar" in page
-        assert page.index("2016 $154.00 Merchant X") < page.index("2015 $120.00 Merchant X")
-    assert "On the 2010: Cedar" in get(alice, "/wines/wn_2016")
+        assert "2016 $154.00 I have 1 2015 $120.00 2010 Not listed" in page
+    assert "2010 Cedar" in get(alice, "/wines/wn_2016")
 
 
 @pytest.mark.slow
@@ -92,8 +92,8 @@ def test_one_tap_creates_one_alert_for_any_vintage(alice):
     assert "You already have this alert." in post(alice, f"{page_of(held)}/alert")
     alert = Alert.objects.get()
     assert (alert.wine_id, alert.kind, alert.any_vintage) == ("wn_2016", "any", True)
-    assert "See my alert" in get(alice, page_of(held))
-    assert "See my alert" not in get(member(), page_of(held))
+    assert "Create another alert" in get(alice, page_of(held))
+    assert "Create another alert" not in get(member(), page_of(held))
 
 
 @pytest.mark.slow
@@ -101,7 +101,7 @@ def test_the_alert_waits_for_a_wine_that_is_sold_out_or_not_listed(alice):
     (sold_out,) = indexed(wine())
     for row in (bottle(sold_out), note("Lovely", name="Morgon Côte du Py 2020")):
         post(alice, f"{page_of(row)}/alert")
-        assert "See my alert" in get(alice, page_of(row))
+        assert "Create another alert" in get(alice, page_of(row))
     assert list(Alert.objects.order_by("pk").values_list("kind", "search")) == [
         ("any", None),
         ("any", {"text": "Jean Foillard Morgon Côte du Py"}),
@@ -115,7 +115,7 @@ def test_the_alert_for_a_name_is_still_the_wines_alert_after_a_shop_has_listed_i
     sold("2022", "44.00", **MORGON, vintage=2022, region="")
     words = get(alice, page)
     assert "$44.00" in words
-    assert "See my alert" in words
+    assert "Create another alert" in words
     assert "You already have this alert." in post(alice, f"{page}/alert")
 
 

@@ -66,10 +66,11 @@ def test_the_actions_begin_with_the_open_vintage(alice):
             assert str(form["vintage"].value()) == str(row.vintage), name
 
 
-def test_a_bottles_page_leaves_other_vintages_and_notes_to_the_wines_page(alice):
+def test_a_bottles_page_leaves_other_vintages_and_other_notes_to_the_wines_page(alice):
     sold("2015", "120.00", vintage=2015)
     held = bottle(sold("2016", "154.00"), quantity=2, paid="99", store="Corner shop")
-    opens(alice, held, "Cedar")
+    opens(alice, held)
+    note("Cedar", **MONTROSE, vintage=2016)
     response = alice.get(f"/cellar/bottles/{held.pk}")
     page = read(response)
     assert "Bought at Corner shop Price per bottle $99.00" in page

@@ -10,7 +10,6 @@ from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from pricing.currencies.display_currency import shown_currency
-from pricing.models import Wine
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.authors import find_other_author
 from winecellar.cellars.bottles.browsing import list_bottles
@@ -55,7 +54,6 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
         ],
         "row": row,
         "drink_window": labels.describe_drink_window(row, today.year) if bottle.quantity or bottle.on_order else None,
-        "colour": Wine.Colour(row.colour).label if row.colour else "",
         "value": value,
         "worth": sum_worth(cellar, now=now, ids=[pk]),
         "source": describe_source(value.source, value.seen_on, now.date()),

@@ -140,6 +140,7 @@ def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
         "is_family_listed": subject.relative is not None,
         "nearest": find_nearest_for_sale(subject.bottlings, subject.opened),
         "record": record,
+        "facts": subject.facts,
         "bottles": subject.bottles,
         "last_rating": subject.last_rating,
         "notes": Paginator(record.notes if record else [], NOTES_PER_PAGE).get_page(max(page_number(request), 1)),

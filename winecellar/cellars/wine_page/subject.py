@@ -6,7 +6,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
+from typing import NamedTuple
 
+from jobs.lib.database import fetch_tuples
 from pricing.family_lists import MAX_ON_PAGE
 from pricing.models import Wine
 from pricing.offers.selectors import WineOffers, load_offers
@@ -19,6 +21,16 @@ from winecellar.cellars.my_wines.own_names import Row
 from winecellar.cellars.my_wines.selectors import WineRecord, load_records
 from winecellar.cellars.notes.selectors import WineNote
 from winecellar.cellars.wine_page.bottlings import Bottling, join_bottlings, rank_by_interest
+
+READ_FACTS = "SELECT colour, country, region, grapes FROM cellars_rowfacts WHERE id = %s"
+
+
+class OwnFacts(NamedTuple):
+    colour: str
+    country: str
+    region: str
+    grapes: str
+    are_grapes_guessed: bool
 
 
 @dataclass(frozen=True)
@@ -51,16 +63,24 @@ class PageSubject:
             return self.listed
         assert self.record, "a bottling that is not listed is the household's"
         named = self.relative or self.record.wine.label
+        described = self.relative or self.facts or named
         return Wine(
             name=named.name,
             producer=named.producer,
-            colour=named.colour,
-            country=named.country,
-            region=named.region,
+            colour=described.colour,
+            country=described.country,
+            region=described.region,
             vintage=self.opened.year,
             vintage_unknown=not self.opened.vintage_label,
             size_ml=self.opened.size_ml,
         )
+
+    @cached_property
+    def facts(self) -> OwnFacts | None:
+        """Returns what is known of the household's bottles, if possible of the open bottling's: up to 1 query."""
+        bottles = [*self.opened.bottles, *self.record.bottles, *self.record.finished] if self.record else []
+        rows = fetch_tuples(READ_FACTS, [bottles[0].pk]) if bottles else []
+        return OwnFacts._make((*rows[0], not bottles[0].grapes)) if rows else None
 
     @cached_property
     def bottles(self) -> list[Bottle]:
