@@ -283,14 +283,14 @@ def test_the_page_takes_a_fixed_number_of_queries(
         asked("99.00", days=number + 0.5, by=merchant("083"), of=wine())
         alert(str(20 + number))
     described(wine(), *(wine(str(year), vintage=year) for year in range(2000, 2010)))
-    # The wine, its offers, their titles and history, near names, other vintages and their offers, the picture, its
+    # The wine, other vintages, all their offers, its titles and history, near names, the picture, its
     # days, how often it is checked; 6 to search for similar wines.
-    with django_assert_num_queries(16):
+    with django_assert_num_queries(15):
         stranger.get(f"{MONTROSE}?target=100&merchant=mch_083")
-    with django_assert_num_queries(16):
+    with django_assert_num_queries(15):
         stranger.get(f"{MONTROSE}?range=all")
-    # The session, the person, their address, what is unread; their alerts, bottles and cellar; pasted pages.
-    with django_assert_num_queries(16 + 4 + 3 + 1):
+    # The session, the person, their address, what is unread; their alerts and cellar; pasted pages.
+    with django_assert_num_queries(15 + 4 + 2 + 1):
         as_alice.get(MONTROSE)
 
 
@@ -309,11 +309,11 @@ def test_other_vintages_and_sizes_are_linked_with_their_prices(stranger: Client)
         described(wine(), wine(number, **fields))
     offered("120.00", days=1, by=merchant(), of=wine("2009"))
     offered("300.00", days=1, by=merchant(), of=wine("magnum"))
-    vintages = "2018 Out of stock 2016 $160.00 2010 · Magnum $300.00 2009 $120.00 NV Out of stock"
+    vintages = "2018 Out of stock 2016 $160.00 2010 · 1.5 l $300.00 2009 $120.00 NV Out of stock"
     assert f"Vintages and sizes {vintages} Price history" in words(stranger)
     links = [link["href"] for link in page(stranger).all("a")]
     assert "/wines/wn_2009" in links
-    assert "2016 · 75 cl $160.00 2010 · Magnum $300.00" in words(stranger, "/wines/wn_magnum")
+    assert "2016 · 75 cl $160.00 2010 · 1.5 l $300.00" in words(stranger, "/wines/wn_magnum")
 
 
 # --- The link to the shop in emails ------------------------------------------------------------------------------
@@ -413,7 +413,7 @@ def test_my_own_bottles_are_on_the_page_and_nobody_elses(as_alice: Client, stran
     mine = bottle(wine(), inside=cellar_of("alice"), quantity=7)
     bottle(wine(), inside=cellar_of("bob"), quantity=5)
     seen = page(as_alice)
-    assert "My cellar 7 × 75 cl" in seen.words.replace("\u00a0", " ")
+    assert "My bottles 2016 · 7 × 75 cl" in seen.words.replace("\u00a0", " ")
     assert f"/cellar/bottles/{mine.pk}" in [link["href"] for link in seen.all("a")]
     assert "5 ×" not in seen.words
     assert "×" not in words(stranger)

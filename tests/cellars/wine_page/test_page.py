@@ -6,6 +6,7 @@ from html import unescape
 
 import pytest
 from django.test import Client
+from django.utils import timezone
 
 from tests.cellars.cast import bottle
 from tests.cellars.household.cast import browser, get, member, opens, read
@@ -80,7 +81,9 @@ def test_a_bottles_page_leaves_other_vintages_and_other_notes_to_the_wines_page(
     assert f'href="{page_of(held)}"' in response.text
 
 
-def test_a_household_changes_nothing_in_what_others_get(alice):
+def test_a_household_changes_nothing_in_what_others_get(alice, monkeypatch):
+    now = timezone.now()
+    monkeypatch.setattr(timezone, "now", lambda: now)
     montrose = sold("2016", "154.00")
     visitor, charlie = Client(), browser("charlie")
 
