@@ -28,6 +28,7 @@ from jobs.messages import Message
 from jobs.outbox import publish
 from jobs.queue.message_log import find_messages
 from pricing.events import CORRECTION_ATTRIBUTE, WINE_INDEXED, WINE_REINDEXED
+from pricing.search.announcements import announce_noted
 
 WINES_PER_CHECK = 500  # a broad search is checked in several commands
 TAKE_UNSEARCHED = """
@@ -48,6 +49,7 @@ def match(messages: Sequence[Message]) -> None:
     checks = [message for message in messages if message.type == CHECK_SEARCH]
     indexed = [message for message in messages if message.type in (WINE_INDEXED, WINE_REINDEXED)]
     _match([*_take_unsearched(), *indexed], checks)
+    announce_noted(message.key for message in indexed if message.type == WINE_REINDEXED)
 
 
 @transaction.atomic

@@ -2,13 +2,14 @@
 
 `wine.indexed` is for a wine that is new to the index or has a new title. Its prices may be news to a search.
 `wine.reindexed` is for one about which we merely know more, after an upgrade or from a shop's tags. That happens to
-thousands of wines at once, so only the prices that came with the change may be news.
+thousands of wines at once, so only the prices that came with the change may be news. Its `wine.indexed` follows
+once searches have noted the other prices.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
@@ -37,11 +38,20 @@ def announce(changed: Sequence[ChangedDocument], causes: Sequence[Message]) -> N
     messages = []
     for wine_id, is_new, has_new_title in changed:
         if is_new or (has_new_title and wine_id in described):
-            messages.append(NewMessage(WINE_INDEXED, wine_id, {"wine_id": wine_id}))
+            messages.append(_indexed(wine_id))
         else:
             body = {"wine_id": wine_id, "price_event_ids": sorted(new_prices[wine_id])}
             messages.append(NewMessage(WINE_REINDEXED, wine_id, body))
     publish(messages)
+
+
+def announce_noted(wine_ids: Iterable[str]) -> None:
+    """Tells other subscribers of reindexed wines. Call it in the transaction in which searches note their prices."""
+    publish([_indexed(wine_id) for wine_id in sorted(set(wine_ids))])
+
+
+def _indexed(wine_id: str) -> NewMessage:
+    return NewMessage(WINE_INDEXED, wine_id, {"wine_id": wine_id})
 
 
 def _read_described(messages: Sequence[Message]) -> dict[str, datetime]:

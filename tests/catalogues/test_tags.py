@@ -51,6 +51,11 @@ def test_a_file_gives_its_rows_tags(kind):
     assert (row.title, row.category, row.tags) == (NAME, "", TAGS)
 
 
+def test_a_column_of_regions_is_read_under_any_name_but_that_of_another_place():
+    rows = whole("SKU,Name,Group,Warehouse,Price\n1,Hollin Alma,Champagne,Kent,40\n2,Hollin Uno,Jura,Bordeaux,30\n")
+    assert [row.tags for row in rows] == ["Champagne", "Jura"]
+
+
 def test_woocommerce_gives_the_same_tags_in_its_list_and_its_webhooks():
     [row] = whole(json.dumps([WOO_PRODUCT]) + "\n", format="woocommerce-json")
     listed, _ = describe(ProductTexts(NAME, facts=[Attribute(name, (value,)) for name, value in FACTS.items()]))

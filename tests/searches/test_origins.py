@@ -9,7 +9,7 @@ from django.utils import timezone
 from alerts.cover.searches import list_covered
 from alerts.models import Notification
 from alerts.saved_search import SavedSearch
-from jobs.testing import run_job
+from jobs.testing import published, run_job
 from pricing.models import Listing, Merchant, Wine
 from pricing.origins.traits import WineTraits
 from pricing.search import documents, index, unknown_origins
@@ -60,6 +60,7 @@ def test_an_upgrade_reports_nothing_but_later_drops_are_reported(list_before_upg
     reindex()
     run_job("alert-snoozes")
     assert emails() == []
+    assert [each.key for each in published() if each.type == "wine.indexed"].count(cheap.pk) == 2
     offer(cheap, 182)
     assert emails() == []
     assert not Notification.objects.exists()  # which webhooks and pushes are made of

@@ -76,7 +76,7 @@ class RowBuilder:
         self.case_place = EMPTY if self.price.kind == ColumnKind.CASE_PRICE else self.place(ColumnKind.CASE_PRICE)
         self.status_places = [column.place for column in layout.columns if column.kind == ColumnKind.PUBLISHED]
         self.categories = Categories(layout.columns)
-        self.tags = TagColumns(layout.columns)
+        self.tags = TagColumns(layout.columns, sheet)
         self.may_hide = bool(self.status_places) or ColumnKind.OFFER_TYPE in places or ColumnKind.BUNDLE in places
         self.size_column = self.column(ColumnKind.SIZE)
         self.has_size_unit = bool(self.size_column.unit)
