@@ -28,13 +28,17 @@ ROWS_PER_TRANSACTION = 500
 VERSION = f"{RULES}{VERSION_TAG}{KNOWLEDGE_TAG}"
 DUE = 0  # as a `matched_version`
 
-# The entries of a bottle are described together with it.
+# The entries of a bottle are described together with it. Counting first is faster, since mostly nothing is missing.
 FIND_UNDESCRIBED = """
-SELECT DISTINCT coalesce((SELECT bottle_id FROM cellars_consumption WHERE id = -missing.id), id) FROM (
+WITH stored AS NOT MATERIALIZED (
     SELECT id FROM cellars_bottle WHERE cellar_id = ANY (%(cellars)s)
     UNION ALL SELECT -id FROM cellars_consumption WHERE cellar_id = ANY (%(cellars)s)
-    EXCEPT SELECT id FROM cellars_rowfacts WHERE cellar_id = ANY (%(cellars)s) AND version = %(version)s
-) missing
+), described AS NOT MATERIALIZED (
+    SELECT id FROM cellars_rowfacts WHERE cellar_id = ANY (%(cellars)s) AND version = %(version)s
+)
+SELECT DISTINCT coalesce(entry.bottle_id, missing.id) FROM (TABLE stored EXCEPT TABLE described) missing
+LEFT JOIN cellars_consumption entry ON entry.id = -missing.id AND entry.cellar_id = ANY (%(cellars)s)
+WHERE (SELECT count(*) FROM stored) <> (SELECT count(*) FROM described)
 """
 # The locks keep a change from slipping in between reading a row and storing its facts.
 # A bottle without a wine is described by another vintage of it, if there is one.
