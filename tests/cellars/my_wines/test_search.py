@@ -163,6 +163,13 @@ def test_a_wine_is_one_row_on_all_pages_and_mine_come_first(monkeypatch):
     assert first.found.count == second.found.count == 5
 
 
+def test_among_my_wines_names_come_before_notes_and_stock_before_finished_bottles():
+    bottle(name="Anna", note="Like a Vietti")
+    bottle(name="Vietti Arneis", quantity=0)
+    bottle(name="Vietti Barolo")
+    assert [name for _, name in describe(at_top("vietti"))] == ["Vietti Barolo", "Vietti Arneis", "Anna"]
+
+
 def test_filters_apply_to_my_wines_too():
     price("154.00")
     indexed(wine())

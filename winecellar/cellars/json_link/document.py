@@ -12,8 +12,7 @@ from pricing.names.display_names import with_producer
 from winecellar.cellars.bottle_names import name_with_vintage
 from winecellar.cellars.bottles.bottle_list import HeldBottles
 from winecellar.cellars.bottles.browsing import held_in, list_ready_bottles, read_rows
-from winecellar.cellars.lists.filters import UNKNOWN
-from winecellar.cellars.lists.overview import read_overview
+from winecellar.cellars.lists.overview import count_by_colour
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.valuation.value_changes import ValuationLine
@@ -40,9 +39,9 @@ def describe_cellar(cellar: Cellar, *, link: str, after: int, now: datetime) -> 
 
 
 def _describe_totals(cellar: Cellar) -> dict[str, Any]:
-    overview = read_overview(cellar)
-    by_colour = {colour: overview.by_colour[colour] for colour in Wine.Colour.values}
-    return {"bottles": overview.total, "by_colour": {**by_colour, "unknown": overview.by_colour[UNKNOWN]}}
+    counts = count_by_colour(cellar)
+    by_colour = {colour: counts[colour] for colour in Wine.Colour.values}
+    return {"bottles": counts.total(), "by_colour": {**by_colour, "unknown": counts[""]}}
 
 
 def _describe_value(cellar: Cellar, now: datetime) -> dict[str, Any]:

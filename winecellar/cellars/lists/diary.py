@@ -2,27 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from datetime import date
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from django.db.models import Q
-from django.db.models.functions import Coalesce
+from django.db.models import F, IntegerField, OuterRef, Q, Subquery, TextField, Value
+from django.db.models.functions import Coalesce, Least, NullIf, TruncDate
 
-from winecellar.cellars.lists.filters import ListFilter
-from winecellar.cellars.models import Cellar
+from winecellar.cellars.lists.filters import RATINGS, ListFilter
+from winecellar.cellars.models import Bottle, Cellar
 from winecellar.cellars.my_wines.search import CellarSearch, FoundRows
 from winecellar.cellars.notes.selectors import WineNote, list_bottle_ratings, load_entries
-
-
-class DiaryKey(NamedTuple):
-    """What a line of the diary is sorted by. `id` is that of its facts."""
-
-    id: int
-    on: date | None
-    points: int | None
-    sort_name: str
-    vintage: str
 
 
 class DiaryLine(NamedTuple):
@@ -48,10 +37,12 @@ COLUMNS = (
     *(Coalesce(f"bottle__{text}", f"entry__bottle__{text}", f"entry__{text}") for text in ("name", "producer")),
     *(Coalesce(f"bottle__{column}", f"entry__bottle__{column}") for column in ("id", "quantity", "wine", "photo")),
 )
-ORDERS: dict[str, Callable[[DiaryKey], Any]] = {
-    "rating": lambda key: -(key.points or 0),
-    "name": lambda key: (key.sort_name, key.vintage),
-    "vintage": lambda key: (not key.vintage, key.vintage),
+# Within a day, the latest entry comes first, since the IDs of entries are negated. Bottles follow by name.
+LATEST_FIRST = (F("day").desc(nulls_last=True), Least("pk", 0), "sort_name", "pk")
+ORDERS: dict[str, tuple[Any, ...]] = {
+    "rating": ("-points",),
+    "name": ("sort_name", "vintage"),
+    "vintage": (NullIf("vintage", Value(""), output_field=TextField()),),
 }
 
 
@@ -61,19 +52,21 @@ class Diary:
     def __init__(self, cellar: Cellar) -> None:
         self._cellar = cellar
         self._bottle_ratings = {note.bottle_id: note for note in list_bottle_ratings(cellar)}
-        finished = cellar.bottles.filter(quantity=0, on_order=0, consumptions=None).values_list("pk", flat=True)
-        self.rows = cellar.facts.filter(Q(entry__isnull=False) | Q(pk__in=[*self._bottle_ratings, *finished]))
+        finished = cellar.bottles.filter(quantity=0, on_order=0, rating=None, consumptions=None)
+        bottle_ids = [*self._bottle_ratings, *finished.values_list("pk", flat=True)]
+        self.rows = cellar.facts.filter(Q(entry__isnull=False) | Q(pk__in=bottle_ids))
 
     def find(self, chosen: ListFilter) -> tuple[list[int], FoundRows]:
         """Returns the IDs of the lines that match, in their order, and how we have read the search."""
         authors = list(self._cellar.authors.all()) if chosen.search and self._cellar.author_id else []
         found = CellarSearch(self._cellar, authors=authors).find(chosen.search, among=chosen.filter_aspects(self.rows))
-        rows = found.rows.values_list("pk", "entry__on", "entry__rating", "sort_name", "vintage")
-        keys = [self._add_bottle_rating(DiaryKey(*row)) for row in rows]
-        keys = sorted((key for key in keys if chosen.accepts_rating(key.points)), key=_latest_first)
-        if chosen.sort in ORDERS:
-            keys.sort(key=ORDERS[chosen.sort])
-        return [key.id for key in keys], found
+        rows = found.rows.alias(
+            day=Coalesce("entry__on", _of_bottles(TruncDate("rated_at"))),
+            points=Coalesce("entry__rating", _of_bottles(F("rating")), 0, output_field=IntegerField()),
+        )
+        if chosen.rating in RATINGS:
+            rows = rows.filter(points__in=RATINGS[chosen.rating])
+        return list(rows.order_by(*ORDERS.get(chosen.sort, ()), *LATEST_FIRST).values_list("pk", flat=True)), found
 
     def list_lines(self, ids: Sequence[int]) -> list[DiaryLine]:
         """Returns these lines, in this order: 2 queries."""
@@ -86,11 +79,7 @@ class Diary:
             if (line := lines.get(pk))
         ]
 
-    def _add_bottle_rating(self, key: DiaryKey) -> DiaryKey:
-        rating = self._bottle_ratings.get(key.id)
-        return key._replace(on=rating.on, points=rating.points) if rating else key
 
-
-def _latest_first(key: DiaryKey) -> tuple[int, int, str, int]:
-    """Within a day, entries come first, since their IDs are negated. Bottles follow by name."""
-    return -(key.on or date.min).toordinal(), min(key.id, 0), key.sort_name, key.id
+def _of_bottles(column: F | TruncDate) -> Subquery:
+    """Reads a column of a line that is a row of bottles. Few lines are, and a join would read all bottles."""
+    return Subquery(Bottle.objects.filter(pk=OuterRef("bottle")).order_by().values(value=column))

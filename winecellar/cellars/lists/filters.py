@@ -14,11 +14,12 @@ from winecellar.cellars.models import RowFacts
 ASPECTS = {"colour": "colour", "region": "main_region", "vintage": "vintage", "size": "bottle__size_ml"}
 UNKNOWN = "Unknown"  # chooses the rows that lack an aspect
 EXCLUDING = "not_"  # before an aspect in an address: “not_region=Bordeaux”
-RATINGS: dict[str, Collection[int | None]] = {
+# The points that each choice accepts. 0 stands for no rating.
+RATINGS: dict[str, Collection[int]] = {
     **{str(lowest): range(lowest, MAX_RATING + 1) for lowest in (95, 90, 85, 80)},
-    "under-80": range(80),
-    "under-60": range(60),
-    "none": [None],
+    "under-80": range(1, 80),
+    "under-60": range(1, 60),
+    "none": [0],
 }
 
 
@@ -45,9 +46,6 @@ class ListFilter:
         for aspect, values in self.excluded.items():
             rows = rows.exclude(_is_any_of(aspect, values))
         return rows
-
-    def accepts_rating(self, points: int | None) -> bool:
-        return self.rating not in RATINGS or points in RATINGS[self.rating]
 
 
 def read_size(text: str) -> int:

@@ -20,12 +20,12 @@ SHOWN = {
     "unlinked": "Not matched to a wine",
 }
 RATINGS = {
-    "95": "95+ points",
-    "90": "90+ or 4.5+ stars",
-    "85": "85+ points",
-    "80": "80+ or 4+ stars",
-    "under-80": "Under 80 or 4 stars",
-    "under-60": "Under 60 or 3 stars",
+    "95": "At least 95 points",
+    "90": "At least 90 points or 4.5 stars",
+    "85": "At least 85 points",
+    "80": "At least 80 points or 4 stars",
+    "under-80": "Under 80 points or 4 stars",
+    "under-60": "Under 60 points or 3 stars",
     "none": "Not rated",
 }
 STOCK_SORTS = {

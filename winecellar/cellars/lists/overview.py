@@ -35,6 +35,11 @@ def read_overview(cellar: Cellar) -> ListOverview:
     return _summarize(in_stock(cellar), Sum("bottle__quantity"), sizes=ASPECTS["size"], locations="bottle__location")
 
 
+def count_by_colour(cellar: Cellar) -> Counter[str]:
+    """Counts the bottles in stock: 1 query. An unknown colour is ""."""
+    return Counter(dict(in_stock(cellar).values_list("colour").annotate(Sum("bottle__quantity"))))
+
+
 def read_diary_overview(rows: QuerySet[RowFacts]) -> ListOverview:
     return _summarize(rows, Count("pk"))
 

@@ -85,12 +85,13 @@ def _apply_filters(cellar: Cellar, chosen: ListFilter, year: int) -> QuerySet[Ro
     return rows
 
 
-def _choose_by_rating(ids: Sequence[int], chosen: ListFilter, ratings: Mapping[int, WineNote]) -> list[int]:
-    points = {bottle_id: note.points for bottle_id, note in ratings.items()}
-    kept = [bottle_id for bottle_id in ids if chosen.accepts_rating(points.get(bottle_id))]
+def _choose_by_rating(ids: list[int], chosen: ListFilter, ratings: Mapping[int, WineNote]) -> list[int]:
+    points = {bottle_id: note.points for bottle_id, note in ratings.items() if note.points}
+    if chosen.rating in RATINGS:
+        ids = [bottle_id for bottle_id in ids if points.get(bottle_id, 0) in RATINGS[chosen.rating]]
     if chosen.sort == "rating":
-        kept.sort(key=lambda bottle_id: -(points.get(bottle_id) or 0))
-    return kept
+        ids = sorted(ids, key=lambda bottle_id: -points.get(bottle_id, 0))
+    return ids
 
 
 def _choose_by_value(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from django.contrib.postgres.aggregates import BoolOr
 from django.db.models import Case, Max, Min, Q, When
 
 from pricing.callbacks import FoundOwnWine, OwnMatches
@@ -60,8 +61,11 @@ def _list_best(found: FoundRows, *, limit: int) -> list[Row]:
     if not queries:
         return []
     rank = Case(*(When(has_words(query), then=place) for place, query in enumerate(queries)), default=len(queries))
-    names = found.rows.values("name_tag", "colour").annotate(rank=Min(rank), name=Min("sort_name"), row=Max("pk"))
-    return [to_row(pk) for pk in names.order_by("rank", "name", "row").values_list("row", flat=True)[:limit]]
+    names = found.rows.values("name_tag", "colour").annotate(
+        rank=Min(rank), is_held=BoolOr(Q(bottle__quantity__gt=0), default=False), name=Min("sort_name"), row=Max("pk")
+    )
+    best_first = names.order_by("rank", "-is_held", "name", "row")
+    return [to_row(pk) for pk in best_first.values_list("row", flat=True)[:limit]]
 
 
 def _describe(record: WineRecord, *, is_match: bool) -> FoundOwnWine:

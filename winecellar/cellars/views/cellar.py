@@ -24,9 +24,8 @@ from winecellar.cellars.bottles.browsing import (
 )
 from winecellar.cellars.bottles.forms import MAX_MOVED_ROWS
 from winecellar.cellars.bottles.selectors import list_orders
-from winecellar.cellars.lists.filters import UNKNOWN
 from winecellar.cellars.lists.labels import STOCK_SORTS, describe_rating
-from winecellar.cellars.lists.overview import read_overview
+from winecellar.cellars.lists.overview import count_by_colour, read_overview
 from winecellar.cellars.lists.stock import find_bottles, find_last_ratings
 from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.matching.questions import count_questions
@@ -87,7 +86,7 @@ def drink_next_page(request: HttpRequest, cellar: Cellar) -> HttpResponse:
     context = {
         "cellar": cellar,
         "colour": colour,
-        "colours": [choice for choice in list_colours(read_overview(cellar)) if choice[0] != UNKNOWN],
+        "colours": list_colours(count_by_colour(cellar)),
         "ready": [row for row in shown if row.bottles in ready],
         "overdue": [row for row in shown if row.bottles in overdue],
         "pictures": find_pictures(row.wine_id for row in (*ready, *overdue) if row.wine_id),

@@ -1,5 +1,6 @@
 """Reads the filters of a cellar's lists from an address, and describes them for cellar/_filters.html."""
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
@@ -46,7 +47,7 @@ def describe_filters(chosen: ListFilter, overview: ListOverview, *, sorts: Mappi
         "filter": chosen,
         "is_filtered": chosen != ListFilter(),
         "applied": _list_applied(chosen, sorts),
-        "colours": list_colours(overview),
+        "colours": list_colours(overview.by_colour),
         "options": {
             "rating": labels.RATINGS.items(),
             "region": [(region, region) for region in overview.regions],
@@ -59,9 +60,8 @@ def describe_filters(chosen: ListFilter, overview: ListOverview, *, sorts: Mappi
     }
 
 
-def list_colours(overview: ListOverview) -> list[tuple[str, str, int]]:
+def list_colours(counts: Counter[str]) -> list[tuple[str, str, int]]:
     """Returns the colours that a list has, with their label and count."""
-    counts = overview.by_colour
     colours = [colour for colour in (*Wine.Colour.values, UNKNOWN) if counts[colour]]
     return [(colour, labels.name_value("colour", colour), counts[colour]) for colour in colours]
 
