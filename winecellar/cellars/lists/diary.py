@@ -32,7 +32,7 @@ class DiaryLine(NamedTuple):
     note: WineNote | None = None
 
 
-COLUMNS = (
+COLUMNS: tuple[str | Coalesce, ...] = (
     *("colour", "country", "region", "vintage", "entry", "entry__quantity"),
     *(Coalesce(f"bottle__{text}", f"entry__bottle__{text}", f"entry__{text}") for text in ("name", "producer")),
     *(Coalesce(f"bottle__{column}", f"entry__bottle__{column}") for column in ("id", "quantity", "wine", "photo")),

@@ -1,4 +1,7 @@
-"""Reads the names of a cellar's bottles, also of finished ones, and of its notes without a bottle. 1 query each."""
+"""Reads the names of a cellar's bottles, also of finished ones, and of its notes without a bottle.
+
+Each function makes 1 query. It reads facts, so call `describe_cellars` first.
+"""
 
 from __future__ import annotations
 

@@ -20,6 +20,7 @@ from jobs.scheduler.chunks import Chunks
 from jobs.scheduler.job import Run
 from pricing.search.explanation import explain
 from pricing.search.syntax import parse_search
+from winecellar.cellars.matching.facts import describe_cellars
 from winecellar.cellars.models import Cellar, Import
 from winecellar.cellars.my_wines import own_rows
 from winecellar.cellars.my_wines.wine_alerts import search_for
@@ -48,7 +49,8 @@ def _find_own_wines(user_id: int) -> dict[str, SavedSearch]:
     """Returns what “Create alert” would save for each of a person's wines, by its text."""
     searches = []
     for cellar in Cellar.objects.filter(Q(owner=user_id) | Q(pk=cellar_id_of(user_id))):
-        names = own_rows.load_names(cellar.pk, titles=own_rows.list_titles(cellar.pk), families=())
+        describe_cellars([cellar.pk])
+        names = own_rows.load_all_names(cellar.pk)
         searches += [search_for(name.label) for name in names]
     return {search.text: search for search in searches}
 
