@@ -8,10 +8,14 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
+from pricing.currencies.display_currency import current_reader
+from tests.cast import person, wine
 from tests.cellars.cast import bottle
 from tests.cellars.household.cast import browser, get, member, opens, read
 from tests.cellars.my_wines.cast import MORGON, note, page_of
 from tests.cellars.my_wines.test_pages import sold
+from winecellar.cellars.user_cellars import find_cellar
+from winecellar.cellars.wine_page.subject import open_listed
 
 pytestmark = pytest.mark.slow
 MONTROSE = {"name": "Ch. Montrose", "producer": "Château Montrose"}
@@ -54,6 +58,14 @@ def test_a_vintage_that_only_i_have_shows_another_years_price_only_beside_that_y
         assert re.findall(r"(\S+) (?:at )?\$154", page) == ["2016", "2016"]
         assert "Offers" not in page
         assert f'href="{page_of(row)}"' in alice.get("/wines/wn_2016").text
+
+
+@pytest.mark.parametrize(("name", "quantity"), [("Ch. Montrose", 3), ("La Dame de Montrose", 0)])
+def test_the_private_wine_of_a_pasted_page_has_my_bottles_of_its_name(db, name, quantity):
+    bottle(**MONTROSE, vintage=2016, quantity=3)
+    private = wine(name=name, visibility="private")
+    subject = open_listed(private, find_cellar(person().pk), shopper=current_reader(), now=timezone.now())
+    assert subject.opened_quantity == quantity
 
 
 def test_the_actions_begin_with_the_open_vintage(alice):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from django.db.models import Q
@@ -74,6 +74,14 @@ class CellarNames:
     def __init__(self, cellar_id: int) -> None:
         self._cellar_id = cellar_id
         describe_cellars([cellar_id])
+
+    def find_by_name(self, wine: Wine) -> list[MyWine]:
+        """Returns the household's wine, if any, that has the name of a private wine, to which no bottle is matched."""
+        named = replace(_describe_listed(wine), family=None)
+        own_names = own_rows.load_related_names(self._cellar_id, rows=(), wine_ids=(), tags={named.tag})
+        groups = group_names([*own_names, named])
+        shared = {key: names for key, names in groups.items() if named in names and len(names) > 1}
+        return _make_wines(shared, _load_listed(shared))
 
     def find_by_rows(self, rows: Collection[Row]) -> dict[Row, MyWine]:
         """Returns the wines of those bottles, and notes without a bottle, that the cellar has: up to 2 queries."""

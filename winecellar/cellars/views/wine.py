@@ -135,6 +135,7 @@ def render_wine_page(request: HttpRequest, page: WinePage) -> HttpResponse:
     context = {
         "wine": subject.wine,
         "opened": subject.opened,
+        "opened_quantity": subject.opened_quantity,
         "bottlings": bottlings,
         "more_bottlings": more_bottlings,
         "is_family_listed": subject.relative is not None,

@@ -31,6 +31,10 @@ class Bottling:
     has_namesake: bool = False
 
     @property
+    def key(self) -> tuple[str, int]:
+        return self.vintage_label, self.size_ml
+
+    @property
     def year(self) -> int | None:
         return int(self.vintage_label) if self.vintage_label.isdecimal() else None
 
@@ -64,7 +68,7 @@ def join_bottlings(
     of_wine = {row.wine.pk: Bottling(row.wine.vintage_label, row.wine.size_ml, row) for row in listed}
     by_key: dict[tuple[str, int], Bottling] = {}
     for bottling in of_wine.values():
-        first = by_key.setdefault((bottling.vintage_label, bottling.size_ml), bottling)
+        first = by_key.setdefault(bottling.key, bottling)
         if first is not bottling:
             first.has_namesake = bottling.has_namesake = True
 

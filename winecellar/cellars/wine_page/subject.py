@@ -89,16 +89,26 @@ class PageSubject:
         return sorted(self.record.bottles if self.record else [], key=lambda bottle: bottle not in of_opened)
 
     @property
+    def opened_quantity(self) -> int:
+        """Counts the bottles of the open vintage and size, also those that are linked to a namesake."""
+        return sum(bottling.quantity for bottling in self.bottlings if bottling.key == self.opened.key)
+
+    @property
     def last_rating(self) -> WineNote | None:
         return self.record.last_rating_of(self.opened.vintage_label) if self.record else None
 
 
 def open_listed(wine: Wine, cellar: Cellar | None, *, shopper: Shopper, now: datetime) -> PageSubject:
     """Opens a wine of the catalogue. `cellar` is the reader's, if they have one."""
-    found = CellarNames(cellar.pk).find_listed([wine]) if cellar else []
-    record = load_records(cellar, found)[0] if cellar and found else None
+    record = _find_record(wine, cellar) if cellar else None
     family = record.wine.listed if record else members_of([wine.family_id])
     return _gather([*family[:MAX_ON_PAGE], wine], record, lambda each: each.wine_id == wine.pk, shopper, now)
+
+
+def _find_record(wine: Wine, cellar: Cellar) -> WineRecord | None:
+    names = CellarNames(cellar.pk)
+    found = names.find_by_name(wine) if wine.is_private else names.find_listed([wine])
+    return load_records(cellar, found)[0] if found else None
 
 
 def open_own(wine: MyWine, row: Row, cellar: Cellar, *, shopper: Shopper, now: datetime) -> PageSubject:
