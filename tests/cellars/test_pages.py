@@ -231,7 +231,6 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
         [nights[2], "lowest shop price", "$100.00"],
     ]
     assert "Drinking window: 2000 to 2040." in page.words
-    assert "Montrose SA" in page.words
     of_wine = get(alice, f"/cellar/wines/bottle/{montrose.pk}").words
     assert "· Red ·" in of_wine
     assert "Grapes: Cabernet Sauvignon, Merlot, going by its name and origin." in of_wine

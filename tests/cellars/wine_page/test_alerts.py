@@ -38,6 +38,7 @@ def test_a_wish_with_a_price_fires_at_that_price_for_that_wine(alice):
     assert "You already have this alert." in post(alice, page, target="50", currency="GBP", any_vintage="yes")
     assert not is_reported(2019, "60")
     assert not is_reported(2019, "40", "Civetta Barolo Bussia")
+    assert not is_reported(2017, "30", size_ml=375)
     assert is_reported(2019, "49")
 
 

@@ -53,7 +53,8 @@ def create_alert(*, user: AbstractBaseUser, subject: PageSubject, wanted: AlertR
     """Raises AlertRefusedError, or DuplicateAlertError."""
     wine = subject.listed or (_find_other_vintage(subject) if wanted.any_vintage else None)
     if wine is None:
-        wanted = replace(wanted, search=_wish_for(subject.wine, any_vintage=wanted.any_vintage), any_vintage=False)
+        wish = _wish_for(subject.wine, any_vintage=wanted.any_vintage, has_price=wanted.target is not None)
+        wanted = replace(wanted, search=wish, any_vintage=False)
     return services.create_alert(user=user, wine=wine, alert_request=wanted, now=now)
 
 
@@ -65,7 +66,11 @@ def list_alerts(*, user_id: int | None, subject: PageSubject, confirmed: bool, n
     if other := _find_other_vintage(subject):
         on_other = list_alerts_on_wine(user_id=user_id, wine=other, confirmed=confirmed, now=now)
         cards = [card for card in on_other if is_for_any_vintage(card.alert)]
-    searches = [_wish_for(subject.wine, any_vintage=choice).to_json() for choice in (True, False)]
+    searches = [
+        _wish_for(subject.wine, any_vintage=any_vintage, has_price=has_price).to_json()
+        for any_vintage in (True, False)
+        for has_price in (True, False)
+    ]
     wishes = Alert.live.filter(user=user_id, search__in=searches).exclude(pk__in=[card.alert.pk for card in cards])
     for wish in wishes.order_by("pk"):
         cards.append(AlertCard(wish, None, labels.status(wish, confirmed=confirmed, now=now)))
@@ -84,9 +89,11 @@ def _find_other_vintage(subject: PageSubject) -> Wine | None:
     return relative if relative and relative.size_ml == subject.opened.size_ml and not relative.retired_at else None
 
 
-def _wish_for(wine: Wine, *, any_vintage: bool) -> SavedSearch:
+def _wish_for(wine: Wine, *, any_vintage: bool, has_price: bool) -> SavedSearch:
+    """A price is for one size. Without one, a wish for a standard bottle takes any size."""
     non_vintage = not (wine.vintage or wine.vintage_unknown)
     origin = wine.country, wine.region
     label = BottleLabel(wine.name, wine.producer, wine.vintage, non_vintage, wine.size_ml, wine.colour, *origin)
     vintage = None if any_vintage else wine.vintage
-    return search_for(label, vintage=vintage, size_ml=None if wine.size_ml == BOTTLE_ML else wine.size_ml)
+    size_ml = wine.size_ml if has_price or wine.size_ml != BOTTLE_ML else None
+    return search_for(label, vintage=vintage, size_ml=size_ml)
