@@ -114,10 +114,11 @@ def find_entry(cellar: Cellar, entry_id: int) -> Consumption:
     return cellar.entries.select_related("bottle", "author").get(pk=entry_id)
 
 
-def list_entries_of(bottle: Bottle) -> list[Consumption]:
-    """Returns the entries of a row, and the notes that were written beside them: 1 query."""
-    is_beside = Q(bottle=None, on__in=bottle.consumptions.values("on"), **describe_wine_of(bottle))
-    entries = Consumption.objects.filter(Q(bottle=bottle) | is_beside, cellar=bottle.cellar_id)
+def list_entries_of(cellar: Cellar, bottle: Bottle) -> list[Consumption]:
+    """Returns the entries of a row, and the notes that members wrote beside them: 1 query."""
+    entries = bottle.consumptions.all()
+    if cellar.author_id:
+        entries |= cellar.entries.filter(bottle=None, on__in=entries.values("on"), **describe_wine_of(bottle))
     return list(entries.select_related("author"))
 
 

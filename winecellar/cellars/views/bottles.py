@@ -62,7 +62,7 @@ def _bottle_response(request: HttpRequest, cellar: Cellar, pk: int, **forms: Any
         "other_vintages": read_other_vintages(bottle, year=today.year),
         "shown_currency": shown_currency(),
         "is_scaled": value.source.is_shop and bottle.wine is not None and bottle.wine.size_ml != bottle.size_ml,
-        "consumptions": list_entries_of(bottle),
+        "consumptions": list_entries_of(cellar, bottle),
         "move_form": MoveForm(initial={"quantity": bottle.quantity, "location": bottle.location, "bin": bottle.bin}),
         **forms,
     }
