@@ -243,7 +243,7 @@ def test_each_value_of_a_cellar_is_under_its_heading(alice: Client, full: Cellar
         "Bin": "A1",
         "Bought on": "2019-05-04",
         "Bought at": "Auction",
-        "Note": "From Anna",
+        "Remark": "From Anna",
     }
 
 

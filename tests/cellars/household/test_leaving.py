@@ -165,7 +165,7 @@ def test_the_first_member_inherits_the_cellar_of_an_erased_owner(*, was_staff: b
     erase_account(user=person())
     assert (cellar("bob"), cellar("bob").drink_reminder) == (shared, True)
     assert Valuation.objects.get(cellar=shared).value == 40
-    assert "Remark by Former member From my father" in get(charlie, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Remark From my father · Former member" in get(charlie, f"/cellar/bottles/{Bottle.objects.get().pk}")
     assert "Bobby · Owner Charlieby (you)" in get(charlie, "/cellar/household")
     assert not Invitation.objects.exists()
 
@@ -301,7 +301,7 @@ def test_postgres_deletes_the_household_rows_of_a_user_and_their_notes_stay_read
     member()
     link()
     erase_by_sql(person("bob"))
-    assert "Remark by Former member A present" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
+    assert "Remark A present · Former member" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
     erase_by_sql(person())
     assert [model for model in (User, Author, Departure, Invitation, Membership) if model.objects.exists()] == []
 

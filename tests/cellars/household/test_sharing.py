@@ -60,7 +60,7 @@ def test_notes_show_the_chosen_name_and_no_address(alice: Client) -> None:
     assert "· Bobby Open now" in diary
     assert "· Ali Still closed" in diary
     assert "Still closed" not in get(bob, "/cellar/diary?q=bobby")
-    assert "Note by Ali From my father" in get(bob, f"/cellar/bottles/{montrose.pk}")
+    assert "Remark From my father · Ali" in get(bob, f"/cellar/bottles/{montrose.pk}")
     assert "Bobby" in get(alice, "/wines/wn_4417")
     for path in ("/cellar/diary", f"/cellar/bottles/{montrose.pk}", "/cellar/household", "/cellar/settings"):
         assert "alice" not in bob.get(path).text.lower()

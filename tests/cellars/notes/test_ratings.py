@@ -129,3 +129,10 @@ def test_a_stored_rating_is_older_than_that_of_a_bottle_which_was_drunk_afterwar
     )
     date_stored_ratings()
     assert last_rating() == "95/100"
+
+
+def test_a_later_remark_does_not_hide_a_dislike(alice):
+    note("", liked=False, on=date(2020, 1, 1))
+    note("With friends", on=date(2021, 1, 1))
+    for path in ("/wines?q=foillard", "/cellar/diary"):
+        assert "Didn’t like" in get(alice, path)

@@ -27,10 +27,6 @@ class WineRecord:
     def on_order(self) -> int:
         return sum(bottle.on_order for bottle in self.bottles)
 
-    @property
-    def last_rating(self) -> WineNote | None:
-        return find_last_rating(self.notes)
-
     def last_rating_of(self, vintage_label: str) -> WineNote | None:
         return find_last_rating(self.notes, vintage_label)
 

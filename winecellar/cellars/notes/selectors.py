@@ -11,7 +11,6 @@ from collections.abc import Collection, Iterable, Sequence
 from datetime import date
 from typing import Any, NamedTuple
 
-from django.db.models import Q
 from django.utils import timezone
 
 from jobs.lib.database import fetch_tuples
@@ -145,7 +144,7 @@ def find_last_rating(notes: Sequence[WineNote], vintage_label: str | None = None
 
 
 def list_last_notes(notes: Sequence[WineNote]) -> list[WineNote]:
-    """Returns each person's last rating, and their last remark if that is later. The reader's come first."""
+    """Returns each person's last rating, or else like, and a later remark. The reader's come first."""
     by_author = defaultdict(list)
     for note in sorted(notes, key=lambda note: not note.is_mine):
         if note.says_something:
@@ -153,7 +152,8 @@ def list_last_notes(notes: Sequence[WineNote]) -> list[WineNote]:
     last_notes = []
     for written in by_author.values():
         latest = written[0]
-        rated = next((note for note in written if note.points), latest)
+        with_like = next((note for note in written if note.liked is not None), latest)
+        rated = next((note for note in written if note.points), with_like)
         last_notes += [rated] if rated is latest else [rated, latest]
     return last_notes
 
