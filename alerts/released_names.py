@@ -7,8 +7,10 @@ MOVED = {
     "alerts.email.eligibility": "alerts.eligibility",
     "alerts.forms": "alerts.views.forms",
     "alerts.rules": "alerts.decide.rules",
+    "alerts.searches.coverage": "alerts.cover.searches",
+    "alerts.searches.saved_search": "alerts.saved_search",
 }
-PACKAGES = {"alerts.channels", "alerts.email"}
+PACKAGES = {"alerts.channels", "alerts.email", "alerts.searches"}
 RENAMED = {
     "alerts.forms.WatchForm": "alerts.views.forms.AlertForm",
     "alerts.rules.Kind": "alerts.decide.rules.AlertKind",
