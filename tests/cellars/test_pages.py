@@ -566,7 +566,7 @@ def test_the_diary_has_all_entries_by_date_and_finished_wines_can_be_bought_agai
     assert {"https://shop.example/montrose", "/wines/wn_4417#watch"} <= links
     assert "93/100" in get(alice, "/cellar/diary?q=CEDAR+montrose").words
     assert "No entries match." in get(alice, "/cellar/diary?q=zzz").words
-    for path in (f"/cellar/bottles/{rows[0][0].pk}", "/cellar/diary"):
+    for path in (f"/cellar/wines/bottle/{rows[0][0].pk}", "/cellar/diary"):
         assert "Go to shop" in get(alice, path).words
         assert "Create alert" in get(alice, path).words
 
