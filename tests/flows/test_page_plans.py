@@ -62,7 +62,7 @@ NEEDED = {
     "alerts_notification_identity",
     "alerts_notification_unread",
     "cellars_bottle_cellar_id_c5abed03",
-    "cellars_bottle_of_wine",
+    "cellars_rowfacts_by_name",
     "cellars_cellar_owner_id_key",
     "cellars_valuation_identity",
     "pricing_availability_of_wine",

@@ -22,8 +22,8 @@ class RowFacts(models.Model):
     kind = models.TextField(choices=Kind)
     cellar = models.ForeignKey(Cellar, models.CASCADE, related_name="facts", db_constraint=False, db_index=False)
     # The migration adds the constraints of these two, with ON DELETE CASCADE.
-    bottle = models.OneToOneField(Bottle, models.DO_NOTHING, null=True, related_name="facts", db_constraint=False)
-    entry = models.OneToOneField(Consumption, models.DO_NOTHING, null=True, related_name="facts", db_constraint=False)
+    bottle = models.OneToOneField(Bottle, models.CASCADE, null=True, related_name="facts", db_constraint=False)
+    entry = models.OneToOneField(Consumption, models.CASCADE, null=True, related_name="facts", db_constraint=False)
     version = models.TextField(help_text="Of the rules that made these facts.")
     wine = models.ForeignKey(
         Wine,
