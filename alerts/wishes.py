@@ -9,7 +9,6 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from pricing.catalogues.readers.well_known_wines import find_known_producer
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.details import Vintage
 from pricing.names.families import has_title, read_shop_title
@@ -19,6 +18,7 @@ from pricing.names.listed import read_listing
 from pricing.names.matching import Description, KnownWine, SoughtWine, choose_wine
 from pricing.names.titles import clean_title
 from pricing.names.vocabulary import spell
+from pricing.names.well_known_wines import find_known_producer
 from pricing.search.keywords import SearchTerm, TermRole, read_terms, required
 
 LETTERS_OF_ONLY_WORD = 6  # too many wines have “mont”

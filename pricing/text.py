@@ -39,3 +39,8 @@ def words(text: str) -> list[str]:
 def join_initials(folded: str) -> str:
     """Turns “r.d.” into “rd.”."""
     return _INITIALS.sub(lambda found: found[0].replace(".", ""), folded) if "." in folded else folded
+
+
+def is_text(cell: str) -> bool:
+    """Returns whether a table's cell has words, and not a number, a code or a link."""
+    return sum(map(str.isalpha, cell[:50])) >= 3 and "://" not in cell

@@ -401,6 +401,7 @@ ACTION_RATES = {
     "household-invite": "10/m/user,30/d/user",
     "bottle-add": "60/m/user",
     "bottle-add-other": "60/m/user",
+    "my-wine-add": "60/m/user",
     "photo-new": "12/m/user,200/h/user,1000/d/user",  # takes a worker some seconds
     "photo-add": "60/m/user",
     "photo-add-other": "60/m/user",

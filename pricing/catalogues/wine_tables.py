@@ -16,7 +16,6 @@ from django.db import transaction
 
 from pricing import labels
 from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.well_known_wines import STARTER_FILE
 from pricing.catalogues.wine_table_rows import TableRow, read_table
 from pricing.listings import identify, wine_store
 from pricing.models import Merchant
@@ -25,6 +24,7 @@ from pricing.names.details import NON_VINTAGE, UnclearVintageError, read_vintage
 from pricing.names.listed import ListingDetails, read_listing
 from pricing.names.matching import FoundWine, KnownWine, SoughtWine, describe_listing, find_wine
 from pricing.names.products import is_wine
+from pricing.names.well_known_wines import STARTER_FILE
 
 ROWS_AT_ONCE = 1_000
 MAX_COUNTRY, MAX_REGION = 80, 120  # characters, as in the table of wines

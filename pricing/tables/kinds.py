@@ -15,6 +15,7 @@ from pricing.names.bottle_sizes import UnclearSizeError, read_packing
 from pricing.names.details import UnclearVintageError, read_vintage
 from pricing.tables.columns import Kind, most, normalize_name
 from pricing.tables.headers import BOTTLE
+from pricing.text import is_text
 
 MAX_AMOUNT_LENGTH = 40
 _COUNT = re.compile(r"[<>]?\s*-?[0-9]{1,6}(?:[.,]0+|[.,' ][0-9]{3})?\s*\+?")
@@ -52,10 +53,6 @@ def is_amount(cell: str) -> bool:
 
 def is_count(cell: str) -> bool:
     return bool(_COUNT.fullmatch(cell))
-
-
-def is_text(cell: str) -> bool:
-    return sum(map(str.isalpha, cell[:50])) >= 3 and "://" not in cell
 
 
 def is_size(cell: str) -> bool:

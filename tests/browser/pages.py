@@ -96,6 +96,7 @@ PAGES = [
     At("diary", "/cellar/diary"),
     At("diary", "/cellar/diary?q=nothing+of+the+kind"),
     At("diary-entry", "/cellar/diary/{entry}"),
+    At("my-wine-add", "/cellar/wines/bottle/{bottle}/add"),
     At("my-wine-note", "/cellar/wines/bottle/{bottle}/note"),
     At("note-new", "/cellar/diary/new"),
     At("my-wine", "/cellar/wines/bottle/{bottle}"),

@@ -69,6 +69,7 @@ urlpatterns = [
     path("cellar/diary/<int:pk>/delete", notes.delete_note, name="note-delete"),
     path("cellar/wines/<slug:kind>/<int:pk>", wine.my_wine_page, name="my-wine"),
     path("cellar/wines/<slug:kind>/<int:pk>/alert", wine.create_alert, name="my-wine-alert"),
+    path("cellar/wines/<slug:kind>/<int:pk>/add", adding.add_my_wine, name="my-wine-add"),
     path("cellar/wines/<slug:kind>/<int:pk>/note", notes.note_on_my_wine, name="my-wine-note"),
     path("cellar/matches", questions.questions_page, name="cellar-matches"),
     path("cellar/export", imports.export, name="cellar-export"),

@@ -14,6 +14,7 @@ from pricing.catalogues.readers.availability import is_stock, is_stock_word
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.packs import is_pack_cell
 from pricing.catalogues.readers.tax_cells import read_tax_cell
+from pricing.names.name_details import NameDetail
 from pricing.names.stated_terms import NO_TERMS, split_terms
 from pricing.tables import kinds
 from pricing.tables.columns import Kind, most
@@ -22,7 +23,7 @@ from pricing.tables.kinds import split_names
 ColumnNames = Mapping[ColumnKind, tuple[str, ...]]
 # These make up the category, in this order.
 SIDE_FIELDS = (ColumnKind.COLOUR, ColumnKind.CATEGORY, ColumnKind.APPELLATION, ColumnKind.REGION, ColumnKind.COUNTRY)
-NAME_DETAILS = (ColumnKind.BRAND, ColumnKind.APPELLATION, ColumnKind.GRAPES, ColumnKind.STYLE)  # see name_details.py
+NAME_DETAILS = tuple(ColumnKind(detail) for detail in NameDetail)
 PRODUCER_KINDS = (ColumnKind.PRODUCER, ColumnKind.PRODUCER_ABOVE)
 STOCK_KINDS = (ColumnKind.AVAILABILITY, ColumnKind.QUANTITY, ColumnKind.CASES)
 IDENTIFYING = (ColumnKind.TITLE, ColumnKind.WINE_ID, ColumnKind.LWIN, ColumnKind.GTIN)

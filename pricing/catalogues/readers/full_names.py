@@ -1,6 +1,6 @@
 """Completes the producer and the name of each row from its other cells. Pure.
 
-A cuvée always belongs to the name. For a brand, grape, appellation or style, name_details.py decides.
+A cuvée always belongs to the name. For a brand, grape, appellation or style, pricing/names/name_details.py decides.
 """
 
 from __future__ import annotations
@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from pricing.catalogues.readers.columns import NAME_DETAILS, PRODUCER_KINDS
-from pricing.catalogues.readers.name_details import MAX_DETAIL_LENGTH, add_detail, has_part
 from pricing.catalogues.readers.options import ColumnKind
+from pricing.names.name_details import MAX_DETAIL_LENGTH, add_detail, has_part
 from pricing.names.vocabulary import WordKind, list_terms
 from pricing.tables import kinds
 from pricing.tables.as_above import ProducerAbove

@@ -20,8 +20,9 @@ from pricing.names.vocabulary import PLACES, WordKind, find_terms, list_terms, s
 from pricing.names.wine_names import GRAPES, read_wine
 from pricing.tables.columns import Column, Evidence
 from pricing.tables.headers import read_name
-from pricing.tables.kinds import is_text, split_names
+from pricing.tables.kinds import split_names
 from pricing.tables.sheets import Sheet
+from pricing.text import is_text
 
 MAX_PART_LENGTH = 60  # a longer text describes a wine
 # Words in the names of columns in which two lots of one wine differ.

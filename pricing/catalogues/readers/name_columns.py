@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from pricing.catalogues.readers.columns import IDENTIFYING
-from pricing.catalogues.readers.name_details import MAX_DETAIL_LENGTH
 from pricing.catalogues.readers.options import ColumnKind
 from pricing.catalogues.readers.scanned_sheet import ScannedSheet
+from pricing.names.name_details import MAX_DETAIL_LENGTH
 from pricing.names.vocabulary import WordKind, find_terms, list_terms, spell_words
 from pricing.names.wine_names import GRAPES, read_wine
 from pricing.tables.as_above import EmptyProducer, find_empty_producer
 from pricing.tables.columns import Column, Evidence, most
-from pricing.tables.kinds import is_text
+from pricing.text import is_text
 
 MAX_TYPED_ROWS = 50_000  # a longer list comes from a program, which writes the producer in every row that has one
 _WORDS_OF_KIND = {

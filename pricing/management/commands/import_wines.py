@@ -13,9 +13,9 @@ from django.utils import timezone
 
 from jobs.lib.plurals import count_of
 from pricing.catalogues import wine_tables
-from pricing.catalogues.readers.well_known_wines import STARTER_FILE
 from pricing.catalogues.wine_table_rows import UNUSED, WINE_KINDS
 from pricing.models import Wine
+from pricing.names.well_known_wines import STARTER_FILE
 from pricing.tables.limits import UnreadableFileError
 
 MAX_PRINTED_WINES = 10

@@ -58,6 +58,14 @@ def test_a_label_without_known_words_finds_nothing(label):
     assert (matches.candidates, matches.is_sure) == ([], False)
 
 
+@pytest.mark.slow
+def test_a_part_of_a_word_names_a_wine_only_if_a_space_was_lost():
+    listed("Hollin: Occhio di Pernice")
+    assert find_matches(lines("*FENOCCHIO|Barolo"), "").candidates == []
+    for label in ("*OCCHIODIPERNICE", "*TENUTAHOLLIN", "*HOLLIN2016"):
+        assert first(label).name == "Occhio di Pernice"
+
+
 def test_five_families_are_found_and_not_five_vintages():
     vintages = [wine(f"v{year}", vintage=year) for year in range(2010, 2017)]
     others = [wine(f"o{name}", name=f"{name} de Montrose") for name in ("Dame", "Tertio", "Quarto", "Rival", "Ombre")]

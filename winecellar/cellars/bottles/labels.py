@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from winecellar.cellars.bottles.bottle_list import DrinkWindowState, HeldBottles, drink_window_state
 
 DRINK_BY = "drink by {last}"
@@ -42,6 +44,16 @@ NOTE_OF_OTHER = "Only {name} can change this rating and note."
 NO_BOTTLES_LEFT = "The last of these bottles has already been taken out."
 NOT_ENOUGH_BOTTLES = "You only have {bottles} here."
 CELLAR_FULL = "Your cellar can hold {maximum:,} bottles and already has {count:,}."
+MAX_NAMED_YEARS = 8
+
+
+def describe_listed_years(years: Collection[int]) -> str:
+    """Returns the help for the vintage of new bottles."""
+    if not years:
+        return ""
+    if len(years) > MAX_NAMED_YEARS:
+        return f"Enter any year. Shops list {len(years)} vintages from {min(years)} to {max(years)}."
+    return f"Enter any year. Shops list {', '.join(map(str, sorted(years)))}."
 
 
 def format_drink_window(bottle: HeldBottles, year: int) -> str:

@@ -25,6 +25,7 @@ from winecellar.cellars.bottles.authors import find_other_author, keep_entries_o
 from winecellar.cellars.bottles.keys import new_key
 from winecellar.cellars.matching.candidates import BottleLabel, read_label
 from winecellar.cellars.matching.links import match_changed_bottles
+from winecellar.cellars.matching.own_vintage import is_other_vintage
 from winecellar.cellars.matching.questions import select_asked
 from winecellar.cellars.models import Bottle, BottlePhoto, Cellar, Consumption
 from winecellar.cellars.user_cellars import select_cellar
@@ -65,10 +66,17 @@ def set_drink_reminder(*, user_id: int, is_on: bool) -> None:
 
 
 def add_bottles(
-    *, cellar: Cellar, quantity: int, details: Mapping[str, Any], wine: Wine | None, now: datetime
+    *,
+    cellar: Cellar,
+    quantity: int,
+    details: Mapping[str, Any],
+    wine: Wine | None,
+    now: datetime,
+    any_vintage: bool = False,
 ) -> Bottle:
     """Adds a row of bottles. `details` are its descriptive fields. Without a `wine`, we look for it.
 
+    With `any_vintage`, or if it is of another year, the wine stands for its family.
     Raises CellarRefusedError if the cellar is full.
     """
     with transaction.atomic():
@@ -77,14 +85,13 @@ def add_bottles(
         bottle = Bottle.objects.create(
             cellar=cellar,
             quantity=quantity,
-            wine=wine and (wine.merged_into or wine),
-            linked_by=MatchedBy.PERSON.value if wine else "",
             wants_wine=True,
             keys=[new_key()],
             added_by_id=cellar.author_id,
             author_id=cellar.author_id,
             created_at=now,
             **details,
+            **_make_link(Bottle(**details), wine, any_vintage=any_vintage),
         )
         return _match(bottle)
 
@@ -128,13 +135,15 @@ def update_bottles(
         if _changes_note(bottle, details):
             check_author(cellar, bottle)
             author_id = cellar.author_id
-        label = read_label(bottle)
+        label, grapes = read_label(bottle), bottle.grapes
         _save(bottle, now, quantity=quantity, author_id=author_id, **details)
-        if read_label(bottle) == label:
+        if read_label(bottle) == label and bottle.grapes == grapes:
             return bottle
         _rename_notes(bottle, label)
         if bottle.linked_by == MatchedBy.NAME:  # by the name that it had
             _save(bottle, now, wine=None, linked_by="", wants_wine=True)
+        elif bottle.wine and is_other_vintage(bottle, bottle.wine):
+            _save(bottle, now, wants_wine=True, **_make_link(bottle, bottle.wine))
         return _match(bottle)
 
 
@@ -274,11 +283,11 @@ def set_estimate(*, cellar: Cellar, bottle_id: int, amount: Decimal | None, curr
         return sum(bottle.quantity + bottle.on_order for bottle in bottles)
 
 
-def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetime) -> Bottle:
-    """Links bottles to a wine of the catalogue, or to none. Only their owner changes that again."""
+def link_wine(*, cellar: Cellar, bottle_id: int, wine: Wine | None, now: datetime, any_vintage: bool = False) -> Bottle:
+    """Links bottles to a wine or its family, as `add_bottles` does, or to none. Only their owner changes that again."""
     with transaction.atomic():
         bottle = _lock(cellar, bottle_id)
-        _choose_wine(bottle, wine, now)
+        _choose_wine(bottle, wine, now, any_vintage=any_vintage)
         return _match(bottle)
 
 
@@ -292,8 +301,7 @@ def answer_guess(*, cellar: Cellar, bottle_id: int, wine: Wine, is_right: bool, 
             if is_right:
                 _choose_wine(bottle, wine, now)
             else:
-                bottle.declined_wines.append(wine.pk)
-                bottle.save(update_fields=["declined_wines"])
+                _decline_wine(bottle, wine, now)
         match_changed_bottles([bottle.pk for bottle in bottles])
         return bool(bottles)
 
@@ -335,17 +343,31 @@ def _lock_entry(cellar: Cellar, entry_id: int) -> tuple[Bottle, Consumption]:
     return bottle, entries.select_for_update(of=("self",)).get()
 
 
-def _choose_wine(bottle: Bottle, wine: Wine | None, now: datetime) -> None:
+def _choose_wine(bottle: Bottle, wine: Wine | None, now: datetime, *, any_vintage: bool = False) -> None:
     """The owner has thereby declined the wine that the bottle had, and the one that we asked about."""
     declined = {*bottle.declined_wines, bottle.wine_id, bottle.guess_id} - {wine.pk if wine else None}
-    _save(
-        bottle,
-        now,
-        wine=wine,
-        linked_by=MatchedBy.PERSON.value if wine else "",
-        wants_wine=wine is not None,
-        declined_wines=sorted(filter(None, declined)),
-    )
+    link = _make_link(bottle, wine, any_vintage=any_vintage)
+    _save(bottle, now, wants_wine=wine is not None, declined_wines=sorted(filter(None, declined)), **link)
+
+
+def _decline_wine(bottle: Bottle, wine: Wine, now: datetime) -> None:
+    if bottle.doubts_relative:  # the answer is about all its vintages
+        declined = {*bottle.declined_wines, bottle.wine_id, wine.pk}
+        _save(bottle, now, wants_wine=True, declined_wines=sorted(filter(None, declined)), **_make_link(bottle, None))
+    else:
+        bottle.declined_wines.append(wine.pk)
+        bottle.save(update_fields=["declined_wines"])
+
+
+def _make_link(bottle: Bottle, wine: Wine | None, *, any_vintage: bool = False) -> dict[str, Any]:
+    """Returns the fields for an owner's choice. Of a `relative`, matching then finds the bottle's own vintage."""
+    unlinked: dict[str, Any] = {"wine": None, "linked_by": "", "relative": None, "doubts_relative": False}
+    if wine is None:
+        return unlinked
+    wine = wine.merged_into or wine
+    if any_vintage or is_other_vintage(bottle, wine):
+        return unlinked | {"relative": wine}
+    return unlinked | {"wine": wine, "linked_by": MatchedBy.PERSON.value}
 
 
 def _match(bottle: Bottle) -> Bottle:

@@ -19,7 +19,9 @@ from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.display_names import with_producer
 from pricing.names.listed import MatchedBy
 from pricing.names.matching import Match
-from pricing.names.vocabulary import find_terms, spell_words
+from pricing.names.near_names import is_near
+from pricing.names.titles import clean_title
+from pricing.names.wine_names import read_wine
 from pricing.search.query import Query, find
 from pricing.search.syntax import without_operators
 from winecellar.cellars.bottle_fields import BottleDetails
@@ -106,7 +108,7 @@ def find_wines(bottles: Collection[BottleDetails]) -> FoundWines:
     # Nothing but the owner tells a red and a white wine of one name apart.
     colours = Counter(bottle for bottle, colour in by_colour if colour)
     sought = {
-        bottle: SoughtBottle(read_label(details), details.gtin)
+        bottle: SoughtBottle(read_label(details), details.gtin, details.grapes)
         for (bottle, _), details in by_colour.items()
         if colours[bottle] < 2
     }
@@ -125,29 +127,24 @@ def find_wines(bottles: Collection[BottleDetails]) -> FoundWines:
 
 def suggest_wines(bottles: Iterable[BottleIdentity]) -> dict[BottleIdentity, list[str]]:
     """Searches for the first bottles as their owner would, since collectors write “Lafite” or “Bin 95 Grange”."""
-    found = {}
-    for bottle in islice(bottles, MAX_SEARCHES):
-        if own_words := _own_words(bottle.name):
-            results = find(Query(without_operators(bottle.name), vintage=bottle.vintage))
-            # Of wines that have only some of the words, those of other producers are no help.
-            found[bottle] = results.wine_ids, set(own_words[:1] if results.is_partial else ())
-    wine_ids = {wine_id for wine_ids, _ in found.values() for wine_id in wine_ids}
+    found = {
+        bottle: find(Query(without_operators(bottle.name), vintage=bottle.vintage)).wine_ids
+        for bottle in islice(bottles, MAX_SEARCHES)
+        if read_wine(bottle.name).words
+    }
+    wine_ids = {wine_id for wine_ids in found.values() for wine_id in wine_ids}
     wines = Wine.objects.only("name", "producer", "vintage", "size_ml").in_bulk(wine_ids) if wine_ids else {}
     suggestions = {}
-    for bottle, (ranked, needed) in found.items():
+    for bottle, ranked in found.items():
+        name = read_wine(clean_title(bottle.name, has_vintage=True, size_ml=bottle.size_ml))
         fitting = [
             wine
             for wine in filter(None, map(wines.get, ranked))
             if wine.vintage == bottle.vintage
             and wine.size_ml in {bottle.size_ml, BOTTLE_ML}
-            and needed <= set(spell_words(f"{wine.producer} {wine.name}"))
+            and is_near(name, read_wine(wine.name, producer=wine.producer))
         ]
         if fitting:
             fitting.sort(key=lambda wine: wine.size_ml != bottle.size_ml)
             suggestions[bottle] = [wine.pk for wine in fitting[:MAX_SUGGESTIONS]]
     return suggestions
-
-
-def _own_words(name: str) -> list[str]:
-    words = spell_words(name)
-    return [words[start] for start, _, term in find_terms(words) if term is None and len(words[start]) > 2]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import NamedTuple
 from uuid import UUID
 
@@ -24,7 +24,8 @@ from pricing.names.matching import (
     find_wine,
     is_same_bottling,
 )
-from pricing.names.wine_names import WineName
+from pricing.names.name_details import NameDetail, add_detail
+from pricing.names.wine_names import WineName, read_wine
 
 # Between the names of one producer: “La Spinetta (Rivetti)”, “G. Roumier / Christophe Roumier”.
 _BETWEEN_NAMES = re.compile(r" \(|\)| / ")
@@ -71,6 +72,26 @@ class SoughtBottle:
 
     label: BottleLabel
     gtin: str = ""
+    grapes: str = ""
+
+    @cached_property
+    def completions(self) -> list[SoughtBottle]:
+        """Returns it under the names that price lists with its appellation or grape give it, the fullest first."""
+        label = self.label
+        add = partial(add_detail, producer=label.producer, category=label.category)
+        with_place = add(label.name, NameDetail.APPELLATION, label.region.partition(",")[0])
+        with_both = add(with_place, NameDetail.GRAPES, self.grapes)
+        with_grape = add(label.name, NameDetail.GRAPES, self.grapes)
+        names = dict.fromkeys((with_both, with_grape, with_place))
+        return [replace(self, label=label._replace(name=name)) for name in names if name != label.name]
+
+    def has_other_grapes(self, wine: KnownWine) -> bool:
+        """Returns whether the wine is named after grapes that are neither in the bottle's name nor among its grapes."""
+        stated = read_wine(self.grapes).grapes
+        if not stated:
+            return False
+        named = wine.descriptions[0].name.grapes
+        return bool(named) and named.isdisjoint(stated | self.description.name.grapes)
 
     @cached_property
     def description(self) -> Description:
@@ -90,7 +111,8 @@ class SoughtBottle:
 
     @property
     def descriptions(self) -> list[Description]:
-        return [described for of_size in self.readings for described in of_size]
+        named = (self, *self.completions)
+        return [described for bottle in named for of_size in bottle.readings for described in of_size]
 
     @property
     def keys(self) -> list[int]:
@@ -108,41 +130,51 @@ class NearWines:
 
     def list_candidates(self, bottle: SoughtBottle) -> list[Candidate]:
         """Returns those of its own size first, and of each size the most likely first."""
+        by_name = [self._list_by_name(named) for named in (*bottle.completions, bottle)]
+        return max(by_name, key=_rate_candidates)
+
+    def _list_by_name(self, bottle: SoughtBottle) -> list[Candidate]:
         candidates: list[Candidate] = []
         for described, *other_readings in bottle.readings:
             is_own_size = described.size_ml == bottle.label.size_ml
-            finding = find_wine(SoughtWine(described), self._list_near(described))
+            finding = find_wine(SoughtWine(described), self._list_near(bottle, described))
             if finding.wine:
                 return [*candidates, Candidate(finding.wine.id, is_own_size, is_certain=True, by=finding.by)]
-            doubts = self._find_doubtful(described)
-            guesses = _list_guesses(described, doubts) or self._guess_by(other_readings)
+            doubts = self._find_doubtful(bottle, described)
+            guesses = _list_guesses(described, doubts) or self._guess_by(bottle, other_readings)
             candidates += [Candidate(wine.id, is_own_size, is_remote=not doubts.doubtful) for wine in guesses]
         return candidates
 
     def find_family(self, bottle: SoughtBottle) -> UUID | None:
         """If the name fits several colours, looks among the wines that have this very name."""
-        described = bottle.description
-        sought, wines = SoughtWine(described), self._list_near(described)
-        family = find_family(sought, wines) or find_family(sought, _list_namesakes(described, wines))
-        return family.id if family else None
+        for named in (*bottle.completions, bottle):
+            described = named.description
+            sought, wines = SoughtWine(described), self._list_near(bottle, described)
+            if family := find_family(sought, wines) or find_family(sought, _list_namesakes(described, wines)):
+                return family.id
+        return None
 
-    def _list_near(self, described: Description) -> list[KnownWine]:
-        return [wine for wine in self._known.near(described) if not wine.is_retired]
+    def _list_near(self, bottle: SoughtBottle, described: Description) -> list[KnownWine]:
+        return [wine for wine in self._known.near(described) if not (wine.is_retired or bottle.has_other_grapes(wine))]
 
-    def _find_doubtful(self, described: Description) -> FoundWine:
+    def _find_doubtful(self, bottle: SoughtBottle, described: Description) -> FoundWine:
         """Returns what to ask about. Unlike a shop, an owner can tell us the colour, or whose “Margaux” it is."""
-        wines = [wine for wine in self._list_near(described) if is_same_bottling(described, wine)]
+        wines = [wine for wine in self._list_near(bottle, described) if is_same_bottling(described, wine)]
         finding = choose_wine(SoughtWine(described), wines)
         fitting = [finding.wine] if finding.wine else finding.doubtful
         doubtful = dict.fromkeys([*_list_namesakes(described, wines), *fitting])
         return FoundWine(doubtful=tuple(doubtful), related=finding.related)
 
-    def _guess_by(self, readings: Sequence[Description]) -> Sequence[KnownWine]:
+    def _guess_by(self, bottle: SoughtBottle, readings: Sequence[Description]) -> Sequence[KnownWine]:
         """None of these is certain: brackets may also tell two estates apart, as in “Beauséjour (Duffau)”."""
         for described in readings:
-            if guesses := _list_guesses(described, self._find_doubtful(described)):
+            if guesses := _list_guesses(described, self._find_doubtful(bottle, described)):
                 return guesses
         return ()
+
+
+def _rate_candidates(candidates: Sequence[Candidate]) -> tuple[bool, ...]:
+    return max(((each.is_certain, not each.is_remote, each.is_own_size) for each in candidates), default=())
 
 
 def _list_namesakes(described: Description, wines: Sequence[KnownWine]) -> list[KnownWine]:

@@ -2,7 +2,19 @@
 
 from __future__ import annotations
 
+from winecellar.cellars.models import Bottle
+
 MATCHED = "Matched to {wine}."
+FAMILY_MATCHED = "Matched to {wine}. Your bottles get a shop price when a shop lists their vintage."
 MATCH_REMOVED = "Match removed. We won’t match these bottles again unless you choose a wine."
 GUESS_DECLINED = "We won’t suggest {wine} for these bottles again."
 GUESS_OUTDATED = "This question is no longer open."
+
+
+def confirm_match(bottle: Bottle) -> str:
+    """Says what has come of the owner's choice."""
+    if bottle.wine:
+        return MATCHED.format(wine=bottle.wine.display_name)
+    if bottle.relative:
+        return FAMILY_MATCHED.format(wine=bottle.relative.name)
+    return MATCH_REMOVED

@@ -22,6 +22,8 @@ from winecellar.cellars.matching.facts import DUE, describe_bottles, describe_no
 from winecellar.cellars.matching.link_rules import LinkChooser, read_link
 from winecellar.cellars.models import Bottle, RowFacts
 
+RULES = 1  # raise it when the same bottle gets another link, so that the job matches all stored ones again
+VERSION = keys.VERSION + RULES
 CHUNK = 500  # rows that one transaction matches
 # Not `fetch_by_index`: it turns off bitmap scans, without which the index of keys cannot be used.
 USE_KEY_INDEX = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off"
@@ -30,6 +32,7 @@ FIND_AFFECTED = """
 SELECT bottle.id FROM unnest(%(keys)s::bigint[]) AS given (key)
 JOIN cellars_bottle bottle ON bottle.match_keys @> ARRAY[given.key]
 UNION SELECT id FROM cellars_bottle WHERE wine_id = ANY (%(wine_ids)s)
+UNION SELECT id FROM cellars_bottle WHERE relative_id = ANY (%(wine_ids)s)
 UNION SELECT id FROM cellars_bottle
       WHERE family_id = ANY (ARRAY(SELECT family_id FROM pricing_wine WHERE id = ANY (%(wine_ids)s)))
 """
@@ -46,7 +49,8 @@ UPDATE cellars_bottle SET matched_version = 0 WHERE id IN (
 # The IDs are repeated, since Postgres expects 100 rows of any JSON and might read the whole table for them.
 SAVE_LINKS = """
 UPDATE cellars_bottle SET wine_id = given.wine_id, linked_by = given.linked_by, guess_id = given.guess_id,
-                          family_id = given.family_id, match_keys = given.match_keys
+                          family_id = given.family_id, match_keys = given.match_keys,
+                          relative_id = given.relative_id, doubts_relative = given.doubts_relative
 FROM jsonb_populate_recordset(NULL::cellars_bottle, %s::jsonb) given
 WHERE cellars_bottle.id = given.id AND cellars_bottle.id = ANY (%s::bigint[])
 """
@@ -68,7 +72,7 @@ def follow_wines(messages: Sequence[Message]) -> None:
     describe_bottles(bottle_ids[:CHUNK])
     _make_due(bottle_ids[CHUNK:])
 
-    describe_notes(note_ids[:CHUNK], matched_version=keys.VERSION)
+    describe_notes(note_ids[:CHUNK], matched_version=VERSION)
     RowFacts.objects.filter(entry__in=note_ids[CHUNK:]).update(matched_version=DUE)
 
 
@@ -100,7 +104,7 @@ def _match_due_chunk() -> int:
     bottle_ids = list(unlocked.values_list("pk", flat=True)[:CHUNK])
     _match(bottle_ids)
     describe_bottles(bottle_ids)
-    Bottle.objects.filter(pk__in=bottle_ids).update(matched_version=keys.VERSION)
+    Bottle.objects.filter(pk__in=bottle_ids).update(matched_version=VERSION)
     return len(bottle_ids)
 
 
@@ -108,12 +112,12 @@ def _match_due_notes() -> int:
     _take_turn()
     due = RowFacts.objects.filter(_is_due(), kind=RowFacts.Kind.NOTE)
     note_ids = list(due.values_list("entry", flat=True)[:CHUNK])
-    describe_notes(note_ids, matched_version=keys.VERSION)
+    describe_notes(note_ids, matched_version=VERSION)
     return len(note_ids)
 
 
 def _is_due() -> Q:
-    return Q(matched_version__lt=keys.VERSION) | Q(matched_version__gt=keys.VERSION)
+    return Q(matched_version__lt=VERSION) | Q(matched_version__gt=VERSION)
 
 
 def _make_due(bottle_ids: Collection[int]) -> None:

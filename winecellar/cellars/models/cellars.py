@@ -145,9 +145,22 @@ class Bottle(models.Model):
         db_index=False,
         help_text="The wine that we ask the owner about.",
     )
+    relative = models.ForeignKey(
+        Wine,
+        on_delete=models.SET_NULL,
+        null=True,
+        blank=True,
+        related_name="+",
+        db_constraint=False,
+        db_index=False,
+        help_text="A wine that the owner has chosen in any vintage. Matching looks for the bottles in its family.",
+    )
+    doubts_relative = models.BooleanField(
+        db_default=False, default=False, help_text="They had the price of `relative`, so we ask the owner about it."
+    )
     declined_wines = ArrayField(models.TextField(), db_default=[], help_text="The IDs of guesses that were wrong.")
     family_id = models.UUIDField(
-        null=True, help_text="For bottles without a wine: the `family_id` of their other vintages, if we know some."
+        null=True, help_text="That of their other vintages, for bottles without a wine or with a `relative`."
     )
     match_keys = ArrayField(
         models.BigIntegerField(), db_default=[], help_text="The matcher's keys of the wines that it still looks for."
@@ -216,6 +229,7 @@ class Bottle(models.Model):
             GinIndex(name="cellars_bottle_by_key", fields=["match_keys"], fastupdate=False),
             # For the bottles that another vintage describes.
             models.Index(name="cellars_bottle_of_family", fields=["family_id"], condition=Q(family_id__isnull=False)),
+            models.Index(name="cellars_bottle_of_relative", fields=["relative"], condition=Q(relative__isnull=False)),
             # For the job `match-bottles`.
             models.Index(name="cellars_bottle_by_matcher", fields=["matched_version"]),
         )

@@ -18,6 +18,7 @@ from winecellar.cellars.photos.reading import LabelLine
 
 MIN_GUESSED_LENGTH = 4  # shorter words are inside many others
 MIN_SIMILARITY = 0.75
+MAX_STRAY_LETTERS = 1  # with more, a read word is another word, or several
 # A word that wines have was probably read correctly: GRANDE is no misread Grange, and MONTROSE no rosé.
 DOUBT_OF_KNOWN_WORD = 0.4
 _MEASURE = re.compile(r"[0-9][0-9.,]* ?(?:%|[mc]?l\b)", re.IGNORECASE)
@@ -25,10 +26,11 @@ _SPACED = re.compile(r"\b\w(?: \w\b){2,}")
 
 
 class Sighting(NamedTuple):
-    """`certainty` is from 0 to 1, and `size` that of the line."""
+    """`certainty` is from 0 to 1, and `size` that of the line. `inside` is the read word, if that is longer."""
 
     certainty: float = 0
     size: float = 0
+    inside: str = ""
 
 
 def close_gaps(line: str) -> str:
@@ -78,7 +80,9 @@ class LabelWords:
         sightings = [Sighting()]
         for read, size in self.sizes.items():
             if certainty := _compare(word, read):
-                sightings.append(Sighting(certainty * DOUBT_OF_KNOWN_WORD if read in self.known else certainty, size))
+                doubt = DOUBT_OF_KNOWN_WORD if read in self.known else 1
+                is_part = len(read) - len(word) > MAX_STRAY_LETTERS
+                sightings.append(Sighting(certainty * doubt, size, inside=read if is_part else ""))
         return max(sightings)
 
 

@@ -12,9 +12,9 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from pricing import text
-from pricing.names.vocabulary import Term, WordKind, spell
+from pricing.names.vocabulary import Term, WordKind, list_terms, spell
 from pricing.search.keywords import TermRole, read_terms
-from winecellar.cellars.photos.label_words import LabelWords
+from winecellar.cellars.photos.label_words import MIN_GUESSED_LENGTH, LabelWords
 
 # What a missing word costs, as a share of what it would have gained. Labels often leave out the colour.
 COST_OF_MISSING = {TermRole.OWN: 0.5, TermRole.ORIGIN: 0.4, TermRole.DETAIL: 0.4, TermRole.TYPE: 0.15}
@@ -23,6 +23,7 @@ MINOR_WEIGHT = 0.5  # “de”, “château”
 MAX_TRADE_WEIGHT = 4.5  # places, grapes and other words of the trade
 # Labels have “Grand Cru” or “Estate” much more often than the names in shops.
 USUAL_ON_LABELS, USUAL_SHARE = {WordKind.CLASS, WordKind.OPTIONAL, WordKind.COMMON}, 0.5
+DOUBT_OF_PART = 0.5  # for a word that is only a part of another: it cannot name a wine by itself
 SMALL_PRINT = 0.4  # what the smallest letters gain, as a share of the tallest
 REGION_SHARE = 0.3  # for a region that the name does not have
 MIN_GAIN = 2.0  # a little more than the commonest word gains
@@ -111,7 +112,9 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
         weight = _weigh(name_word, weights)
         gain = weight * USUAL_SHARE if meaning and meaning.kind in USUAL_ON_LABELS else weight
         cost = weight * COST_OF_MISSING.get(role, COST_OF_MISSING[TermRole.TYPE])
-        certainty, size = label.find(word, meaning)
+        certainty, size, inside = label.find(word, meaning)
+        if inside and not _is_joined(word, inside, words):
+            certainty *= DOUBT_OF_PART
         gained += gain * certainty * (SMALL_PRINT + (1 - SMALL_PRINT) * size)
         missing += cost * (1 - certainty)
         possible += cost
@@ -128,6 +131,15 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
         is_near=bool(own_word_sizes) or is_whole,
         is_in_headline=max(own_word_sizes, default=0) >= HEADLINE_SIZE,
     )
+
+
+def _is_joined(word: str, read: str, name: Sequence[NameWord]) -> bool:
+    """Returns whether a read word has lost a space, like MOUTONCADET. FENOCCHIO has nothing to do with Occhio."""
+    rest = read.replace(word, " ")
+    others = (other.word for other in name if other.word != word)
+    if any(other in rest.split() or (len(other) >= MIN_GUESSED_LENGTH and other in rest) for other in others):
+        return True
+    return all(part.isdigit() or list_terms(part) for part in rest.split())
 
 
 def _weigh(name_word: NameWord, weights: Mapping[str, float]) -> float:

@@ -44,10 +44,13 @@ def add_with_photo(
     wine: Wine | None,
     photo: LabelPhoto | None,
     now: datetime,
+    any_vintage: bool = False,
 ) -> Bottle:
     """Adds a row of bottles, with the photo as their picture if there is one. Raises CellarRefusedError."""
     with transaction.atomic():
-        bottle = add_bottles(cellar=cellar, quantity=quantity, details=details, wine=wine, now=now)
+        bottle = add_bottles(
+            cellar=cellar, quantity=quantity, details=details, wine=wine, now=now, any_vintage=any_vintage
+        )
         if photo:
             _save_picture(bottle, photo)
     return bottle

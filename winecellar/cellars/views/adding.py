@@ -1,6 +1,8 @@
-"""Serves the pages that add bottles."""
+"""Serves the pages that add bottles: choose a wine, and then its year."""
 
+from collections.abc import Sequence
 from typing import Any
+from urllib.parse import urlencode
 
 from django.contrib import messages
 from django.http import HttpRequest, HttpResponse
@@ -9,46 +11,56 @@ from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
 from pricing.models import Wine
-from pricing.search.query import Query, find
-from pricing.selectors import list_wines
-from winecellar.cellars.bottle_fields import MAX_LENGTHS
+from pricing.vintages import members_of
 from winecellar.cellars.bottles import labels, services
-from winecellar.cellars.bottles.forms import BottleForm
+from winecellar.cellars.bottles.forms import COUNT, BottleForm
+from winecellar.cellars.bottles.typed_names import split_name
 from winecellar.cellars.models import Cellar, LabelPhoto
+from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.photos.label_details import read_details
 from winecellar.cellars.photos.labels import GONE_BEFORE_KEPT
 from winecellar.cellars.photos.selectors import find_read_photo, list_lines
 from winecellar.cellars.photos.services import add_with_photo
 from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, get_query_text, own_cellar, signed_in_user
+from winecellar.cellars.views.my_wines import find_my_wine
 from winecellar.cellars.views.notes import save_posted_rating
+from winecellar.cellars.views.wine_search import search_wines
 from winecellar.templatetags.cellar import bottle_count
 
 
 @own_cellar
 @require_safe
 def add_search(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    return render(request, "cellar/add.html", search_context(request))
-
-
-def search_context(request: HttpRequest) -> dict[str, Any]:
-    search = get_query_text(request, "wine")
-    if not search:
-        return {"wine_search": ""}
-    found = find(Query(text=search), after=request.GET.get("after", ""))
-    are_guesses = found.is_partial or found.missing_vintage or found.corrected
-    return {
-        "wine_search": search,
-        "found": found,
-        "wines": list_wines(found.wine_ids, now=timezone.now()),
-        "has_match": bool(found.wine_ids) and not are_guesses,
+    text = get_query_text(request, "wine")
+    typed = split_name(text)
+    context = search_wines(request, typed.name or text) | {
+        "wine_search": text,
+        "bottling": urlencode({"vintage": typed.vintage, "size": typed.size_ml}),
     }
+    return render(request, "cellar/add.html", context)
 
 
 @own_cellar
 @require_http_methods(FORM_METHODS)
 def add_wine(request: HttpRequest, cellar: Cellar, wine_id: str) -> HttpResponse:
+    """With a `vintage` in the address, even an empty one, the user has chosen the wine's family."""
     wine = find_wine(wine_id)
-    return _add(request, cellar, wine, describe_wine(wine) | {"vintage": wine.vintage_label})
+    initial = describe_wine(wine) | {"vintage": wine.vintage_label}
+    family = [wine, *members_of([wine.family_id])]
+    return _add(request, cellar, initial, family=family, any_vintage="vintage" in request.GET)
+
+
+@own_cellar
+@require_http_methods(FORM_METHODS)
+def add_my_wine(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
+    """Adds bottles under the name that the household has for a wine."""
+    wine = find_my_wine(cellar, kind, pk)
+    first = cellar.bottles.filter(pk__in=wine.bottle_ids).order_by("pk").first()
+    initial = wine.label._asdict() | {
+        "vintage": "NV" if wine.label.non_vintage else "",
+        "grapes": first.grapes if first else "",
+    }
+    return _add(request, cellar, initial, family=wine.listed, any_vintage=True)
 
 
 def describe_wine(wine: Wine) -> dict[str, Any]:
@@ -59,7 +71,7 @@ def describe_wine(wine: Wine) -> dict[str, Any]:
 @own_cellar
 @require_http_methods(FORM_METHODS)
 def add_other(request: HttpRequest, cellar: Cellar) -> HttpResponse:
-    return _add(request, cellar, None, {"name": get_query_text(request, "name")[: MAX_LENGTHS["name"]]})
+    return _add(request, cellar, split_name(get_query_text(request, "name"))._asdict())
 
 
 @own_cellar
@@ -69,22 +81,31 @@ def add_from_label(request: HttpRequest, cellar: Cellar, pk: int) -> HttpRespons
     initial = {}
     if photo := _find_photo(request, pk):
         initial = read_details(list_lines(photo), this_year=timezone.now().year)._asdict()
-    if "vintage" in request.GET:
-        initial["vintage"] = get_query_text(request, "vintage")
-    return _add(request, cellar, None, initial, photo_id=pk)
+    return _add(request, cellar, initial, photo_id=pk)
 
 
 def _add(
-    request: HttpRequest, cellar: Cellar, wine: Wine | None, initial: dict[str, Any], photo_id: int | None = None
+    request: HttpRequest,
+    cellar: Cellar,
+    initial: dict[str, Any],
+    *,
+    family: Sequence[Wine] = (),
+    any_vintage: bool = False,
+    photo_id: int | None = None,
 ) -> HttpResponse:
-    form = BottleForm(request.POST or None, initial={**initial, "quantity": 1}, currency=cellar.currency)
+    """`family` are the listed vintages and sizes of the wine, the chosen one first."""
+    initial = initial | _read_bottling(request, usual_vintage=initial.get("vintage")) | {"quantity": 1}
+    form = BottleForm(request.POST or None, initial=initial, currency=cellar.currency)
+    form.fields["vintage"].help_text = labels.describe_listed_years({wine.vintage for wine in family if wine.vintage})
+    form.fields["vintage"].widget.attrs["autofocus"] = any_vintage and not (initial["vintage"] or form.is_bound)
     if request.method == "POST" and form.is_valid():
         try:
             bottle = add_with_photo(
                 cellar=cellar,
                 quantity=form.cleaned_data["quantity"],
                 details=form.details(),
-                wine=wine,
+                wine=family[0] if family else None,
+                any_vintage=any_vintage and _offers_choice(family),
                 photo=find_photo_to_keep(request, photo_id) if photo_id else None,
                 now=timezone.now(),
             )
@@ -93,9 +114,26 @@ def _add(
         else:
             save_posted_rating(request, cellar, bottle, form)
             messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
-            return redirect("bottle", pk=bottle.pk)
+            return redirect("my-wine", BOTTLE, bottle.pk)
     photo = _find_photo(request, photo_id) if photo_id else None
-    return render(request, "cellar/edit.html", {"form": form, "wine": wine, "photo": photo})
+    context = {"form": form, "is_chosen": bool(family) or any_vintage, "photo": photo}
+    return render(request, "cellar/edit.html", context)
+
+
+def _offers_choice(family: Sequence[Wine]) -> bool:
+    """One listing without a year stands for no other wine, so choosing it is choosing its price."""
+    return len(set(family)) > 1 or any(wine.vintage for wine in family)
+
+
+def _read_bottling(request: HttpRequest, *, usual_vintage: object) -> dict[str, Any]:
+    """Returns the vintage and size that the address states. An empty vintage leaves a non-vintage wine as it is."""
+    stated: dict[str, Any] = {}
+    vintage, size = get_query_text(request, "vintage"), get_query_text(request, "size")
+    if vintage or ("vintage" in request.GET and usual_vintage != "NV"):
+        stated["vintage"] = vintage
+    if COUNT.fullmatch(size):
+        stated["size_ml"] = int(size)
+    return stated
 
 
 def find_photo_to_keep(request: HttpRequest, photo_id: int) -> LabelPhoto | None:

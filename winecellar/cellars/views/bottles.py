@@ -16,7 +16,7 @@ from winecellar.cellars.bottles.browsing import list_bottles
 from winecellar.cellars.bottles.forms import BottleForm, EstimateForm, MoveForm
 from winecellar.cellars.bottles.selectors import find_bottle
 from winecellar.cellars.matching.facts import describe_if_missing
-from winecellar.cellars.matching.labels import MATCH_REMOVED, MATCHED
+from winecellar.cellars.matching.labels import confirm_match
 from winecellar.cellars.matching.questions import is_asked
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.notes.selectors import list_entries_of
@@ -25,9 +25,9 @@ from winecellar.cellars.valuation.labels import describe_source, format_source
 from winecellar.cellars.valuation.other_vintages import read_other_vintages
 from winecellar.cellars.valuation.values_now import list_values, sum_worth
 from winecellar.cellars.value_sources import Source
-from winecellar.cellars.views.adding import search_context
-from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, own_cellar
+from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, get_query_text, own_cellar
 from winecellar.cellars.views.notes import save_posted_rating
+from winecellar.cellars.views.wine_search import search_wines
 from winecellar.templatetags.cellar import bottle_count
 
 
@@ -107,11 +107,12 @@ def bottle_wine(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
     if request.method == "POST":
         wine_id = request.POST.get("wine", "")
         wine = find_wine(wine_id) if wine_id else None
-        services.link_wine(cellar=cellar, bottle_id=pk, wine=wine, now=timezone.now())
-        message = MATCHED.format(wine=wine.display_name) if wine else MATCH_REMOVED
-        messages.success(request, message)
+        any_vintage = "any_vintage" in request.POST
+        bottle = services.link_wine(cellar=cellar, bottle_id=pk, wine=wine, any_vintage=any_vintage, now=timezone.now())
+        messages.success(request, confirm_match(bottle))
         return redirect("bottle", pk=pk)
-    search = search_context(request) if "wine" in request.GET else {"wine_search": bottle.full_name}
+    text = get_query_text(request, "wine") if "wine" in request.GET else bottle.full_name
+    search = search_wines(request, text, only_listed=True)
     return render(request, "cellar/wine.html", {"bottle": bottle, **search})
 
 

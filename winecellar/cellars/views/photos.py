@@ -14,6 +14,7 @@ from pricing.pictures.selectors import find_pictures
 from winecellar.cellars.bottles import labels as cellar_labels
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.models import BottlePhoto, Cellar, LabelPhoto
+from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.photos import labels, reader, selectors, services
 from winecellar.cellars.photos.forms import PhotoForm, VintageForm
 from winecellar.cellars.photos.label_details import find_size, read_details
@@ -83,8 +84,7 @@ def add_bottle(request: HttpRequest, cellar: Cellar, pk: int, wine_id: str) -> H
     details = describe_wine(wine)
     details["vintage"] = vintage or wine.vintage
     details["non_vintage"] = not details["vintage"] and not wine.vintage_unknown
-    is_this_wine = wine.vintage_unknown or details["vintage"] == wine.vintage
-    return _add_one(request, cellar, pk, details, wine if is_this_wine else None)
+    return _add_one(request, cellar, pk, details, wine)
 
 
 @own_cellar
@@ -107,7 +107,7 @@ def _add_one(request: HttpRequest, cellar: Cellar, pk: int, details: dict[str, A
         messages.error(request, str(error))
         return redirect("photo", pk=pk)
     messages.success(request, cellar_labels.ADDED.format(bottles=bottle_count(1)))
-    return redirect("bottle", pk=bottle.pk)
+    return redirect("my-wine", BOTTLE, bottle.pk)
 
 
 @own_cellar

@@ -33,11 +33,12 @@ def answer(request: HttpRequest, cellar: Cellar, pk: int) -> HttpResponse:
         raise BadRequest("The answer must be yes or no")
     is_right = request.POST["answer"] == "yes"
     wine = find_wine(request.POST.get("wine", ""))
-    if services.answer_guess(cellar=cellar, bottle_id=pk, wine=wine, is_right=is_right, now=timezone.now()):
-        text = labels.MATCHED if is_right else labels.GUESS_DECLINED
-        messages.success(request, text.format(wine=wine.display_name))
-    else:
+    if not services.answer_guess(cellar=cellar, bottle_id=pk, wine=wine, is_right=is_right, now=timezone.now()):
         messages.info(request, labels.GUESS_OUTDATED)
+    elif is_right:
+        messages.success(request, labels.confirm_match(cellar.bottles.get(pk=pk)))
+    else:
+        messages.success(request, labels.GUESS_DECLINED.format(wine=wine.display_name))
     if request.POST.get("from") == "list":
         return redirect("cellar-matches")
     return redirect("bottle", pk=pk)

@@ -116,7 +116,7 @@ def _split_row(row: HeldRow, accepted: Sequence[Difference], keys: list[str], fi
 def _link(details: BottleDetails, find_match: FindMatch) -> dict[str, Any]:
     match = find_match(details)
     wine_id, linked_by = (match.wine_id, match.by.value) if match else (None, "")
-    return {"wine_id": wine_id, "linked_by": linked_by, "source_wine": details.source_wine}
+    return {"wine_id": wine_id, "linked_by": linked_by, "relative_id": None, "source_wine": details.source_wine}
 
 
 def _write_row(

@@ -8,6 +8,7 @@ from dataclasses import replace
 from pricing.tables import kinds
 from pricing.tables.columns import Kind
 from pricing.tables.headers import normalize_name
+from pricing.text import is_text
 from winecellar.cellars.bottle_fields import PLAIN_FIELDS
 from winecellar.cellars.bottles import cells
 from winecellar.cellars.importing.read import date_cells, words
@@ -61,13 +62,13 @@ WINE = (
     replace(
         kinds.CUVEE.plus("designation", *kinds.VINEYARD.names, *kinds.PRADIKAT.names),
         label="Part of the name",
-        fits=kinds.is_text,
+        fits=is_text,
     ),
     replace(kinds.SWEETNESS, key="variant", label="Part of the name, if two wines have the same"),
     replace(kinds.NAME, names=("wine", *kinds.NAME.names)).plus("label", "etichetta", "nom de la cuvee"),
     kinds.PRODUCER.plus(*kinds.BRAND.names),
     kinds.APPELLATION.plus("subregion"),
-    replace(kinds.GRAPES, words=_split("grape, varietal, rebsorte, cepage, vitign, druiv"), fits=kinds.is_text),
+    replace(kinds.GRAPES, words=_split("grape, varietal, rebsorte, cepage, vitign, druiv"), fits=is_text),
     kinds.VINTAGE,
     kinds.SIZE.plus("bottle"),
     replace(
@@ -111,7 +112,7 @@ BOTTLES = (
         """location, storage location, storage, where, stored, stored at, cellar, cellar or fridge name, fridge,
         emplacement, lieu, cave, rangement, lagerort, standort, keller, ort, posizione, ubicazione, ubicacion, locatie,
         plaats, kelder, plats, placering, plassering, sijainti, lager""",
-        fits=kinds.is_text,
+        fits=is_text,
     ),
     _kind(
         "bin",
@@ -243,7 +244,7 @@ DRINKING = (
         observaciones, opmerking, opmerkingen, notitie, notities, anteckningar, kommentarer, notater, noter,
         muistiinpanot""",
         "notes, comment, remar, notiz, bemerk, kommentar, opmerk",
-        kinds.is_text,
+        is_text,
         several=True,
     ),
     _kind(

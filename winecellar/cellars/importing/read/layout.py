@@ -9,8 +9,8 @@ from typing import Any
 
 from pricing.tables.columns import Column, Evidence, Sampled, most, recognize
 from pricing.tables.headers import normalize_name
-from pricing.tables.kinds import is_text
 from pricing.tables.sheets import Row, Sheet
+from pricing.text import is_text
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.parsed_rows import UnreadableCellarFileError
 from winecellar.cellars.importing.read import column_kinds, words

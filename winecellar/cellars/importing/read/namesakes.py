@@ -7,10 +7,11 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations, islice
 
+from pricing.names.name_details import NameDetail, add_detail
 from pricing.names.vocabulary import PLACES, spell_words
 from pricing.names.wine_names import read_wine
 from pricing.tables.columns import Column, most
-from pricing.tables.kinds import is_text
+from pricing.text import is_text
 from winecellar.cellars.bottles import cells
 from winecellar.cellars.importing import labels
 from winecellar.cellars.importing.read import date_cells, wine_names
@@ -50,7 +51,7 @@ def find_namesakes(sheet: KeptSheet) -> list[list[int]]:
 
 def find_additions(sheet: KeptSheet, namesakes: list[list[int]]) -> dict[int, list[str]]:
     """Returns what to add to the names, by the index of the row."""
-    additions = defaultdict(list)
+    additions = defaultdict(list, _find_needed_variants(sheet))
     tests = {VARIANT: _differ, "grapes": _are_other_words, "appellation": _are_other_places}
     if "appellation" not in sheet.layout.kinds:
         tests["region"] = _are_other_places
@@ -62,6 +63,19 @@ def find_additions(sheet: KeptSheet, namesakes: list[list[int]]) -> dict[int, li
                 for index in indexes:
                     additions[index].append(cells.parse_text(column[index]))
     return dict(additions)
+
+
+def _find_needed_variants(sheet: KeptSheet) -> Iterator[tuple[int, list[str]]]:
+    """Yields those that a price list would add. Unlike a grape or a place, a bottle has no other field for them."""
+    if VARIANT not in sheet.layout.kinds:
+        return
+    columns = map(sheet.cells_of, (VARIANT, "name", "producer"))
+    for index, row in enumerate(zip(*columns, strict=True)):
+        variant, name, producer = map(cells.parse_text, row)
+        name = name or producer
+        kind = NameDetail.GRAPES if read_wine(variant[:MAX_LABEL_LENGTH]).grapes else NameDetail.STYLE
+        if add_detail(name, kind, variant, producer=producer) != name:
+            yield index, [variant]
 
 
 def _differ(one: str, other: str) -> bool:

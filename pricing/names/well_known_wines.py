@@ -5,12 +5,12 @@ from __future__ import annotations
 import csv
 from collections import defaultdict
 from functools import cache
-from pathlib import Path
 
 from pricing.names.likeness import Likeness, compare, contradict
+from pricing.names.vocabulary import DATA
 from pricing.names.wine_names import WineName, Words, read_wine
 
-STARTER_FILE = Path(__file__).parent.with_name("starter_wines.csv")
+STARTER_FILE = DATA / "starter_wines.csv"
 
 
 def is_well_known(wine: WineName) -> bool:

@@ -1,29 +1,29 @@
 """Decides whether a row's brand, appellation, grape or style belongs to the name of its wine. Pure.
 
-It does, unless the rest of the same row implies it. No other row counts, so a row has one name in every list.
+It does, unless the rest of the same row implies it. No other row counts, so a row has one name in every price list,
+and a bottle in a cellar finds its wine under that name.
 
->>> add_detail("Napa Valley", ColumnKind.GRAPES, "Merlot", producer="Hollin")
+>>> add_detail("Napa Valley", NameDetail.GRAPES, "Merlot", producer="Hollin")
 'Napa Valley Merlot'
->>> add_detail("Barolo", ColumnKind.GRAPES, "Nebbiolo", producer="Hollin")
+>>> add_detail("Barolo", NameDetail.GRAPES, "Nebbiolo", producer="Hollin")
 'Barolo'
 """
 
 from __future__ import annotations
 
 import re
+from enum import StrEnum
 from functools import lru_cache
 
-from pricing.catalogues.readers.options import ColumnKind
-from pricing.catalogues.readers.well_known_wines import is_well_known
 from pricing.names.bottle_sizes import BOTTLE_ML
 from pricing.names.famous_wines import find_appellation
 from pricing.names.likeness import SWEET_TIERS
 from pricing.names.shop_names import is_producer
 from pricing.names.titles import clean_title
 from pricing.names.vocabulary import PLACES, Place, WordKind, list_terms, read_terms, spell_words
+from pricing.names.well_known_wines import is_well_known
 from pricing.names.wine_names import NOTHING, WineName, Words, read_wine
-from pricing.tables.kinds import is_text
-from pricing.text import fold
+from pricing.text import fold, is_text
 
 MAX_DETAIL_LENGTH = 60
 MAX_NAME_LENGTH = 500  # a row with a longer one is rejected
@@ -51,26 +51,35 @@ _PLAIN_KINDS = frozenset(
 _PLAIN_WORDS = frozenset(word for text, term in read_terms() if term.kind in _PLAIN_KINDS for word in spell_words(text))
 
 
+class NameDetail(StrEnum):
+    """In the order in which they are added. Price lists have kinds of columns with the same values."""
+
+    BRAND = "brand"
+    APPELLATION = "appellation"
+    GRAPES = "grapes"
+    STYLE = "style"
+
+
 def add_detail(name: str, kind: str, cell: str, *, producer: str, category: str = "", shop: str = "") -> str:
-    """Returns the name, with a cell of one of NAME_DETAILS if that says more about the wine.
+    """Returns the name, with a cell whose `kind` is a NameDetail if that says more about the wine.
 
     `category` is the row's colour and origin. `shop` is the merchant's name, which is no brand.
     """
     detail = _read_detail(kind, cell)
     if not (name and detail) or len(name) > MAX_NAME_LENGTH or has_part(f"{producer} {name}", detail):
         return name
-    if kind in (ColumnKind.APPELLATION, ColumnKind.GRAPES) and _says_only_producer(name, producer):
+    if kind in (NameDetail.APPELLATION, NameDetail.GRAPES) and _says_only_producer(name, producer):
         return f"{name} {detail}"
     stated = read_wine(detail)
-    if kind == ColumnKind.APPELLATION and not (stated.words or _has_new_place(stated, NOTHING)):
+    if kind == NameDetail.APPELLATION and not (stated.words or _has_new_place(stated, NOTHING)):
         return name  # without reading the name, which takes longer than the rest of the row
     wine = _read_name(name, producer, category)
-    if kind == ColumnKind.BRAND:
+    if kind == NameDetail.BRAND:
         is_needed = _has_new_words(stated, wine) and is_producer(detail, shop=shop) and not _is_famous(wine)
         return f"{detail} {name}" if is_needed else name
-    if kind == ColumnKind.STYLE:
+    if kind == NameDetail.STYLE:
         is_needed = _needs_style(wine, stated)
-    elif kind == ColumnKind.APPELLATION:
+    elif kind == NameDetail.APPELLATION:
         is_needed = _needs_appellation(wine, stated)
     else:
         is_needed = _needs_grape(wine, stated, detail)
@@ -86,13 +95,13 @@ def _read_detail(kind: str, cell: str) -> str:
     """Returns the part of a cell that can be in a name, or ""."""
     if len(cell) > MAX_DETAIL_LENGTH:
         return ""
-    if kind == ColumnKind.GRAPES:
+    if kind == NameDetail.GRAPES:
         cell = _WHOLLY.sub("", cell).strip(" []'")
         if len(read_wine(cell).grapes) == 1 and read_wine(first := cell.partition("/")[0].strip()).grapes:
             cell = first  # “Syrah/Shiraz”
     if not (is_text(cell) or list_terms(cell)):
         return ""
-    is_list = kind != ColumnKind.BRAND and _SEVERAL.search(cell)  # unlike “Moët & Chandon”
+    is_list = kind != NameDetail.BRAND and _SEVERAL.search(cell)  # unlike “Moët & Chandon”
     return "" if is_list or _NOT_STATED.search(fold(cell)) else cell
 
 
