@@ -15,6 +15,7 @@ from pricing.names.wine_names import WineName
 
 def is_near(own: WineName, listed: WineName) -> bool:
     """Returns whether one name is short for the other, and nothing in them conflicts."""
+    own, listed = (name._replace(colour=name.stated_colour) for name in (own, listed))  # a guessed one may be wrong
     if own.grapes & listed.grapes:  # few names have all grapes of a blend
         own = own._replace(grapes=listed.grapes)
     if _have_other_numbers(own, listed):
@@ -30,7 +31,8 @@ def _have_other_numbers(own: WineName, listed: WineName) -> bool:
 def _is_shorter(own: WineName, listed: WineName) -> bool:
     if _find_missing(_list_telling_words(own), listed):
         return False
-    if not (own.grapes or own.places) or len(own.words) > 1:
+    has_cuvee = len(own.words) > 1 and not own.words <= listed.producer
+    if has_cuvee or not (own.grapes or own.places):
         return True
     # “Hollin Malbec” is a whole name, and not short for each of Hollin's vineyards. “Grange Shiraz” lacks a producer.
     added = _find_missing(listed.own_words - listed.common, own)

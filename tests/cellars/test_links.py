@@ -219,9 +219,9 @@ def test_the_owner_who_chose_another_size_is_asked_about_the_right_one() -> None
 
 def test_an_owner_is_not_asked_about_the_wine_that_they_have_replaced() -> None:
     appears()
-    older = appears("2", vintage=2010)
-    row = services.link_wine(cellar=cellar(), bottle_id=typed().pk, wine=older, now=NOW)
-    assert state(row) == (older, None)
+    other = appears("2", name="Ch. Talbot", producer="Château Talbot", vintage=2010)
+    row = services.link_wine(cellar=cellar(), bottle_id=typed().pk, wine=other, now=NOW)
+    assert (*state(row), row.relative) == (None, None, other)
 
 
 @pytest.mark.parametrize(

@@ -162,8 +162,9 @@ def test_bottles_are_valued_as_soon_as_they_are_added(alice: Client, today: Any)
         merchant=merchant(), wine=wine(), price_usd=Decimal("110.00"), event_id="evt_1", occurred_at=today,
         seen_at=timezone.now(),
     )  # fmt: skip
-    page = post(alice, "/cellar/add/wn_4417", **DETAILS | {"name": "Montrose", "vintage": "2016", "paid": "100",
-                                                           "paid_currency": "USD"})  # fmt: skip
+    details = {"name": "Montrose", "vintage": "2016", "paid": "100", "paid_currency": "USD"}
+    post(alice, "/cellar/add/wn_4417", **DETAILS | details)
+    page = get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}")
     gain = "You paid $200.00 Difference +$20.00 (10%)"
     worth = f"$220.00 2 bottles at shop prices Bottles 2 {gain}"
     assert f"$220.00 {gain}" in page.words
@@ -345,7 +346,7 @@ def test_a_wine_is_found_and_added(alice: Client) -> None:
     wine()
     search_index.rebuild()
     page = get(alice, "/cellar/add?wine=montrose")
-    assert "/cellar/add/wn_4417" in [link.get("href") for link in page.all("a")]
+    assert "/cellar/add/wn_4417?vintage=&size=750" in [link.get("href") for link in page.all("a")]
     form = get(alice, "/cellar/add/wn_4417")
     assert {"Ch. Montrose", "2016"} <= {field.get("value") for field in form.all("input")}
     response = post(
@@ -359,12 +360,12 @@ def test_a_wine_is_found_and_added(alice: Client) -> None:
 
 @pytest.mark.parametrize(
     ("search", "is_first"),
-    [("montrose", False), ("montrose 2010", True), ("ch montrose dame", True), ("montrise", True)],
+    [("montrose", False), ("montrose 2010", False), ("ch montrose dame", True), ("montrise", True)],
 )
 def test_adding_it_myself_comes_before_wines_that_are_only_guesses(alice: Client, search: str, is_first: bool) -> None:
     wine()
     search_index.rebuild()
-    links = [link["href"] for link in get(alice, f"/cellar/add?wine={search}").all("a")]
+    links = [link["href"].partition("?")[0] for link in get(alice, f"/cellar/add?wine={search}").all("a")]
     (own,) = [link for link in links if link.startswith("/cellar/add/other")]
     assert (links.index(own) < links.index("/cellar/add/wn_4417")) is is_first
 
@@ -373,7 +374,8 @@ def test_an_unlisted_wine_can_be_added(alice: Client) -> None:
     wine()
     assert "No wines match. Add it yourself" in get(alice, "/cellar/add?wine=zzz").words
     assert get(alice, "/cellar/add/other?name=zzz").all("input")
-    assert "Find this wine" in post(alice, "/cellar/add/other", **DETAILS).words
+    post(alice, "/cellar/add/other", **DETAILS)
+    assert "Find this wine" in get(alice, f"/cellar/bottles/{Bottle.objects.get().pk}").words
     assert Bottle.objects.get().wine is None
     assert alice.get("/cellar/add/wn_none").status_code == 404
 

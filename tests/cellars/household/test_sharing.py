@@ -72,7 +72,8 @@ def test_the_page_of_shared_bottles_says_who_added_them(alice: Client) -> None:
     montrose = f"/cellar/bottles/{bottle().pk}"
     assert "Added by" not in get(alice, montrose)
     bob = member()
-    assert "Added by Bobby" in post(bob, "/cellar/add/other", **DETAILS)
+    post(bob, "/cellar/add/other", **DETAILS)
+    assert "Added by Bobby" in get(bob, f"/cellar/bottles/{Bottle.objects.latest('pk').pk}")
     assert "Added by Ali" in get(bob, montrose)
 
 

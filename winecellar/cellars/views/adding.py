@@ -15,7 +15,7 @@ from pricing.vintages import members_of
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.forms import COUNT, BottleForm
 from winecellar.cellars.bottles.typed_names import split_name
-from winecellar.cellars.models import Cellar, LabelPhoto
+from winecellar.cellars.models import Bottle, Cellar, LabelPhoto
 from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.photos.label_details import read_details
 from winecellar.cellars.photos.labels import GONE_BEFORE_KEPT
@@ -47,7 +47,8 @@ def add_wine(request: HttpRequest, cellar: Cellar, wine_id: str) -> HttpResponse
     wine = find_wine(wine_id)
     initial = describe_wine(wine) | {"vintage": wine.vintage_label}
     family = [wine, *members_of([wine.family_id])]
-    return _add(request, cellar, initial, family=family, any_vintage="vintage" in request.GET)
+    is_only_choice = len(set(family)) == 1 and not wine.vintage  # its shop names no year, or the wine has none
+    return _add(request, cellar, initial, family=family, any_vintage="vintage" in request.GET and not is_only_choice)
 
 
 @own_cellar
@@ -105,7 +106,7 @@ def _add(
                 quantity=form.cleaned_data["quantity"],
                 details=form.details(),
                 wine=family[0] if family else None,
-                any_vintage=any_vintage and _offers_choice(family),
+                any_vintage=any_vintage,
                 photo=find_photo_to_keep(request, photo_id) if photo_id else None,
                 now=timezone.now(),
             )
@@ -114,15 +115,15 @@ def _add(
         else:
             save_posted_rating(request, cellar, bottle, form)
             messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
-            return redirect("my-wine", BOTTLE, bottle.pk)
+            return show_added(bottle)
     photo = _find_photo(request, photo_id) if photo_id else None
     context = {"form": form, "is_chosen": bool(family) or any_vintage, "photo": photo}
     return render(request, "cellar/edit.html", context)
 
 
-def _offers_choice(family: Sequence[Wine]) -> bool:
-    """One listing without a year stands for no other wine, so choosing it is choosing its price."""
-    return len(set(family)) > 1 or any(wine.vintage for wine in family)
+def show_added(bottle: Bottle) -> HttpResponse:
+    """Leads to the wine's page, or to the bottle's if that has a question."""
+    return redirect("bottle", pk=bottle.pk) if bottle.guess_id else redirect("my-wine", BOTTLE, bottle.pk)
 
 
 def _read_bottling(request: HttpRequest, *, usual_vintage: object) -> dict[str, Any]:

@@ -14,11 +14,10 @@ from pricing.pictures.selectors import find_pictures
 from winecellar.cellars.bottles import labels as cellar_labels
 from winecellar.cellars.bottles.services import CellarRefusedError
 from winecellar.cellars.models import BottlePhoto, Cellar, LabelPhoto
-from winecellar.cellars.my_wines.own_names import BOTTLE
 from winecellar.cellars.photos import labels, reader, selectors, services
 from winecellar.cellars.photos.forms import PhotoForm, VintageForm
 from winecellar.cellars.photos.label_details import find_size, read_details
-from winecellar.cellars.views.adding import describe_wine, find_photo_to_keep
+from winecellar.cellars.views.adding import describe_wine, find_photo_to_keep, show_added
 from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, own_cellar, signed_in_user
 from winecellar.cellars.views.my_wines import find_my_wine
 from winecellar.templatetags.cellar import bottle_count
@@ -107,7 +106,7 @@ def _add_one(request: HttpRequest, cellar: Cellar, pk: int, details: dict[str, A
         messages.error(request, str(error))
         return redirect("photo", pk=pk)
     messages.success(request, cellar_labels.ADDED.format(bottles=bottle_count(1)))
-    return redirect("my-wine", BOTTLE, bottle.pk)
+    return show_added(bottle)
 
 
 @own_cellar

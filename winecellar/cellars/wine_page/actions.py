@@ -33,6 +33,9 @@ def _link_note(subject: PageSubject) -> str:
 
 
 def _link_add(subject: PageSubject) -> str:
+    bottling = {"vintage": subject.opened.vintage_label, "size": str(subject.opened.size_ml)}
+    if subject.record:
+        return reverse("my-wine-add", args=subject.record.wine.anchor, query=bottling)
     if subject.listed and not subject.listed.is_private:
-        return reverse("bottle-add", args=[subject.listed.pk])
-    return reverse("bottle-add-other", query={"name": subject.wine.display_name})
+        return reverse("bottle-add", args=[subject.listed.pk], query=bottling)
+    return reverse("bottle-add-other", query={"name": subject.wine.display_name, **bottling})
