@@ -149,7 +149,7 @@ def test_a_visitors_link_from_before_the_merge_activates_the_alert():
 
 @pytest.mark.slow
 def test_bottles_follow_and_an_export_with_the_old_id_is_linked_to_the_wine_that_stays(alice):
-    alice.post(f"/cellar/add/{A}", DETAILS)
+    alice.post(f"/cellar/add/{A}", DETAILS | {"vintage": Wine.objects.get(pk=A).vintage})
     exported = b"".join(alice.get("/cellar/export"))
     assert A.encode() in exported
     correction = merge()

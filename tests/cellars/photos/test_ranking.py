@@ -66,6 +66,12 @@ def test_a_part_of_a_word_names_a_wine_only_if_a_space_was_lost():
         assert first(label).name == "Occhio di Pernice"
 
 
+@pytest.mark.slow
+def test_a_headline_does_not_bring_up_every_name_that_ends_with_it():
+    listed("Hollin: Gullfeather Zwirbel Aubrac Negro", "Negro: Nicolon Cassagnol")
+    assert [found.name for found in find_matches(lines("*NEGRO"), "").candidates] == ["Nicolon Cassagnol"]
+
+
 def test_five_families_are_found_and_not_five_vintages():
     vintages = [wine(f"v{year}", vintage=year) for year in range(2010, 2017)]
     others = [wine(f"o{name}", name=f"{name} de Montrose") for name in ("Dame", "Tertio", "Quarto", "Rival", "Ombre")]

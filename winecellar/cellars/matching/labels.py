@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pricing.names.display_names import with_producer
 from winecellar.cellars.models import Bottle
 
 MATCHED = "Matched to {wine}."
@@ -16,5 +17,5 @@ def confirm_match(bottle: Bottle) -> str:
     if bottle.wine:
         return MATCHED.format(wine=bottle.wine.display_name)
     if bottle.relative:
-        return FAMILY_MATCHED.format(wine=bottle.relative.name)
+        return FAMILY_MATCHED.format(wine=with_producer(bottle.relative.name, bottle.relative.producer))
     return MATCH_REMOVED

@@ -56,7 +56,7 @@ class RankedCandidate(NamedTuple):
     """`is_sure`: the label has nearly all of the name, and more than a place or a grape.
 
     `is_near`: it has a word that tells the wine from others, or nearly all of a name without such words.
-    `is_in_headline`: such a word is in its tallest letters, so the wine may be the producer's other one.
+    `is_in_headline`: its tallest letters have the producer, or the beginning of the name.
     """
 
     candidate: LabelCandidate
@@ -87,7 +87,9 @@ def rank(
     near.sort(key=lambda ranked: ranked.score, reverse=True)
     best_of_group: dict[str, RankedCandidate] = {}
     for ranked in near:
-        if ranked.is_in_headline or ranked.score > max(MIN_SHARE * near[0].score, 0):
+        # Beside a sure wine, a headline speaks only for wines that have more on the label than they lack.
+        is_possible = ranked.is_in_headline and (ranked.score > 0 or not near[0].is_sure)
+        if is_possible or ranked.score > max(MIN_SHARE * near[0].score, 0):
             best_of_group.setdefault(ranked.candidate.group, ranked)
     return list(best_of_group.values())
 
@@ -106,7 +108,7 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
     words = list_name_words(candidate)
     gained = missing = possible = 0.0
     is_named = False
-    own_word_sizes = []
+    own_word_sizes = {}
     for name_word in words:
         word, role, meaning = name_word
         weight = _weigh(name_word, weights)
@@ -120,7 +122,7 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
         possible += cost
         is_named |= role in {TermRole.OWN, TermRole.ESTATE} and certainty > 0.5
         if role is TermRole.OWN and certainty > 0.5:
-            own_word_sizes.append(size)
+            own_word_sizes[word] = size
     score = gained - missing + _score_region(label, candidate.region, words, weights)
     is_whole = missing <= (1 - SURE_SHARE) * possible
     return RankedCandidate(
@@ -129,8 +131,15 @@ def _score(label: LabelWords, candidate: LabelCandidate, weights: Mapping[str, f
         score,
         is_sure=is_named and is_whole,
         is_near=bool(own_word_sizes) or is_whole,
-        is_in_headline=max(own_word_sizes, default=0) >= HEADLINE_SIZE,
+        is_in_headline=any(own_word_sizes.get(word, 0) >= HEADLINE_SIZE for word in _list_leading_words(candidate)),
     )
+
+
+def _list_leading_words(candidate: LabelCandidate) -> list[str]:
+    """Returns the producer's words, and the first of the name's others. A label NEGRO is not that of Gato Negro."""
+    of_producer = [word for word, _, _ in _read(candidate.producer)]
+    others = [word for word, role, _ in _read(candidate.name) if role is TermRole.OWN and word not in of_producer]
+    return [*of_producer, *others[:1]]
 
 
 def _is_joined(word: str, read: str, name: Sequence[NameWord]) -> bool:

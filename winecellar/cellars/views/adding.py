@@ -11,6 +11,7 @@ from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_safe
 
 from pricing.models import Wine
+from pricing.names.display_names import with_producer
 from pricing.vintages import members_of
 from winecellar.cellars.bottles import labels, services
 from winecellar.cellars.bottles.forms import COUNT, BottleForm
@@ -117,7 +118,8 @@ def _add(
             messages.success(request, labels.ADDED.format(bottles=bottle_count(bottle.quantity)))
             return show_added(bottle)
     photo = _find_photo(request, photo_id) if photo_id else None
-    context = {"form": form, "is_chosen": bool(family) or any_vintage, "photo": photo}
+    chosen = with_producer(initial["name"], initial["producer"]) if family or any_vintage else ""
+    context = {"form": form, "chosen": chosen, "photo": photo}
     return render(request, "cellar/edit.html", context)
 
 
