@@ -1,5 +1,7 @@
 """A wish fires when a bottle of its name would match, and not for the producer's other wines."""
 
+from unittest import mock
+
 import pytest
 from django.urls import reverse
 
@@ -9,6 +11,7 @@ from alerts.models import Alert
 from alerts.wishes import Wish
 from pricing.names.listed import read_listing
 from pricing.names.matching import KnownWine, describe_facts, describe_listing
+from pricing.search import index
 from tests.alerts.market import set_rates
 from tests.cast import person
 from tests.cellars.test_pages import post, upload
@@ -128,6 +131,17 @@ class TestAlerts:
         assert reported() == []
         run_job("stored-searches")
         assert reported_names() == ["Barolo Civetta"]
+
+    def test_a_stored_wish_also_reports_a_wine_that_indexing_again_has_only_noted(self, client):
+        import_wishes(client, "Krug Clos du Mesnil Champagne,2019,,£50")
+        store_as_plain_words()
+        with mock.patch("pricing.origins.traits.find_names", return_value=()):
+            offer(bottle("Krug Clos du Mesnil"), 40)
+            assert reported() == []
+        index.rebuild()
+        assert reported() == []
+        run_job("stored-searches")
+        assert reported_names() == ["Krug Clos du Mesnil"]
 
     def test_a_stored_alert_for_my_wine_becomes_a_wish_and_a_typed_search_does_not(self, client):
         own_bottle(client, "Civetta Barolo")

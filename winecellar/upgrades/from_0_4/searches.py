@@ -81,6 +81,8 @@ def _save(alert: Alert, search: SavedSearch) -> None:
     alert.refresh_from_db()
     if search.wish:
         alert.matches.exclude(wine__in=list_covered(search, limit=None)).delete()
+    if alert.target:  # the backfill `search-origins` may have noted their prices without an email
+        alert.matches.filter(reported_at=None).delete()
     if alert.deleted_at or alert.state == Alert.State.PAUSED:
         save_keys([alert])
     else:
