@@ -620,13 +620,13 @@ def test_the_diary_makes_a_fixed_number_of_queries(alice: Client) -> None:
 
 @pytest.mark.slow
 def test_the_matched_wine_can_be_corrected(alice: Client) -> None:
-    wine(), wine("2", name="Bandol", vintage=2022)
+    wine(), wine("2", name="Bandol")
     search_index.rebuild()
     one = bottle(wine())
     page = get(alice, f"/cellar/bottles/{one.pk}/wine?wine=bandol")
     assert "wn_2" in {field.get("value") for field in page.all("input")}
     assert (
-        "Matched to Château Montrose Bandol 2022." in post(alice, f"/cellar/bottles/{one.pk}/wine", wine="wn_2").words
+        "Matched to Château Montrose Bandol 2016." in post(alice, f"/cellar/bottles/{one.pk}/wine", wine="wn_2").words
     )
     assert Bottle.objects.get().wine_id == "wn_2"
     assert "Match removed." in post(alice, f"/cellar/bottles/{one.pk}/wine", wine="").words

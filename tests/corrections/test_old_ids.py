@@ -16,7 +16,7 @@ from alerts.models import Alert
 from pricing.feeds import intake
 from pricing.feeds.credentials import create_key
 from pricing.listings import state
-from pricing.models import FeedKey, Listing
+from pricing.models import FeedKey, Listing, Wine
 from tests import cast
 from tests.cellars.test_pages import DETAILS
 from tests.corrections.shops import A, B, history, merge, move, offers, sell, shop, undo, work
