@@ -6,8 +6,10 @@ from typing import NamedTuple
 
 from django.urls import reverse
 
+from pricing.models import Wine
+from winecellar.cellars.matching.candidates import BottleLabel
 from winecellar.cellars.my_wines.own_names import BOTTLE
-from winecellar.cellars.templatetags.bottles import note_url
+from winecellar.cellars.photos.label_details import LabelDetails
 from winecellar.cellars.wine_page.subject import PageSubject
 
 
@@ -39,3 +41,9 @@ def _link_add(subject: PageSubject) -> str:
     if subject.listed and not subject.listed.is_private:
         return reverse("bottle-add", args=[subject.listed.pk], query=bottling)
     return reverse("bottle-add-other", query={"name": subject.wine.display_name, **bottling})
+
+
+def note_url(wine: BottleLabel | LabelDetails | Wine, vintage: int | str | None = None) -> str:
+    """Returns the address of the form for a note on a wine."""
+    fields = {"name": wine.name, "producer": wine.producer, "colour": wine.colour, "vintage": vintage}
+    return reverse("note-new", query={name: value for name, value in fields.items() if value})
