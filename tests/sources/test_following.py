@@ -117,7 +117,7 @@ def test_the_command_does_not_follow_a_feed_that_would_be_refused(open_shop: Ope
 
 @pytest.mark.slow
 def test_an_address_without_a_price_list_says_what_we_can_read(open_shop: OpenShop) -> None:
-    shop = open_shop("pages")
+    shop = open_shop("pages", count=0)
     source = preview(shop)
     assert source.error.startswith("There is no price list here. Enter the address of a Shopify or WooCommerce shop")
     assert preview(f"{shop.address}/none").error == "The page was not found (HTTP 404)."

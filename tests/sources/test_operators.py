@@ -25,7 +25,7 @@ from tests.catalogues.importing import prices, shelf
 from tests.pages.html import Page, unindent
 from tests.pictures.shop import Shop
 from tests.pricing.test_admin import staff
-from tests.sources.conftest import OpenShop
+from tests.sources.conftest import OpenShop, cuvees
 from tests.sources.following import SUBSCRIPTIONS, check, follow
 from winecellar.demo.stubs.shops import ShopBottle
 
@@ -131,12 +131,12 @@ def test_the_list_shows_problems_and_the_pages_of_users_are_apart(client: Client
 @pytest.mark.slow
 def test_a_shop_that_cannot_be_followed_says_why_and_can_be_tried_again(client: Client, open_shop: OpenShop) -> None:
     staff(client, "add_pricesource", "change_pricesource")
-    shop = open_shop("pages")
+    shop = open_shop("pages", count=0)
     url = client.post("/shops/add", {"address": shop.address}).url
     drain(SUBSCRIPTIONS)
     assert "There is no price list here." in client.get(url).text
     assert "Reading the shop" in client.post(url, {"act": "check"}, follow=True).text
-    shop.system = "shopify"
+    shop.system, shop.bottles = "shopify", cuvees(3)
     drain(SUBSCRIPTIONS)
     assert "Follow this shop" in client.get(url).text
 

@@ -23,7 +23,7 @@ from pricing.names.listed import read_listing
 from pricing.names.stated_terms import split_terms
 from pricing.text import fold
 
-MINIMUM_ORDER = "Smallest order"  # begins `shown_as` where we have multiplied the price of a bottle
+MINIMUM_ORDER = "Minimum order"  # begins `shown_as` where we have multiplied the price of a bottle
 _QUANTITY_FIELD = 'input[name="quantity"], input[name="qty"]'
 _COUNT = re.compile("[1-9][0-9]{0,2}")
 _BY_THE_CASE = re.compile(r"\b(?:par|por|by|in|im|en|ab|from)\b")  # “9,60 € par carton de 6” is often for a bottle
@@ -50,7 +50,7 @@ def sell_by(variant: Variant, count: int) -> Variant:
         name=name_case(variant, Packing(count, size_ml)),
         price=variant.price and variant.price * count,
         quantity=1,
-        shown_as=" · ".join(filter(None, (MINIMUM_ORDER, terms))),
+        shown_as=" · ".join(filter(None, (f"{MINIMUM_ORDER}: {count} x {size_ml} ml", terms))),
     )
 
 
