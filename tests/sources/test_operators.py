@@ -272,7 +272,7 @@ def test_the_command_follows_exchange_rates(open_shop: OpenShop, settings: Any) 
 
 def test_the_command_leaves_nothing_behind_if_there_is_no_list(open_shop: OpenShop) -> None:
     with pytest.raises(CommandError, match="no price list"):
-        command(open_shop("pages").address, "--yes")
+        command(open_shop("pages", count=0).address, "--yes")
     with pytest.raises(CommandError, match="Add --yes"):
         command(open_shop().address)
     with pytest.raises(CommandError, match="three capital letters"):
