@@ -7,16 +7,19 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from django.db.models import Count, F, QuerySet, Window
+from django.db.models import Count, F, Q, QuerySet, Window
 from django.db.models.functions import RowNumber
+from django.utils import timezone
 
 from alerts import labels
 from alerts.cover.countries import find_country
 from alerts.models import Alert, AlertMatch
 from pricing.models import Wine
 from pricing.offers.selectors import CurrentOffer, load_offers
+from pricing.regions.dates import format_day
 
 PAGE_SIZE = 24
+LATEST_FIRST = F("reported_at").desc(nulls_last=True)
 CHEAPEST_PER_ALERT = 3  # by their lowest price at any shop, so the alert's best offer is sought among several
 
 
@@ -33,12 +36,18 @@ class FoundRow:
     offer: CurrentOffer | None
 
     @property
+    def reported_on(self) -> str:
+        return format_day(timezone.localtime(self.match.reported_at)) if self.match.reported_at else ""
+
+    @property
     def alert_title(self) -> str:
         return labels.title(self.match.alert)
 
 
 def _reported() -> QuerySet[AlertMatch]:
-    return AlertMatch.objects.filter(reported_at__isnull=False, state=AlertMatch.State.FIRED, wine__retired_at=None)
+    """Includes the wines at a search's price that it has only noted, because the index found them later."""
+    is_shown = Q(reported_at__isnull=False) | Q(alert__wine=None, alert__target__isnull=False)
+    return AlertMatch.objects.filter(is_shown, state=AlertMatch.State.FIRED, wine__retired_at=None)
 
 
 def find_cheapest(alerts: Collection[Alert]) -> dict[int, CheapestFound]:
@@ -60,7 +69,7 @@ def _reported_to(user_id: int) -> QuerySet[AlertMatch]:
 
 def list_found_ids(*, user_id: int, limit: int) -> list[str]:
     """Returns the IDs of a person's wines, the last to be reported first: 1 query."""
-    return list(_reported_to(user_id).order_by("-reported_at").values_list("wine", flat=True)[:limit])
+    return list(_reported_to(user_id).order_by(LATEST_FIRST).values_list("wine", flat=True)[:limit])
 
 
 def list_found(
@@ -69,12 +78,12 @@ def list_found(
     """Returns a page of a person's wines, the last to be reported first, and whether there is another: 2 queries."""
     rows = _reported_to(user_id)
     if alert_id is None:  # several alerts may have found one wine
-        latest = rows.order_by("wine_id", "-reported_at", "pk").distinct("wine_id")
+        latest = rows.order_by("wine_id", LATEST_FIRST, "pk").distinct("wine_id")
         rows = rows.filter(pk__in=latest)
     else:
         rows = rows.filter(alert=alert_id)
     start = (page - 1) * size
-    found = list(rows.select_related("alert__wine", "wine").order_by("-reported_at", "price", "pk")[start:][: size + 1])
+    found = list(rows.select_related("alert__wine", "wine").order_by(LATEST_FIRST, "price", "pk")[start:][: size + 1])
     wine_ids = [row.wine_id for row in found[:size]]
     offers = load_offers(wine_ids)
     country = find_country(user_id, offers.of(*wine_ids))

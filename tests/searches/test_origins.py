@@ -4,6 +4,7 @@ from datetime import timedelta
 from functools import partial
 
 import pytest
+from django.urls import reverse
 from django.utils import timezone
 
 from alerts.cover.searches import list_covered
@@ -78,6 +79,17 @@ def test_a_drop_right_after_the_upgrade_is_reported(list_before_upgrade, target)
     offer(dear, 190)
     early = reported("search-alerts")
     assert len(early + reported()) == 1
+
+
+def test_the_pages_of_a_search_show_the_wines_at_its_price_that_it_has_only_noted(list_before_upgrade, client):
+    alert = watch("champagne", 200)
+    list_before_upgrade()
+    run_job("search-documents")
+    assert emails() == []
+    client.force_login(alert.user)
+    for address in (reverse("alert", args=[alert.pk]), reverse("alerts"), reverse("found-wines")):
+        page = client.get(address).text
+        assert ("Krug Vintage" in page, "Dom Perignon" in page) == (True, False)
 
 
 def test_a_drop_before_the_wines_are_indexed_again_is_reported(list_before_upgrade):
