@@ -365,6 +365,7 @@ ALLAUTH_TRUSTED_PROXY_COUNT = env.number("TRUSTED_PROXY_COUNT", default=0)
 # normal use, but stop a script before it fills the disk.
 ACTION_RATES = {
     "wine": "60/m/user,1000/h/user",  # creates an alert
+    "my-wine": "60/m/user,1000/h/user",
     "wine-report": "10/m/user,30/d/user",  # an operator reads each
     "visitor-alert": "30/h/ip,5/h/key",  # sends an email to the address that a visitor typed
     "alert-add": "10/m/user,60/h/user",  # fetches a page from an external server

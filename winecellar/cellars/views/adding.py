@@ -22,8 +22,14 @@ from winecellar.cellars.photos.label_details import read_details
 from winecellar.cellars.photos.labels import GONE_BEFORE_KEPT
 from winecellar.cellars.photos.selectors import find_read_photo, list_lines
 from winecellar.cellars.photos.services import add_with_photo
-from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, get_query_text, own_cellar, signed_in_user
-from winecellar.cellars.views.my_wines import find_my_wine
+from winecellar.cellars.views.helpers import (
+    FORM_METHODS,
+    find_my_wine,
+    find_wine,
+    get_query_text,
+    own_cellar,
+    signed_in_user,
+)
 from winecellar.cellars.views.notes import save_posted_rating
 from winecellar.cellars.views.wine_search import search_wines
 from winecellar.templatetags.cellar import bottle_count

@@ -14,6 +14,8 @@ from django.utils import timezone
 from pricing.models import Wine
 from winecellar.accounts.models import User
 from winecellar.cellars.bottles.services import get_or_create_cellar
+from winecellar.cellars.models import Cellar
+from winecellar.cellars.my_wines.cellar_names import CellarNames, MyWine
 
 
 def own_cellar(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:
@@ -54,6 +56,14 @@ def find_wine(wine_id: str) -> Wine:
         raise BadRequest("NUL in the wine's id")
     wine = Wine.objects.exclude(visibility=Wine.Visibility.PRIVATE).get(pk=wine_id)
     return wine.merged_into or wine
+
+
+def find_my_wine(cellar: Cellar, kind: str, pk: int) -> MyWine:
+    row = (kind, pk)
+    wine = CellarNames(cellar.pk).find_by_rows([row]).get(row)
+    if wine is None:
+        raise Http404("Not a bottle or note of this user's cellar")
+    return wine
 
 
 FORM_METHODS = ["GET", "HEAD", "POST"]

@@ -18,8 +18,7 @@ from winecellar.cellars.photos import labels, reader, selectors, services
 from winecellar.cellars.photos.forms import PhotoForm, VintageForm
 from winecellar.cellars.photos.label_details import find_size, read_details
 from winecellar.cellars.views.adding import describe_wine, find_photo_to_keep, show_added
-from winecellar.cellars.views.helpers import FORM_METHODS, find_wine, own_cellar, signed_in_user
-from winecellar.cellars.views.my_wines import find_my_wine
+from winecellar.cellars.views.helpers import FORM_METHODS, find_my_wine, find_wine, own_cellar, signed_in_user
 from winecellar.templatetags.cellar import bottle_count
 
 USUAL_WAIT = timedelta(seconds=30)

@@ -24,8 +24,7 @@ from pricing.views import page_number
 from pricing.visibility import get_visible_wine
 from winecellar.cellars.models import Cellar
 from winecellar.cellars.user_cellars import find_cellar
-from winecellar.cellars.views.helpers import FORM_METHODS, own_cellar, signed_in_user
-from winecellar.cellars.views.my_wines import find_my_wine
+from winecellar.cellars.views.helpers import FORM_METHODS, find_my_wine, own_cellar, signed_in_user
 from winecellar.cellars.wine_page import alert_forms
 from winecellar.cellars.wine_page.actions import link_actions
 from winecellar.cellars.wine_page.bottlings import find_nearest_for_sale, fold
