@@ -9,8 +9,10 @@ from collections.abc import Iterable, Sequence
 
 from rapidfuzz.distance import OSA
 
-from pricing.names.likeness import MIN_MISSPELLED, contradict
+from pricing.names.likeness import contradict
 from pricing.names.wine_names import WineName
+
+MIN_LENGTH_OF_TYPO = 7  # “Lafitte” may be Lafite, but Bosca is not Bosco
 
 
 def is_near(own: WineName, listed: WineName) -> bool:
@@ -57,4 +59,4 @@ def _find_missing(words: Iterable[str], name: WineName) -> list[str]:
 
 
 def _is_spelt_like(word: str, other: str) -> bool:
-    return word == other or (min(len(word), len(other)) >= MIN_MISSPELLED and OSA.distance(word, other) <= 1)
+    return word == other or (max(len(word), len(other)) >= MIN_LENGTH_OF_TYPO and OSA.distance(word, other) <= 1)

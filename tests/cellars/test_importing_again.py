@@ -440,6 +440,8 @@ def test_bottles_are_found_again_when_a_namesake_changes_their_name():
         "Prüm,2020,2,60,Auslese\n",
     )
     first = bring((header + kabinett).encode())
+    assert held() == [("Prüm Kabinett", 6)]
+    Bottle.objects.update(name="Prüm")  # stored rows can lack their Prädikat
     second = bring((header + auslese + kabinett).encode())
     assert held() == [("Prüm", 6), ("Prüm Auslese", 2)]
     undo(second)
