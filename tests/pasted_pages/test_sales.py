@@ -46,6 +46,8 @@ def test_a_bottle_stays_one_offer_before_during_and_after_a_sale(theme, by_quant
             "Prix après remise",
             "Rabatt €10.00",
             "für kurze Zeit",
+            "Com 20% de desconto",
+            "Con sconto del 20%",
         ),
     ],
 )
@@ -97,6 +99,8 @@ def test_other_lines_below_a_sale_are_no_condition(former, below):
         ("<p>€40.00 - buy 6 and save 10%", ["40"]),
         ("<p>Prix non adhérent 40,00 €<p>Prix adhérent 36,00 €", ["40"]),
         ("<p>€50.00<p>€40.00 -20% met klantenkaart", []),
+        ("<p>€50.00<p>€40.00 with discount pass", []),
+        ("<p>€50.00<p>€40.00 with 20% off for staff", []),
         ("<p>Club offer<p>€50.00<p>€40.00 -20%", []),
         ("<p><s>€50.00</s> €40.00 (€53.33/l) for members", []),
         ("<p>€50.00<table><tr><td>10<td>€40.00<td>20%</table>", ["50"]),

@@ -84,7 +84,8 @@ def is_other_size(price: ShownPrice, own: ShownPrice) -> bool:
 
 def _is_qualified(price: ShownPrice) -> bool:
     """Returns whether words limit a lower price, although we do not know them all."""
-    words = _without_reduction(split_terms(_own_words(price))[1])
+    _, words = split_terms(_own_words(price))
+    words = _without_reduction(shop_words.WITH_REDUCTION.sub("", words))
     if shop_words.THIRTY_DAYS.search(words):  # “€40 lowest price of 30 days”, but not “€40, -5% on that of 30 days”
         return not PERCENTAGE.search(price.caption)
     _, *rest = shop_words.FOR_OR_WITH.split(words, maxsplit=1)  # “met klantenkaart”, but not “for a short time”

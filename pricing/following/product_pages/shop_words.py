@@ -65,6 +65,9 @@ BOTTLES = _any_of(
 NOT_MEMBERS = re.compile(r"\b(?:non|nicht|niet|no\b|ikke|icke) ?\w+")
 # Followed by words that we do not know, these say for whom a price is, or with what.
 FOR_OR_WITH = _any_of(r"for|fur|pour|para|voor|dla|gli|with|use|mit|avec|con|com|met|med|bei|bij|vid|ved|przy|ab")
+# “With 25% off” and “con sconto del 25%” name the reduction itself.
+_DISCOUNT_OF = rf"(?:{_SAVING}|sconto|descuento|desconto) (?:del?|of|von) "
+WITH_REDUCTION = re.compile(rf"{FOR_OR_WITH.pattern} (?=(?:{_DISCOUNT_OF})?[0-9.,]+ ?%)")
 # Numbers and members in such a text have nothing to do with the price beside it.
 ASIDE = _any_of(
     _DELIVERY,

@@ -3,7 +3,7 @@
 from typing import Any
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST
@@ -14,13 +14,12 @@ from winecellar.cellars.bottles.labels import SAVED
 from winecellar.cellars.bottles.selectors import find_bottle
 from winecellar.cellars.bottles.services import CellarRefusedError, consume_bottles, update_entry
 from winecellar.cellars.models import Bottle, Cellar, Consumption
-from winecellar.cellars.my_wines.cellar_names import CellarNames
 from winecellar.cellars.my_wines.own_names import BOTTLE, NOTE
 from winecellar.cellars.note_fields import NoteDetails
 from winecellar.cellars.notes import labels, services
 from winecellar.cellars.notes.forms import WINE_INPUTS, NoteForm, describe_entry
 from winecellar.cellars.notes.selectors import find_entry
-from winecellar.cellars.views.helpers import FORM_METHODS, get_query_text, own_cellar
+from winecellar.cellars.views.helpers import FORM_METHODS, find_my_wine, get_query_text, own_cellar
 
 
 @own_cellar
@@ -35,9 +34,7 @@ def note_on_any_wine(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 @require_http_methods(FORM_METHODS)
 def note_on_my_wine(request: HttpRequest, cellar: Cellar, kind: str, pk: int) -> HttpResponse:
     """Offers all bottles of a row's wine. With `drink` in the address, that row is selected."""
-    wine = CellarNames(cellar.pk).find_by_rows([(kind, pk)]).get((kind, pk))
-    if wine is None:
-        raise Http404("Not a bottle or note of this user's cellar")
+    wine = find_my_wine(cellar, kind, pk)
     subject = find_bottle(cellar, pk) if kind == BOTTLE else find_entry(cellar, pk).subject
     in_stock = list(cellar.bottles.filter(pk__in=wine.bottle_ids, quantity__gt=0).order_by("vintage", "pk"))
     initial = {

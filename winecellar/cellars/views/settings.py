@@ -53,12 +53,13 @@ def revoke_json_link(request: HttpRequest, cellar: Cellar) -> HttpResponse:
 
 
 def make_cellar_form(data: QueryDict | None, cellar: Cellar, household: Household, user_id: int) -> CellarForm:
-    has_reminder = Cellar.objects.filter(owner=user_id, drink_reminder=True).exists()
+    own = cellar if cellar.owner_id == user_id else Cellar.objects.filter(owner=user_id).first()
+    has_reminder = own is not None and own.drink_reminder
     form = CellarForm(
         data,
         instance=cellar,
         initial={"drink_reminder": has_reminder},
-        currencies=list(rates_on(timezone.now().date())),
+        currencies=list(rates_on(timezone.now().date())) if data else [],
     )
     if not household.is_manager:
         del form.fields["currency"], form.fields["scales_by_size"]
