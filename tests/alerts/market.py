@@ -1,5 +1,6 @@
 """Lets shops in several countries sell wines, and reads the emails and pages that follow."""
 
+from collections import defaultdict
 from datetime import timedelta
 from decimal import Decimal
 from itertools import count
@@ -29,7 +30,7 @@ SUBSCRIPTIONS = (
     "found-wines",
     "notification-delivery",
 )
-_seconds = count()
+_calls_at = defaultdict(count)  # a test may stop the clock
 
 
 def set_rates(days_ago=0, **per_eur):
@@ -44,7 +45,8 @@ def shop(country, **fields):
 
 def moment(days_ago):
     """Returns a time on that day, later than that of any earlier call."""
-    return timezone.now() - timedelta(days=days_ago) + timedelta(microseconds=next(_seconds))
+    now = timezone.now()
+    return now - timedelta(days=days_ago) + timedelta(microseconds=next(_calls_at[now]))
 
 
 def sell(country, amount, *, of=None, days_ago=0, terms="", currency="", **more):
