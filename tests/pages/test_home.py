@@ -157,7 +157,7 @@ def test_my_drops_are_those_of_the_week_or_of_a_longer_absence(
     session[views.VISITS] = [(timezone.now() - timedelta(days=days_away)).isoformat()]
     session.save()
     seen = drops(as_alice)
-    assert f"Price drops {heading}" in seen
+    assert f"Reduced {heading}" in seen
     assert re.findall(r"(\d+)% less", seen) == percents
     assert drops(as_alice) == seen  # the same visit
 
